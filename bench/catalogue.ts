@@ -11,6 +11,7 @@ import { firstCopy } from './measurements/first-copy.ts';
 import { firstPaint } from './measurements/first-paint.ts';
 import { floors } from './measurements/floors.ts';
 import { lag } from './measurements/lag.ts';
+import { largeRaft } from './measurements/large-raft.ts';
 import { launch } from './measurements/launch.ts';
 import { ledger } from './measurements/ledger.ts';
 import { memory } from './measurements/memory.ts';
@@ -19,7 +20,7 @@ import { namespaces } from './measurements/namespaces.ts';
 import { oldFolder } from './measurements/old-folder.ts';
 import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
-import { largeRaft, raft } from './measurements/raft.ts';
+import { idleRaft, oneNode, raft } from './measurements/raft.ts';
 import { randomReads } from './measurements/random-reads.ts';
 import { filterChange, regions } from './measurements/regions.ts';
 import { requests, twoCores, vault } from './measurements/requests.ts';
@@ -51,6 +52,8 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     failover,
     'old-folder': oldFolder,
     raft,
+    'one-node': oneNode,
+    'idle-raft': idleRaft,
     standby,
     regions,
     'filter-change': filterChange,

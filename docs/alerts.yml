@@ -192,6 +192,12 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "A node in the Raft cluster of {{ $labels.instance }} is unhealthy: see 'holdfast operator raft autopilot state'"
+      - alert: HoldfastRaftNodeDamaged
+        expr: vault_autopilot_node_damaged == 1 and on (instance) vault_core_active == 1
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "The Raft node {{ $labels.node_id }} has damaged data: see 'holdfast operator raft autopilot state'"
       - alert: HoldfastProcessCrashing
         expr: increase(vault_raft_etcd_restarts[15m]) > 0 or increase(vault_core_worker_failures[15m]) > 0
         labels: { severity: warn }
@@ -287,7 +293,7 @@ groups:
         for: 10m
         labels: { severity: page }
         annotations:
-          summary: "The storage of {{ $labels.instance }} is near its size limit: delete data, or retain less WAL"
+          summary: "The storage of {{ $labels.instance }} is near its size limit: delete data or retain less WAL; on Raft, look for failed etcd maintenance in the log"
       - alert: HoldfastEtcdCorrupt
         expr: vault_etcd_corrupt_alarm == 1
         for: 1m

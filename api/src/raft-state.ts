@@ -1,7 +1,17 @@
 /** The answer of sys/storage/raft/autopilot/state. As in Vault, an empty list is left out. */
 
 /** Why a server is unhealthy. */
-export type RaftProblem = 'no-contact' | 'sealed' | 'raft-unreachable' | 'other-term' | 'trailing';
+export type RaftProblem =
+  | 'no-contact'
+  | 'sealed'
+  | 'raft-unreachable'
+  | 'other-term'
+  | 'trailing'
+  | 'log-damaged'
+  | 'store-unknown'
+  | 'store-incomplete'
+  | 'store-damaged'
+  | 'store-stalled';
 
 /** Each continues a sentence about a node. */
 export const RAFT_PROBLEMS: { readonly [problem in RaftProblem]: string } = {
@@ -10,7 +20,27 @@ export const RAFT_PROBLEMS: { readonly [problem in RaftProblem]: string } = {
   'raft-unreachable': 'does not answer Raft requests',
   'other-term': 'is in another Raft term',
   trailing: 'is more than max_trailing_logs behind',
+  'log-damaged': 'has a Raft log that differs from those of the other nodes',
+  'store-unknown': 'has not reported the state of its data',
+  'store-incomplete': 'has no complete copy of the data',
+  'store-damaged': 'has damaged data',
+  'store-stalled': 'cannot apply new writes',
 };
+
+/** A node's own copy of the data. */
+export type RaftStoreState = {
+  readonly state: 'complete' | 'damaged' | 'incomplete' | 'unknown';
+  readonly problem?: string;
+  readonly applied_commit?: number;
+  readonly synced_commit?: number;
+  readonly merkle_root?: string;
+  /** While it takes a copy from the node `source`. */
+  readonly copy?: { readonly source: string; readonly phase: string; readonly percent: number };
+};
+
+export function copyText({ source, phase, percent }: NonNullable<RaftStoreState['copy']>): string {
+  return `${phase} a copy from ${source}: ${percent}%`;
+}
 
 export type RaftServerState = {
   readonly id: string;
@@ -29,6 +59,8 @@ export type RaftServerState = {
   readonly node_type: 'voter' | 'read-replica' | 'zone-voter' | 'zone-extra-voter' | 'zone-standby';
   /** Not in Vault. */
   readonly problem?: RaftProblem;
+  /** Not in Vault. Absent on a single node, and until a cluster of version 0.2.0 is converted. */
+  readonly store?: RaftStoreState;
 };
 
 export type RaftZone = {

@@ -1,90 +1,175 @@
-/** Three nodes with Raft storage: beside three of OpenBao, and with a large data set. */
-import assert from 'node:assert/strict';
-import { needBundledEtcd } from '../../tools/need.ts';
+/** Raft storage beside a peer in the same shape and with the same secrets: three nodes, one node, and three idle nodes. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { chosen, measurement, type Run } from '../measurement.ts';
-import { atLeast, atMost } from '../results/figure.ts';
-import { contest } from '../rig/contest.ts';
+import { atLeast, atMost, type Target } from '../results/figure.ts';
+import { contest, WARM_REQUESTS } from '../rig/contest.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
-import { reads, writes } from '../rig/load.ts';
+import { creations, reads } from '../rig/load.ts';
+import { peerSet, peerWithSet } from '../rig/peer-set.ts';
 import { RaftCluster, raftOptions } from '../rig/raft.ts';
-import { secretName, secretPath, VALUE } from '../rig/secrets.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
 import { inTurns } from '../rig/turns.ts';
-import { memoryOf, watchMemory } from '../rig/usage.ts';
+import { cpuMs, writtenBytes } from '../rig/usage.ts';
 
-const TAKE_OVER = 'kill -9 of the active node to the next write';
-const MEMORY_WATCH_MS = 1000;
-const FOLDER_SECRETS = 1000;
+const SIZES = { secrets: 100_000, connections: 32, seconds: 3, rounds: 5 };
+/** Two threads compile their code, and OpenBao fills its cache. */
+export const WARM_READS = 60_000;
+const WARM_SINGLE_WRITES = 2000;
+/** Several times as many as a turn writes, so that few are drawn twice. */
+const NAMES_PER_TURN = 40_000;
+/** OpenBao's take-over lasts many seconds. */
+const KILLS_MAX = 3;
+
+export const RESTART = 'restart of a standby node until healthy';
+export const TAKE_OVER = 'take-over: kill -9 of the active node to the next write';
+export const NODE_MB_MAX = 400;
+
+type Sides = {
+  readonly ours: RaftCluster;
+  readonly theirs: (Peer & { readonly cluster: RaftCluster }) | undefined;
+};
+type Case = { readonly name: string; measure(name: string): Promise<void> };
+type Ratios = Readonly<Partial<Record<'read' | 'write' | 'singleWrite', number>>>;
 
 export const raft = measurement({
-  about: "reads, durable writes and take-over of three Raft nodes, beside OpenBao's three",
-  sizes: { secrets: 2000, connections: 32, seconds: 3, rounds: 3 },
-  prepare: (run) => [needBundledEtcd(), peerOf(run)],
-  async measure(run, { secrets, connections, seconds, rounds }) {
-    const peer = peerOf(run);
-    const theirs = peer && { name: peer.name, cluster: await clusterOf(run, secrets, peer) };
-    const ours = await clusterOf(run, secrets);
+  about: "random reads, writes, memory, restart and take-over of three Raft nodes, beside OpenBao's three",
+  sizes: SIZES,
+  prepare: prepareSets,
+  async measure(run, sizes) {
+    const sides = await sidesOf(run, async (peer) =>
+      RaftCluster.around(run, await nodeWithSet(run, sizes.secrets, peer), raftOptions(run, peer)),
+    );
+    const kills = (turn: (cluster: RaftCluster) => Promise<number>) => async (name: string) => {
+      const rounds = Math.min(sizes.rounds, KILLS_MAX);
+      const tell = await onBoth(run, rounds, sides, async (cluster) => ({ seconds: await turn(cluster) }));
+      tell('seconds', name, 's', atMost(3));
+    };
     const cases = [
-      { name: 'KV read', calls: reads(secrets), connections },
-      { name: 'durable KV write', calls: writes(secrets), connections },
-      { name: 'durable KV write, one connection', calls: writes(secrets), connections: 1 },
+      ...loadCases(run, sides, sizes, { read: 1.3, write: 1.6, singleWrite: 1 }),
+      { name: RESTART, measure: kills((cluster) => cluster.restart()) },
+      { name: TAKE_OVER, measure: kills((cluster) => cluster.takeOver()) },
     ];
-    for (const { name, ...load } of chosen(run, cases)) {
-      const on = (cluster: RaftCluster) => () => cluster.load({ ...load, seconds });
-      const other = theirs && { name: theirs.name, native: true, turn: on(theirs.cluster) };
-      await contest(run, { name, rounds, ours: on(ours), other, target: atLeast(1, 'ratio') });
-    }
-    const takeOver = (cluster: RaftCluster) => async () => ({ seconds: await cluster.takeOver() });
-    const other = theirs && { name: theirs.name, turn: takeOver(theirs.cluster) };
-    (await inTurns(run, rounds, takeOver(ours), other))('seconds', TAKE_OVER, 's', atMost(3));
+    for (const { name, measure } of chosen(run, cases)) await measure(name);
   },
 });
 
-export const largeRaft = measurement({
-  about: 'a single node with many secrets becomes a cluster of three; then random access and take-over',
-  sizes: { secrets: 1_000_000, connections: 32, seconds: 5, rounds: 2 },
-  prepare: (run, { secrets }) => needBundledEtcd() && dataSet(run, secrets),
-  async measure(run, { secrets, connections, seconds, rounds }) {
-    const options = raftOptions(run);
-    const first = await serverWithSet(run, 'node-1', secrets, options);
-    await first.open();
-    const begun = performance.now();
-    const peak = watchMemory(first.pid, MEMORY_WATCH_MS);
-    const cluster = await RaftCluster.around(run, first, options);
-    run.report({
-      name: 'first join to three voters',
-      unit: 's',
-      samples: [(performance.now() - begun) / 1000],
-    });
-    run.report({
-      name: 'peak anonymous memory of the converting node with its member',
-      unit: 'MB',
-      samples: [peak().anonymousMb],
-    });
-    for (const [kind, calls] of Object.entries({ read: reads(secrets), write: writes(secrets) })) {
-      const tell = await inTurns(run, rounds, () => cluster.load({ calls, connections, seconds }));
-      tell('perSecond', `random KV ${kind}`, '/s');
-      tell('p99Ms', `random KV ${kind}: p99`, 'ms');
-    }
-    const samples = cluster.servers.map(({ pid }) => memoryOf(pid).anonymousMb);
-    run.report({ name: 'anonymous memory of a node with its member', unit: 'MB', samples });
-    const tell = await inTurns(run, rounds, async () => ({ seconds: await cluster.takeOver() }));
-    tell('seconds', TAKE_OVER, 's', atMost(3));
-    await checkSecrets(await cluster.active(), secrets);
+export const oneNode = measurement({
+  about: 'the load of "raft" on a single node, beside one of OpenBao, or of an earlier Holdfast with --peer',
+  sizes: SIZES,
+  prepare: prepareSets,
+  async measure(run, sizes) {
+    const sides = await sidesOf(
+      run,
+      async (peer) => new RaftCluster(run, [await nodeWithSet(run, sizes.secrets, peer)]),
+    );
+    const ratios = sides.theirs?.native ? {} : { read: 1, write: 1, singleWrite: 1 };
+    for (const { name, measure } of chosen(run, loadCases(run, sides, sizes, ratios))) await measure(name);
   },
 });
 
-async function clusterOf(run: Run, secrets: number, peer?: Peer): Promise<RaftCluster> {
-  const options = raftOptions(run, peer);
-  return RaftCluster.around(run, await Server.withSecrets(run, secrets, options), options);
+export const idleRaft = measurement({
+  about: "CPU, disk writes and memory of three idle Raft nodes with default settings, beside OpenBao's three",
+  sizes: { rest: 30 },
+  prepare: (run) => raftOptions(run, peerOf(run)),
+  async measure(run, { rest }) {
+    const sides = await sidesOf(run, async (peer) => {
+      const options = { ...raftOptions(run, peer), storageConfig: '' };
+      return RaftCluster.around(run, await Server.fresh(run, 'node-1', options), options);
+    });
+    run.say('waiting for the work of the joins to end');
+    await sleep(rest * 500);
+    // Idle clusters do not disturb each other, so both are watched at once.
+    const theirs = sides.theirs && idleCost(sides.theirs.cluster, rest);
+    const ours = idleCost(sides.ours, rest);
+    const tell = await onBoth(run, 1, sides, (cluster) => (cluster !== sides.ours && theirs) || ours);
+    tell('cpuPercent', 'CPU of all nodes, of one core', '%', atMost(2, 'ratio'));
+    tell('kbPerSecond', 'disk writes of all nodes', 'kB/s', atMost(5));
+    tell('meanMb', 'anonymous memory, mean of the nodes', 'MB');
+    tell('diskMb', 'data directory', 'MB');
+  },
+});
+
+function loadCases(run: Run, sides: Sides, sizes: typeof SIZES, ratios: Ratios): readonly Case[] {
+  const { secrets, connections, seconds, rounds } = sizes;
+  const { ours, theirs } = sides;
+  let turns = 0;
+  const fresh = () => creations(secrets + NAMES_PER_TURN * turns++, NAMES_PER_TURN);
+  const loads = {
+    read: { calls: () => reads(secrets), connections, warmRequests: WARM_READS },
+    write: { calls: fresh, connections, warmRequests: WARM_REQUESTS },
+    singleWrite: { calls: fresh, connections: 1, warmRequests: WARM_SINGLE_WRITES },
+  };
+  const under = (kind: keyof Ratios) => (name: string) => {
+    const { calls, connections, warmRequests } = loads[kind];
+    const on = (cluster: RaftCluster) => () => cluster.load({ calls: calls(), connections, seconds });
+    const other = theirs && {
+      name: theirs.name,
+      native: theirs.native && kind !== 'read',
+      turn: on(theirs.cluster),
+    };
+    const least = ratios[kind];
+    const target: Target | undefined = least === undefined ? undefined : atLeast(least, 'ratio');
+    return contest(run, { name, rounds, ours: on(ours), other, target, warmRequests });
+  };
+  const footprint = async (name: string) => {
+    const tell = await onBoth(run, 1, sides, (cluster) => cluster.footprint());
+    tell('activeMb', `${name}, active node`, 'MB', atMost(NODE_MB_MAX));
+    if (ours.servers.length > 1) tell('meanMb', `${name}, mean of the nodes`, 'MB', atMost(NODE_MB_MAX));
+    tell('diskMb', 'data directory', 'MB');
+  };
+  return [
+    { name: 'random KV read', measure: under('read') },
+    // Before the writes, of which the faster side stores more.
+    { name: 'anonymous memory', measure: footprint },
+    { name: 'durable KV write', measure: under('write') },
+    { name: 'durable KV write, one connection', measure: under('singleWrite') },
+  ];
 }
 
-/** Lists every folder, and reads the last secret of each. */
-async function checkSecrets({ client }: Server, secrets: number): Promise<void> {
-  for (let first = 0; first < secrets; first += FOLDER_SECRETS) {
-    const count = Math.min(FOLDER_SECRETS, secrets - first);
-    const [folder] = secretName(first, 'folders').split('/');
-    assert.equal((await client.json('GET', `secret/metadata/${folder}?list=true`)).data.keys.length, count);
-    assert.equal((await client.json('GET', secretPath(first + count - 1))).data.data.value, VALUE);
-  }
+async function idleCost(cluster: RaftCluster, seconds: number) {
+  const total = (of: (pid: number) => number) => cluster.servers.reduce((sum, { pid }) => sum + of(pid), 0);
+  const before = { cpuMs: total(cpuMs), bytes: total(writtenBytes) };
+  await sleep(seconds * 1000);
+  return {
+    cpuPercent: (total(cpuMs) - before.cpuMs) / 10 / seconds,
+    kbPerSecond: (total(writtenBytes) - before.bytes) / 1000 / seconds,
+    ...(await cluster.footprint()),
+  };
+}
+
+async function prepareSets(run: Run, { secrets }: { readonly secrets: number }): Promise<void> {
+  const { peer } = raftOptions(run, peerOf(run));
+  await dataSet(run, secrets);
+  if (peer?.native) await peerSet(run, peer, secrets);
+}
+
+/** Another version of Holdfast gets the same files as this one. */
+export async function nodeWithSet(run: Run, secrets: number, peer?: Peer): Promise<Server> {
+  const options = raftOptions(run, peer);
+  const server = await (peer?.native
+    ? peerWithSet(run, peer, secrets, options)
+    : serverWithSet(run, 'node-1', secrets, options));
+  if (!server.node.running) await server.open();
+  await server.audit();
+  return server;
+}
+
+async function sidesOf(run: Run, start: (peer?: Peer) => Promise<RaftCluster>): Promise<Sides> {
+  const peer = peerOf(run);
+  const [ours, cluster] = await Promise.all([start(), peer && start(peer)]);
+  return { ours, theirs: peer && cluster && { ...peer, cluster } };
+}
+
+function onBoth<Taken extends Readonly<Record<string, number>>>(
+  run: Run,
+  rounds: number,
+  { ours, theirs }: Sides,
+  turn: (cluster: RaftCluster) => Promise<Taken>,
+) {
+  return inTurns<Taken>(
+    run,
+    rounds,
+    () => turn(ours),
+    theirs && { name: theirs.name, turn: () => turn(theirs.cluster) },
+  );
 }

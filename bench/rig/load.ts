@@ -46,6 +46,10 @@ export const reads = (secrets: number) => callsOf(secrets, (n) => ({ path: secre
 export const writes = (secrets: number) =>
   callsOf(secrets, (n) => ({ path: secretPath(n), body: SECRET_BODY }));
 
+/** Writes of secrets that are numbered from `first` on. */
+export const creations = (first: number, count: number) =>
+  callsOf(count, (n) => ({ path: secretPath(first + n), body: SECRET_BODY }));
+
 export async function load(run: Run, server: Server, asked: Load): Promise<Served> {
   const { node, pid, keys } = server;
   const served = await loadListener(run, { address: node.address, pid, token: keys.token }, asked);

@@ -1,12 +1,12 @@
 /** A peer's storage folder with the secrets of a data set. They go through its API, which is slow, so an interrupted run goes on. */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { healthOf, until } from '../../tools/cluster/node.ts';
 import type { Run } from '../measurement.ts';
 import { writeWhole } from '../results/file.ts';
 import { copyStorage } from './data-set.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
-import { type Keys, type Peer, Server } from './server.ts';
+import { type Keys, type Peer, Server, type ServerOptions } from './server.ts';
 
 /** The secrets before `written` are there, and perhaps some of the next step. */
 type Progress = { readonly keys: Keys; readonly written: number };
@@ -41,10 +41,21 @@ export async function peerSet(run: Run, peer: Peer, secrets: number): Promise<st
 }
 
 /** The peer, serving its own copy of the set. */
-export async function peerWithSet(run: Run, peer: Peer, secrets: number): Promise<Server> {
+export async function peerWithSet(
+  run: Run,
+  peer: Peer,
+  secrets: number,
+  options: ServerOptions = {},
+): Promise<Server> {
   const folder = await peerSet(run, peer, secrets);
-  const server = await Server.create(run, NODE, { peer });
+  const server = await Server.create(run, NODE, { ...options, peer });
   copyStorage(join(folder, 'data'), server.node.dataFolder);
+  if (peer.native) {
+    // The set has an earlier cluster address, at which no node that joins could reach this one.
+    const { host, clusterPort, dataFolder } = server.node;
+    const self = { id: NODE, address: `${host}:${clusterPort}`, non_voter: false };
+    writeFileSync(join(dataFolder, 'raft', 'peers.json'), JSON.stringify([self]));
+  }
   await open(server, progressIn(folder)?.keys ?? server.keys);
   return server;
 }

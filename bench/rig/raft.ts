@@ -1,34 +1,39 @@
-/** A cluster of three nodes with Raft storage, Holdfast's or a peer's. Its nodes share two cores. */
+/** A cluster with Raft storage, Holdfast's or a peer's. Its nodes and the load share two cores. */
 import { readFileSync } from 'node:fs';
-import { activeOf, until } from '../../tools/cluster/node.ts';
-import { voterCount } from '../../tools/cluster/raft.ts';
-import { needBundledEtcd } from '../../tools/need.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AnyJson } from '../../tools/cluster/api.ts';
+import { until } from '../../tools/cluster/node.ts';
+import { must, needBundledEtcd } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
 import { type Load, load, type Served } from './load.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
 import { type Peer, Server, type ServerOptions } from './server.ts';
 import { secondsOf } from './turns.ts';
-import { atRest, watchCpu } from './usage.ts';
+import { atRest, memoryOf, watchCpu } from './usage.ts';
 
 const NODES = 3;
-const JOIN_MS_MAX = 1_800_000;
 const REST_MS_MAX = 10_000;
+const AUTOPILOT = 'sys/storage/raft/autopilot';
+/** With the defaults, a join and a restart would mostly measure autopilot's timers. */
+const QUICK_AUTOPILOT = 'autopilot_reconcile_interval = "1s"\nautopilot_update_interval = "1s"';
 
 export function raftOptions(run: Run, peer?: Peer): ServerOptions {
-  return { cores: run.cores.two, ...(peer ? { peer } : { env: { HOLDFAST_ETCD: needBundledEtcd() } }) };
+  const env = { HOLDFAST_ETCD: needBundledEtcd() };
+  return { cores: run.cores.two, storageConfig: QUICK_AUTOPILOT, env, ...(peer && { peer }) };
 }
 
 export class RaftCluster {
   readonly #run: Run;
   readonly servers: readonly Server[];
 
-  private constructor(run: Run, servers: readonly Server[]) {
+  constructor(run: Run, servers: readonly Server[]) {
     this.#run = run;
     this.servers = servers;
   }
 
-  /** Joins two new nodes to `first`, which serves, and waits until all three vote. */
+  /** Joins two new nodes to `first`, which serves, and waits until all three are healthy voters. */
   static async around(run: Run, first: Server, options: ServerOptions): Promise<RaftCluster> {
+    await first.client.call('POST', `${AUTOPILOT}/configuration`, { server_stabilization_time: '1s' });
     const servers = [first];
     const join = {
       leader_api_addr: first.node.address,
@@ -42,49 +47,120 @@ export class RaftCluster {
       await server.client.call('POST', 'sys/storage/raft/join', join);
       await server.unseal();
       servers.push(server);
-      await hasVoters(first, servers.length);
     }
-    return new RaftCluster(run, servers);
+    const cluster = new RaftCluster(run, servers);
+    await cluster.healthy();
+    return cluster;
   }
 
+  /** Also of a DR secondary. */
   active(): Promise<Server> {
-    return activeOf(this.servers);
+    return until('a node is active', async () => {
+      for (const server of this.servers)
+        if (server.node.running && (await ask(server, 'sys/leader'))?.is_self) return server;
+      return undefined;
+    });
+  }
+
+  async standby(): Promise<Server> {
+    const active = await this.active();
+    const standby = this.servers.find((server) => server !== active);
+    if (standby === undefined) throw new Error('the cluster has no standby node');
+    return standby;
+  }
+
+  /** Waits until autopilot calls every node a healthy voter. */
+  healthy(): Promise<void> {
+    return poll(async () => {
+      const known = (await ask(await this.active(), `${AUTOPILOT}/state`))?.data?.servers ?? {};
+      return this.servers.every(({ node: { name } }) => {
+        return known[name]?.healthy && ['leader', 'voter'].includes(known[name].status);
+      });
+    });
+  }
+
+  async atRest(): Promise<void> {
+    await Promise.all(this.servers.map(({ node: { pid } }) => pid && atRest(pid, REST_MS_MAX)));
   }
 
   /** Load on `on`, by default the active node. The CPU time is that of all nodes. */
   async load(asked: Load, on?: Server): Promise<Served> {
     const spent = watchCpu(...this.servers.map(({ pid }) => pid));
-    const served = await load(this.#run, on ?? (await this.active()), asked);
+    const served = await load(this.#run, on ?? (await this.active()), {
+      cores: this.#run.cores.two,
+      ...asked,
+    });
     for (const server of this.servers) server.dropAuditLines();
     return { ...served, cpuUs: spent(served.count) };
+  }
+
+  /** Anonymous memory with that of etcd, and the size of a data directory. */
+  async footprint(): Promise<Record<'activeMb' | 'meanMb' | 'diskMb', number>> {
+    const mean = (of: (server: Server) => number): number =>
+      this.servers.reduce((sum, server) => sum + of(server), 0) / this.servers.length;
+    // A file may vanish while du counts, which it reports with its exit status.
+    const diskBytes = (folder: string) => Number(must('sh', ['-c', 'du -sB1 "$0" | cut -f1', folder]));
+    return {
+      activeMb: memoryOf((await this.active()).pid).anonymousMb,
+      meanMb: mean(({ pid }) => memoryOf(pid).anonymousMb),
+      diskMb: mean(({ node }) => diskBytes(node.dataFolder) / 1e6),
+    };
+  }
+
+  /** Seconds from the start of a standby node that was killed and has missed a write, until it is healthy. */
+  async restart(): Promise<number> {
+    const standby = await this.standby();
+    await standby.node.stop('SIGKILL');
+    await this.#write();
+    return this.bringBack(standby, () => standby.open());
   }
 
   /** Seconds from kill -9 of the active node to the next acknowledged write. The node is started again afterwards. */
   async takeOver(): Promise<number> {
     const lost = await this.active();
-    const { token } = lost.keys;
-    const others = this.servers.filter((server) => server !== lost);
     const seconds = await secondsOf(async () => {
       await lost.node.stop('SIGKILL');
-      const active = await this.active();
-      await until('a write is acknowledged', async () => {
-        return (await active.node.call('POST', secretPath(0), SECRET_BODY, { token })).status === 200;
-      });
+      await this.#write();
     });
-    await lost.open();
-    // A node reports standby while its member still loads a large database, and the next kill would then cost the quorum.
-    const isBack = async () => {
-      const { json } = await lost.node.call('GET', 'sys/storage/raft/autopilot/state', undefined, { token });
-      return json.data?.healthy === true && json.data.failure_tolerance === 1;
-    };
-    await until('the killed node is a healthy voter', isBack, JOIN_MS_MAX);
-    for (const { pid } of [lost, ...others]) await atRest(pid, REST_MS_MAX);
+    await this.bringBack(lost, () => lost.open());
     return seconds;
+  }
+
+  /** Seconds from `resume` until `server` is unsealed, has applied what was committed before, and is healthy. */
+  async bringBack(server: Server, resume: () => Promise<void>): Promise<number> {
+    const committed = await committedIndex(await this.active());
+    const seconds = await secondsOf(async () => {
+      await resume();
+      await poll(() => hasApplied(server, committed));
+      await this.healthy();
+    });
+    await this.atRest();
+    return seconds;
+  }
+
+  async #write(): Promise<void> {
+    await until('a write is acknowledged', async () =>
+      (await this.active()).client.call('POST', secretPath(0), SECRET_BODY).catch(() => undefined),
+    );
   }
 }
 
-/** Over a kept connection: a TLS handshake for each poll would slow a conversion down. */
-async function hasVoters({ client }: Server, count: number): Promise<void> {
-  const voters = () => client.json('GET', 'sys/storage/raft/configuration').then(voterCount, () => undefined);
-  await until(`${count} nodes vote`, async () => (await voters()) === count, JOIN_MS_MAX);
+export async function committedIndex({ client }: Server): Promise<number> {
+  return (await client.json('GET', 'sys/leader')).raft_committed_index;
+}
+
+export async function hasApplied(server: Server, index: number): Promise<boolean> {
+  const leader = await ask(server, 'sys/leader');
+  return Boolean(leader?.leader_address) && leader.raft_applied_index >= index;
+}
+
+/** Over a kept connection: a TLS handshake for each question would slow the node down. */
+function ask({ client }: Server, path: string): Promise<AnyJson> {
+  return client.json('GET', path).catch(() => undefined);
+}
+
+/** Asks more rarely as time passes. `--limit` ends a wait that would last for ever. */
+export async function poll(holds: () => Promise<boolean>): Promise<void> {
+  const begun = performance.now();
+  while (!(await holds())) await sleep(25 + (performance.now() - begun) / 100);
 }

@@ -13,7 +13,10 @@ export type Keys = { readonly share: string; readonly token: string };
 
 export type Peer = { readonly name: string; readonly program: string; readonly native: boolean };
 
-export type ServerOptions = Pick<NodeOptions, 'storage' | 'dataFolder' | 'ui' | 'extraConfig'> & {
+export type ServerOptions = Pick<
+  NodeOptions,
+  'storage' | 'storageConfig' | 'dataFolder' | 'ui' | 'extraConfig'
+> & {
   /** The server's core by default. */
   readonly cores?: string;
   readonly peer?: Peer;

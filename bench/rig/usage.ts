@@ -33,6 +33,14 @@ export function watchCpu(...pids: readonly number[]): (count: number) => number 
   return (count) => ((spentMs() - before) * 1000) / count;
 }
 
+/** Bytes that it has caused to be sent to a disk so far. */
+export function writtenBytes(pid: number): number {
+  return familyOf(pid).reduce(
+    (sum, one) => sum + Number(/^write_bytes: (\d+)/m.exec(told(one, 'io'))?.[1] ?? 0),
+    0,
+  );
+}
+
 export function memoryOf(pid: number): Memory {
   const texts = familyOf(pid).map((one) => told(one, 'status'));
   const mb = (line: RegExp): number =>

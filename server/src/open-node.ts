@@ -7,8 +7,9 @@ import {
   type ClusterNodeDeps,
   createClusterNode,
 } from '@holdfast/core/cluster/cluster-node';
+import { sharedStorage } from '@holdfast/core/cluster/storage';
 import type { Leaser } from '@holdfast/core/ha/lease';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { RowEngine } from '@holdfast/core/storage/engine';
 
 export type OpenNode = {
   readonly vault: ClusterNode;
@@ -18,7 +19,7 @@ export type OpenNode = {
 
 /** A storage that several nodes share. */
 export type SharedStorage = {
-  readonly engine: StorageEngine;
+  readonly engine: RowEngine;
   readonly leaser: Leaser;
   /** `ha_enabled` is off. */
   readonly alone: boolean;
@@ -37,7 +38,15 @@ export async function openNode(
   const { apiAddress, clusterAddress, apiLevel: version } = vault.config;
   const info = { id: uuid(env.entropy), hostname: hostname(), apiAddress, clusterAddress, version };
   try {
-    const node = await createClusterNode({ env, engine, leaser, info, vault, alone, askVersion });
+    const node = await createClusterNode({
+      env,
+      storage: sharedStorage(engine, env),
+      leaser,
+      info,
+      vault,
+      alone,
+      askVersion,
+    });
     return {
       vault: node,
       async close() {

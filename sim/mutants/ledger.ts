@@ -19,22 +19,22 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-in-a-second-commit',
     file: 'ledger/journal.ts',
-    find: 'await this.commit(writes, this.#needOf(draft));',
+    find: 'await persist(writes, content, this.#needOf(draft));',
     replace: 'await this.commit(writes.slice(0, -1));\n    await this.commit(writes.slice(-1));',
     breaks: 'the WAL entry and the head are committed separately',
   },
   {
     name: 'index-row-forgotten',
     file: 'ledger/content.ts',
-    find: 'this.row(rows.indexRow(keyClass, toHex(keyHash)),',
-    replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(rows.indexRow(keyClass, toHex(keyHash)),',
+    find: 'this.row(indexRow.key,',
+    replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(indexRow.key,',
     breaks: 'a sync index row is occasionally not written',
   },
   {
     name: 'deleted-index-row-stays',
     file: 'ledger/content.ts',
-    find: 'this.row(rows.indexRow(keyClass, toHex(keyHash)),',
-    replace: 'valueHash && this.row(rows.indexRow(keyClass, toHex(keyHash)),',
+    find: 'this.row(indexRow.key,',
+    replace: 'valueHash && this.row(indexRow.key,',
     breaks: 'the sync index keeps deleted entries',
   },
   {
@@ -53,7 +53,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'index-is-read-wrongly',
-    file: 'ledger/read-index.ts',
+    file: 'ledger/index-rows.ts',
     find: '{ shared: shared.trie, local: local.trie }',
     replace: '{ shared: shared.trie, local: shared.trie }',
     breaks: 'the sync index loaded after startup differs from the stored one',
@@ -79,7 +79,13 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     file: 'ledger/generations.ts',
     find: 'const live = [...this.#live].map(',
     replace: 'const live = [...this.#live].filter((generation) => generation === this.#last).map(',
-    also: [{ file: 'ledger/generations.ts', find: 'if (this.#live.has(generation)) continue;', replace: '' }],
+    also: [
+      {
+        file: 'ledger/generations.ts',
+        find: 'if (this.#live.has(generation) || this.isPinned(generation)) continue;',
+        replace: '',
+      },
+    ],
     breaks: 'cleanup deletes the current generation while the next one is being built',
   },
   {
@@ -122,10 +128,10 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-before-the-disk',
     file: 'ledger/journal.ts',
-    find: `    await this.commit(writes, this.#needOf(draft));
+    find: `    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs'`,
     replace: `    this.#content = content;
-    await this.commit(writes, this.#needOf(draft));
+    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs'`,
     breaks: 'a WAL entry is announced before it is durable',
     profile: 'contention',
@@ -192,7 +198,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reindex-repairs-nothing',
-    file: 'ledger/index-rows.ts',
+    file: 'ledger/rewrite-rows.ts',
     find: '    await journal.commit(items.map(writeOf));',
     replace: '',
     breaks: 'a reindex leaves a corrupt index row',
@@ -201,7 +207,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'damage-is-not-repaired',
     file: 'ledger/heal.ts',
-    find: 'if (draft.keys.size > 0) await journal.write(draft);',
+    find: "if (draft.keys.size > 0) await journal.write(draft, 'new', journal.locally);",
     replace: '',
     breaks: 'a damaged entry stays although an intact copy was fetched',
     profile: 'rot-on-primary',

@@ -44,8 +44,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lost-records-are-not-put-back',
-    file: 'ledger/open.ts',
-    find: 'if (missing.length > 0) await this.apply(missing);',
+    file: 'ledger/shared-ledger.ts',
+    find: 'if (missing.length > 0) await this.parts.apply(missing);',
     replace: '',
     breaks: 'a node does not replay the WAL entries that the database lost',
     profile: 'database-failover',

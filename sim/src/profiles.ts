@@ -22,6 +22,16 @@ import {
   until,
   updatePrimary,
 } from './actors/operator.ts';
+import { crashInitialSync, crashRestore } from './actors/raft/sites.ts';
+import {
+  type Crashed,
+  crashAtSteps,
+  crashWorldsOf,
+  fallBehind,
+  interruptAppends,
+  spreadDamage,
+  troubleLedgers,
+} from './actors/raft/stories.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
 import { troubleSeals } from './actors/seals.ts';
 import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
@@ -80,6 +90,25 @@ const NODE_TROUBLES: NodeTroubles = {
   slow: 1,
   'late-clock': 1,
 };
+const RAFT: Partial<Scenario> = { ...NODES, store: 'raft' };
+const LEDGERS: Partial<Scenario> = { ...RAFT, ledgersOnly: true, audit: false, readDelayChance: 0.02 };
+const SHORT_LOG: Partial<Scenario> = { ...LEDGERS, raftLogBytesMax: 40_000 };
+const RAFT_TROUBLES: NodeTroubles = {
+  ...NODE_TROUBLES,
+  'late-clock': 0,
+  election: 3,
+  'no-quorum': 1,
+  'lagging-member': 3,
+  'read-only': 1,
+  compaction: 1,
+  isolated: 4,
+  'node-power-loss': 4,
+  'site-power-loss': 3,
+  'lost-disk': 3,
+  'full-disk': 4,
+  'slow-syncs': 3,
+  replaced: 4,
+};
 
 const GUIDED: Partial<Scenario> = {
   ...QUIET,
@@ -125,6 +154,16 @@ function crashedAtEveryStep(verb: Workflow): Profile {
   };
 }
 
+function crashedLedgers(kind: Crashed, what: string): Profile {
+  const worlds = crashWorldsOf(kind);
+  return {
+    about: `one Raft node or all lose power during ${what}: ${worlds} seeds in a row try every step`,
+    scenario: { ...LEDGERS, clients: kind === 'large' ? 0 : 1, thinkMs: 500, raftLogBytesMax: 64_000_000 },
+    worlds,
+    story: (world, random) => crashAtSteps(world, random, kind),
+  };
+}
+
 async function troubleEtcd(world: World, random: Random): Promise<void> {
   for (let i = 0; i < 3; i++) void runRegister(world, i);
   const troubles = {
@@ -140,7 +179,8 @@ async function troubleEtcd(world: World, random: Random): Promise<void> {
 
 async function troublePair(world: World, random: Random): Promise<void> {
   const [a, b] = two(world);
-  const troubled = troubleNodes(world, random, NODE_TROUBLES, random.between(10_000, 20_000));
+  const troubles = world.scenario.store === 'raft' ? RAFT_TROUBLES : NODE_TROUBLES;
+  const troubled = troubleNodes(world, random, troubles, random.between(10_000, 20_000));
   await world.scheduler.sleep(random.between(1000, 8000));
   if (random.chance(0.5)) await demote(world, a);
   await promote(world, b);
@@ -1050,6 +1090,69 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     scenario: { ...NODES, standbyReads: true, clusters: 2, nodes: 2 },
     worlds: FEW_WORLDS,
     story: troublePair,
+  },
+  'raft-ledgers': {
+    about:
+      'three Raft members without vaults: faults of nodes, disks and etcd during writes, swaps, repairs and purges',
+    scenario: LEDGERS,
+    worlds: 60,
+    story: (world, random) => troubleLedgers(world, random, { ...RAFT_TROUBLES, 'flipped-bits': 5 }),
+  },
+  'raft-behind': {
+    about: 'Raft members fall behind a short log and a swap, stay sealed, are removed and join',
+    scenario: SHORT_LOG,
+    worlds: FEW_WORLDS,
+    story: fallBehind,
+  },
+  'raft-appends': {
+    about: 'the active Raft node has a full disk, or is cut off, between an append and its answer',
+    scenario: LEDGERS,
+    worlds: FEW_WORLDS,
+    story: interruptAppends,
+  },
+  'raft-damage': {
+    about: 'a Raft member with flipped bits is asked for a copy, and is reindexed',
+    scenario: SHORT_LOG,
+    worlds: FEW_WORLDS,
+    story: spreadDamage,
+  },
+  'raft-swap': crashedLedgers('swap', 'the swap of a restore or an initial sync'),
+  'raft-repair': crashedLedgers('repair', 'a repair'),
+  'raft-large': crashedLedgers('large', 'a commit of several parts'),
+  raft: {
+    about: 'three Raft nodes with vaults, the lease and standby reads, under faults of nodes, disks and etcd',
+    scenario: { ...RAFT, standbyReads: true, thinkMs: 300 },
+    worlds: FEW_WORLDS,
+    async story(world, random) {
+      for (let i = 0; i < 2; i++) void runRegister(world, i);
+      await troubleNodes(world, random, RAFT_TROUBLES, random.between(10_000, 20_000));
+    },
+  },
+  'raft-dr': {
+    about: 'synchronous DR between two such clusters, which change places meanwhile',
+    scenario: { ...RAFT, clusters: 2, thinkMs: 300, safety: { durability: 1, durabilityTimeoutMs: 1000 } },
+    worlds: FEW_WORLDS,
+    async story(world, random) {
+      // The secondary gets a backlog.
+      for (const isUp of [false, true]) {
+        cut(world, ...two(world), isUp);
+        world.network.reset('a', 'b');
+        await world.scheduler.sleep(2000);
+      }
+      await troublePair(world, random);
+    },
+  },
+  'raft-initial-sync': {
+    about: 'nodes of a new DR secondary with Raft storage lose power at a random step of its initial sync',
+    scenario: { ...RAFT, clusters: 2, clients: 1, thinkMs: 500 },
+    worlds: FEW_WORLDS,
+    story: crashInitialSync,
+  },
+  'raft-restore': {
+    about: 'Raft nodes lose power at a random step of the restore of a snapshot',
+    scenario: { ...RAFT, clients: 1, thinkMs: 500 },
+    worlds: FEW_WORLDS,
+    story: crashRestore,
   },
   seals: {
     about: 'each cluster has its own seal: key services fail, rotate and are lost, and seals are migrated',

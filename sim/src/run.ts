@@ -2,15 +2,16 @@
 
 import { runBorrower } from './actors/borrower.ts';
 import { runClient } from './actors/client.ts';
-import { startFaults } from './actors/faults.ts';
+import { heal, startFaults } from './actors/faults.ts';
 import { runKeyUser } from './actors/keys.ts';
 import { settleSet } from './actors/performance/settle.ts';
 import { playSet } from './actors/performance/story.ts';
+import { loseAll } from './actors/raft/stories.ts';
 import { settle } from './actors/settle.ts';
 import { runTenant } from './actors/tenant/tenant.ts';
-import { INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
+import { INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
 import { R30 } from './checkers/r30-no-nonce-is-used-twice.ts';
-import { runStory } from './profiles.ts';
+import { PROFILES, runStory } from './profiles.ts';
 import { Environment, type Violation } from './world/environment.ts';
 import { PerformanceSet } from './world/performance-set.ts';
 import type { Scenario } from './world/scenario.ts';
@@ -56,7 +57,7 @@ export async function runScenario(scenario: Scenario, show?: (line: string) => v
   let crashed: unknown;
   const plot = await (scenario.regions
     ? performancePlot(environment, scenario.regions)
-    : drPlot(environment));
+    : (scenario.ledgersOnly ? ledgerPlot : drPlot)(environment));
   const live = async () => {
     await Promise.all(machines.map((machine) => machine.boot()));
     await plot.play();
@@ -71,7 +72,7 @@ export async function runScenario(scenario: Scenario, show?: (line: string) => v
     environment.phase = 'cold-restart';
     for (const machine of machines) machine.crash(false);
     await Promise.all(machines.map((machine) => machine.boot()));
-    await scheduler.sleep(scenario.borrows ? LEASES_MS_MAX : 8_000);
+    if (!scenario.ledgersOnly) await scheduler.sleep(scenario.borrows ? LEASES_MS_MAX : 8_000);
     await plot.endPhase();
   };
   let over = false;
@@ -115,7 +116,7 @@ async function drPlot(environment: Environment): Promise<Plot> {
   const { scenario } = environment;
   const world = new World(environment, ['a', 'b', 'c', 'd'].slice(0, scenario.clusters));
   await world.build();
-  world.watch(INVARIANTS);
+  world.watch([...INVARIANTS, ...RAFT_INVARIANTS]);
   const clients = () => {
     for (let i = 0; i < scenario.clients; i++) void runClient(world, i);
     for (let i = 0; i < (scenario.tenants ?? 0); i++) void runTenant(world, i);
@@ -126,6 +127,21 @@ async function drPlot(environment: Environment): Promise<Plot> {
     worlds: [world],
     play: () => runStory(world, { clients, faults: () => startFaults(world) }),
     settle: async () => (await settle(world)) !== undefined,
+    endPhase: () => world.endPhase(),
+  };
+}
+
+async function ledgerPlot(environment: Environment): Promise<Plot> {
+  const world = new World(environment, ['a']);
+  await world.build();
+  world.watch(RAFT_INVARIANTS);
+  return {
+    worlds: [world],
+    async play() {
+      await PROFILES[world.scenario.profile]?.story?.(world, world.random('story'));
+      loseAll(world);
+    },
+    settle: () => heal(world).then(() => true),
     endPhase: () => world.endPhase(),
   };
 }

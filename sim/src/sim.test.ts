@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
+import { INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
 import { MUTANTS } from './mutants/all.ts';
 import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
 import { knownKills } from './mutants/kill.ts';
@@ -14,7 +14,7 @@ import { runScenario } from './run.ts';
 import { keptSeeds } from './seeds.ts';
 import type { Scenario } from './world/scenario.ts';
 
-const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS];
+const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS, ...RAFT_INVARIANTS];
 
 /** The hash of its trace. */
 async function mustHold(scenario: Scenario): Promise<string> {
@@ -83,9 +83,9 @@ test('four clusters with both kinds of link forward writes and converge, and sta
   }
 });
 
-test('every invariant from R1 to R45 is watched', () => {
+test('every invariant from R1 to R48 is watched', () => {
   const watched = ALL_INVARIANTS.map(({ id }) => id);
-  const expected = Array.from({ length: 45 }, (_, i) => `R${i + 1}`);
+  const expected = Array.from({ length: 48 }, (_, i) => `R${i + 1}`);
   assert.deepEqual(watched, expected);
 });
 

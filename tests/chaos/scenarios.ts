@@ -22,7 +22,7 @@ import {
 } from './scenarios/flood.ts';
 import { hostsScenario } from './scenarios/hosts.ts';
 import { killScenario } from './scenarios/kill.ts';
-import { nodesScenario, raftDebianScenario, raftScenario } from './scenarios/nodes.ts';
+import { nodesScenario, raftDebianScenario, raftPowerScenario, raftScenario } from './scenarios/nodes.ts';
 import {
   clientPartitionScenario,
   partitionScenario,
@@ -39,6 +39,7 @@ export const SCENARIOS: readonly Scenario[] = [
   nodesScenario,
   raftScenario,
   raftDebianScenario,
+  raftPowerScenario,
   killScenario,
   switchoverScenario,
   failoverScenario,

@@ -26,12 +26,19 @@ export type Trace = {
   readonly given?: number;
 };
 
-type Call = { readonly name: string; readonly args: string; readonly begun: number };
+/** `open` has the descriptors of the calling process. */
+type Call = {
+  readonly name: string;
+  readonly args: string;
+  readonly begun: number;
+  readonly open: Map<number, Open>;
+};
 
 type Open = { readonly file: number | 'folder'; readonly append: boolean; position: number };
 
 const LINE = /^(?:\[pid\s+)?(\d+)\]?\s+(\d+\.\d+) (.*)$/;
 const ENTRY = /^(\w+)\((.*)$/s;
+const CLONE = /^(?:<\.\.\. )?(?:clone3?|v?fork)\b/;
 const RESUMED = /^<\.\.\. (\w+) resumed>(.*)$/s;
 
 function decodeBytes(escaped: string): Buffer {
@@ -47,12 +54,39 @@ function firstNumber(args: string): number {
   return Number.parseInt(args, 10);
 }
 
+function sizeAfter({ name, args }: Call, before: number): number {
+  const [, size = 0, offset = 0, length = 0] = args.split(',').map(firstNumber);
+  if (name === 'ftruncate') return size;
+  return args.includes('KEEP_SIZE') ? before : Math.max(before, offset + length);
+}
+
+/** A child process, such as etcd, has descriptors of its own. Its first calls may be traced before the one that creates it ends. */
+function descriptorsIn(lines: readonly string[]): (thread: string) => Map<number, Open> {
+  const shares = new Map<string, boolean>();
+  const parents = new Map<string, string>();
+  const tables = new Map<string, Map<number, Open>>();
+  for (const line of lines) {
+    const [, thread = '', , rest = ''] = LINE.exec(line) ?? [];
+    if (!CLONE.test(rest)) continue;
+    if (!RESUMED.test(rest)) shares.set(thread, rest.includes('CLONE_FILES'));
+    const child = /= (\d+)$/.exec(rest)?.[1];
+    if (child === undefined) continue;
+    if (shares.get(thread)) parents.set(child, thread);
+    else tables.set(child, new Map());
+  }
+  const first = new Map<number, Open>();
+  const tableOf = (thread: string | undefined): Map<number, Open> =>
+    thread === undefined ? first : (tables.get(thread) ?? tableOf(parents.get(thread)));
+  return tableOf;
+}
+
 class Reader {
   readonly events: DiskEvent[] = [];
   readonly paths: string[] = [];
   readonly #folder: string;
   readonly #pending = new Map<string, Call>();
-  readonly #open = new Map<number, Open>();
+  /** By thread. Those of a process share one. */
+  #descriptors: (thread: string) => Map<number, Open> = () => new Map();
   readonly #fileOf = new Map<string, number>();
   readonly #sizes: number[] = [];
 
@@ -68,9 +102,9 @@ class Reader {
     this.events.push({ kind: 'sync', file, begun: this.events.length, time: 0 });
   }
 
-  beginProcess(): void {
+  beginProcess(lines: readonly string[]): void {
     this.#pending.clear();
-    this.#open.clear();
+    this.#descriptors = descriptorsIn(lines);
   }
 
   line(text: string): void {
@@ -87,7 +121,12 @@ class Reader {
     }
     const entry = ENTRY.exec(rest);
     if (entry === null) return;
-    const call = { name: entry[1] ?? '', args: entry[2] ?? '', begun: this.events.length };
+    const call = {
+      name: entry[1] ?? '',
+      args: entry[2] ?? '',
+      begun: this.events.length,
+      open: this.#descriptors(pid),
+    };
     if (rest.endsWith('<unfinished ...>')) {
       this.#pending.set(pid, { ...call, args: call.args.slice(0, -'<unfinished ...>'.length) });
     } else this.#done(call, time);
@@ -103,7 +142,7 @@ class Reader {
         this.#opened(call, result, time);
         return;
       case 'close':
-        this.#open.delete(firstNumber(call.args));
+        call.open.delete(firstNumber(call.args));
         return;
       case 'write':
       case 'pwrite64':
@@ -111,14 +150,20 @@ class Reader {
         return;
       case 'fsync':
       case 'fdatasync': {
-        const open = this.#open.get(firstNumber(call.args));
+        const open = call.open.get(firstNumber(call.args));
         if (open !== undefined) this.events.push({ kind: 'sync', file: open.file, begun: call.begun, time });
         return;
       }
+      case 'lseek': {
+        const open = call.open.get(firstNumber(call.args));
+        if (open !== undefined) open.position = result;
+        return;
+      }
+      case 'fallocate':
       case 'ftruncate': {
-        const open = this.#open.get(firstNumber(call.args));
+        const open = call.open.get(firstNumber(call.args));
         if (open === undefined || open.file === 'folder') return;
-        const size = Number.parseInt(call.args.split(',')[1] ?? '', 10);
+        const size = sizeAfter(call, this.#sizes[open.file] ?? 0);
         this.#sizes[open.file] = size;
         this.events.push({ kind: 'truncate', file: open.file, size, time });
         return;
@@ -149,10 +194,10 @@ class Reader {
 
   #opened(call: Call, fd: number, time: number): void {
     const path = this.#below(strings(call.args)[0]);
-    this.#open.delete(fd);
+    call.open.delete(fd);
     if (path === undefined) return;
     if (call.args.includes('O_DIRECTORY') || path === '') {
-      this.#open.set(fd, { file: 'folder', append: false, position: 0 });
+      call.open.set(fd, { file: 'folder', append: false, position: 0 });
       return;
     }
     let file = this.#fileOf.get(path);
@@ -160,7 +205,7 @@ class Reader {
       if (!call.args.includes('O_CREAT') && call.name !== 'creat') {
         // LevelDB opens its folder by name to sync it.
         if (!/\.(?:log|ldb|sst|dbtmp)$|CURRENT|MANIFEST|LOCK|LOG/.test(path)) {
-          this.#open.set(fd, { file: 'folder', append: false, position: 0 });
+          call.open.set(fd, { file: 'folder', append: false, position: 0 });
         }
         return;
       }
@@ -170,7 +215,7 @@ class Reader {
       this.#sizes[file] = 0;
       this.events.push({ kind: 'truncate', file, size: 0, time });
     }
-    this.#open.set(fd, { file, append: call.args.includes('O_APPEND'), position: 0 });
+    call.open.set(fd, { file, append: call.args.includes('O_APPEND'), position: 0 });
   }
 
   #create(path: string, time: number): number {
@@ -182,7 +227,7 @@ class Reader {
   }
 
   #written(call: Call, count: number, time: number): void {
-    const open = this.#open.get(firstNumber(call.args));
+    const open = call.open.get(firstNumber(call.args));
     if (open === undefined || open.file === 'folder') return;
     const bytes = (strings(call.args)[0] ?? Buffer.alloc(0)).subarray(0, count);
     if (bytes.length !== count)
@@ -218,7 +263,7 @@ export function moveNames(names: Map<string, number>, from: string, to: string):
 
 /** Reads the lines of one process after the other; `folder` is the absolute path whose files matter. */
 export function readTrace(
-  runs: readonly Iterable<string>[],
+  runs: readonly (readonly string[])[],
   folder: string,
   files: ReadonlyMap<string, Buffer> = new Map(),
 ): Trace {
@@ -226,7 +271,7 @@ export function readTrace(
   for (const [path, bytes] of files) reader.give(path, bytes);
   const given = reader.events.length;
   for (const lines of runs) {
-    reader.beginProcess();
+    reader.beginProcess(lines);
     for (const line of lines) reader.line(line);
   }
   return { events: reader.events, paths: reader.paths, given };

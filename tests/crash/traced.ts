@@ -10,10 +10,11 @@ import { withoutCut } from './disk.ts';
 import { readTrace, type Trace } from './trace.ts';
 
 const TRACED =
-  'open,openat,creat,write,pwrite64,fsync,fdatasync,rename,renameat,renameat2,unlink,unlinkat,ftruncate,close';
+  'open,openat,creat,write,pwrite64,fsync,fdatasync,rename,renameat,renameat2,unlink,unlinkat,ftruncate,fallocate,lseek,close,clone,clone3,?fork,?vfork';
 /** Longest single write of the engine; strace cuts strings beyond it, which the reader reports. */
 const STRING_BYTES_MAX = 4 * 1024 * 1024;
-const LAST_LINE_BYTES = 200;
+/** The threads of a child process may end after the server. */
+const LAST_LINES_BYTES = 16_384;
 
 /** The WAL has small segments on a disk of this size, so that a short run ends several. */
 export const DISK_MIB = 512;
@@ -40,8 +41,23 @@ export class Tracer {
 
   /** Ends the traced process. It may be started again. */
   async stop(node: ClusterNode, signal: NodeJS.Signals): Promise<void> {
-    const end = new RegExp(`^${node.pid} +\\d+\\.\\d+ \\+\\+\\+ (?:exited|killed)`, 'm');
+    const { pid } = node;
     await node.stop(signal);
+    await this.ended(pid);
+  }
+
+  /** Waits until SIGSTOP has reached every thread of `pids`. Then no call is under way. */
+  async stopped(pids: readonly number[]): Promise<void> {
+    await until('the traced processes have stopped', async () => {
+      const found = readFileSync(this.#output, 'latin1').matchAll(/^(\d+) +[\d.]+ --- stopped by SIGSTOP/gm);
+      const threads = new Set(Array.from(found, ([, thread]) => thread));
+      return pids.every((pid) => readdirSync(`/proc/${pid}/task`).every((thread) => threads.has(thread)));
+    });
+  }
+
+  /** Takes the trace of a process that has ended. */
+  async ended(pid: number | undefined): Promise<void> {
+    const end = new RegExp(`^${pid} +\\d+\\.\\d+ \\+\\+\\+ (?:exited|killed)`, 'm');
     await until('strace has written all', async () => end.test(await lastBytes(this.#output)));
     const lines: string[] = [];
     for await (const line of createInterface({ input: createReadStream(this.#output, 'latin1') }))
@@ -63,7 +79,7 @@ export class Tracer {
   }
 }
 
-function filesIn(folder: string): ReadonlyMap<string, Buffer> {
+export function filesIn(folder: string): ReadonlyMap<string, Buffer> {
   const entries = existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
   const paths = entries
     .filter((entry) => entry.isFile())
@@ -74,7 +90,7 @@ function filesIn(folder: string): ReadonlyMap<string, Buffer> {
 async function lastBytes(path: string): Promise<string> {
   await using file = await open(path);
   const { size } = await file.stat();
-  const buffer = Buffer.alloc(Math.min(size, LAST_LINE_BYTES));
+  const buffer = Buffer.alloc(Math.min(size, LAST_LINES_BYTES));
   await file.read(buffer, 0, buffer.length, size - buffer.length);
   return buffer.toString('latin1');
 }

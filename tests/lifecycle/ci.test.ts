@@ -13,7 +13,7 @@ const RUNS: readonly Run[] = [
     'raft-dr',
     58,
     1000,
-    'rotate:35,step-down:52,snapshot:6,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,follow:46',
+    'rotate:35,step-down:52,snapshot:6,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46',
   ),
   run(
     'single',

@@ -10,7 +10,7 @@ import { Site } from '../acceptance/site.ts';
 
 const WAIT_MS_MAX = 90_000;
 const POLL_MS = 125;
-/** No step damages a disk, so a warning of damage is a failure even if the server repairs it. */
+/** Unless a step explains it, a warning of damage is a failure even if the server repairs it. */
 const ALARM = /\[ERROR\]|\[WARN\].*(?:damaged|corrupt|being rebuilt)/;
 
 /** Repeats `attempt` until it no longer throws, and fails with its last error. */

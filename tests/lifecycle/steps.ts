@@ -2,6 +2,7 @@
 import type { Step } from './step.ts';
 import { backup } from './steps/backup.ts';
 import { changeFilter } from './steps/change-filter.ts';
+import { damageMember } from './steps/damage-member.ts';
 import { failover } from './steps/failover.ts';
 import { follow } from './steps/follow.ts';
 import { hungTenant } from './steps/hung-tenant.ts';
@@ -28,6 +29,7 @@ export const STEPS: readonly Step[] = [
   join,
   remove,
   replaceDisk,
+  damageMember,
   stepDown,
   restartOne,
   restartAll,

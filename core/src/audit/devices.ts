@@ -439,6 +439,7 @@ class Broker implements AuditBroker {
         ...hashingOf(this.#deps.env.crypto, entry.salt),
         headers: this.#headers,
         tokens: new RecentlyUsed(AUDIT_TOKENS_BYTES_MAX),
+        mounts: new WeakMap(),
       },
       device: undefined,
       opening: undefined,

@@ -29,7 +29,10 @@ export type LineStyle = LineOptions &
     readonly headers: AuditedHeaders;
     /** By token id, weighed in bytes. It ends with the device, so at a seal too. */
     readonly tokens?: RecentlyUsed<TokenMembers>;
+    readonly mounts?: WeakMap<MountEntry, MountMembers>;
   };
+
+type MountMembers = Readonly<Record<'request' | 'response', string>>;
 
 /** The members of a line that follow from the caller's token alone. */
 type TokenMembers = { readonly token: TokenEntry } & Readonly<
@@ -121,7 +124,7 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
   const asked =
     (known?.clientId ?? '') +
     member('operation', record.operation ?? request.operation) +
-    mountMembers(mount, 'mount_running_version') +
+    mountMembers(mount, style).request +
     (isCallers ? known.clientToken : member('client_token', secret(request.token, style))) +
     (known?.clientTokenAccessor ?? '') +
     jsonMember('namespace', request.namespace ? JSON.stringify(request.namespace) : '{"id":"root"}') +
@@ -235,18 +238,24 @@ function requestUri(path: string): string {
 }
 
 /** Vault has the version under one name in requests and under another in responses. */
-function mountMembers(
-  mount: MountEntry | undefined,
-  version: 'mount_running_version' | 'mount_running_plugin_version',
-): string {
-  if (mount === undefined) return '';
-  return (
-    member('mount_point', mountRequestPath(mount)) +
-    member('mount_type', mount.type) +
-    member('mount_accessor', mount.accessor) +
-    member(version, mount.runningVersion) +
-    member('mount_class', mount.table === 'auth' ? 'auth' : 'secret')
-  );
+function mountMembers(mount: MountEntry | undefined, { mounts }: LineStyle): MountMembers {
+  if (mount === undefined) return { request: '', response: '' };
+  const known = mounts?.get(mount);
+  if (known !== undefined) return known;
+  const members = (version: string): string =>
+    [
+      member('mount_point', mountRequestPath(mount)),
+      member('mount_type', mount.type),
+      member('mount_accessor', mount.accessor),
+      member(version, mount.runningVersion),
+      member('mount_class', mount.table === 'auth' ? 'auth' : 'secret'),
+    ].join('');
+  const made = {
+    request: members('mount_running_version'),
+    response: members('mount_running_plugin_version'),
+  };
+  mounts?.set(mount, made);
+  return made;
 }
 
 /** Body and query together, the way Vault treats both as data of the request. */
@@ -290,7 +299,7 @@ function* responseMember(record: AuditRecord, style: LineStyle): Steps<string> {
     jsonMember('warnings', Array.isArray(warnings) && warnings.length > 0 ? yield* jsonText(warnings) : '') +
     objectMember('wrap_info', wrapInfo(envelope['wrap_info'], style)) +
     member('headers', response?.headers);
-  return objectMember('response', mountMembers(mount, 'mount_running_plugin_version'), answered);
+  return objectMember('response', mountMembers(mount, style).response, answered);
 }
 
 function responseData(response: Response | undefined, envelope: Members): Members {

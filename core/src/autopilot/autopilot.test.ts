@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { testEnv } from '../base/testing/env.ts';
 import type { Member } from '../ha/lease.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
-import { candidate, MemoryRaft } from '../ha/testing/memory-raft.ts';
+import { candidate, MemoryRaft, storeAt } from '../ha/testing/memory-raft.ts';
 import { systemNode } from '../system/testing/system-node.ts';
 import { Autopilot, type AutopilotIntervals } from './autopilot.ts';
 import { describeState } from './describe.ts';
@@ -114,6 +114,30 @@ test('a stabilization time that was set applies to every node, and starts again 
   assert.deepEqual(raft.voters(), ['a']);
   await seconds(5);
   assert.deepEqual(raft.voters(), ['a', 'b']);
+});
+
+test('a node adds failure tolerance only while its store is complete and follows the log', async (t) => {
+  const { raft, state } = await cluster(
+    t,
+    [...'abc'].map((id) => candidate(id)),
+  );
+  for (const id of 'ab') raft.update(id, { store: storeAt(5000, { swapped: 10 }) });
+  const copy = { source: 'b', phase: 'receiving', percent: 40 } as const;
+  for (const [change, problem] of [
+    [{ store: storeAt(4990) }, undefined],
+    [{ store: 'unknown' }, 'store-unknown'],
+    [{ store: storeAt(10) }, 'trailing'],
+    [{ store: storeAt(9) }, 'store-incomplete'],
+    [{ store: storeAt(5000, { problem: 'no space left on device' }) }, 'store-stalled'],
+    [{ store: storeAt(5000, { state: 'damaged' }) }, 'store-damaged'],
+    [{ store: storeAt(5000), isLogDamaged: true }, 'log-damaged'],
+    [{ store: storeAt(0, { state: 'incomplete', copy }), isLogDamaged: false }, 'store-incomplete'],
+  ] as const) {
+    raft.update('c', change);
+    const { servers, failure_tolerance: tolerance } = await state();
+    assert.deepEqual([servers['c']?.problem, tolerance], [problem, problem ? 0 : 1]);
+  }
+  assert.deepEqual((await state()).servers['c']?.store, { state: 'incomplete', copy });
 });
 
 test('changes wait for autopilot_reconcile_interval', async (t) => {

@@ -1,6 +1,13 @@
 /** The state of autopilot in the shape of Vault Enterprise. Pure. */
-import type { RaftServerState, RaftState, RaftVersionGroups, RaftZone } from '@holdfast/api/raft-state';
+import type {
+  RaftServerState,
+  RaftState,
+  RaftStoreState,
+  RaftVersionGroups,
+  RaftZone,
+} from '@holdfast/api/raft-state';
 import { goDuration, rfc3339 } from '../base/time.ts';
+import type { StoreStatus } from '../ha/store-status.ts';
 import type { AutopilotState } from './autopilot.ts';
 import {
   failureTolerance,
@@ -60,6 +67,22 @@ function describeServer(server: ServerHealth, state: AutopilotState, apiLevel: s
     ...(zone !== '' && { redundancy_zone: zone }),
     node_type: nodeType(server, state.servers),
     ...(problem && { problem }),
+    ...(server.store && { store: describeStore(server.store) }),
+  };
+}
+
+function describeStore(store: StoreStatus | 'unknown'): RaftStoreState {
+  if (store === 'unknown') return { state: store };
+  const { state, problem, applied, synced, root, copy } = store;
+  return {
+    state,
+    ...(problem !== undefined && { problem }),
+    ...(state !== 'incomplete' && {
+      applied_commit: applied,
+      synced_commit: synced.sequence,
+      merkle_root: root,
+    }),
+    ...(copy && { copy: { ...copy, percent: Math.floor(copy.percent) } }),
   };
 }
 

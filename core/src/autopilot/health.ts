@@ -1,5 +1,5 @@
 /**
- * The health of each server, from its heartbeat and the state of its Raft member. Pure.
+ * The health of each server, from its heartbeat, its Raft member and its store. Pure.
  *
  * The durations that autopilot acts on count only the time in which this node was watching. They start at zero on a new
  * active node, and neither a process pause nor a step of the wall clock adds to them.
@@ -21,6 +21,8 @@ export type ServerHealth = RaftServer & {
   readonly lastContactMs: number;
   /** The last known state of its member. */
   readonly lastRaft: RaftServer['raft'];
+  /** What was wrong with its store when the server last answered. */
+  readonly storeProblem: RaftProblem | undefined;
   /** For how long its member has not answered. */
   readonly raftSilentMs: number;
   /** For how long there was neither a heartbeat nor an answer of its member. */
@@ -50,7 +52,7 @@ export function assessHealth(
   seen: Observation,
   settings: Settings,
 ): readonly ServerHealth[] {
-  const reference = seen.servers.find(({ id }) => id === seen.leaderId)?.raft;
+  const reference = seen.servers.find(({ id }) => id === seen.leaderId);
   return seen.servers.map((server) => {
     const before = previous.find(({ id }) => id === server.id);
     const stepMs = before === undefined ? 0 : Math.min(seen.elapsedMs, STEP_MS_MAX);
@@ -65,11 +67,15 @@ export function assessHealth(
       apiLevel: heartbeat?.version ?? before?.apiLevel,
       lastContactMs,
       lastRaft: server.raft ?? (server.hasMember ? before?.lastRaft : undefined),
+      storeProblem: storeProblem(server, before, reference, settings),
       raftSilentMs: answers || !server.hasMember ? 0 : (before?.raftSilentMs ?? 0) + stepMs,
       silentMs: isRunning ? 0 : (before?.silentMs ?? 0) + stepMs,
     };
     const problem =
-      (leader ? undefined : heartbeatProblem(heartbeat, settings)) ?? raftProblem(facts, reference, settings);
+      reportedDamage(server) ??
+      (leader ? undefined : heartbeatProblem(heartbeat, settings)) ??
+      raftProblem(facts, reference?.raft, settings) ??
+      facts.storeProblem;
     return before !== undefined && isHealthy(before) === (problem === undefined)
       ? { ...facts, problem, stableMs: before.stableMs + stepMs, stableSince: before.stableSince }
       : { ...facts, problem, stableMs: 0, stableSince: seen.now };
@@ -118,6 +124,32 @@ function heartbeatProblem(heartbeat: Member | undefined, settings: Settings): Ra
   return heartbeat.sealed ? 'sealed' : undefined;
 }
 
+/** It comes first, because it is also why such a node is sealed or sends no heartbeat. */
+function reportedDamage({ store, isLogDamaged }: RaftServer): RaftProblem | undefined {
+  if (isLogDamaged) return 'log-damaged';
+  return typeof store === 'object' && store.state !== 'complete' ? `store-${store.state}` : undefined;
+}
+
+function storeProblem(
+  server: RaftServer,
+  before: ServerHealth | undefined,
+  reference: RaftServer | undefined,
+  settings: Settings,
+): RaftProblem | undefined {
+  const { store } = server;
+  if (store === undefined) return undefined;
+  if (store === 'unknown') {
+    // `last_contact_threshold` decides when silence makes a server unhealthy.
+    const isSilent = server.hasMember && server.raft === undefined;
+    return isSilent && before?.store !== undefined ? before.storeProblem : 'store-unknown';
+  }
+  if (store.state !== 'complete') return `store-${store.state}`;
+  if (store.problem !== undefined) return 'store-stalled';
+  const newest = typeof reference?.store === 'object' ? reference.store : store;
+  if ((newest.swapped ?? 0) > store.applied && store.prepared === undefined) return 'store-incomplete';
+  return newest.applied - store.applied > settings.maxTrailingLogs ? 'trailing' : undefined;
+}
+
 function raftProblem(
   server: RaftServer & Pick<ServerHealth, 'lastRaft' | 'raftSilentMs'>,
   reference: RaftServer['raft'],
@@ -129,6 +161,8 @@ function raftProblem(
   }
   if (server.raft === undefined || reference === undefined) return undefined;
   if (server.raft.term !== reference.term) return 'other-term';
+  // A store trails by commits. One large commit is thousands of etcd's entries.
+  if (server.store !== undefined) return undefined;
   return reference.appliedIndex - server.raft.appliedIndex > settings.maxTrailingLogs
     ? 'trailing'
     : undefined;

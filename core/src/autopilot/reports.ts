@@ -15,6 +15,7 @@ export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[]
     const { id, leader, voter, lastContactMs, lastRaft } = server;
     const peer = { peer_id: id };
     metrics.gauge('vault.autopilot.node.healthy', Number(isHealthy(server)), { node_id: id });
+    reportStore(metrics, server);
     if (leader) continue;
     metrics.gauge('vault.raft_storage.follower.last_heartbeat_ms', lastContactMs, peer);
     if (voter) metrics.sample('vault.raft.leader.lastContact', askedMs + server.raftSilentMs);
@@ -22,6 +23,18 @@ export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[]
     const delta = Math.max(0, own.appliedIndex - lastRaft.appliedIndex);
     metrics.gauge('vault.raft_storage.follower.applied_index_delta', delta, peer);
   }
+}
+
+/** -1 stands for unknown, and for no copy. */
+function reportStore(metrics: Metrics, { id, store, isLogDamaged }: ServerHealth): void {
+  if (store === undefined) return;
+  const known = store === 'unknown' ? undefined : store;
+  const node = { node_id: id };
+  const flag = (holds: boolean) => (known === undefined ? -1 : Number(holds));
+  const isComplete = known?.state === 'complete' && known.problem === undefined;
+  metrics.gauge('vault.autopilot.node.store_complete', flag(isComplete), node);
+  metrics.gauge('vault.autopilot.node.damaged', isLogDamaged ? 1 : flag(known?.state === 'damaged'), node);
+  metrics.gauge('vault.autopilot.node.copy_percent', known?.copy?.percent ?? -1, node);
 }
 
 /** A removed server would stay unhealthy for as long as its gauges are retained. */

@@ -34,6 +34,8 @@ export class BarrierTx implements Tx {
   reads = 0;
   hasDeleted = false;
   readonly #parts: TxParts;
+  /** The last miss of `parsed`. A write reads its entry twice, first to tell a creation from an update. */
+  #missed: { readonly key: string; readonly parse: Parse<unknown>; readonly parsed: unknown } | undefined;
   #cacheHits = 0;
   #ended = false;
 
@@ -57,9 +59,14 @@ export class BarrierTx implements Tx {
     const isWritten = this.writes.has(key);
     const cached = isWritten ? undefined : this.#cached(key);
     if (cached !== undefined) return this.#parts.cache.parsed(key, cached, parse);
+    // This very function made it, and the first read stands for both in the validation.
+    if (!isWritten && this.#missed?.key === key && this.#missed.parse === parse)
+      return this.#missed.parsed as T | undefined;
     // Only a second read keeps what it parses: most entries of a large store are read once.
     const value = isWritten ? this.writes.get(key) : await this.#stored(key);
-    return value === undefined ? undefined : parse(value);
+    const parsed = value === undefined ? undefined : parse(value);
+    if (!isWritten) this.#missed = { key, parse, parsed };
+    return parsed;
   }
 
   #cached(key: string): Cached | undefined {
@@ -81,7 +88,7 @@ export class BarrierTx implements Tx {
     // The ledger has hashed it, and the caller will parse it.
     if ((stored?.length ?? 0) > LARGE_BYTES) await paceOf(env, begun)();
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);
-    if (ledgerTx.unchanged(key)) cache.set(key, value);
+    if (ledgerTx.unchanged(key)) cache.offer(key, value);
     env.metrics.increment('vault.cache.miss');
     env.metrics.sample('vault.barrier.get', env.clock.monotonic() - begun);
     return value;

@@ -42,6 +42,30 @@ it('stays within its bytes, counting each entry once however often it is set', (
   assert.ok(cache.get('d'));
 });
 
+it('keeps its entries through a scan, and takes in a key that is missed again', () => {
+  const cache = new EntryCache(100_000);
+  cache.enable(true);
+  cache.offer('in use', utf8('1'));
+  for (let n = 0; n < 2000; n++) cache.offer(`scanned/${n}`, utf8('1'));
+  assert.ok(cache.get('in use'));
+  cache.offer('new', utf8('1'));
+  assert.equal(cache.get('new'), undefined);
+  cache.offer('new', utf8('1'));
+  assert.ok(cache.get('new'));
+});
+
+it('takes in all of a new working set that is read in a cycle', () => {
+  const cache = new EntryCache(1_000_000);
+  cache.enable(true);
+  for (let n = 0; n < 3000; n++) cache.set(`old/${n}`, undefined);
+  let missed = Array.from({ length: 1000 }, (_, n) => `new/${n}`);
+  for (let cycle = 0; cycle < 1000; cycle++) {
+    for (const key of missed) cache.offer(key, undefined);
+    missed = missed.filter((key) => cache.get(key) === undefined);
+  }
+  assert.deepEqual(missed, []);
+});
+
 function cacheWithA(): EntryCache {
   const cache = new EntryCache();
   cache.enable(true);

@@ -7,12 +7,16 @@
 import type { Bytes } from '../base/bytes.ts';
 import { BARRIER_CACHE_BYTES_MAX } from '../base/limits.ts';
 import { RecentlyUsed } from '../base/recently-used.ts';
+import { CacheAdmission } from './cache-admission.ts';
 import type { Parse, ParsedForm } from './store.ts';
 
 /** Memory of an entry beside its key and value: map, list, array and its buffer. */
 const ENTRY_OVERHEAD_BYTES = 400;
 /** Memory of a parsed document for each byte of its JSON, about. */
 const PARSED_BYTES_PER_BYTE = 2;
+
+/** Until this part of it is used, the cache takes every entry that is read. */
+const OPEN_PART = 1 / 2;
 
 /** The bytes are the cache's own: nobody may change them. An undefined value says that there is no such entry. */
 export type Cached = {
@@ -30,10 +34,13 @@ const EVENTS_OF_ONE_COMMIT = 2;
 export class EntryCache {
   readonly #entries: RecentlyUsed<Cached | undefined>;
   readonly #writing = new Map<string, Writing>();
+  readonly #openBytesMax: number;
+  #admission: CacheAdmission | undefined;
   #enabled = false;
 
   constructor(bytesMax: number = BARRIER_CACHE_BYTES_MAX) {
     this.#entries = new RecentlyUsed(bytesMax);
+    this.#openBytesMax = OPEN_PART * bytesMax;
   }
 
   get enabled(): boolean {
@@ -56,6 +63,15 @@ export class EntryCache {
     if (cached.parse !== parse) this.#setParsed(key, cached, parse, parse(value));
     // This very function made it.
     return cached.parsed as T;
+  }
+
+  /** `set` for an entry that was read after a miss, if it is likely to be read again. */
+  offer(key: string, value: Bytes | undefined): void {
+    if (this.#entries.weight > this.#openBytesMax) {
+      this.#admission ??= new CacheAdmission();
+      if (!this.#admission.admits(key)) return;
+    }
+    this.set(key, value);
   }
 
   set(key: string, value: Bytes | undefined): void {

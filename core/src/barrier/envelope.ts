@@ -57,7 +57,9 @@ export function termOf(envelope: Bytes): number | undefined {
   if (envelope.length < HEADER_BYTES + NONCE_BYTES + TAG_BYTES || envelope[TERM_BYTES] !== VERSION) {
     return undefined;
   }
-  return new DataView(envelope.buffer, envelope.byteOffset, TERM_BYTES).getUint32(0);
+  let term = 0;
+  for (let at = 0; at < TERM_BYTES; at++) term = 256 * term + (envelope[at] ?? 0);
+  return term;
 }
 
 /** The plaintext; undefined when the key is not the one or anything was changed. */

@@ -223,6 +223,8 @@ export const AUDIT_REMINDER_MS = 60_000;
 export const AUDIT_LINES_WAITING_MAX = 10_000;
 /** How long a node holds the lease of its cluster after it won or renewed it, ms: a dead one is replaced in under 2 s. */
 export const LEASE_MS = 1500;
+/** The same on Raft storage, times `performance_multiplier`: it outlasts a pause of 2 s, and a dead node is replaced within 3 s. */
+export const RAFT_LEASE_MS = 2500;
 /** How often its holder renews it, ms: two renewals may fail. */
 export const LEASE_RENEW_MS = 400;
 /** Pause of a standby between two tries to take the lease, ms, drawn anew each time. */

@@ -1,16 +1,14 @@
 /** Wires one node of an HA cluster, whose nodes share a storage. `leader-loop.ts` has its life cycle. */
-import type { Env } from '../base/env.ts';
+import type { Env, Signal } from '../base/env.ts';
+import { createScope } from '../base/scope.ts';
 import type { Consensus } from '../ha/consensus.ts';
 import { DatabaseMonitor } from '../ha/database-monitor.ts';
 import { ExclusiveUse } from '../ha/exclusive-use.ts';
 import type { Leaser, NodeInfo } from '../ha/lease.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
-import { followLedger } from '../ledger/open.ts';
-import type { Seen } from '../ledger/reader.ts';
 import { leasedNetwork } from '../replication/link/leased-network.ts';
 import { KeyProofs } from '../seal/key-proofs.ts';
 import { SealMemory } from '../seal/seal-memory.ts';
-import type { StorageEngine } from '../storage/engine.ts';
 import { createVault, type Vault, type VaultDeps } from '../vault.ts';
 import { type AskVersion, commitVersionOf } from './commit-version.ts';
 import { type ClusterParts, Election } from './election.ts';
@@ -22,19 +20,20 @@ import { Membership } from './membership.ts';
 import { PollTimer } from './poll-timer.ts';
 import { handleRequest } from './requests.ts';
 import { type Instance, leadershipOf } from './state.ts';
+import type { ClusterStorage } from './storage.ts';
 import { VersionCheck } from './version-check.ts';
 
 export type ClusterNodeDeps = {
   readonly env: Env;
-  readonly engine: StorageEngine;
+  readonly storage: ClusterStorage;
   readonly leaser: Leaser;
   /** What this node advertises to the others. */
   readonly info: NodeInfo;
   /** `ha_enabled` is off: while another node uses the storage, this one refuses requests instead of forwarding them. */
   readonly alone?: boolean;
   readonly consensus?: Consensus;
-  /** What a ledger that has just been closed knew of the same data. */
-  readonly seen?: Seen | undefined;
+  /** Ends the wait for the first ledger. */
+  readonly signal?: Signal;
   /** Without it a performance standby reads the storage for every catch-up. */
   readonly askVersion?: AskVersion | undefined;
   readonly vault: Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
@@ -43,14 +42,17 @@ export type ClusterNodeDeps = {
 export interface ClusterNode extends Vault {
   /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
   storeWentBack(reason: string): void;
+  /** See `LeaderLoop.reopen`. */
+  reopen(): Promise<void>;
 }
 
-/** Opens the storage and starts as a sealed standby. The engine stays open when the node is closed. */
+/** Opens the storage and starts as a sealed standby. The storage stays open when the node is closed. */
 export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
-  const { env, engine, leaser, consensus, askVersion: ask } = deps;
+  const { env, storage, leaser, consensus, askVersion: ask } = deps;
   const database = new DatabaseMonitor(env, leaser, consensus);
   const parts: ClusterParts = {
     env,
+    storage,
     leaser,
     database,
     consensus,
@@ -62,20 +64,23 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
   const election = new Election(parts);
   const { keyProofs = new KeyProofs(), sealMemory = new SealMemory() } = deps.vault;
 
-  async function openInstance(previous?: FollowingLedger): Promise<Instance> {
-    const ledger = await followLedger(engine, env, previous?.seen() ?? deps.seen);
+  async function openInstance(signal: Signal, previous?: FollowingLedger): Promise<Instance> {
+    const ledger = await storage.openLedger(signal, previous);
     const activeNode = () => activeClusterPort(parts, loop.state.instance);
     const follower = ask === undefined ? ledger : new VersionCheck({ env, ledger, activeNode, ask });
     const ha = new ClusterMode(parts, election, follower, () => loop.state);
     const network = leasedNetwork(deps.vault.network, ha);
-    return {
-      ledger,
-      ha,
-      vault: await createVault({ ...deps.vault, env, ledger, ha, keyProofs, sealMemory, network }),
-    };
+    try {
+      const vault = await createVault({ ...deps.vault, env, ledger, ha, keyProofs, sealMemory, network });
+      return { ledger, ha, vault };
+    } catch (error) {
+      await ledger.close();
+      throw error;
+    }
   }
 
-  const loop: LeaderLoop = new LeaderLoop({ ...parts, engine, election, openInstance }, await openInstance());
+  const first = await openInstance(deps.signal ?? createScope().signal);
+  const loop: LeaderLoop = new LeaderLoop({ ...parts, election, openInstance }, first);
   const vault = () => loop.state.instance.vault;
   loop.start();
 
@@ -95,6 +100,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
     cors: () => vault().cors?.(),
     uiHeaders: () => vault().uiHeaders?.(),
     storeWentBack: (reason) => loop.storeWentBack(reason),
+    reopen: () => loop.reopen(),
     close: () => loop.close(),
   };
 }

@@ -14,10 +14,12 @@ import { type InitRequest, PendingInit } from './init-request.ts';
 import type { Membership } from './membership.ts';
 import type { PollTimer } from './poll-timer.ts';
 import type { Instance } from './state.ts';
+import type { ClusterStorage } from './storage.ts';
 
 /** The parts of a cluster node that outlive its vaults. */
 export type ClusterParts = {
   readonly env: Env;
+  readonly storage: ClusterStorage;
   readonly leaser: Leaser;
   readonly membership: Membership;
   readonly database: DatabaseMonitor;
@@ -41,14 +43,21 @@ export class Election {
   #init: InitRequest | undefined;
 
   constructor(parts: ClusterParts) {
+    const { leaser, membership, database, timer } = parts;
     this.#parts = parts;
+    // Forwarding must not depend on the poll, which may be waiting for a stalled storage.
+    leaser.watch?.(() => {
+      const holder = leaser.lastRenewal?.()?.holder;
+      if (holder !== undefined) database.answered();
+      if (membership.noteLeader(holder)) timer.wake();
+    });
   }
 
   async campaign(instance: Instance, signal: Signal): Promise<Won> {
-    const { env, membership, consensus, failures, timer } = this.#parts;
+    const { env, storage, membership, consensus, failures, timer } = this.#parts;
     const { node } = instance.vault;
     const precedence = new Precedence(env.clock);
-    for (let refreshed = Number.NEGATIVE_INFINITY; ; await timer.wait(signal)) {
+    for (let refreshed = Number.NEGATIVE_INFINITY; ; await timer.wait(signal, this.#quietMs())) {
       try {
         const now = env.clock.monotonic();
         const isDue = now - refreshed >= NODE_ECHO_MS;
@@ -61,7 +70,8 @@ export class Election {
           await orAborted(node.refresh(), signal);
         }
         // A database may lose its last commits, which only a standby that has seen them can put back. Raft loses none.
-        if (isDue || consensus === undefined) await orAborted(instance.ledger.follow(), signal);
+        if ((isDue || consensus === undefined) && !storage.followsByItself?.())
+          await orAborted(instance.ledger.follow(), signal);
         const won = await this.#poll(node, precedence);
         if (won !== undefined) return won;
         failures.succeeded();
@@ -89,6 +99,13 @@ export class Election {
     return init.result;
   }
 
+  /** Until the next heartbeat, or the end of a lease whose release would be reported. Undefined where only polls can tell. */
+  #quietMs(): number | undefined {
+    const renewal = this.#parts.leaser.lastRenewal?.();
+    // A timer may fire a little early.
+    return renewal && Math.ceil(Math.min(renewal.leftMs, NODE_ECHO_MS)) + 2;
+  }
+
   async #poll(node: Node, precedence: Precedence): Promise<Won | undefined> {
     const { env, leaser, membership, database, exclusiveUse, consensus } = this.#parts;
     await membership.readLeader();
@@ -105,6 +122,7 @@ export class Election {
     const init = await this.#pendingInit(node);
     const isCandidate = node.reportedState() === 'standby' && env.clock.monotonic() >= this.#notBefore;
     if (init === undefined && !(isCandidate && mayTry)) return undefined;
+    if (whyNotLead(this.#parts) !== undefined) return undefined;
     const lease = await leaser.acquire(membership.self);
     if (lease === undefined) return undefined;
     if (init !== undefined) this.#init = undefined;
@@ -121,6 +139,10 @@ export class Election {
     init.refuse(badRequest(ALREADY_INITIALIZED));
     return undefined;
   }
+}
+
+export function whyNotLead({ storage, consensus }: ClusterParts): string | undefined {
+  return storage.whyNotLead() ?? consensus?.whyHandOver?.();
 }
 
 export function isSealed(node: Node): boolean {

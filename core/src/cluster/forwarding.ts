@@ -16,7 +16,7 @@ export async function findDestination(
   { method, path, noForwarding, refused, declined }: RequestHead,
 ): Promise<Elsewhere | undefined> {
   const { env, database, exclusiveUse, membership } = parts;
-  const deadline = env.clock.monotonic() + ELSEWHERE_MS_MAX;
+  const deadline = env.clock.monotonic() + ELSEWHERE_MS_MAX * (parts.consensus?.multiplier ?? 1);
   for (;;) {
     const instance = current();
     const state = instance.vault.core.nodeState();

@@ -14,6 +14,7 @@ export class ClusterMode implements HaMode {
   readonly idleState = 'standby';
   readonly database: HaMode['database'];
   readonly follower: HaMode['follower'];
+  readonly multiplier: HaMode['multiplier'];
   readonly #parts: ClusterParts;
   readonly #election: Election;
   readonly #clusterState: () => ClusterState;
@@ -32,6 +33,7 @@ export class ClusterMode implements HaMode {
           }
         : undefined;
     this.database = parts.database;
+    this.multiplier = parts.consensus?.multiplier;
     this.#parts = parts;
     this.#election = election;
     this.#clusterState = clusterState;
@@ -67,6 +69,13 @@ export class ClusterMode implements HaMode {
 
   commitFailure(): NotActive {
     return new NotActive();
+  }
+
+  yieldToIntactNode(): boolean {
+    const state = this.#state();
+    if (state?.instance.ledger.member?.awaitsCopy() !== true) return false;
+    leadershipOf(state)?.end('resigning', 'the stored data of this node is damaged');
+    return true;
   }
 
   isSteppingDown(): boolean {

@@ -14,34 +14,39 @@ import { stopwatch } from '../base/stopwatch.ts';
 import type { Lease } from '../ha/lease.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
 import type { OwnMemory } from '../ledger/own-memory.ts';
-import type { StorageEngine } from '../storage/engine.ts';
-import { type ClusterParts, type Election, isSealed } from './election.ts';
+import { type ClusterParts, type Election, isSealed, whyNotLead } from './election.ts';
 import type { InitRequest } from './init-request.ts';
 import { Leadership } from './leadership.ts';
 import { assertTransition, type ClusterState, type Instance, type Leading, leadershipOf } from './state.ts';
 
 export type LeaderLoopDeps = ClusterParts & {
-  readonly engine: StorageEngine;
   readonly election: Election;
   /** Opens a sealed vault. Its ledger is told what `previous` has seen, to detect lost commits. */
-  readonly openInstance: (previous?: FollowingLedger) => Promise<Instance>;
+  readonly openInstance: (signal: Signal, previous?: FollowingLedger) => Promise<Instance>;
 };
 
 /** A lease to lead with. `own` is what the previous vault wrote below own/, when the node restarts with the same lease. */
-type Term = { readonly lease: Lease; readonly init?: InitRequest | undefined; readonly own?: OwnMemory };
+type Term = {
+  readonly lease: Lease;
+  readonly init?: InitRequest | undefined;
+  readonly own?: OwnMemory | undefined;
+};
 
 /** How long a node whose takeover failed leaves the lease to others, ms. */
 const FAILED_TAKEOVER_PAUSE_MS = 1000;
 
 const SHUTTING_DOWN = 'this node is shutting down';
+const REOPENING = 'this node is reopening its storage';
 /** Reasons that an operator caused. All others are logged as warnings. */
-const REQUESTED: ReadonlySet<string> = new Set(['step-down', 'sealed', SHUTTING_DOWN]);
+const REQUESTED: ReadonlySet<string> = new Set(['step-down', 'sealed', SHUTTING_DOWN, REOPENING]);
 
 export class LeaderLoop {
   readonly #deps: LeaderLoopDeps;
   readonly #log: Log;
   readonly #scope = createScope();
   #state: ClusterState;
+  #campaign: Scope | undefined;
+  #reopening: PromiseWithResolvers<void> | undefined;
 
   constructor(deps: LeaderLoopDeps, instance: Instance) {
     this.#deps = deps;
@@ -77,8 +82,16 @@ export class LeaderLoop {
 
   /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
   storeWentBack(reason: string): void {
-    if (this.#state.kind === 'standby') this.#deps.engine.retreat?.();
+    if (this.#state.kind === 'standby') this.#deps.storage.retreat();
     else this.#state.leadership.end('restarting', reason);
+  }
+
+  /** Resolves when a vault over a new ledger has replaced the current one. An active node finishes its requests, and keeps the lease. */
+  reopen(): Promise<void> {
+    this.#reopening ??= Promise.withResolvers();
+    if (this.#state.kind === 'standby') void this.#campaign?.end();
+    else this.#state.leadership.end('restarting', REOPENING);
+    return this.#reopening.promise;
   }
 
   #become(next: ClusterState): void {
@@ -86,17 +99,35 @@ export class LeaderLoop {
     const replaced = next.instance !== this.#state.instance;
     assert(
       replaced === (next.kind === 'standby'),
-      'a vault is replaced exactly when its node has stepped down',
+      'a vault is replaced exactly when its node becomes a standby',
     );
     this.#state = next;
     this.#deps.consensus?.setActive(next.kind === 'taking-over' || next.kind === 'active');
-    if (replaced) next.instance.vault.core.seal.start();
+    if (!replaced) return;
+    next.instance.vault.core.seal.start();
+    this.#reopening?.resolve();
+    this.#reopening = undefined;
   }
 
   async #run(signal: Signal): Promise<void> {
     for (let kept: Term | undefined; !signal.aborted; ) {
-      const term = kept ?? (await this.#deps.election.campaign(this.#state.instance, signal));
+      const term = kept ?? (await this.#standBy(signal));
       kept = await this.#lead(term, signal);
+    }
+  }
+
+  async #standBy(signal: Signal): Promise<Term> {
+    for (;;) {
+      if (this.#reopening !== undefined) await this.#replaceVault(signal);
+      const campaign = createScope(signal);
+      this.#campaign = campaign;
+      try {
+        return await this.#deps.election.campaign(this.#state.instance, campaign.signal);
+      } catch (error) {
+        if (signal.aborted || !campaign.signal.aborted) throw error;
+      } finally {
+        void campaign.end();
+      }
     }
   }
 
@@ -111,7 +142,7 @@ export class LeaderLoop {
       if (signal.aborted) return undefined;
       await this.#stepDown(leading, signal);
       const keepsLease = await this.#keepsLease(leading.leadership);
-      return keepsLease ? { lease, own: leading.instance.ledger.seen().own } : undefined;
+      return keepsLease ? { lease, own: leading.instance.ledger.seen()?.own } : undefined;
     } finally {
       await background.end();
       init?.answer();
@@ -123,6 +154,7 @@ export class LeaderLoop {
     const { leadership } = leading;
     const shutDown = () => leadership.end('resigning', SHUTTING_DOWN);
     if (signal.aborted) shutDown();
+    if (this.#reopening !== undefined) leadership.end('restarting', REOPENING);
     signal.addEventListener('abort', shutDown, { once: true });
     const setupFailed = stopwatch(this.#deps.env, 'vault.core.leadership_setup_failed');
     const leadershipLost = stopwatch(this.#deps.env, 'vault.core.leadership_lost');
@@ -140,10 +172,10 @@ export class LeaderLoop {
   }
 
   async #takeOver(leading: Leading, own: OwnMemory | undefined, signal: Signal): Promise<void> {
-    const { engine, membership } = this.#deps;
+    const { storage, membership } = this.#deps;
     const { instance, leadership } = leading;
     const continues = membership.servedUntilNow();
-    const lost = await instance.ledger.write(await engine.acquire(), own);
+    const lost = await instance.ledger.write(await storage.acquire(), own);
     // This wait ends only when the ledger can no longer write.
     instance.ledger
       .advanced(Number.MAX_SAFE_INTEGER, signal)
@@ -155,24 +187,34 @@ export class LeaderLoop {
   }
 
   async #initialize({ instance, leadership }: Leading, init: InitRequest): Promise<void> {
-    await init.run(async () => instance.ledger.write(await this.#deps.engine.acquire()));
+    await init.run(async () => instance.ledger.write(await this.#deps.storage.acquire()));
     leadership.end('resigning', 'the init has ended');
   }
 
   async #stepDown(leading: Leading, signal: Signal): Promise<void> {
-    const { engine, membership } = this.#deps;
-    const { instance, leadership } = leading;
+    const { storage, membership } = this.#deps;
+    const { leadership } = leading;
     assert(leadership.status !== 'held', 'a node steps down only after its leadership has ended');
     this.#become({ kind: 'stepping-down', ...leading });
     // Requests in flight end sooner when they stop waiting for a storage that takes no commit from this node.
-    if (leadership.status !== 'resigning') engine.retreat?.();
-    const rootKey = await instance.vault.core.seal.retire();
-    try {
-      engine.retreat?.();
-      await instance.ledger.close();
+    const isOrderly =
+      leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
+    if (!isOrderly) storage.retreat();
+    await this.#replaceVault(signal, async () => {
       if (leadership.status !== 'restarting') await this.#release(leadership);
       membership.forgetLeader();
-      this.#become({ kind: 'standby', instance: await this.#reopen(instance.ledger, rootKey, signal) });
+    });
+  }
+
+  async #replaceVault(signal: Signal, between?: () => Promise<void>): Promise<void> {
+    const { vault, ledger } = this.#state.instance;
+    const retire = () => vault.core.seal.retire();
+    const rootKey = await (this.#reopening === undefined ? retire() : vault.node.drainRequests(retire));
+    try {
+      this.#deps.storage.retreat();
+      await ledger.close();
+      await between?.();
+      this.#become({ kind: 'standby', instance: await this.#reopen(ledger, rootKey, signal) });
     } finally {
       if (rootKey !== undefined) wipe(rootKey);
     }
@@ -182,7 +224,7 @@ export class LeaderLoop {
     const { openInstance, failures, timer } = this.#deps;
     for (; ; await timer.wait(signal)) {
       try {
-        const instance = await openInstance(previous);
+        const instance = await openInstance(signal, previous);
         if (rootKey !== undefined) await instance.vault.reopen(rootKey);
         failures.succeeded();
         return instance;
@@ -196,7 +238,8 @@ export class LeaderLoop {
   /** Another node may have taken the lease during the restart, and only the storage knows. */
   async #keepsLease(leadership: Leadership): Promise<boolean> {
     if (leadership.status !== 'restarting') return false;
-    if (await leadership.lease.renew().catch(() => false)) return true;
+    const mayLead = whyNotLead(this.#deps) === undefined;
+    if (mayLead && (await leadership.lease.renew().catch(() => false))) return true;
     await this.#release(leadership);
     return false;
   }
@@ -212,6 +255,8 @@ export class LeaderLoop {
     const scope = createScope(parent);
     const renewed = () => {
       if (this.#state.kind === 'active') membership.noteServing();
+      const unfit = whyNotLead(this.#deps);
+      if (unfit !== undefined) leadership.end('resigning', unfit);
     };
     scope.run(
       (signal) => leadership.keepRenewing(signal, renewed),

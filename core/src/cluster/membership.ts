@@ -1,7 +1,7 @@
 /** What a node knows about the other nodes: which exist, which one is active, and how long the cluster has been serving. */
 
 import type { Clock, Env, Log } from '../base/env.ts';
-import { PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../base/limits.ts';
+import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../base/limits.ts';
 import type { Leaser, Member, NodeInfo } from '../ha/lease.ts';
 import { FEATURES } from '../ledger/features.ts';
 import { ReadGrants, type ReadsRole } from './read-grants.ts';
@@ -44,7 +44,17 @@ export class Membership {
 
   async readLeader(): Promise<void> {
     this.#leader = await this.#leaser.holder();
-    if (this.#leader !== undefined) this.noteServing();
+    // A longer lease says nothing about a holder that has fallen silent.
+    const ageMs = this.#leaser.lastRenewal?.()?.ageMs ?? 0;
+    if (this.#leader !== undefined && ageMs < LEASE_MS) this.noteServing();
+  }
+
+  /** For a leaser that reports its holder. Returns whether that has changed. */
+  noteLeader(leader: NodeInfo | undefined): boolean {
+    const hasChanged = leader?.id !== this.#leader?.id;
+    this.#leader = leader;
+    if (this.otherLeader() !== undefined) this.noteServing();
+    return hasChanged;
   }
 
   /** The lease holder at the last read. */

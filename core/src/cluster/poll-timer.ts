@@ -11,12 +11,12 @@ export class PollTimer {
     this.#env = env;
   }
 
-  /** Rejects when `signal` is aborted. */
-  async wait(signal: Signal): Promise<void> {
+  /** Rejects when `signal` is aborted. `knownMs` replaces the usual pause. */
+  async wait(signal: Signal, knownMs?: number): Promise<void> {
     const [random = 0] = this.#env.entropy.bytes(1);
     const ms = LEASE_TRY_MS_MIN + Math.round(((LEASE_TRY_MS_MAX - LEASE_TRY_MS_MIN) * random) / 255);
     this.#waiting = createScope(signal);
-    await this.#env.timers.sleep(ms, this.#waiting.signal).catch(() => undefined);
+    await this.#env.timers.sleep(knownMs ?? ms, this.#waiting.signal).catch(() => undefined);
     // Ending the scope also removes its listener from `signal`.
     this.wake();
     if (signal.aborted) throw signal.reason;

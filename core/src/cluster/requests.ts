@@ -1,4 +1,5 @@
 /** Runs a request on a node whose database may be unreachable, so that clients get an error instead of a hang. */
+import { withDeadline } from '../base/scope.ts';
 import { DatabaseUnreachable } from '../ha/database-monitor.ts';
 import type { HttpAnswer } from '../kernel/answer.ts';
 import { errorAnswer, STATUS_PATHS } from '../kernel/respond.ts';
@@ -7,17 +8,24 @@ import { type ClusterParts, isSealed } from './election.ts';
 import type { ClusterState } from './state.ts';
 
 const SEAL_PATHS: ReadonlySet<string> = new Set(['sys/init', 'sys/unseal']);
+/** A stalled Raft log is no outage while the lease is renewed, so nothing else would end the wait for it, ms. */
+const REFRESH_MS_MAX = 1000;
 
 export async function handleRequest(
-  { database, failures, consensus }: ClusterParts,
+  { env, database, failures, consensus }: ClusterParts,
   state: ClusterState,
   request: Request,
 ): Promise<HttpAnswer> {
   const { vault, ledger } = state.instance;
   if (state.kind === 'standby' && isSealed(vault.node)) {
     // An operator who has just initialized another node unseals this one next.
+    const refresh = () => ledger.follow().then(() => vault.node.refresh());
     await database
-      .orUnreachable(ledger.follow().then(() => vault.node.refresh()))
+      .orUnreachable(
+        consensus === undefined
+          ? refresh()
+          : withDeadline(env.timers, REFRESH_MS_MAX, 'the log did not respond in time', refresh),
+      )
       .catch((error: unknown) => failures.failed(error));
   }
   // A node reports its status from memory. Nothing else starts without the database, not even an unseal.

@@ -28,7 +28,7 @@ export type ClusterState =
 export type ClusterStateKind = ClusterState['kind'];
 
 const TRANSITIONS: { readonly [from in ClusterStateKind]: readonly ClusterStateKind[] } = {
-  standby: ['taking-over', 'initializing'],
+  standby: ['taking-over', 'initializing', 'standby'],
   'taking-over': ['active', 'stepping-down'],
   active: ['stepping-down'],
   initializing: ['stepping-down'],

@@ -5,7 +5,7 @@ import { Fault } from '../base/refusal.ts';
 import { testEnv, untilIdle } from '../base/testing/env.ts';
 import { followLedger, openLedger } from '../ledger/open.ts';
 import { write } from '../ledger/testing/world.ts';
-import type { StorageEngine } from '../storage/engine.ts';
+import type { RowEngine } from '../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
 import { ANSWER_MS_MAX, BACKOFF_MS, MISSES_MAX, REUSE_MS_MAX, VersionCheck } from './version-check.ts';
@@ -32,7 +32,7 @@ async function pair() {
     await during?.();
     return result;
   };
-  const watched: StorageEngine = {
+  const watched: RowEngine = {
     type: engine.type,
     limits: engine.limits,
     get: (key) => engine.get(key),

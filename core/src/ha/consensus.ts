@@ -1,9 +1,13 @@
 /** What the leader election knows of a storage that the nodes replicate among themselves. Such a storage loses no commit. */
 export interface Consensus {
+  /** `performance_multiplier`. */
+  readonly multiplier?: number;
   /** Rejects unless a quorum answers. Reads of the storage succeed without one. */
   confirmQuorum(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
+  /** Why another node, which is able to, should be active instead of this one. */
+  whyHandOver?(): string | undefined;
   /** Tells the consensus where its leader should be. */
   setActive(active: boolean): void;
 }

@@ -5,6 +5,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../base/env.ts';
 import { LEASE_MS, LEASE_TRY_MS_MAX, REACH_LOOK_MS } from '../base/limits.ts';
+import { PendingCalls } from '../base/pending-calls.ts';
 import { Refusal } from '../base/refusal.ts';
 import { orAborted } from '../base/scope.ts';
 import type { Consensus } from './consensus.ts';
@@ -42,17 +43,19 @@ export class DatabaseMonitor {
   readonly #log: Env['log'];
   readonly #ask: () => Promise<unknown>;
   readonly #texts: (typeof TEXTS)[keyof typeof TEXTS];
+  readonly #multiplier: number;
   #probing: Promise<void> | undefined;
   /** When the database last answered, on the monotonic clock. */
   #answered: number;
   /** Why the last probe failed. */
   #problem: string | undefined;
   #loggedOutage = false;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = new PendingCalls();
 
   constructor(env: Env, leaser: Pick<Leaser, 'holder'>, consensus?: Consensus) {
     this.#texts = consensus === undefined ? TEXTS.database : TEXTS.raft;
     this.#env = env;
+    this.#multiplier = consensus?.multiplier ?? 1;
     this.#ask = () => consensus?.confirmQuorum() ?? leaser.holder();
     this.#log = env.log.named('core');
     this.#answered = env.clock.monotonic();
@@ -65,7 +68,10 @@ export class DatabaseMonitor {
 
   /** Whether the outage has outlasted any lease. */
   isUnreachable(): boolean {
-    return this.#problem !== undefined && this.#env.clock.monotonic() - this.#answered >= LEASE_MS;
+    return (
+      this.#problem !== undefined &&
+      this.#env.clock.monotonic() - this.#answered >= LEASE_MS * this.#multiplier
+    );
   }
 
   /** Whether the last probe failed, however short the outage is. */
@@ -74,16 +80,16 @@ export class DatabaseMonitor {
   }
 
   /** The result of `work`, or DatabaseUnreachable if an outage is detected first. The work itself continues. */
-  async orUnreachable<T>(work: Promise<T>): Promise<T> {
-    const outage = Promise.withResolvers<never>();
-    const fail = () => outage.reject(new DatabaseUnreachable(this.problem));
-    if (this.isUnreachable()) fail();
-    else this.#waiting.add(fail);
-    try {
-      return await Promise.race([work, outage.promise]);
-    } finally {
-      this.#waiting.delete(fail);
-    }
+  orUnreachable<T>(work: Promise<T>): Promise<T> {
+    if (this.isUnreachable())
+      return Promise.race([work, Promise.reject(new DatabaseUnreachable(this.problem))]);
+    return new Promise<T>((resolve, reject) => {
+      const id = this.#waiting.add({ resolve, reject });
+      work.then(
+        (result) => this.#waiting.take(id)?.resolve(result),
+        (failure: unknown) => this.#waiting.take(id)?.reject(failure),
+      );
+    });
   }
 
   /** `isUnreachable` after one more short probe, so that no request is refused once the database is back. */
@@ -124,7 +130,7 @@ export class DatabaseMonitor {
 
   #publish(): void {
     const outage = this.isUnreachable();
-    if (outage) for (const fail of this.#waiting) fail();
+    if (outage) this.#waiting.rejectAll(() => new DatabaseUnreachable(this.problem));
     if (outage === this.#loggedOutage) return;
     this.#loggedOutage = outage;
     if (outage) {

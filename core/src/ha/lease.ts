@@ -12,10 +12,17 @@ export type NodeInfo = {
   readonly version: string;
 };
 
+/** How far a node is with its copy of the rows of 0.2.0 (`raft/upgrade`). `detail` is for operators. */
+export type ConversionReport = {
+  readonly state: 'copying' | 'ready' | 'blocked' | 'damaged';
+  readonly detail: string;
+};
+
 /** A node's heartbeat. Nodes of earlier versions report neither `sealed` nor the `features` that they support. */
 export type Echo = NodeInfo & {
   readonly sealed?: boolean;
   readonly features?: readonly string[];
+  readonly conversion?: ConversionReport;
   readonly servesReads?: true;
   /** Of a performance standby: its process, and the time on its monotonic clock (`cluster/read-grants.ts`). */
   readonly readsAsked?: { readonly id: string; readonly time: number };
@@ -40,6 +47,9 @@ export interface Lease {
   release(): Promise<void>;
 }
 
+/** The latest renewal of a lease that has not expired. */
+export type Renewal = { readonly holder: NodeInfo; readonly ageMs: number; readonly leftMs: number };
+
 export interface Leaser {
   /** One attempt. Undefined while another node holds it. */
   acquire(info: NodeInfo): Promise<Lease | undefined>;
@@ -48,4 +58,8 @@ export interface Leaser {
   /** Sends a heartbeat. Standbys send them too. */
   echo(info: Echo): Promise<void>;
   members(): Promise<readonly Member[]>;
+  /** Where the holder renews the lease with the other nodes, which then need not poll. */
+  lastRenewal?(): Renewal | undefined;
+  /** Sets the one listener that is told of each such renewal, and of the release. */
+  watch?(listener: () => void): void;
 }

@@ -37,4 +37,6 @@ export interface RaftLifecycle {
   /** On the active node: admits the candidate, and returns its encrypted grant. A lone node becomes a cluster first. */
   answer(answer: JoinAnswer): Promise<string>;
   isRemoved(): boolean;
+  /** Why the storage still has the format of 0.2.0. Undefined if it does not. */
+  upgradeStatus(): string | undefined;
 }

@@ -3,6 +3,7 @@
  * is etcd's (`server/src/raft`). Every method rejects with a Refusal that an operator can read.
  */
 import type { Bytes } from '../base/bytes.ts';
+import type { StoreStatus } from './store-status.ts';
 
 /** What a node says about itself when it joins, and after each start. */
 export type RaftCandidate = {
@@ -30,6 +31,10 @@ export type RaftServer = RaftCandidate & {
   readonly hasMember: boolean;
   /** The state of its etcd member. Undefined if it has none yet, or that did not answer just now. */
   readonly raft: { readonly term: number; readonly appliedIndex: number } | undefined;
+  /** Absent while the cluster keeps its data in etcd, as version 0.2.0 does. */
+  readonly store?: StoreStatus | 'unknown' | undefined;
+  /** Its etcd member differs from the others. */
+  readonly isLogDamaged?: boolean | undefined;
 };
 
 export interface RaftCluster {
@@ -41,10 +46,10 @@ export interface RaftCluster {
    * for a node that lost the answer.
    */
   admit(candidate: RaftCandidate): Promise<Bytes>;
-  /** Refused where it would cost the quorum. */
+  /** Refused where it would cost the quorum, or the majority of complete stores. */
   setVoter(id: string, voter: boolean): Promise<void>;
   /** Records an operator's promote or demote. The vote itself changes with `setVoter`. */
   setNonVoter(id: string, nonVoter: boolean): Promise<void>;
-  /** The node's credentials stop working. Refused where it would cost the quorum. */
+  /** The node's credentials stop working. Refused like a demotion. */
   remove(id: string): Promise<void>;
 }

@@ -11,6 +11,8 @@ export class NotActive extends Refusal {
 }
 
 export interface HaState {
+  /** `performance_multiplier`, on a member of a Raft cluster. */
+  readonly multiplier?: number | undefined;
   /** The active node, as far as this node knows. */
   leader(): NodeInfo | undefined;
   members(): Promise<readonly Member[]>;
@@ -24,6 +26,8 @@ export interface HaState {
   confirmLease(): Promise<void> | undefined;
   /** How long no other node can be active, ms. Absent where there is no leader lease. */
   leaseLeftMs?(): number;
+  /** After a read has met damage. True if this node gives up the active role, because another has the data intact. */
+  yieldToIntactNode?(): boolean;
   /** What a failed or fenced commit means to a request: NotActive where it ends this node's leadership, else `failure`. */
   commitFailure(failure: unknown): unknown;
 }

@@ -2,7 +2,7 @@
 import { Fault, Refusal } from '../base/refusal.ts';
 import { NotActive } from '../ha/state.ts';
 import { isRead, type Request } from '../logical/request.ts';
-import { FencedError } from '../storage/engine.ts';
+import { DamagedData, FencedError } from '../storage/engine.ts';
 import { hasEffect, type Pass } from './pass.ts';
 
 const LOST_WRITING =
@@ -24,6 +24,8 @@ export async function underLeadership(pass: Pass, failure: unknown): Promise<unk
   const { core, request } = pass;
   if (pass.phase === 'committing' && failure instanceof Fault)
     return outcomeUnknown(request, core.ha.commitFailure(failure));
+  if (failure instanceof DamagedData && core.ha.yieldToIntactNode?.())
+    return hasEffect(pass) ? outcomeUnknown(request, new NotActive()) : new NotActive();
   const known = failure instanceof FencedError ? core.ha.commitFailure(failure) : failure;
   const confirmed = await core.ha.confirmLease()?.then(
     () => known,

@@ -2,10 +2,11 @@
 
 import { SharedWrite } from '../barrier/set-keys.ts';
 import { type Tx, withoutWrites } from '../barrier/store.ts';
-import type { Refusal } from '../base/refusal.ts';
+import { Refusal } from '../base/refusal.ts';
 import { OverShare } from '../base/shares.ts';
 import { NotActive } from '../ha/state.ts';
 import { IdentityWrite } from '../identity/change.ts';
+import { STALE_STORE } from '../ledger/member-view.ts';
 import { ReachFirst } from '../logical/reach.ts';
 import { isRead } from '../logical/request.ts';
 import { admit, routingFacts } from './admission.ts';
@@ -27,6 +28,9 @@ import { handlerOf, keepIntent, STEPS } from './steps.ts';
 
 export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   const { core, request, target } = pass;
+  // The token may have been revoked since.
+  if (pass.state === 'standby' && rowOf(pass) !== MATRIX.bare && core.barrier.ledger.member?.isStale())
+    throw new Refusal(503, STALE_STORE);
   try {
     if (core.replication.performance.mode() === 'secondary' && request.forwarded === undefined) {
       pass.placement = placementOf(target, request.operation);

@@ -6,9 +6,9 @@ import { toHex, utf8 } from '../base/bytes.ts';
 import { inTurns, type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { NoRoom } from '../storage/engine.ts';
-import { Draft } from './content.ts';
 import type { Journal } from './journal.ts';
 import type { Inbox } from './ledger.ts';
+import type { IndexPages } from './pages/index-pages.ts';
 import type { PagedClasses, PagedIndex } from './pages/paged-index.ts';
 import { pagesOfData, type ReplicatedClass, scanOnline, storedHash, type Tries } from './scan.ts';
 import { rebased, storedTrie } from './trie.ts';
@@ -23,7 +23,7 @@ const RETRY_MS = 10_000;
 const SMALL_ENTRIES_MAX = 500_000;
 
 export class Checkpointer {
-  readonly #journal: Journal;
+  readonly #journal: Journal<IndexPages>;
   readonly #inbox: Inbox | undefined;
   #running: Promise<void> | undefined;
   /** Monotonic ms. */
@@ -32,16 +32,16 @@ export class Checkpointer {
   /** The index with a damaged page. It is `hopeless` when the data is damaged too, until that is repaired or adopted. */
   #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
 
-  constructor(journal: Journal, inbox: Inbox | undefined) {
+  constructor(journal: Journal<IndexPages>, inbox: Inbox | undefined) {
     this.#inbox = inbox;
     this.#journal = journal;
   }
 
   /** After a commit, or a change of the generation. */
   review(): void {
-    const { content, env, failure } = this.#journal;
-    const { pages } = content;
-    if (pages === undefined || failure !== undefined) return;
+    const { index, env, failure } = this.#journal;
+    const { pages } = index;
+    if (failure !== undefined) return;
     pages.onDamage = () => this.#noteDamage(pages);
     const rebuilds = this.#damaged?.pages === pages && this.#damaged.kind === 'rebuilding';
     if (this.#running !== undefined || !(rebuilds || this.#isDue(pages)) || Number.isFinite(this.#deadline))
@@ -57,8 +57,8 @@ export class Checkpointer {
 
   /** Writes a checkpoint of the index as it is now. */
   async write(): Promise<void> {
-    const { pages } = this.#journal.content;
-    await pages?.exclusively(() => this.#write(pages));
+    const { pages } = this.#journal.index;
+    await pages.exclusively(() => this.#write(pages));
   }
 
   /**
@@ -71,8 +71,8 @@ export class Checkpointer {
     progress?: (entries: number) => void,
   ): Promise<void> {
     const journal = this.#journal;
-    const { pages, rows } = journal.content;
-    await pages?.exclusively(async () => {
+    const [{ pages }, { rows }] = [journal.index, journal.content];
+    await pages.exclusively(async () => {
       const pace = this.#paceFor(pages);
       const built: Partial<Record<ReplicatedClass, PagedClasses[ReplicatedClass]>> = {};
       const scan = async (keyClass: ReplicatedClass) => {
@@ -95,15 +95,16 @@ export class Checkpointer {
       await scanOnline(journal, scan, reread, async (tries, content) => {
         const { shared, local } = built;
         if (shared === undefined || local === undefined) return;
-        if (rule === 'only-if-intact' && !hasSameRoots(tries, content)) {
+        const mustMatch = rule === 'only-if-intact' || journal.membership?.hasIntactPeer() === true;
+        if (mustMatch && !hasSameRoots(tries, content)) {
           this.#damaged = { pages, kind: 'hopeless' };
           journal.integrity.report();
           throw new Fault('the stored data is damaged too: it does not match the latest WAL entry');
         }
-        const draft = new Draft({ ...content, ...tries }, journal.sha256);
-        if (rule === 'accept-data') draft.set({ damaged: false });
+        const draft = journal.draft({ ...content, ...tries });
+        if (rule === 'accept-data' && !mustMatch) draft.set({ damaged: false });
         else if (!hasSameRoots(tries, content)) draft.set({ damaged: true });
-        await journal.write(draft);
+        await journal.write(draft, 'new', journal.locally);
         pages.use({ shared, local }, 'kept');
       });
       this.#damaged = undefined;
@@ -115,17 +116,16 @@ export class Checkpointer {
   async repairPages(): Promise<void> {
     this.review();
     await this.#running;
-    if (this.#damaged?.pages === this.#journal.content.pages) await this.rebuild('despite-damage');
+    if (this.#damaged?.pages === this.#journal.index.pages) await this.rebuild('despite-damage');
   }
 
   /** Waits for the work in the background, and begins no more. `checkpoint` spares the next start the WAL. */
   async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
-    const { content, env } = this.#journal;
+    const { index, env } = this.#journal;
     this.#deadline = env.clock.monotonic() + (checkpoint ? CLOSING_MS_MAX : 0);
     await this.#running;
-    const { pages } = content;
-    if (pages === undefined || !checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure)
-      return;
+    const { pages } = index;
+    if (!checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure) return;
     await this.write().catch((error: unknown) => this.#failed(pages, error, false));
   }
 
@@ -166,8 +166,8 @@ export class Checkpointer {
   }
 
   #triesOf(pages: PagedIndex): Tries {
-    const { content } = this.#journal;
-    if (content.pages !== pages) throw new Fault('the data was replaced during a checkpoint');
+    const { content, index } = this.#journal;
+    if (index.pages !== pages) throw new Fault('the data was replaced during a checkpoint');
     return content;
   }
 
@@ -191,10 +191,10 @@ export class Checkpointer {
   }
 
   #failed(pages: PagedIndex, error: unknown, wasRebuild: boolean): void {
-    const { env, content, failure } = this.#journal;
+    const { env, index, failure } = this.#journal;
     // A checkpoint that has found damage is followed by the rebuild at once.
     if (wasRebuild || this.#damaged?.kind !== 'rebuilding') this.#retryAt = env.clock.monotonic() + RETRY_MS;
-    if (pages.isClosed || content.pages !== pages || failure !== undefined) return;
+    if (pages.isClosed || index.pages !== pages || failure !== undefined) return;
     const isExpected = (error instanceof NoRoom && !wasRebuild) || env.clock.monotonic() >= this.#deadline;
     env.log.write(isExpected ? 'debug' : 'error', 'could not write the pages of the Merkle tree', {
       error: String(error),

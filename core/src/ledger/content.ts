@@ -7,27 +7,26 @@ import type { Steps } from '../base/pace.ts';
 import type { Key, Write } from '../storage/engine.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { type Features, featuresAfter } from './features.ts';
+import type { IndexStore } from './index-store.ts';
 import type { EncodedRecord, Epoch, Head, LogRecord, Position } from './ledger.ts';
-import type { PagedIndex } from './pages/paged-index.ts';
-import { encodeDocument, encodeIndexRow, encodeLogRow, keyClassOf, RowKeys } from './rows.ts';
+import { encodeDocument, encodeLogRow, keyClassOf, RowKeys } from './rows.ts';
+import type { Backing } from './trie.ts';
 import { EMPTY_TRIE, type Trie, TrieEdit } from './trie.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
 
-export type Content = {
+export type Content<B extends Backing = Backing> = {
   readonly rows: RowKeys;
   readonly head: Head;
-  /** Index of the oldest record kept. */
+  /** Index of the oldest retained WAL entry. */
   readonly oldest: number;
   readonly repairing: boolean;
   /** The index did not fit the head when the ledger was opened, and nothing has repaired it since. */
   readonly damaged: boolean;
-  readonly shared: Trie;
-  readonly local: Trie;
+  readonly shared: Trie<B>;
+  readonly local: Trie<B>;
   readonly epochs: readonly Epoch[];
   readonly features: Features;
-  /** Where the index is stored; undefined where it is in rows. */
-  readonly pages: PagedIndex | undefined;
 };
 
 /** What the head row holds. */
@@ -47,7 +46,7 @@ export const START: Position = {
 };
 
 /** A generation with nothing in it. */
-export function emptyContent(generation: number, sha256: Sha256): Content {
+export function emptyContent(generation: number, sha256: Sha256): Content<'memory'> {
   const roots = rootsOf(EMPTY_TRIE, EMPTY_TRIE, sha256);
   return {
     rows: new RowKeys(generation),
@@ -59,11 +58,10 @@ export function emptyContent(generation: number, sha256: Sha256): Content {
     local: EMPTY_TRIE,
     epochs: [],
     features: [],
-    pages: undefined,
   };
 }
 
-/** Roots in hex; the common one is SHA-256(shared root || local root). */
+/** Merkle roots in hex; the common one is SHA-256(shared root || local root). */
 export function rootsOf(
   shared: Trie,
   local: Trie,
@@ -88,7 +86,7 @@ export function featuresIn({ format }: HeadDocument): Features {
 }
 
 /** Changes on top of a content: the rows of one engine commit and the content that holds after it. */
-export class Draft {
+export class Draft<B extends Backing = Backing> {
   readonly records: EncodedRecord[] = [];
   /** Logical keys written, each once. */
   readonly keys: Set<Key> = new Set<Key>();
@@ -96,17 +94,20 @@ export class Draft {
   readonly own: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   /** Its records were acknowledged, so it may take the reserve of a disk that is nearly full. */
   isUrgent = false;
-  readonly #base: Content;
+  readonly #base: Content<B>;
+  readonly #index: IndexStore;
   readonly #sha256: Sha256;
   readonly #rows = new Map<Key, Bytes | undefined>();
-  readonly #tries: Readonly<Record<'shared' | 'local', TrieEdit>>;
+  readonly #tries: Readonly<Record<'shared' | 'local', TrieEdit<B>>>;
   #position: Position & { readonly time: number };
   #state: State;
   #bytes = 0;
   /** Entries written, less entries deleted. */
   #growth = 0;
+  #expectedRoot: string | undefined;
 
-  constructor(base: Content, sha256: Sha256) {
+  constructor(base: Content<B>, index: IndexStore, sha256: Sha256) {
+    this.#index = index;
     this.#base = base;
     this.#sha256 = sha256;
     this.#tries = {
@@ -153,10 +154,9 @@ export class Draft {
     if (valueHash === undefined) trie.delete(keyHash);
     else trie.set(keyHash, valueHash);
     this.#growth += value !== undefined ? 1 : was === undefined ? 0 : -1;
-    const { rows, pages } = this.#base;
-    if (pages === undefined)
-      this.row(rows.indexRow(keyClass, toHex(keyHash)), valueHash && encodeIndexRow(keyBytes, valueHash));
-    else pages.note(keyHash, was === undefined && value !== undefined ? key : undefined);
+    this.#index.note(keyHash, was === undefined && value !== undefined ? key : undefined);
+    const indexRow = this.#index.rowOf(keyClass, keyBytes, keyHash, valueHash);
+    if (indexRow !== undefined) this.row(indexRow.key, indexRow.value);
     if (key === EPOCHS_KEY) this.set({ epochs: value === undefined ? [] : decodeEpochs(value) });
     const features = featuresAfter(this.#state.features, key, value !== undefined);
     if (features !== this.#state.features) this.set({ features });
@@ -191,6 +191,11 @@ export class Draft {
     this.#state = { ...this.#state, ...state };
   }
 
+  /** The content is damaged exactly if it ends with another Merkle root. */
+  expectRoot(root: string): void {
+    this.#expectedRoot = root;
+  }
+
   /** Puts the head to a position that no record of ours leads to. */
   moveTo(position: Position & { readonly time: number }): void {
     this.#position = positionOf(position);
@@ -203,14 +208,14 @@ export class Draft {
   }
 
   /** The content with everything in the draft, and the rows that make it durable. */
-  finish(): { readonly content: Content; readonly writes: readonly Write[] } {
+  finish(): { readonly content: Content<B>; readonly writes: readonly Write[] } {
     const shared = this.#tries.shared.finish();
     const local = this.#tries.local.finish();
-    const { oldest, repairing, damaged, epochs, features } = this.#state;
+    const { oldest, repairing, epochs, features } = this.#state;
     const head = { ...this.#position, ...rootsOf(shared, local, this.#sha256) };
+    const damaged = this.#expectedRoot === undefined ? this.#state.damaged : head.root !== this.#expectedRoot;
     const content = {
       rows: this.#base.rows,
-      pages: this.#base.pages,
       head,
       oldest,
       repairing,

@@ -18,14 +18,13 @@ import {
 } from '../storage/engine.ts';
 import type { HeadDocument } from './content.ts';
 import { deleteGenerations, readCurrent } from './generations.ts';
-import { InboxFiles } from './inbox/files.ts';
+import { layoutOf } from './layout-of.ts';
 import {
   COPY_ROW,
   CURRENT_ROW,
   decodeDocument,
   decodeLogRow,
   encodeDocument,
-  indexRowsOf,
   isOfIndex,
   LOST_LOG_ROW,
   RowKeys,
@@ -69,8 +68,7 @@ export async function copyStorage(
   const headRow = (await source.get(rows.head)) ?? missing('the head row');
   const { head, oldest, repairing } = decodeDocument('head', headRow, sha256) as HeadDocument;
   if (repairing) throw new Fault('the source is in the middle of a repair: let its server finish it first');
-  const folder = source.folders?.of(generation);
-  if (folder !== undefined && (await new InboxFiles(() => folder).stored()).length > 0)
+  if (await layoutOf(source).hasUnapplied(rows))
     throw new Fault(
       'the source has WAL entries that are not applied yet: start its server once, and stop it again',
     );
@@ -110,18 +108,18 @@ export async function copyStorage(
 }
 
 /** What `destination` stores of these rows of a source. Index rows are made anew, since only some engines have them. */
-export function rowsFor(
-  destination: Pick<StorageEngine, 'folders'>,
+function rowsFor(
+  destination: StorageEngine,
   writes: readonly Write[],
   rows: RowKeys,
   sha256: (message: Bytes) => Bytes,
 ): readonly Write[] {
   const kept = writes.filter(({ key }) => !isOfIndex(key, rows));
-  return destination.folders === undefined ? [...kept, ...indexRowsOf(kept, rows, sha256)] : kept;
+  return [...kept, ...layoutOf(destination).indexRowsOf(kept, rows, sha256)];
 }
 
 /** A page that begins at `from`, with a row for each retained WAL entry and no others: the embedded store takes only consecutive ones. */
-function withWholeLog(
+export function withWholeLog(
   page: readonly Entry[],
   from: Key,
   rows: RowKeys,
@@ -152,7 +150,9 @@ async function resumeAt(
   const before = row && (decodeDocument(COPY_ROW, row, sha256) as CopyDocument);
   if (reset !== true && before?.source === source) return before.next;
   if (reset !== true && start !== undefined) return undefined;
-  const cleared = await deleteGenerations(destination, (writes) => destination.commit(writes, fence));
+  const cleared = await deleteGenerations(layoutOf(destination), (writes) =>
+    destination.commit(writes, fence),
+  );
   if (cleared) progress({ kind: 'cleared' });
   return undefined;
 }
@@ -190,7 +190,7 @@ export async function* ahead<T>(pages: AsyncGenerator<T>, count: number): AsyncG
 }
 
 /**
- * What the sync index covers is computed from the stored values and compared with the head; records of the log have their
+ * What the Merkle index covers is computed from the stored values and compared with the head; records of the log have their
  * hashes with them; the rest is compared value by value.
  */
 async function compare(
@@ -228,11 +228,7 @@ async function compare(
 }
 
 /** Whether the data below own/, which no Merkle root covers, is the same in both. */
-export async function compareOwnRows(
-  source: Readable,
-  destination: Readable,
-  rows: RowKeys,
-): Promise<boolean> {
+async function compareOwnRows(source: Readable, destination: Readable, rows: RowKeys): Promise<boolean> {
   const copies = entriesOf(destination, rows.dataRow('own/'));
   for await (const entry of entriesOf(source, rows.dataRow('own/'))) {
     if (!isSame(entry, (await copies.next()).value)) return false;

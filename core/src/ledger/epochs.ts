@@ -5,6 +5,7 @@
 import { type Bytes, text, toHex, utf8 } from '../base/bytes.ts';
 import type { Entropy } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
+import { DamagedData } from '../storage/engine.ts';
 import type { Epoch, Position } from './ledger.ts';
 
 export const EPOCHS_KEY = 'shared/core/epochs';
@@ -65,6 +66,15 @@ export function decodeEpochs(bytes: Bytes): readonly Epoch[] {
     counter = epoch.counter;
     return epoch;
   });
+}
+
+/** The same for the entry of this node's storage. */
+export function storedEpochs(bytes: Bytes): readonly Epoch[] {
+  try {
+    return decodeEpochs(bytes);
+  } catch (error) {
+    throw new DamagedData(String(error), error);
+  }
 }
 
 /** Whether `next` is `history` and one epoch more, which begins behind `head`. */

@@ -1,12 +1,12 @@
 /** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
-import { type Bytes, equalConstantTime, fromHex, text, toHex } from '../base/bytes.ts';
+import { type Bytes, equalConstantTime, fromHex } from '../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../base/limits.ts';
 import { DamagedData, type Entry, type Key, keyAfter, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import type { Journal } from './journal.ts';
 import { DamagedEntry, type SettledPage } from './ledger.ts';
 import type { ReplicatedClass } from './scan.ts';
-import { find, HASH_BYTES } from './trie.ts';
+import { find } from './trie.ts';
 
 /** Entries of one page of a scan: a few milliseconds of work for each side. */
 const SCAN_ENTRIES_MAX = 512;
@@ -72,7 +72,7 @@ async function fetchEntry(
   const hash = fromHex(keyHash);
   if (hash?.length !== 32) return undefined;
   const read = async (): Promise<{ readonly entry: Entry | undefined; readonly exact: boolean }> => {
-    const key = await keyOfHash(journal, keyClass, hash);
+    const key = await journal.index.keyOf(keyClass, hash);
     const value = key === undefined ? undefined : await readableValue(journal, key);
     const expected = await find(journal.content[keyClass], hash);
     if (key === undefined || value === undefined) return { entry: undefined, exact: expected === undefined };
@@ -84,7 +84,7 @@ async function fetchEntry(
   // A commit may have come between the reads; with nobody writing there is no such excuse.
   const second = await journal.exclusive(read);
   if (second.exact) return second.entry;
-  const key = await keyOfHash(journal, keyClass, hash);
+  const key = await journal.index.keyOf(keyClass, hash);
   journal.integrity.report({ keyClass, keyHash, key });
   if (onDamaged === undefined) throw new DamagedEntry(keyHash);
   onDamaged(key);
@@ -92,21 +92,12 @@ async function fetchEntry(
 }
 
 /** Undefined also if the engine finds the row damaged. */
-export function readableValue({ engine, content }: Journal, key: Key): Promise<Bytes | undefined> {
+export function readableValue(
+  { engine, content }: Pick<Journal, 'engine' | 'content'>,
+  key: Key,
+): Promise<Bytes | undefined> {
   return engine.get(content.rows.dataRow(key)).catch((error: unknown) => {
     if (error instanceof DamagedData) return undefined;
     throw error;
   });
-}
-
-/** Undefined if the index lacks the entry, or its row is damaged. */
-export async function keyOfHash(
-  journal: Journal,
-  keyClass: ReplicatedClass,
-  keyHash: Bytes,
-): Promise<Key | undefined> {
-  const { rows, pages } = journal.content;
-  if (pages !== undefined) return pages.keyOf(keyClass, keyHash);
-  const key = (await journal.engine.get(rows.indexRow(keyClass, toHex(keyHash))))?.subarray(HASH_BYTES);
-  return key !== undefined && equalConstantTime(journal.sha256(key), keyHash) ? text(key) : undefined;
 }

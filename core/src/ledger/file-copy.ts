@@ -45,6 +45,6 @@ export interface FileCopies {
   import(checkpoint: Checkpoint): Promise<FileImport>;
 }
 
-export function bytesOf({ files }: Checkpoint): number {
+export function bytesOf({ files }: Pick<Checkpoint, 'files'>): number {
   return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }

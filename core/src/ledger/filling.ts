@@ -6,20 +6,17 @@
  */
 
 import { assert } from '../base/assert.ts';
-import { toHex } from '../base/bytes.ts';
-import { LARGE_BYTES, type Pace, paceOf } from '../base/pace.ts';
+import { LARGE_BYTES, paceOf } from '../base/pace.ts';
 import type { Entry, Key, Write } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
-import { Draft } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { type Features, featuresAfter } from './features.ts';
 import { assertReplicated } from './follow.ts';
+import type { GatheredClasses } from './gathered-index.ts';
 import { GatheredIndex } from './gathered-index.ts';
 import type { Journal } from './journal.ts';
 import { Divergence, type Epoch, type Filling } from './ledger.ts';
-import { type PagedIndex, triesOf } from './pages/paged-index.ts';
-import { encodeIndexRow } from './rows.ts';
-import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from './scan.ts';
+import { REPLICATED_CLASSES, type Tries } from './scan.ts';
 import { BUCKETS, ENTRY_BYTES, HASH_BYTES } from './trie.ts';
 
 /** A commit begins when so much waits. */
@@ -30,7 +27,7 @@ const STEP_ROWS = 64;
 
 export class BulkFilling implements Filling {
   readonly #journal: Journal;
-  readonly #gathered: Readonly<Record<ReplicatedClass, GatheredIndex>>;
+  readonly #gathered: GatheredClasses;
   #last: Key = '';
   #entries = 0;
   #epochs: readonly Epoch[] = [];
@@ -40,7 +37,7 @@ export class BulkFilling implements Filling {
   /** What was added since the last commit began. */
   #added = { rows: 0, bytes: 0 };
   #storing: Promise<void> = Promise.resolve();
-  #indexRows: Iterator<Write | 'paged' | undefined> | undefined;
+  #indexRows: Iterator<Write | 'no-row' | undefined> | undefined;
   #indexed = 0;
   isFinished = false;
 
@@ -59,9 +56,9 @@ export class BulkFilling implements Filling {
   }
 
   async add(entries: readonly Entry[]): Promise<void> {
-    const { content } = this.#journal;
+    const { content, index } = this.#journal;
     assert(content.repairing && !this.isFull, 'add: the ledger is not being filled');
-    content.pages?.releaseWal();
+    index.beginFilling();
     const pace = paceOf(this.#journal.env);
     for (const { key, value } of entries) {
       assertReplicated(key);
@@ -88,7 +85,7 @@ export class BulkFilling implements Filling {
         await pace();
         continue;
       }
-      if (row.value !== 'paged') this.#waiting.push(row.value);
+      if (row.value !== 'no-row') this.#waiting.push(row.value);
       this.#indexed += 1;
       if (this.#indexed % STEP_ROWS === 0) await pace();
       if (this.#indexed % COMMIT_ROWS !== 0) continue;
@@ -96,40 +93,21 @@ export class BulkFilling implements Filling {
       progress(this.#indexed);
     }
     await this.#storeAll();
-    const { shared, local } = this.#gathered;
-    const { pages } = journal.content;
-    if (pages === undefined) {
-      const tries = { shared: await shared.trie(pace), local: await local.trie(pace) };
-      await journal.exclusive(() => this.#writeHead(tries));
-    } else {
-      await pages.exclusively(() => this.#writePages(pages, pace));
-    }
+    await journal.index.endFilling(journal, this.#gathered, (tries) => this.#writeHead(tries));
     this.isFinished = true;
     progress(this.#indexed);
   }
 
-  async #writePages(pages: PagedIndex, pace: Pace): Promise<void> {
-    const { shared, local } = this.#gathered;
-    const classes = {
-      shared: await shared.pages(pages, 'shared', pace),
-      local: await local.pages(pages, 'local', pace),
-    };
-    await this.#journal.exclusive(async () => {
-      await pages.install(classes, pace);
-      await this.#writeHead(triesOf(classes));
-    });
-  }
-
   #writeHead(tries: Tries): Promise<void> {
-    const { content, sha256 } = this.#journal;
-    return this.#journal.write(
-      new Draft({ ...content, ...tries, epochs: this.#epochs, features: this.#features }, sha256),
+    const journal = this.#journal;
+    return journal.write(
+      journal.draft({ ...journal.content, ...tries, epochs: this.#epochs, features: this.#features }),
     );
   }
 
-  /** Builds the tries on its way, and gives undefined after each step of that. An entry that needs no row is 'paged'. */
-  *#sortedIndexRows(): Generator<Write | 'paged' | undefined, void, undefined> {
-    const { rows, pages } = this.#journal.content;
+  /** Builds the tries on its way, and gives undefined after each step of that. An entry that needs no row gives 'no-row'. */
+  *#sortedIndexRows(): Generator<Write | 'no-row' | undefined, void, undefined> {
+    const { index } = this.#journal;
     for (const keyClass of REPLICATED_CLASSES) {
       const gathered = this.#gathered[keyClass];
       for (let bucket = 0; bucket < BUCKETS; bucket++) {
@@ -137,16 +115,9 @@ export class BulkFilling implements Filling {
         if (sorted === undefined) continue;
         let at = 0;
         for (const arrival of sorted.arrivals) {
-          if (pages !== undefined) {
-            yield 'paged';
-            continue;
-          }
           const keyHash = sorted.entries.subarray(at, at + HASH_BYTES);
           const valueHash = sorted.entries.subarray(at + HASH_BYTES, at + ENTRY_BYTES);
-          yield {
-            key: rows.indexRow(keyClass, toHex(keyHash)),
-            value: encodeIndexRow(gathered.keyAt(arrival), valueHash),
-          };
+          yield index.rowOf(keyClass, gathered.keyAt(arrival), keyHash, valueHash) ?? 'no-row';
           at += ENTRY_BYTES;
         }
       }

@@ -2,7 +2,7 @@
 import { assert } from '../base/assert.ts';
 import { equalConstantTime, toHex } from '../base/bytes.ts';
 import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../base/pace.ts';
-import { Draft } from './content.ts';
+import type { Draft } from './content.ts';
 import { EPOCHS_KEY, extendsHistory } from './epochs.ts';
 import type { Journal } from './journal.ts';
 import { Divergence, type EncodedRecord, type LogRecord, type Op, type Position } from './ledger.ts';
@@ -131,7 +131,7 @@ function* draftsOf(
     if (!fits(journal, draft, encoded, record)) {
       yield* draft.digest();
       drafts.push(draft);
-      draft = new Draft(draft.finish().content, journal.sha256);
+      draft = journal.draft(draft.finish().content);
     }
     const { position, epochs } = draft;
     assertFollows(record, position);

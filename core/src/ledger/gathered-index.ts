@@ -11,6 +11,8 @@ import { type SortedBucket, TrieSorter } from './trie-sorter.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
 
+export type GatheredClasses = Readonly<Record<ReplicatedClass, GatheredIndex>>;
+
 export class GatheredIndex {
   readonly #sha256: Sha256;
   readonly #keys = new KeyList();
@@ -18,7 +20,7 @@ export class GatheredIndex {
   readonly #builder: TrieBuilder;
   /** Of each bucket that is in the trie: the numbers of its keys. */
   readonly #arrivals: Uint32Array[] = [];
-  #trie: Trie | undefined;
+  #trie: Trie<'memory'> | undefined;
 
   constructor(sha256: Sha256) {
     this.#sha256 = sha256;
@@ -43,7 +45,7 @@ export class GatheredIndex {
   }
 
   /** Takes no entry afterwards. */
-  async trie(pace: Pace): Promise<Trie> {
+  async trie(pace: Pace): Promise<Trie<'memory'>> {
     for (let bucket = 0; this.#trie === undefined && bucket < BUCKETS; bucket++)
       await inTurns(this.move(bucket), pace);
     this.#trie ??= this.#builder.finish();

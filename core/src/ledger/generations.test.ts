@@ -6,7 +6,6 @@ import { testEnv, untilIdle } from '../base/testing/env.ts';
 import type { Range } from '../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import { Conflict, type Ledger } from './ledger.ts';
-import { ChangeTracker } from './live-copy.ts';
 import { followLedger } from './open.ts';
 import { contents, failingAt, heldEngine, open, rowsOf, valueAt, write } from './testing/world.ts';
 
@@ -148,7 +147,7 @@ describe('a staged ledger', () => {
     await assert.rejects(write(staged, { 'own/x': '1' }), /has been adopted/);
     await assert.rejects(ledger.adopt(staged), Fault);
     await assert.rejects(ledger.adopt(ledger), /not a ledger that was staged here/);
-    await assert.rejects(ledger.adopt(from), /staged in another one/);
+    await assert.rejects(ledger.adopt(from), /not a ledger that was staged here/);
   });
 
   it('that is discarded leaves no rows', async () => {
@@ -209,9 +208,9 @@ it('a takeover reads no range that covers the current generation', async () => {
   const { ledger, disk } = await open();
   await write(ledger, { 'shared/a': '1' });
   await ledger.close();
-  const engine = new ChangeTracker(memoryEngine('raft', disk));
+  const engine = memoryEngine('raft', disk);
   const follower = await followLedger(engine, testEnv());
-  const { range } = engine;
+  const range = engine.range.bind(engine);
   const ranges: Range[] = [];
   engine.range = (asked) => {
     ranges.push(asked);

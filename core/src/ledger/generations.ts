@@ -1,14 +1,13 @@
 /**
  * Generations of a ledger in one engine. One row names the current one, so that changing it is one commit;
- * every other generation is rubbish or being built, and rubbish is deleted in small steps.
+ * every other generation is staged or obsolete, and obsolete ones are deleted in small steps.
  */
 
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
-import type { Signal } from '../base/env.ts';
-import { SWEEP_ROWS_MAX } from '../base/limits.ts';
 import { Fault } from '../base/refusal.ts';
 import {
+  DamagedData,
   type FencingToken,
   type Key,
   type Need,
@@ -16,12 +15,12 @@ import {
   type StorageEngine,
   type Write,
 } from '../storage/engine.ts';
-import { type Content, emptyContent, featuresIn, type HeadDocument, headRow } from './content.ts';
-import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
+import { type Content, emptyContent, featuresIn, type HeadDocument, headRow, rootsOf } from './content.ts';
+import { EPOCHS_KEY, storedEpochs } from './epochs.ts';
 import { FEATURES, unsupported } from './features.ts';
+import type { BackingOf, Generation, IndexStore, LoadedIndex } from './index-store.ts';
 import type { LedgerEnv } from './journal.ts';
-import { PagedIndex } from './pages/paged-index.ts';
-import { type Indexed, readIndex } from './read-index.ts';
+import type { Layout } from './layout.ts';
 import {
   COPY_ROW,
   CURRENT_ROW,
@@ -36,7 +35,13 @@ const FORMAT = 1;
 /** In place of a format number, once the data is in a Raft cluster. Earlier versions name it when they refuse to start. */
 const MOVED_TO_RAFT = 'raft-cluster';
 
-export class Generations {
+/** `staleIndex`: the stored form of its index is to be rewritten. */
+export type Loaded<Index extends IndexStore> = Generation<Index> & { readonly staleIndex: boolean };
+
+export class Generations<Index extends IndexStore = IndexStore> {
+  readonly layout: Layout<Index>;
+  /** `sweep` leaves these alone, also when they are abandoned. */
+  isPinned: (generation: number) => boolean = () => false;
   readonly #engine: StorageEngine;
   /** Undefined while another node writes. */
   #fence: FencingToken | undefined;
@@ -45,8 +50,9 @@ export class Generations {
   readonly #live = new Set<number>();
   #last = 0;
 
-  constructor(engine: StorageEngine, fence: FencingToken | undefined, env: LedgerEnv) {
-    this.#engine = engine;
+  constructor(layout: Layout<Index>, fence: FencingToken | undefined, env: LedgerEnv) {
+    this.layout = layout;
+    this.#engine = layout.engine;
     this.#fence = fence;
     this.#env = env;
   }
@@ -56,7 +62,7 @@ export class Generations {
   }
 
   /** The current generation with its index; a new and empty one when the engine is empty. */
-  async open(): Promise<Indexed> {
+  async open(): Promise<Loaded<Index>> {
     await this.#findLast();
     const generation = await readCurrent(this.#engine, this.#sha256);
     if (generation === undefined) {
@@ -66,10 +72,26 @@ export class Generations {
       if (this.#last > 0) throw new Fault('the row that names the current generation is missing');
       const content = this.reserve();
       await this.#commit([this.pointerTo(content), headRow(content, this.#sha256)]);
-      return { content: this.#paged(content), staleIndex: false };
+      return { content, index: this.layout.indexOf(content.rows, this.#env), staleIndex: false };
     }
     this.#live.add(generation);
-    return readIndex(this.#engine, await this.#load(new RowKeys(generation)), this.#env);
+    return this.load(generation);
+  }
+
+  /** A complete generation. Its head gets the Merkle roots of what is stored: after a loss, peers are to see that theirs differ. */
+  async load(generation: number): Promise<Loaded<Index>> {
+    const stored = await this.#withoutTries(new RowKeys(generation));
+    const index = this.layout.indexOf(stored.rows, this.#env);
+    const { tries, isStale }: LoadedIndex<BackingOf<Index>> = await index.load(stored);
+    const head = { ...stored.head, ...rootsOf(tries.shared, tries.local, this.#sha256) };
+    const damaged = stored.damaged || head.root !== stored.head.root;
+    return { content: { ...stored, ...tries, head, damaged }, index, staleIndex: isStale };
+  }
+
+  /** Closes the index of a generation, and abandons it. */
+  async release({ content, index }: Generation<Index>): Promise<void> {
+    await index.close();
+    this.abandon(content.rows.generation);
   }
 
   /** Goes on with `generation`, whose content is known already. */
@@ -79,15 +101,14 @@ export class Generations {
   }
 
   /** A new generation with only its head row. `content` is what `reserve` gave. */
-  async create(content: Content = this.reserve()): Promise<Content> {
+  async create(content: Content<'memory'> = this.reserve()): Promise<Generation<Index>> {
     await this.#commit([headRow(content, this.#sha256)]);
-    return this.#paged(content);
+    return { content, index: this.layout.indexOf(content.rows, this.#env) };
   }
 
   /** The write that makes a generation the current one. */
   pointerTo(content: Content): Write {
-    const document = { format: FORMAT, generation: content.rows.generation };
-    return { key: CURRENT_ROW, value: encodeDocument(document, this.#sha256) };
+    return pointerTo(content.rows.generation, this.#sha256);
   }
 
   /** From now on `sweep` may delete this generation. */
@@ -98,15 +119,8 @@ export class Generations {
   /** Deletes a folder, or one batch of rows, of no live generation. Returns whether there may be more. */
   async sweep(): Promise<boolean> {
     for (const [row, generation] of await this.#others()) {
-      if (this.#live.has(generation)) continue;
-      if (this.#engine.folders !== undefined) return this.#engine.folders.drop(generation).then(() => true);
-      const limit = Math.min(SWEEP_ROWS_MAX, this.#engine.limits.rangeEntriesMax);
-      const { prefix } = new RowKeys(generation);
-      const rows = await this.#engine.range({ from: row, to: prefixEnd(prefix), limit, keysOnly: true });
-      await this.#commit(
-        rows.map(({ key }) => ({ key, value: undefined })),
-        'urgent',
-      );
+      if (this.#live.has(generation) || this.isPinned(generation)) continue;
+      await this.layout.drop(new RowKeys(generation), row, (writes) => this.#commit(writes, 'urgent'));
       return true;
     }
     return false;
@@ -117,14 +131,8 @@ export class Generations {
     await this.#engine.commit(writes, this.#fence, need);
   }
 
-  /** Of a generation that has had a commit. */
-  #paged(content: Content): Content {
-    const folder = this.#engine.folders?.of(content.rows.generation);
-    return { ...content, pages: folder && new PagedIndex(folder, this.#env) };
-  }
-
   /** A new generation that has no rows yet. */
-  reserve(): Content {
+  reserve(): Content<'memory'> {
     this.#last += 1;
     this.#live.add(this.#last);
     return emptyContent(this.#last, this.#sha256);
@@ -132,6 +140,10 @@ export class Generations {
 
   /** The first row of each generation that is not live. No range covers a live one, because etcd would count all its rows. */
   async #others(): Promise<readonly (readonly [Key, number])[]> {
+    // A range would fail in a damaged folder.
+    const folders = this.#engine.folders?.list().filter((generation) => !this.#live.has(generation));
+    if (folders !== undefined)
+      return folders.map((generation) => [new RowKeys(generation).prefix, generation]);
     const found: (readonly [Key, number])[] = [];
     const live = [...this.#live].map((generation) => new RowKeys(generation).prefix).sort();
     let from = GENERATIONS;
@@ -147,9 +159,7 @@ export class Generations {
     for (let from = first; from < to; ) {
       const [entry] = await this.#engine.range({ from, to, limit: 1, keysOnly: true });
       if (entry === undefined) break;
-      const generation = generationOf(entry.key);
-      if (generation === undefined)
-        throw new Fault('the storage contains rows that do not belong to a ledger');
+      const generation = generationOfRow(entry.key);
       found.push([entry.key, generation]);
       from = prefixEnd(new RowKeys(generation).prefix);
     }
@@ -161,45 +171,35 @@ export class Generations {
     this.#last = Math.max(this.#last, ...this.#live, ...others);
   }
 
-  /** The embedded store lacks its oldest records when somebody has deleted their segments. */
-  async #oldestOf(rows: RowKeys, { head, oldest }: HeadDocument): Promise<number> {
-    if (this.#engine.folders === undefined || oldest > head.index) return oldest;
-    const range = { from: rows.logRow(oldest), to: rows.logRow(head.index + 1), limit: 1, keysOnly: true };
-    const [first] = await this.#engine.range(range);
-    return first === undefined ? head.index + 1 : rows.indexOfLogRow(first.key);
-  }
-
-  /** Without its tries. */
-  async #load(rows: RowKeys): Promise<Content> {
+  async #withoutTries(rows: RowKeys): Promise<Content> {
     const sha256 = this.#sha256;
     const document = await readHead(this.#engine, rows, sha256);
-    if (document === undefined) throw new Fault('the head row of the current generation is missing');
+    if (document === undefined) throw new DamagedData('the head row of the current generation is missing');
     const { head, repairing, damaged } = document;
-    const oldest = await this.#oldestOf(rows, document);
+    const oldest = await this.layout.oldestOf(rows, document);
     const stored = await this.#engine.get(rows.dataRow(EPOCHS_KEY));
-    const epochs = stored === undefined ? [] : decodeEpochs(stored);
+    const epochs = stored === undefined ? [] : storedEpochs(stored);
     const features = featuresIn(document);
     const empty = emptyContent(rows.generation, sha256);
-    return this.#paged({ ...empty, head, oldest, repairing, damaged, epochs, features });
+    return { ...empty, head, oldest, repairing, damaged, epochs, features };
   }
 }
 
 /** Deletes every generation, while no ledger is open. Whether there were any. */
 export async function deleteGenerations(
-  engine: StorageEngine,
+  layout: Layout,
   commit: (writes: readonly Write[]) => Promise<void>,
-  signal?: Signal,
 ): Promise<boolean> {
-  const { folders, limits } = engine;
-  const limit = folders === undefined ? Math.min(SWEEP_ROWS_MAX, limits.rangeEntriesMax) : 1;
   for (let from = GENERATIONS; ; ) {
-    const rows = await engine.range({ from, to: prefixEnd(GENERATIONS), limit, keysOnly: true });
-    const last = rows.at(-1);
-    if (last === undefined || signal?.aborted) return from !== GENERATIONS;
-    await (folders?.drop(generationOf(last.key) ?? 0) ??
-      commit(rows.map(({ key }) => ({ key, value: undefined }))));
-    from = last.key;
+    const [first] = await layout.engine.range({ from, to: prefixEnd(GENERATIONS), limit: 1, keysOnly: true });
+    if (first === undefined) return from !== GENERATIONS;
+    await layout.drop(new RowKeys(generationOfRow(first.key)), first.key, commit);
+    from = first.key;
   }
+}
+
+export function pointerTo(generation: number, sha256: (message: Bytes) => Bytes): Write {
+  return { key: CURRENT_ROW, value: encodeDocument({ format: FORMAT, generation }, sha256) };
 }
 
 /** Number of the current generation; undefined in an empty engine. */
@@ -255,4 +255,10 @@ export async function readHead(
       `the data uses features that this version lacks (${unknown.join(', ')}): upgrade this server`,
     );
   return document;
+}
+
+function generationOfRow(row: Key): number {
+  const generation = generationOf(row);
+  if (generation === undefined) throw new Fault('the storage contains rows that do not belong to a ledger');
+  return generation;
 }

@@ -27,7 +27,7 @@ export async function heal(journal: Journal, candidates: readonly Write[]): Prom
         if (write === undefined) break;
         if (journal.integrity.has(write.key) && isRight(journal, write)) draft.write(write.key, write.value);
       }
-      if (draft.keys.size > 0) await journal.write(draft);
+      if (draft.keys.size > 0) await journal.write(draft, 'new', journal.locally);
       healed += draft.keys.size;
     });
   }

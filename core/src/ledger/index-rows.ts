@@ -1,80 +1,106 @@
-/** Rewrites the stored rows of the Merkle index from the index in memory, while commits go on. It reads no value. */
-import { type Bytes, equalConstantTime, toHex, utf8 } from '../base/bytes.ts';
-import { Fault } from '../base/refusal.ts';
-import type { Entry, Write } from '../storage/engine.ts';
-import type { Journal } from './journal.ts';
-import type { CheckStep } from './ledger.ts';
+/** The Merkle index of a generation as one row for each entry, which is in the same commit as the entry. */
+
+import type { Bytes } from '../base/bytes.ts';
+import { EMPTY, equalConstantTime, text, toHex } from '../base/bytes.ts';
+import { paceOf } from '../base/pace.ts';
+import type { Key, RowEngine, Write } from '../storage/engine.ts';
+import type { Content } from './content.ts';
+import type { GatheredClasses } from './gathered-index.ts';
+import type { CountedPace, IndexStore, LoadedIndex } from './index-store.ts';
+import type { Journal, LedgerEnv } from './journal.ts';
+import { readTrie } from './read-index.ts';
 import { encodeIndexRow, type RowKeys } from './rows.ts';
-import { pagesOf, REPLICATED_CLASSES, type ReplicatedClass } from './scan.ts';
-import { HASH_BYTES, lookup, type Trie, TrieBuilder } from './trie.ts';
+import type { ReplicatedClass, Tries } from './scan.ts';
+import { indexedHash, scanOnline, trieOfIndex } from './scan.ts';
+import { rowsMatch } from './sum-check.ts';
+import { HASH_BYTES } from './trie.ts';
+import { differingPaths } from './verify.ts';
 
-export async function writeIndexRows(journal: Journal, step: CheckStep): Promise<void> {
-  const { rows, shared, local } = journal.content;
-  const total = shared.count + local.count;
-  let done = 0;
-  for (const keyClass of REPLICATED_CLASSES) {
-    const correct = await correctRows(journal, rows, keyClass, () => step(Math.min(done, total), total));
-    for await (const page of pagesOf(journal.engine, rows.dataRow(`${keyClass}/`), true)) {
-      const keys = page.map(({ key }) => utf8(key.slice(rows.data.length)));
-      const missing = keys.filter((key) => lookup(correct, journal.sha256(key)) === undefined);
-      await commitEach(journal, rows, missing, (key) => rowOf(journal, keyClass, key));
-      done += page.length;
-      await step(Math.min(done, total), total);
-    }
+export class IndexRows implements IndexStore<'memory'> {
+  readonly backing = 'memory';
+  readonly rowsPerEntry = 2;
+  readonly #engine: RowEngine;
+  readonly #rows: RowKeys;
+  readonly #env: LedgerEnv;
+
+  constructor(engine: RowEngine, rows: RowKeys, env: LedgerEnv) {
+    this.#engine = engine;
+    this.#rows = rows;
+    this.#env = env;
   }
-  await step(total, total);
-}
 
-/** Rewrites or deletes each row that is wrong. Returns the entries of the others. */
-async function correctRows(
-  journal: Journal,
-  rows: RowKeys,
-  keyClass: ReplicatedClass,
-  pause: () => Promise<void>,
-): Promise<Trie> {
-  const correct = new TrieBuilder(journal.sha256);
-  for await (const page of pagesOf(journal.engine, rows.index(keyClass))) {
-    const wrong: Entry[] = [];
-    for (const row of page) {
-      const key = row.value.subarray(HASH_BYTES);
-      if (isCorrect(journal, keyClass, row)) correct.add(journal.sha256(key), row.value.slice(0, HASH_BYTES));
-      else wrong.push(row);
-    }
-    await commitEach(journal, rows, wrong, ({ key, value }) => {
-      const right = rowOf(journal, keyClass, value.subarray(HASH_BYTES));
-      return right.key === key ? right : { key, value: undefined };
-    });
-    await pause();
+  /** That of another generation in the same engine. */
+  of(rows: RowKeys): IndexRows {
+    return new IndexRows(this.#engine, rows, this.#env);
   }
-  return correct.finish();
-}
 
-function isCorrect(journal: Journal, keyClass: ReplicatedClass, { key, value }: Entry): boolean {
-  const right = rowOf(journal, keyClass, value.subarray(HASH_BYTES));
-  return right.key === key && right.value !== undefined && equalConstantTime(right.value, value);
-}
+  async load(content: Content): Promise<LoadedIndex<'memory'>> {
+    const read = (keyClass: ReplicatedClass) => {
+      const root = content.head[`${keyClass}Root`];
+      return readTrie(this.#engine, content, keyClass, this.#env, async (trie) => toHex(trie.root) === root);
+    };
+    const [shared, local] = [await read('shared'), await read('local')];
+    return {
+      tries: { shared: shared.trie, local: local.trie },
+      isStale: shared.kind !== 'current' || local.kind !== 'current',
+    };
+  }
 
-/** The index row of `key` as of now: a deletion if the index lacks it. */
-function rowOf({ content, sha256 }: Journal, keyClass: ReplicatedClass, key: Bytes): Write {
-  const keyHash = sha256(key);
-  const valueHash = lookup(content[keyClass], keyHash);
-  return {
-    key: content.rows.indexRow(keyClass, toHex(keyHash)),
-    value: valueHash && encodeIndexRow(key, valueHash),
-  };
-}
+  note(): void {}
 
-/** `writeOf` runs between two commits, so it sees the index that the storage must show. */
-async function commitEach<T>(
-  journal: Journal,
-  rows: RowKeys,
-  items: readonly T[],
-  writeOf: (item: T) => Write,
-): Promise<void> {
-  if (items.length === 0) return;
-  await journal.exclusive(async () => {
-    if (journal.content.rows !== rows)
-      throw new Fault('the data was replaced while its Merkle tree was rebuilt');
-    await journal.commit(items.map(writeOf));
-  });
+  rowOf(keyClass: ReplicatedClass, key: Bytes, keyHash: Bytes, valueHash: Bytes | undefined): Write {
+    return { key: this.#rowAt(keyClass, keyHash), value: valueHash && encodeIndexRow(key, valueHash) };
+  }
+
+  committed(): void {}
+
+  async keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined> {
+    const key = (await this.#engine.get(this.#rowAt(keyClass, keyHash)))?.subarray(HASH_BYTES);
+    return key !== undefined && equalConstantTime(this.#env.crypto.sha256(key), keyHash)
+      ? text(key)
+      : undefined;
+  }
+
+  shared(): undefined {
+    return undefined;
+  }
+
+  beginFilling(): void {}
+
+  async endFilling(
+    journal: Journal,
+    { shared, local }: GatheredClasses,
+    writeHead: (tries: Tries) => Promise<void>,
+  ): Promise<void> {
+    const pace = paceOf(this.#env);
+    const tries = { shared: await shared.trie(pace), local: await local.trie(pace) };
+    await journal.exclusive(() => writeHead(tries));
+  }
+
+  isIntact(journal: Journal, pace: CountedPace): Promise<boolean> {
+    return rowsMatch(journal, pace, (keyClass) => ({
+      keyClass,
+      prefix: this.#rows.index(keyClass),
+      rowOf: (_, keyHash) => this.#rowAt(keyClass, keyHash),
+      hashesOf: ({ key, value }) => {
+        const keyHash = journal.sha256(value.subarray(HASH_BYTES));
+        return [keyHash, key === this.#rowAt(keyClass, keyHash) ? value : EMPTY];
+      },
+    }));
+  }
+
+  damagedPaths(journal: Journal): Promise<readonly string[]> {
+    return scanOnline(
+      journal,
+      (keyClass) => trieOfIndex(this.#engine, this.#rows, keyClass, journal.sha256),
+      (key) => indexedHash(journal, key),
+      async (tries, content) => differingPaths(tries, content, journal),
+    );
+  }
+
+  async close(): Promise<void> {}
+
+  #rowAt(keyClass: ReplicatedClass, keyHash: Bytes): Key {
+    return this.#rows.indexRow(keyClass, toHex(keyHash));
+  }
 }

@@ -97,6 +97,13 @@ export class Integrity {
     this.onChange?.();
   }
 
+  /** Takes over what the last ledger over the same files knew. */
+  inherit(other: Integrity): void {
+    this.compared(other.findings(), other.isUnlocated);
+    if (this.isDamaged) this.requestRepair();
+    if (other.isCheckRequested) this.requestCheck();
+  }
+
   /** A write makes an entry and its hash agree. */
   written(keys: Iterable<Key>): void {
     if (this.#findings.size === 0) return;

@@ -15,6 +15,7 @@ import { NotActive } from '../ha/state.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
 import { FencedError, NoRoom } from '../storage/engine.ts';
 import { type Content, Draft } from './content.ts';
+import type { BackingOf, Generation, IndexStore } from './index-store.ts';
 import { Integrity } from './integrity.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
 import { LogTail } from './log-tail.ts';
@@ -33,7 +34,7 @@ export type LedgerEnv = {
   readonly entryBytesMax?: number;
 };
 
-/** Changed entries whose paths in the sync index take a few milliseconds. */
+/** Changed entries whose paths in the Merkle index take a few milliseconds. */
 const HASHED_AT_ONCE_MAX = 256;
 
 type Waiter = {
@@ -42,7 +43,19 @@ type Waiter = {
   readonly reject: (error: unknown) => void;
 };
 
-export class Journal {
+/** Makes the rows of a draft durable, which lead to `content`. */
+export type Persist = (writes: readonly Write[], content: Content, need: Need) => Promise<void>;
+
+/** Of the current generation on a member of a Raft cluster, which writes its own store also while it follows. */
+export type Membership = {
+  readonly fence: FencingToken;
+  /** Through the commit log. */
+  readonly commit: Persist;
+  hasIntactPeer(): boolean;
+};
+
+export class Journal<Index extends IndexStore = IndexStore> {
+  readonly membership: Membership | undefined;
   readonly engine: StorageEngine;
   readonly env: LedgerEnv;
   readonly tail: LogTail;
@@ -60,7 +73,8 @@ export class Journal {
   readonly #replaceListeners = new Set<(head: Head) => void>();
   /** Undefined while another node writes: then this ledger only reads. */
   #fence: FencingToken | undefined;
-  #content: Content;
+  #content: Content<BackingOf<Index>>;
+  #index: Index;
   /** Number of the last commit whose writes are noted, and of the last that is durable. */
   #noted = 0;
   #durable = 0;
@@ -68,18 +82,35 @@ export class Journal {
   /** Told after each write, and when other content takes the place of this. */
   onWritten: (() => void) | undefined;
 
-  constructor(engine: StorageEngine, fence: FencingToken | undefined, env: LedgerEnv, content: Content) {
+  constructor(
+    engine: StorageEngine,
+    fence: FencingToken | undefined,
+    env: LedgerEnv,
+    { content, index }: Generation<Index>,
+    membership?: Membership,
+  ) {
+    this.membership = membership;
     this.engine = engine;
     this.#fence = fence;
     this.env = env;
-    this.tail = new LogTail(fence === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX);
+    this.tail = new LogTail(
+      fence === undefined && membership === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX,
+    );
     this.#content = content;
+    this.#index = index;
   }
 
   readonly sha256 = (message: Bytes): Bytes => this.env.crypto.sha256(message);
 
-  get content(): Content {
+  /** For what repairs this node's files, and must never reach another member. */
+  readonly locally: Persist = (writes, _content, need) => this.commit(writes, need);
+
+  get content(): Content<BackingOf<Index>> {
     return this.#content;
+  }
+
+  get index(): Index {
+    return this.#index;
   }
 
   get fence(): FencingToken {
@@ -106,9 +137,9 @@ export class Journal {
     return this.#failure;
   }
 
-  /** A draft on top of what is durable. Only for work that runs in `exclusive`. */
-  draft(): Draft {
-    return new Draft(this.#content, this.sha256);
+  /** A draft on top of what is durable, or of `base`. Only for work that runs in `exclusive`. */
+  draft(base: Content<BackingOf<Index>> = this.#content): Draft<BackingOf<Index>> {
+    return new Draft(base, this.#index, this.sha256);
   }
 
   /** A number above all before, for writes that are about to be committed. */
@@ -136,7 +167,11 @@ export class Journal {
   }
 
   /** Makes `draft` durable and tells everybody. The writes must not be noted yet unless `noted` says so. */
-  async write(draft: Draft, noted: 'noted' | 'new' = 'new'): Promise<void> {
+  async write(
+    draft: Draft<BackingOf<Index>>,
+    noted: 'noted' | 'new' = 'new',
+    persist: Persist = this.membership?.commit ?? this.locally,
+  ): Promise<void> {
     if (noted === 'new') {
       const sequence = this.nextSequence();
       for (const key of draft.keys) this.recent.note(sequence, key);
@@ -144,21 +179,21 @@ export class Journal {
     if (draft.keys.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
-    await this.commit(writes, this.#needOf(draft));
+    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
-    content.pages?.noteChanges(draft.keys.size);
+    this.#index.committed(draft.keys.size);
     this.#take(draft, content);
     this.onWritten?.();
   }
 
   /** The same index in another form. Only for work that runs in `exclusive`. */
-  rest(tries: Tries): void {
+  rest(tries: Tries<BackingOf<Index>>): void {
     this.#content = { ...this.#content, ...tries };
   }
 
   /** Takes over what another node has made durable: `draft`, and `content` with it. */
-  follow(draft: Draft, content: Content): void {
+  follow(draft: Draft, content: Content<BackingOf<Index>>): void {
     const sequence = this.nextSequence();
     for (const key of draft.keys) this.recent.note(sequence, key);
     this.#take(draft, content);
@@ -169,7 +204,7 @@ export class Journal {
     this.#content = { ...this.#content, oldest };
   }
 
-  #take(draft: Draft, content: Content): void {
+  #take(draft: Draft, content: Content<BackingOf<Index>>): void {
     this.#content = content;
     this.#durable = this.#noted;
     this.integrity.written(draft.keys);
@@ -181,7 +216,8 @@ export class Journal {
    * From now on this ledger writes, on top of `content`. What others wrote below own/ is in no record: whatever was read
    * before counts as changed.
    */
-  begin(fence: FencingToken, content: Content): void {
+  begin(fence: FencingToken, { content, index }: Generation<Index> = this): void {
+    this.#index = index;
     this.#fence = fence;
     this.#content = content;
     this.#durable = this.nextSequence();
@@ -195,10 +231,10 @@ export class Journal {
     return draft.isDeletion ? 'deletion' : 'ordinary';
   }
 
-  /** Commits rows that belong to no draft. A failure ends all writing. */
+  /** Commits rows that belong to no draft, and that no other member gets. A failure ends all writing. */
   async commit(writes: readonly Write[], need: Need = 'ordinary'): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    const { fence } = this;
+    const { fence } = this.membership ?? this;
     try {
       await this.engine.commit(writes, fence, need);
     } catch (error) {
@@ -208,13 +244,15 @@ export class Journal {
   }
 
   /** Puts another content in the place of this one, after a commit that made it the current one. */
-  replace(content: Content): void {
+  replace({ content, index }: Generation<Index>): void {
+    this.#index = index;
+    const hasSameFiles = content === this.#content;
     this.#content = content;
     this.#durable = this.nextSequence();
     this.recent.forgetUpTo(this.#durable - 1);
     this.tail.clear();
     this.own.clear();
-    this.integrity.compared([], false);
+    if (!hasSameFiles) this.integrity.compared([], false);
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
     this.#tell([], []);
     this.onWritten?.();

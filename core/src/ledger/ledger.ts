@@ -1,5 +1,5 @@
 /**
- * The log and the state that follows from it. Everything here is ciphertext.
+ * The WAL and the state that follows from it. Everything here is ciphertext. In the code a WAL entry is a "record".
  *
  * Invariants
  *   R1  `commit` resolves only after the record and all before it are durable.
@@ -14,6 +14,7 @@ import { DamagedData, type Entry, type FencingToken, type Key, type Range } from
 import type { Features } from './features.ts';
 import type { FileCopies } from './file-copy.ts';
 import type { Integrity } from './integrity.ts';
+import type { MemberView } from './member-view.ts';
 import type { OwnMemory } from './own-memory.ts';
 import type { Seen } from './reader.ts';
 import type { Trie } from './trie.ts';
@@ -26,7 +27,7 @@ import type { WriterAccess } from './writer-access.ts';
  */
 export type KeyClass = 'shared' | 'local' | 'own';
 
-/** A reign of one primary. A promotion opens a higher one. */
+/** The period of one primary. A promotion opens a higher one. */
 export type Epoch = {
   readonly counter: number;
   /** 128 random bits in hex: two clusters that both promote get different ids (R7). */
@@ -48,7 +49,7 @@ export type Position = {
 };
 
 export type Head = Position & {
-  /** Root over both classes, then of each: SHA-256, hex. */
+  /** Merkle root over both classes, then of each: SHA-256, hex. */
   readonly root: string;
   readonly sharedRoot: string;
   readonly localRoot: string;
@@ -132,7 +133,7 @@ export interface Filling {
   last(): Promise<{ readonly key: Key; readonly entries: number }>;
   /** Takes the next entries in key order; throws Divergence for others. They are stored when the next call resolves. */
   add(entries: readonly Entry[]): Promise<void>;
-  /** Makes the sync index of all entries. `progress` hears how many it has, and may throw to interrupt. */
+  /** Makes the Merkle index of all entries. `progress` hears how many it has, and may throw to interrupt. */
   finish(progress: (entries: number) => void): Promise<void>;
   /** Whether `finish` has begun: no entry is taken any more. */
   readonly isFull: boolean;
@@ -142,6 +143,12 @@ export type SettledPage = {
   readonly entries: readonly Entry[];
   /** No entry is older than the call, or newer than this record. */
   readonly index: number;
+};
+
+export type Progress = (done: number, total: number) => void;
+
+export type Verification = Pick<Head, 'root' | 'sharedRoot' | 'localRoot'> & {
+  readonly corrupted: readonly string[];
 };
 
 /** Awaited after each step of a check, with the entries checked so far. It may throttle, or throw to end it. */
@@ -164,42 +171,27 @@ export interface Inbox {
   throwDivergence(): void;
 }
 
-export interface Ledger {
+/** The data, the WAL and the Merkle index. Nothing here changes them. */
+export interface Reading {
   /** The last record that is applied. */
   head(): Head;
-  /** Only on the embedded store. */
-  readonly inbox?: Inbox | undefined;
-  /** Reigns, oldest first; the last one is current. Kept in `shared/core/epochs`. */
+  /** Oldest first; the last one is current. Kept in `shared/core/epochs`. */
   epochs(): readonly Epoch[];
   /** The features in use. */
   features(): Features;
+  /** Whether the data is a mixture that no index describes (crash during a repair included). */
+  repairing(): boolean;
+  readonly integrity: Integrity;
 
   begin(): LedgerTransaction;
-  /**
-   * Validates what `transaction` read, then appends. Throws Conflict (nothing written), Refusal 413 when the
-   * record is over a limit, FencedError or Fault as the engine does.
-   */
-  commit(transaction: LedgerTransaction): Promise<CommitResult>;
   /**
    * Throws Conflict when something that `transaction` read has changed since: for transactions that write
    * nothing, and before what failed in one is believed. While another node writes, this follows its WAL first, unless the
    * caller `isCaughtUp` and the transaction has only read single replicated entries: each was checked against the Merkle index.
    */
   validate(transaction: LedgerTransaction, isCaughtUp?: boolean): Promise<void>;
-  writerAccess(): WriterAccess;
-  /** Opens a new epoch from the head with `extra` writes in the same record, as a promotion does. */
-  openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult>;
-  /**
-   * Stops all commits with `reason` (a Refusal) until `resume`; waits for those under way. Transactions that
-   * write own entries only still commit: they do not move the head, and a fence must be made durable.
-   */
-  freeze(reason: Error): Promise<void>;
-  resume(): void;
-  frozen(): boolean;
 
-  /** Follower side. Drains the inbox, then appends records that extend the head and fit their `was`; throws Divergence otherwise. */
-  apply(records: readonly EncodedRecord[]): Promise<void>;
-  /** Log records from `index` on, up to `bytesMax` (at least one), and up to a damaged one. Empty when `index` is not kept, or damaged. */
+  /** WAL entries from `index` on, up to `bytesMax` (at least one), and up to a damaged one. Empty when `index` is not kept, or damaged. */
   read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]>;
   /** Index of the oldest record that is still kept; head index + 1 when none is. */
   oldest(): number;
@@ -228,37 +220,45 @@ export interface Ledger {
     keyHashes: readonly string[],
     onDamaged?: (key: Key | undefined) => void,
   ): Promise<readonly Entry[]>;
+}
+
+/** This cluster's own writes, and the retention of its WAL. */
+export interface Committing {
   /**
-   * Recomputes the roots from the data, while writes go on; `corrupted` lists what differs from the sync index
-   * or its stored rows, as class and trie path (`shared/3f`).
+   * Validates what `transaction` read, then appends. Throws Conflict (nothing written), Refusal 413 when the
+   * record is over a limit, FencedError or Fault as the engine does.
    */
-  verify(): Promise<{ root: string; sharedRoot: string; localRoot: string; corrupted: readonly string[] }>;
-  /** Whether `verify` would find nothing. It needs little memory however large the data is. */
-  isIntact(step: CheckStep): Promise<boolean>;
-  readonly integrity: Integrity;
-  /** Writes those of `candidates` that are damaged here and have the hash that the index holds. Returns how many. */
-  heal(candidates: readonly Entry[]): Promise<number>;
-  /** After `verify`: repairs what the storage itself can. Entries that the index lacks go to `keep`, and are deleted. */
-  salvage(keep: (strays: readonly Entry[]) => Promise<void>): Promise<number>;
-  /** Writes the stored form of the sync index anew. No hash changes. Pages wait until the data is intact. */
-  repairIndex(progress: (done: number, total: number) => void): Promise<void>;
-  /** Rebuilds the sync index from the data as it is, and so adopts any damage. Damaged values that are useless are deleted. */
-  reindex(
-    progress: (done: number, total: number) => void,
-    isUseless?: (entry: Entry) => boolean,
-  ): Promise<void>;
-  /** Drops log records up to `index` (exclusive) to keep retention. */
+  commit(transaction: LedgerTransaction): Promise<CommitResult>;
+  /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
+  idleSequence(): number | undefined;
+  writerAccess(): WriterAccess;
+  /** Opens a new epoch from the head with `extra` writes in the same record, as a promotion does. */
+  openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult>;
+  /**
+   * Stops all commits with `reason` (a Refusal) until `resume`; waits for those under way. Transactions that
+   * write own entries only still commit: they do not move the head, and a fence must be made durable.
+   */
+  freeze(reason: Error): Promise<void>;
+  resume(): void;
+  frozen(): boolean;
+  /** Drops WAL entries up to `index` (exclusive) to keep retention. */
   truncateBefore(index: number): Promise<void>;
   /** As `StorageEngine.compact`. Commits go on meanwhile. */
   compact(): Promise<boolean>;
+}
+
+/** Takes the data of another ledger: by its WAL, or by a Merkle sync. */
+export interface Following {
+  /** Only on the embedded store of a single node. */
+  readonly inbox?: Inbox | undefined;
+  /** Drains the inbox, then appends records that extend the head and fit their `was`; throws Divergence otherwise. */
+  apply(records: readonly EncodedRecord[]): Promise<void>;
 
   /**
-   * Sync side. Begins a repair: from now on `patch` may write entries that are newer than the head, and the
+   * Begins a repair: from now on `patch` may write entries that are newer than the head, and the
    * ledger says `repairing` in its persisted state until `settle`. Survives a crash.
    */
   beginRepair(): Promise<void>;
-  /** Whether the data is a mixture that no index describes (crash during a repair included). */
-  repairing(): boolean;
   /** Writes fetched entries (value undefined deletes) without records. Only while repairing. */
   patch(writes: readonly { readonly key: Key; readonly value: Bytes | undefined }[]): Promise<void>;
   /** The filling of a staged ledger that is being repaired and holds nothing yet, the same until it is finished. */
@@ -270,7 +270,31 @@ export interface Ledger {
    * begins anew behind that head.
    */
   settle(head: Head): Promise<void>;
+}
 
+/** Finds and repairs damage. */
+export interface Repairing {
+  /** Only on a member of a Raft cluster. */
+  readonly member?: MemberView;
+  /**
+   * Recomputes the Merkle roots from the data, while writes go on; `corrupted` lists what differs from the Merkle index
+   * or its stored rows, as class and trie path (`shared/3f`).
+   */
+  verify(): Promise<Verification>;
+  /** Whether `verify` would find nothing. It needs little memory however large the data is. */
+  isIntact(step: CheckStep): Promise<boolean>;
+  /** Writes those of `candidates` that are damaged here and have the hash that the index holds. Returns how many. */
+  heal(candidates: readonly Entry[]): Promise<number>;
+  /** After `verify`: repairs what the storage itself can. Entries that the index lacks go to `keep`, and are deleted. */
+  salvage(keep: (strays: readonly Entry[]) => Promise<void>): Promise<number>;
+  /** Writes the stored form of the Merkle index anew. No hash changes. Pages wait until the data is intact. */
+  repairIndex(progress: Progress): Promise<void>;
+  /** Rebuilds the Merkle index from the data as it is, and so adopts any damage. Damaged values that are useless are deleted. */
+  reindex(progress: Progress, isUseless?: (entry: Entry) => boolean): Promise<void>;
+}
+
+/** Replaces all data at once. */
+export interface Staging {
   /** A second, empty ledger beside this one in the same engine, for a staged enable (R14). */
   stage(): Promise<Ledger>;
   /** Only of the embedded store. An import gives a staged ledger too. */
@@ -279,12 +303,15 @@ export interface Ledger {
   adopt(staged: Ledger): Promise<void>;
   /** Drops a staged ledger. */
   discard(staged: Ledger): Promise<void>;
+}
 
+/** A consumer takes only the parts that it needs. */
+export interface Ledger extends Reading, Committing, Following, Repairing, Staging {
   /** Ends all commits and the work in the background, and waits for what is under way. The engine stays open. */
   close(options?: { readonly checkpoint?: boolean }): Promise<void>;
 }
 
-/** A ledger over a store that several nodes open: it reads and follows until this node is to write. */
+/** The ledger of one node of a cluster: it follows the active node until this node is to write. */
 export interface FollowingLedger extends Ledger {
   /** Brings it to what is stored now. Nothing happens once it writes. */
   follow(): Promise<void>;
@@ -293,14 +320,12 @@ export interface FollowingLedger extends Ledger {
    * as of that read. Rejects when it writes, or when the storage cannot confirm its state or has lost WAL entries.
    */
   catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]>;
-  /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
-  idleSequence(): number | undefined;
   /**
    * Becomes the writer with the newest fence of the engine, and puts back from memory what the store has lost. Whether it
    * had lost anything, be it put back or not. `own` is what this node wrote last below own/, when no other node has written
    * since.
    */
   write(fence: FencingToken, own?: OwnMemory): Promise<boolean>;
-  /** What the next ledger over the same store may begin with, when this one is closed. */
-  seen(): Seen;
+  /** What the next ledger over the same store may begin with, when this one is closed. Only a shared storage has it. */
+  seen(): Seen | undefined;
 }

@@ -1,9 +1,9 @@
-/** Brings the sync index of a stored generation into memory, from the cheapest source that gives the roots of its head. */
+/** Brings the Merkle index of a stored generation into memory, from the cheapest source that gives the roots of its head. */
 import { type Bytes, toHex, utf8 } from '../base/bytes.ts';
 import { inTurns, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { NoRoom } from '../storage/engine.ts';
-import { type Content, rootsOf } from './content.ts';
+import type { Content } from './content.ts';
 import type { LedgerEnv } from './journal.ts';
 import { type PagedIndex, triesOf } from './pages/paged-index.ts';
 import { decodeRecord } from './record.ts';
@@ -18,46 +18,17 @@ import {
   trieOfData,
   trieOfIndex,
 } from './scan.ts';
+import type { Backing } from './trie.ts';
 import { type Trie, TrieEdit } from './trie.ts';
 
-export type Indexed = {
-  readonly content: Content;
-  /** The index rows do not describe these tries: they are to be written anew. */
-  readonly staleIndex: boolean;
-};
-
 /** Where the trie of a class came from. A `damaged` one describes the data as it is, and does not fit the head. */
-export type ReadTrie = { readonly trie: Trie; readonly kind: 'current' | 'stale' | 'damaged' };
+export type ReadTrie = { readonly trie: Trie<'memory'>; readonly kind: 'current' | 'stale' | 'damaged' };
 
 const REBUILT = 'the Merkle tree is being rebuilt because it does not match the data; the data is intact';
 const DAMAGED = 'the stored data is damaged: it does not match the latest WAL entry';
 
-/** `content` with its tries. Nobody may write a replicated entry meanwhile. */
-export async function readIndex(engine: Readable, content: Content, env: LedgerEnv): Promise<Indexed> {
-  const { head, pages } = content;
-  // The roots of what is there: when something is lost, peers are to see that theirs differ.
-  const withTries = (tries: Tries, isDamaged: boolean): Content => ({
-    ...content,
-    ...tries,
-    head: { ...head, ...rootsOf(tries.shared, tries.local, (message) => env.crypto.sha256(message)) },
-    damaged: content.damaged || isDamaged,
-  });
-  if (pages !== undefined) {
-    const tries = await readPages(engine, content, pages, env);
-    return { content: withTries(tries, !fits(tries, content)), staleIndex: false };
-  }
-  const read = (keyClass: ReplicatedClass) =>
-    readTrie(engine, content, keyClass, env, async (trie) => toHex(trie.root) === head[`${keyClass}Root`]);
-  const [shared, local] = [await read('shared'), await read('local')];
-  const isDamaged = shared.kind === 'damaged' || local.kind === 'damaged';
-  return {
-    content: withTries({ shared: shared.trie, local: local.trie }, isDamaged),
-    staleIndex: shared.kind !== 'current' || local.kind !== 'current',
-  };
-}
-
 /** From the last checkpoint and the WAL behind it when they fit the head, else from the data. */
-async function readPages(
+export async function readPages(
   engine: Readable,
   content: Content,
   pages: PagedIndex,
@@ -131,14 +102,14 @@ export async function readTrie(
 }
 
 /** `trie` with the writes of the WAL entries `first` to `last`. Undefined if one is missing or damaged. */
-export async function replayed(
+export async function replayed<B extends Backing>(
   engine: Readable,
   rows: RowKeys,
   keyClass: ReplicatedClass,
-  trie: Trie,
+  trie: Trie<B>,
   [first, last]: readonly [number, number],
   env: LedgerEnv,
-): Promise<Trie | undefined> {
+): Promise<Trie<B> | undefined> {
   if (first > last) return trie;
   const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
   const edit = new TrieEdit(trie, sha256);

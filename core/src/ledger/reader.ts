@@ -1,7 +1,7 @@
 /**
  * A ledger that another node writes: what is stored is read while that one goes on, and its log is followed.
  *
- * A database that failed over may lack the last commits. The sync index is then taken back along the records that this
+ * A database that failed over may lack the last commits. The Merkle index is then taken back along the records that this
  * node remembers, and they are kept: the next writer puts them back.
  */
 import { type Bytes, toHex, utf8 } from '../base/bytes.ts';
@@ -12,6 +12,7 @@ import { FencedError, type Key } from '../storage/engine.ts';
 import { type Content, Draft, emptyContent, featuresIn, type HeadDocument, rootsOf } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { readCurrent, readHead } from './generations.ts';
+import type { IndexRows } from './index-rows.ts';
 import type { Journal } from './journal.ts';
 import type { EncodedRecord, LogRecord, Position } from './ledger.ts';
 import type { LogTail } from './log-tail.ts';
@@ -32,7 +33,7 @@ const DECLINED_TAKEOVERS_MAX = 30;
 
 /** What a ledger knew of its store when it was closed: the next one over the same store begins with it. */
 export type Seen = {
-  readonly content: Content;
+  readonly content: Content<'memory'>;
   readonly tail: LogTail;
   readonly missing: readonly EncodedRecord[];
   /** What the ledger wrote last below own/. */
@@ -51,13 +52,13 @@ export class Reader {
   staleIndex: boolean;
   /** As the writer, this node would replace the stored Merkle root with that of its damaged copy. Another may have an intact one. */
   takeoversToDecline: number;
-  readonly #journal: Journal;
+  readonly #journal: Journal<IndexRows>;
   /** Records that were durable once and that the store lacks now, in order. */
   #missing: readonly EncodedRecord[];
   /** The last epoch of records that are lost for good. */
   #lostIn = -1;
 
-  constructor(journal: Journal, seen?: Seen) {
+  constructor(journal: Journal<IndexRows>, seen?: Seen) {
     this.#journal = journal;
     this.#missing = seen?.missing ?? [];
     this.staleIndex = seen?.staleIndex ?? false;
@@ -97,7 +98,7 @@ export class Reader {
       if (known) await this.#tellReplaced(stored);
       const loaded = await this.#load(stored);
       if (loaded === undefined) continue;
-      journal.replace(loaded);
+      journal.replace({ content: loaded, index: journal.index.of(loaded.rows) });
       for (const record of await this.#newest(loaded)) journal.tail.push(record);
     }
     throw new Fault('the data was replaced repeatedly while it was read');
@@ -190,7 +191,8 @@ export class Reader {
     });
     // The store may go back further still.
     const remembered = journal.tail.all().filter(({ index }) => index <= head.index);
-    journal.replace({ ...content, ...tries, head, oldest, epochs, features: featuresIn(document) });
+    const earlier = { ...content, ...tries, head, oldest, epochs, features: featuresIn(document) };
+    journal.replace({ content: earlier, index: journal.index });
     for (const record of remembered) journal.tail.push(record);
     return true;
   }
@@ -265,7 +267,7 @@ export class Reader {
   }
 
   /** The content as it is stored, read row by row while another node writes; undefined when it was replaced meanwhile. */
-  async #load(stored: Stored): Promise<Content | undefined> {
+  async #load(stored: Stored): Promise<Content<'memory'> | undefined> {
     const { engine, sha256, env } = this.#journal;
     const { rows, document } = stored;
     const { head, oldest, repairing, damaged } = document;
@@ -276,7 +278,7 @@ export class Reader {
       readTrie(engine, { rows, oldest, head }, keyClass, env, (trie) => this.#mayFit(stored, keyClass, trie));
     const [shared, local] = [await read('shared'), await read('local')];
     // Rows that changed meanwhile are as new as they were when they were read. The records since say how all of them are.
-    let content: Content = {
+    let content: Content<'memory'> = {
       ...empty,
       head,
       oldest,
@@ -290,7 +292,7 @@ export class Reader {
     while (content.head.index < after.document.head.index) {
       const next = await this.#next(content, after.document.head.index);
       if (next === undefined) return undefined;
-      const draft = new Draft(content, sha256);
+      const draft = new Draft(content, this.#journal.index.of(rows), sha256);
       await inTurns(extend(draft, next), paceOf(env));
       content = draft.finish().content;
     }

@@ -4,6 +4,7 @@
  *   current                     which generation is the current one
  *   copy                        how far a copy into this storage is; no server starts on it
  *   g/<n>/head                  position, roots and state of generation n
+ *   g/<n>/applied               on a member of a Raft cluster: its place in the commit log
  *   g/<n>/log/<16 digits>       a log record and its hash
  *   g/<n>/data/<key>            a value
  *   g/<n>/index/<class>/<hex>   by SHA-256 of the key: SHA-256 of the value, then the key
@@ -14,7 +15,7 @@ import { assert } from '../base/assert.ts';
 import { briefConcat } from '../base/brief.ts';
 import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
-import type { Key, Write } from '../storage/engine.ts';
+import { DamagedData, type Key, type Write } from '../storage/engine.ts';
 import type { EncodedRecord, KeyClass } from './ledger.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
@@ -39,6 +40,7 @@ export class RowKeys {
   readonly generation: number;
   readonly prefix: Key;
   readonly head: Key;
+  readonly applied: Key;
   readonly log: Key;
   readonly data: Key;
   readonly ownData: Key;
@@ -48,6 +50,7 @@ export class RowKeys {
     this.generation = generation;
     this.prefix = `${GENERATIONS}${generation}/`;
     this.head = `${this.prefix}head`;
+    this.applied = `${this.prefix}applied`;
     this.log = `${this.prefix}log/`;
     this.data = `${this.prefix}data/`;
     this.ownData = `${this.data}own/`;
@@ -137,7 +140,7 @@ export function encodeDocument(document: unknown, sha256: Sha256): Bytes {
 export function decodeDocument(name: string, row: Bytes, sha256: Sha256): unknown {
   const body = row.subarray(HASH_BYTES);
   if (row.length <= HASH_BYTES || !equalConstantTime(sha256(body), row.subarray(0, HASH_BYTES))) {
-    throw new Fault(`the row "${name}" of the ledger is damaged: its hash differs`);
+    throw new DamagedData(`the row "${name}" of the ledger is damaged: its hash differs`);
   }
   return JSON.parse(text(body));
 }

@@ -18,20 +18,21 @@ import { GatheredIndex } from './gathered-index.ts';
 import type { Journal } from './journal.ts';
 import type { PagedClass, PagedIndex } from './pages/paged-index.ts';
 import { keyClassOf, type RowKeys, valueHashOf } from './rows.ts';
+import type { Backing } from './trie.ts';
 import { EMPTY_TRIE, HASH_BYTES, type Trie, TrieBuilder, TrieEdit } from './trie.ts';
 import { TrieSorter } from './trie-sorter.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
 export type ReplicatedClass = 'shared' | 'local';
 export const REPLICATED_CLASSES: readonly ReplicatedClass[] = ['shared', 'local'];
-export type Tries = Readonly<Record<ReplicatedClass, Trie>>;
+export type Tries<B extends Backing = Backing> = Readonly<Record<ReplicatedClass, Trie<B>>>;
 
 export type Readable = Pick<StorageEngine, 'get' | 'range' | 'limits'>;
 
 /** Most bytes of values in one page: requests wait while it is hashed. */
 const PAGE_BYTES_MAX = 128 * 1024;
 const PAGE_ENTRIES_MAX = 512;
-/** With fewer changed keys than this a scan ends behind closed doors. */
+/** With fewer changed keys than this a scan ends while commits wait. */
 const LATE_KEYS_MAX = 256;
 /** Between two lines about the progress of loading the index, ms. */
 const PROGRESS_MS = 5000;
@@ -70,7 +71,7 @@ export async function trieOfIndex(
   keyClass: ReplicatedClass,
   sha256: Sha256,
   progress: (rows: number) => void = () => undefined,
-): Promise<Trie> {
+): Promise<Trie<'memory'>> {
   const prefix = rows.index(keyClass);
   const builder = new TrieBuilder(sha256);
   for await (const page of pagesOf(engine, prefix)) {
@@ -93,7 +94,7 @@ export async function trieOfData(
   sha256: Sha256,
   pace: Pace,
   progress: (entries: number) => void = () => undefined,
-): Promise<Trie> {
+): Promise<Trie<'memory'>> {
   const sorter = new TrieSorter();
   for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
     for (const { key, value } of page) {
@@ -140,11 +141,11 @@ export function loadProgress({ clock, log }: Journal['env']): (rows: number) => 
  * is durable at its call, which runs while nothing is written. `reread` gives the hash of a key's value as it
  * is stored now.
  */
-export async function scanOnline<T>(
+export async function scanOnline<T, B extends Backing>(
   journal: Journal,
-  scan: (keyClass: ReplicatedClass) => Promise<Trie>,
+  scan: (keyClass: ReplicatedClass) => Promise<Trie<B>>,
   reread: (key: Key) => Promise<Bytes | undefined>,
-  conclude: (tries: Tries, content: Content) => Promise<T>,
+  conclude: (tries: Tries<B | 'memory'>, content: Content) => Promise<T>,
 ): Promise<T> {
   const { sha256 } = journal;
   const generation = journal.content.rows.generation;
@@ -152,7 +153,10 @@ export async function scanOnline<T>(
   const stop = journal.onChange((keys) => {
     for (const key of keys) changed.add(key);
   });
-  const edits = { shared: new TrieEdit(EMPTY_TRIE, sha256), local: new TrieEdit(EMPTY_TRIE, sha256) };
+  const edits: Record<ReplicatedClass, TrieEdit<B | 'memory'>> = {
+    shared: new TrieEdit(EMPTY_TRIE, sha256),
+    local: new TrieEdit(EMPTY_TRIE, sha256),
+  };
   const catchUp = async (): Promise<void> => {
     for (const key of [...changed]) {
       changed.delete(key);

@@ -7,12 +7,13 @@
  * has it. Where the index is stored in rows, these are checked in the same way.
  */
 import { briefUtf8 } from '../base/brief.ts';
-import { type Bytes, EMPTY, equalConstantTime, toHex } from '../base/bytes.ts';
+import { type Bytes, equalConstantTime } from '../base/bytes.ts';
 import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { DamagedData, type Entry, type Key, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import { addEntry, emptySum, isEmpty } from './entry-sum.ts';
+import type { CountedPace } from './index-store.ts';
 import type { Journal } from './journal.ts';
 import type { CheckStep } from './ledger.ts';
 import { Directory } from './pages/directory.ts';
@@ -32,26 +33,37 @@ const IN_KEY_ORDER: readonly ReplicatedClass[] = ['local', 'shared'];
 const STEP_PARTS = 16;
 
 export async function isIntact(journal: Journal, step: CheckStep): Promise<boolean> {
-  const { rows, pages } = journal.content;
+  const {
+    index,
+    content: { rows },
+  } = journal;
   const total = journal.content.shared.count + journal.content.local.count;
-  const kinds = pages === undefined ? [dataRows, indexRows] : [dataRows];
   const turn = paceOf(journal.env);
   let scanned = 0;
   const pace = async (count = 0) => {
-    scanned += count / kinds.length;
+    scanned += count / index.rowsPerEntry;
     await step(Math.min(Math.floor(scanned), total), total);
     await turn();
     if (journal.content.rows !== rows) throw new Fault('the data was replaced while it was checked');
   };
   try {
-    for (const kind of kinds)
-      for (const keyClass of IN_KEY_ORDER)
-        if (!(await new SumCheck(journal, kind(journal, keyClass)).run(pace))) return false;
-    return !journal.content.damaged && !(await pages?.damagedPaths(pace))?.length;
+    if (!(await rowsMatch(journal, pace, (keyClass) => dataRows(journal, keyClass)))) return false;
+    return !journal.content.damaged && (await index.isIntact(journal, pace));
   } catch (error) {
     if (error instanceof DamagedData) return false;
     throw error;
   }
+}
+
+/** Whether the rows of both classes have exactly the hashes of the tries. */
+export async function rowsMatch(
+  journal: Journal,
+  pace: CountedPace,
+  rowsOf: (keyClass: ReplicatedClass) => Rows,
+): Promise<boolean> {
+  for (const keyClass of IN_KEY_ORDER)
+    if (!(await new SumCheck(journal, rowsOf(keyClass)).run(pace))) return false;
+  return true;
 }
 
 function dataRows({ content: { rows }, sha256 }: Journal, keyClass: ReplicatedClass): Rows {
@@ -60,19 +72,6 @@ function dataRows({ content: { rows }, sha256 }: Journal, keyClass: ReplicatedCl
     prefix: rows.dataRow(`${keyClass}/`),
     rowOf: (key) => rows.dataRow(key),
     hashesOf: ({ key, value }) => [sha256(briefUtf8(key.slice(rows.data.length))), sha256(value)],
-  };
-}
-
-function indexRows({ content: { rows }, sha256 }: Journal, keyClass: ReplicatedClass): Rows {
-  const rowAt = (keyHash: Bytes) => rows.indexRow(keyClass, toHex(keyHash));
-  return {
-    keyClass,
-    prefix: rows.index(keyClass),
-    rowOf: (_, keyHash) => rowAt(keyHash),
-    hashesOf({ key, value }) {
-      const keyHash = sha256(value.subarray(HASH_BYTES));
-      return [keyHash, key === rowAt(keyHash) ? value : EMPTY];
-    },
   };
 }
 
@@ -94,7 +93,7 @@ class SumCheck {
     this.#trie = journal.content[rows.keyClass];
   }
 
-  async run(pace: (rows?: number) => Promise<void>): Promise<boolean> {
+  async run(pace: CountedPace): Promise<boolean> {
     const journal = this.#journal;
     const { prefix } = this.#rows;
     const stop = journal.onChange((keys) => this.#follow(keys));

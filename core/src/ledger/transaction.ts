@@ -40,6 +40,11 @@ export class Transaction implements LedgerTransaction {
   readonly #reads = new Map<Key, number>();
   readonly #ranges: (ReadRange & { readonly sequence: number })[] = [];
 
+  static of(transaction: LedgerTransaction): Transaction {
+    assert(transaction instanceof Transaction, 'the transaction was not begun here');
+    return transaction;
+  }
+
   constructor(journal: Journal) {
     this.journal = journal;
   }
@@ -175,11 +180,12 @@ export class Transaction implements LedgerTransaction {
     }
   }
 
-  /** Only a writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
+  /** On a shared storage only the writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
   #damaged(key: Key): DamagedEntry {
-    const { integrity, reads, sha256 } = this.journal;
+    const { integrity, reads, membership, sha256 } = this.journal;
     const keyHash = toHex(sha256(utf8(key)));
-    if (!reads) integrity.report({ keyClass: key.startsWith('shared/') ? 'shared' : 'local', keyHash, key });
+    if (!reads || membership !== undefined)
+      integrity.report({ keyClass: key.startsWith('shared/') ? 'shared' : 'local', keyHash, key });
     return new DamagedEntry(keyHash);
   }
 

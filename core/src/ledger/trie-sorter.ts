@@ -54,7 +54,7 @@ export class TrieSorter {
   }
 
   /** The trie of all entries. The sorter is empty afterwards. */
-  *finish(sha256: (message: Bytes) => Bytes): Steps<Trie> {
+  *finish(sha256: (message: Bytes) => Bytes): Steps<Trie<'memory'>> {
     const builder = new TrieBuilder(sha256);
     for (let bucket = 0; bucket < BUCKETS; bucket++) yield* this.move(bucket, builder);
     return builder.finish();

@@ -1,5 +1,5 @@
 /**
- * The sync index of one key class: an adaptive hash trie over (SHA-256 of key, SHA-256 of value).
+ * The Merkle index of one key class: an adaptive hash trie over (SHA-256 of key, SHA-256 of value).
  *
  * It branches 16 ways by the hex digits of the key hash. A node with at most 32 entries is a leaf; with more
  * it is an inner node. So its shape, and with it the root hash, follows from the contents alone, in whatever
@@ -102,18 +102,23 @@ const NOBODY: object = Object.freeze({});
 /** A leaf is its entries in order. A twig is longer than any leaf: 16 child hashes, then all entries below it. */
 type TrieTop = Inner | Bytes | Stored;
 
-export type Trie = {
+/** Where the leaves of a trie are. One that has any in pages is of use only beside the files of its generation. */
+export type Backing = 'memory' | 'pages';
+
+export type Trie<B extends Backing = Backing> = {
+  readonly backing: B;
   readonly top: TrieTop;
   /** 32 bytes. */
   readonly root: Bytes;
   readonly count: number;
 };
 
-export const EMPTY_TRIE: Trie = { top: EMPTY_LEAF, root: ZERO_HASH, count: 0 };
+export const EMPTY_TRIE: Trie<'memory'> = { backing: 'memory', top: EMPTY_LEAF, root: ZERO_HASH, count: 0 };
 
 export function storedTrie(pages: StoredLeaves): Trie {
   const count = pages.count(0, 0);
-  return count === 0 ? EMPTY_TRIE : { top: new Stored(pages, 0, 0), root: pages.hashes(0, 0).slice(), count };
+  if (count === 0) return EMPTY_TRIE;
+  return { backing: 'pages', top: new Stored(pages, 0, 0), root: pages.hashes(0, 0).slice(), count };
 }
 
 /** A node of a trie, as a checkpoint needs it. `stored` is a node of the pages that it may reuse. */
@@ -233,17 +238,18 @@ export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps
     yield;
     return new Inner(depth, children, node.hashes.slice(), node.count, 0, NOBODY);
   }
-  return trie.count === 0 ? EMPTY_TRIE : { ...trie, top: yield* rest(trie.top, trie.root, 0, 0) };
+  if (trie.count === 0) return EMPTY_TRIE;
+  return { ...trie, backing: 'pages', top: yield* rest(trie.top, trie.root, 0, 0) };
 }
 
 /** Changes to a trie. The trie it started from stays as it is; `finish` gives the new one. */
-export class TrieEdit {
+export class TrieEdit<B extends Backing = Backing> {
   readonly #sha256: Sha256;
   #owner: object = {};
   #top: TrieTop;
-  #finished: Trie;
+  #finished: Trie<B>;
 
-  constructor(trie: Trie, sha256: Sha256) {
+  constructor(trie: Trie<B>, sha256: Sha256) {
     this.#top = trie.top;
     this.#finished = trie;
     this.#sha256 = sha256;
@@ -270,9 +276,9 @@ export class TrieEdit {
   }
 
   /** The trie with all changes so far. The edit may go on without touching it. */
-  finish(): Trie {
+  finish(): Trie<B> {
     if (this.#top !== this.#finished.top) {
-      this.#finished = finished(this.#top, this.#sha256);
+      this.#finished = finished(this.#finished.backing, this.#top, this.#sha256);
       this.#owner = {};
     }
     return this.#finished;
@@ -406,13 +412,13 @@ export class TrieBuilder {
     return true;
   }
 
-  finish(): Trie {
+  finish(): Trie<'memory'> {
     if (this.#length > 0) this.#closeBucket();
     const level: (TrieTop | undefined)[] = [];
     for (let at = 0; at < this.#buckets.length; at += BRANCHES) {
       level.push(above(this.#buckets.slice(at, at + BRANCHES), 1, this.#owner));
     }
-    return finished(above(level, 0, this.#owner) ?? EMPTY_LEAF, this.#sha256);
+    return finished('memory', above(level, 0, this.#owner) ?? EMPTY_LEAF, this.#sha256);
   }
 
   #closeBucket(): void {
@@ -434,8 +440,8 @@ export class TrieBuilder {
   }
 }
 
-function finished(top: TrieTop, sha256: Sha256): Trie {
-  return { top, root: hashOf(top, sha256), count: countOf(top) };
+function finished<B extends Backing>(backing: B, top: TrieTop, sha256: Sha256): Trie<B> {
+  return { backing, top, root: hashOf(top, sha256), count: countOf(top) };
 }
 
 /** `entries` as the node that stands for them at `depth`. It refers to them until it is hashed and folded. */

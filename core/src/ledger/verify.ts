@@ -1,52 +1,30 @@
-/** The check of all that is stored against the sync index, and the rebuilding of the index from the data. */
+/** The check of all that is stored against the Merkle index, and the rebuilding of the index from the data. */
 import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
 import { paceOf } from '../base/pace.ts';
 import { DamagedData, type Key } from '../storage/engine.ts';
-import { Draft, rootsOf } from './content.ts';
-import { fetchEntries, keyOfHash, readableValue } from './fetch.ts';
+import { rootsOf } from './content.ts';
+import { fetchEntries, readableValue } from './fetch.ts';
 import { isRight } from './heal.ts';
+import type { IndexRows } from './index-rows.ts';
 import { FINDINGS_MAX, type Finding } from './integrity.ts';
 import type { Journal } from './journal.ts';
-import {
-  indexedHash,
-  REPLICATED_CLASSES,
-  scanOnline,
-  storedHash,
-  type Tries,
-  trieOfData,
-  trieOfIndex,
-} from './scan.ts';
+import type { Verification } from './ledger.ts';
+import { REPLICATED_CLASSES, scanOnline, storedHash, type Tries, trieOfData } from './scan.ts';
 import { differences, ENTRY_BYTES, HASH_BYTES, type Trie, viewAt } from './trie.ts';
-
-export type Verdict = {
-  readonly root: string;
-  readonly sharedRoot: string;
-  readonly localRoot: string;
-  readonly corrupted: readonly string[];
-};
 
 /** What is reported for damage that cannot be located. */
 const EVERYWHERE = 'shared/';
 
 /** Roots of the data as it is stored, and where data, index rows and index differ. `journal.integrity` gets the entries. */
-export async function verify(journal: Journal): Promise<Verdict> {
-  const { engine, sha256, integrity } = journal;
-  const { rows, pages } = journal.content;
+export async function verify(journal: Journal): Promise<Verification> {
+  const { index, integrity } = journal;
+  const { rows } = journal.content;
   const data = await verifyData(journal).catch((error: unknown) => {
     if (!(error instanceof DamagedData) || journal.content.rows !== rows) throw error;
     integrity.compared(integrity.findings(), true);
     return { ...journal.content.head, corrupted: [EVERYWHERE] };
   });
-  if (pages !== undefined && (integrity.isUnlocated || integrity.findings().some((one) => one.isMisplaced)))
-    await readEach(journal);
-  const index = await (pages?.damagedPaths(paceOf(journal.env)) ??
-    scanOnline(
-      journal,
-      (keyClass) => trieOfIndex(engine, rows, keyClass, sha256),
-      (key) => indexedHash(journal, key),
-      async (tries, content) => pathsOf(tries, content, journal),
-    ));
-  const corrupted = new Set([...data.corrupted, ...index]);
+  const corrupted = new Set([...data.corrupted, ...(await index.damagedPaths(journal))]);
   if (integrity.isIndexLost && corrupted.size === 0) corrupted.add(EVERYWHERE);
   // A shared storage that has lost its last commits is not damaged. This throws then.
   if (corrupted.size > 0) await journal.catchUp?.();
@@ -54,16 +32,16 @@ export async function verify(journal: Journal): Promise<Verdict> {
   return { root, sharedRoot, localRoot, corrupted: [...corrupted].sort() };
 }
 
-/** Makes the trie follow the data, while writes go on. Only where the index is in rows: pages are the checkpointer's. */
-export function adoptData(journal: Journal): Promise<void> {
+/** Makes the trie follow the data, while writes go on. */
+export function adoptData(journal: Journal<IndexRows>): Promise<void> {
   return scanData(journal, async (tries) => {
-    const draft = new Draft({ ...journal.content, ...tries }, journal.sha256);
+    const draft = journal.draft({ ...journal.content, ...tries });
     draft.set({ damaged: false });
     await journal.write(draft);
   });
 }
 
-function scanData<T>(journal: Journal, conclude: (tries: Tries) => Promise<T>): Promise<T> {
+function scanData<T>(journal: Journal, conclude: (tries: Tries<'memory'>) => Promise<T>): Promise<T> {
   const { engine, sha256, env } = journal;
   const { rows } = journal.content;
   return scanOnline(
@@ -74,13 +52,13 @@ function scanData<T>(journal: Journal, conclude: (tries: Tries) => Promise<T>): 
   );
 }
 
-async function verifyData(journal: Journal): Promise<Verdict> {
+async function verifyData(journal: Journal): Promise<Verification> {
   const [found, expected] = await scanData(journal, async (tries) => [tries, journal.content] as const);
   const { integrity } = journal;
   const written: Key[] = [];
   const stop = journal.onChange((keys) => written.push(...keys));
   try {
-    const corrupted = [...pathsOf(found, expected, journal)];
+    const corrupted = [...differingPaths(found, expected, journal)];
     const findings = await findingsAt(journal, corrupted, found, expected);
     const known = new Set(findings.map(({ keyHash }) => keyHash));
     // A direct read can fail where a scan does not.
@@ -101,7 +79,7 @@ async function verifyData(journal: Journal): Promise<Verdict> {
 }
 
 /** In a table of the embedded store, a damaged key or block also fails direct reads of entries that a scan finds or never reaches. */
-async function readEach(journal: Journal): Promise<void> {
+export async function readEach(journal: Journal): Promise<void> {
   const { integrity, sha256 } = journal;
   const pace = paceOf(journal.env);
   try {
@@ -139,7 +117,7 @@ async function findingsAt(
         findings.push({
           keyClass,
           keyHash,
-          key: await keyOfHash(journal, keyClass, hash),
+          key: await journal.index.keyOf(keyClass, hash),
           isMisplaced: stored.has(keyHash) !== indexed.has(keyHash),
         });
       await pace();
@@ -163,7 +141,7 @@ function* hashesBelow(
     ];
 }
 
-function pathsOf(found: Tries, expected: Tries, journal: Journal): readonly string[] {
+export function differingPaths(found: Tries, expected: Tries, journal: Journal): readonly string[] {
   return REPLICATED_CLASSES.flatMap((keyClass) =>
     differences(found[keyClass], expected[keyClass], journal.sha256).map((path) => `${keyClass}/${path}`),
   );

@@ -38,7 +38,7 @@ export function writerAccess(journal: Journal, committer: Committer): WriterAcce
       transaction.observeSince(sequence, keys, ranges);
       return transaction;
     },
-    sharedIndex: () => journal.content.pages?.shared(),
+    sharedIndex: () => journal.index.shared(),
     getUnchecked: (key) => journal.engine.get(journal.content.rows.dataRow(key)),
     watch(watcher) {
       journal.recent.onNote = watcher?.writing;

@@ -12,7 +12,7 @@ import { readSealEntries, type SealEntries } from '../seal/seal-entries.ts';
 import { encodeCopies } from '../seal/wrapped-root-key.ts';
 import { Challenges } from './challenges.ts';
 import type { RaftHost } from './host.ts';
-import { encrypt, grantKey } from './join-protocol.ts';
+import { COMMIT_LOG_FEATURE, encrypt, grantKey } from './join-protocol.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { LocalVaultDeps } from './local-vault.ts';
 import { describeSelf, type RaftSettings } from './self.ts';
@@ -28,7 +28,7 @@ export type AdmissionDeps = {
 
 /** How long an answer waits for the conversion before its sender is told to come again, ms. */
 const CONVERSION_WAIT_MS_MAX = 8000;
-/** Each conversion reads all data and may pause requests, so one that failed is not repeated for so long, ms. */
+/** Each conversion may pause requests, so one that failed is not repeated for so long, ms. */
 const CONVERSION_RETRY_MS = 15_000;
 
 export class Admission {
@@ -70,7 +70,9 @@ export class Admission {
 
   /** Otherwise the node would become a member, and then refuse the data. */
   #mustSupportFeatures({ candidate, features = [] }: JoinAnswer): void {
-    const lacking = unsupported(this.#deps.life.vault.core.barrier.ledger.features(), features);
+    const { life } = this.#deps;
+    const format = life.upgradeStatus() === undefined ? [COMMIT_LOG_FEATURE] : [];
+    const lacking = unsupported([...life.vault.core.barrier.ledger.features(), ...format], features);
     if (lacking.length > 0) throw badRequest(tooOldText(`node "${candidate.id}"`, lacking));
   }
 
@@ -102,10 +104,8 @@ export class Admission {
     await life.pause.ended;
     const { state } = life;
     if (state.kind === 'lone' && this.#failure !== undefined) throw this.#failure.refusal;
-    if (state.kind !== 'member') {
-      const progress = state.kind === 'converting' ? ` (${state.progress})` : '';
-      throw new Refusal(503, `the active node is converting its storage to a Raft cluster${progress}`);
-    }
+    if (state.kind !== 'member')
+      throw new Refusal(503, 'the active node is converting its storage to a Raft cluster');
     const grant = await state.member.cluster.admit(candidate);
     env.log.named('raft').write('info', 'a node has proved the seal and joins the cluster', {
       node_id: candidate.id,

@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../base/testing/env.ts';
-import { openFolderEngine } from '../ledger/folder/testing/store.ts';
-import { openLedger } from '../ledger/open.ts';
 import type { Json } from '../logical/request.ts';
 import { MemoryNetwork } from '../replication/testing/memory-network.ts';
 import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
 import type { Node } from '../testing/several-nodes.ts';
-import { addressOf, errorsOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
+import { addressOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
 
 async function withSecret(raft: RaftNodes): Promise<Node> {
   const a = await raft.startLone('a');
@@ -45,54 +43,28 @@ test('a node whose Merkle index is in pages serves after its conversion, a rotat
   await raft.close();
 });
 
-test('a cluster whose founding node wrote no index rows, as in 0.2.0, unseals and repairs them', async () => {
+test('the node serves while its member starts, holds requests at the commit, and loses no write', async () => {
   const raft = new RaftNodes();
   const a = await withSecret(raft);
-  await raft.write(a, 'cubbyhole/gone', { value: 'deleted' });
-  await raft.startJoined('b', a);
-  const { stored } = raft.machine('a');
-  raft.machine('a').stored = (writes) => writes.filter(({ key }) => !key.includes('/index/'));
-  await raft.write(a, 'sys/rotate');
-  await raft.write(a, 'cubbyhole/second', { value: 'kept' });
-  await raft.settle(raft.call(a, 'delete', 'cubbyhole/gone'));
-  raft.machine('a').stored = stored;
-  for (const node of await restartAll(raft)) assert.deepEqual(logOf(node, /^error/), []);
-  await assertIntact(raft);
-  for (const node of await restartAll(raft)) {
-    assert.deepEqual(logOf(node, /Merkle/), []);
-    await assertKept(raft, node, 'cubbyhole/second');
-  }
-  await raft.close();
-});
-
-test('the node serves during the copy, holds requests at its end, and loses no write', async () => {
-  const raft = new RaftNodes();
-  const a = await withSecret(raft);
+  const machine = raft.machine('a');
   const writes: Promise<{ readonly status: number }>[] = [];
-  let answeredDuringCopy = 0;
-  raft.machine('a').onStep = async (step) => {
-    if (step !== 'after a commit to the member engine' || logOf(a, /checksums match/).length > 0) return;
+  const probe = async () => {
+    machine.onStep = () => undefined;
     const write = raft.call(a, 'update', `cubbyhole/${writes.length}`, { value: 'kept' });
     writes.push(write);
-    if (await Promise.race([write, raft.env.timers.sleep(200)])) answeredDuringCopy += 1;
+    answered.push((await Promise.race([write, raft.env.timers.sleep(200)])) !== undefined);
+  };
+  const answered: boolean[] = [];
+  machine.onStep = async (step) => {
+    if (step !== 'after founding the cluster') return;
+    await probe();
+    machine.onStep = () => (a.state === 'active' ? undefined : probe());
   };
   const b = await raft.startJoined('b', a);
-  assert.ok(answeredDuringCopy > 0 && answeredDuringCopy < writes.length);
+  assert.deepEqual(answered, [true, false]);
   for (const { status } of await raft.settle(Promise.all(writes))) assert.equal(status, 204);
   for (const at of writes.keys()) await assertKept(raft, b, `cubbyhole/${at}`);
   await raft.close();
-});
-
-test('afterwards the embedded engine has no data, and no ledger opens in it', async () => {
-  const raft = new RaftNodes();
-  await raft.startJoined('b', await withSecret(raft));
-  await raft.pass(500);
-  await raft.close();
-  for (const name of ['a', 'b']) {
-    const engine = await openFolderEngine(raft.machine(name).disk.crashed(), raft.env);
-    assert.deepEqual(await engine.range({ from: 'g/', to: 'g0', limit: 1 }), []);
-    await assert.rejects(openLedger(engine, await engine.acquire(), raft.env), /member of a Raft cluster/);
-  }
 });
 
 for (const victim of ['a', 'b']) {
@@ -130,46 +102,20 @@ for (const victim of ['a', 'b']) {
   });
 }
 
-test('a copy that differs is discarded, and the node goes on alone without an unseal', async () => {
+test('a member that fails to start is discarded, and the node goes on alone without an unseal', async () => {
   const raft = new RaftNodes();
   const a = await withSecret(raft);
   const machine = raft.machine('a');
-  const { stored } = machine;
-  machine.stored = (writes) => writes.filter(({ key }) => !key.endsWith('/first'));
+  machine.onStep = (step) => assert.notEqual(step, 'after founding the cluster', 'etcd has exited');
   const b = await raft.start('b');
   await raft.join(b, a);
   const unsealing = raft.submitKeys(b);
-  await raft.until('it fails', () => logOf(a, /^error: could not convert.*Merkle root/).length === 1);
+  await raft.until('it fails', () => logOf(a, /^error: could not convert.*etcd has exited/).length === 1);
   assert.equal(machine.member, undefined);
-  machine.stored = stored;
+  machine.onStep = () => undefined;
   await assertKept(raft, a);
   assert.equal((await unsealing).json['sealed'], false, 'the next attempt succeeds');
   await assertKept(raft, b);
-  await raft.close();
-});
-
-test('a store that is too large for a cluster is refused before anything changes', async () => {
-  const raft = new RaftNodes();
-  raft.machine('a').clusterBytesMax = 1000;
-  const a = await withSecret(raft);
-  raft.machine('a').onStep = (step) => assert.fail(step);
-  const b = await raft.start('b');
-  await raft.join(b, a);
-  assert.match(errorsOf(await raft.submitKeys(b)), /^500 .*holds at most 0 MiB/);
-  await assertKept(raft, a);
-  raft.machine('a').onStep = () => undefined;
-  await raft.close();
-});
-
-test('a disk without room for the second copy is named before anything changes', async () => {
-  const raft = new RaftNodes();
-  const a = await withSecret(raft);
-  Object.assign(raft.machine('a'), { freeBytes: 1000, onStep: (step: string) => assert.fail(step) });
-  const b = await raft.start('b');
-  await raft.join(b, a);
-  assert.match(errorsOf(await raft.submitKeys(b)), /^500 .*needs about 1 MiB .* has 0 MiB free/);
-  await assertKept(raft, a);
-  raft.machine('a').onStep = () => undefined;
   await raft.close();
 });
 
@@ -207,5 +153,29 @@ test('a DR primary and its secondary are converted, and keep replicating', async
   await raft.write(a, 'cubbyhole/second', { value: 'kept' });
   await raft.until('all have the write', () => [x, ...others].every((node) => rootOf(node) === rootOf(a)));
   assert.deepEqual([a.vault.core.replication.drMode(), x.state], ['primary', 'dr-secondary']);
+  await raft.close();
+});
+
+test('the initial sync between two Raft clusters goes by files, and reaches every member', async () => {
+  const env = testEnv();
+  const network = new MemoryNetwork(env.timers);
+  const raft: RaftNodes = new RaftNodes(env, {
+    network: (address) => network.at(address),
+    unwrapAtPrimary: async ({ token }) =>
+      (await raft.call(a, 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
+  });
+  const a = await withSecret(raft);
+  await raft.startJoined('b', a);
+  await raft.write(a, 'sys/replication/dr/primary/enable');
+  const { json } = await raft.write(a, 'sys/replication/dr/primary/secondary-token', { id: 'x' });
+  const x = await raft.startLone('x');
+  const y = await raft.startJoined('y', x);
+  const activation = { token: (json['wrap_info'] as Json)['token'], primary_api_addr: addressOf('a') };
+  assert.equal((await raft.write(x, 'sys/replication/dr/secondary/enable', activation)).status, 200);
+  const rootOf = ({ vault }: Node) => vault.core.barrier.ledger.head().root;
+  await raft.until('both have the data', () => [x, y].every((node) => rootOf(node) === rootOf(a)));
+  assert.equal(logOf(a, /sending a checkpoint/).length, 1);
+  assert.deepEqual(logOf(x, /could not finish the initial sync/), []);
+  assert.equal(x.vault.core.barrier.ledger.inbox, undefined);
   await raft.close();
 });

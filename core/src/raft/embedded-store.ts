@@ -1,23 +1,38 @@
-/**
- * The embedded engine of a Raft node. It holds all data of a lone node, and its `current` row says whether the node has
- * become a member. That row is the commit point of a conversion, and released versions refuse it.
- */
+/** The embedded store of a Raft node. Its root says what the node is, and each change of that is one commit. */
 import { text, utf8 } from '../base/bytes.ts';
-import type { Env, Signal } from '../base/env.ts';
-import { deleteGenerations, isMovedToRaft, movedToRaft } from '../ledger/generations.ts';
-import { ChangeTracker } from '../ledger/live-copy.ts';
+import type { Env } from '../base/env.ts';
+import {
+  becomeMemberStore,
+  isMemberStore,
+  openMemberStore,
+  resetMemberStore,
+} from '../ledger/folder/member-store.ts';
+import { isMovedToRaft, movedToRaft, pointerTo } from '../ledger/generations.ts';
+import type { MemberStore } from '../ledger/replica/member-store.ts';
 import { CURRENT_ROW } from '../ledger/rows.ts';
 import { parseSealEntries, type SealEntries, sealEntriesJson } from '../seal/seal-entries.ts';
 import type { FencingToken, Key, StorageEngine, Write } from '../storage/engine.ts';
 
-/** Present while the files of a member may exist although the embedded data is still the valid copy. */
+/** Present while the files of a member may exist although the node is still a lone one. */
 const UNCOMMITTED_ROW: Key = 'raft/uncommitted';
 /** The cluster's seal entries as last seen, so that the node can be unsealed before it reaches a quorum. */
 const SEAL_ROW: Key = 'raft/seal';
 
+/** A member has no data in its store while its cluster keeps the rows of 0.2.0, and after a join until it knows that it does not. */
+export type StoreKind = 'lone' | 'member-without-data' | 'member';
+
+export async function storeKindOf(
+  engine: StorageEngine,
+  sha256: Env['crypto']['sha256'],
+): Promise<StoreKind> {
+  if (await isMemberStore(engine)) return 'member';
+  return (await isMovedToRaft(engine, sha256)) ? 'member-without-data' : 'lone';
+}
+
 export class EmbeddedStore {
-  readonly engine: ChangeTracker;
+  readonly engine: StorageEngine;
   readonly fence: FencingToken;
+  readonly #env: Env;
   readonly #sha256: Env['crypto']['sha256'];
 
   static async open(env: Env, engine: StorageEngine): Promise<EmbeddedStore> {
@@ -25,13 +40,14 @@ export class EmbeddedStore {
   }
 
   private constructor(env: Env, engine: StorageEngine, fence: FencingToken) {
-    this.engine = new ChangeTracker(engine);
+    this.engine = engine;
+    this.#env = env;
     this.fence = fence;
     this.#sha256 = (message) => env.crypto.sha256(message);
   }
 
-  isMember(): Promise<boolean> {
-    return isMovedToRaft(this.engine, this.#sha256);
+  kind(): Promise<StoreKind> {
+    return storeKindOf(this.engine, this.#sha256);
   }
 
   async hasUncommittedMember(): Promise<boolean> {
@@ -43,12 +59,27 @@ export class EmbeddedStore {
   }
 
   /** From this commit on, the data is the cluster's. */
-  becomeMember(entries: SealEntries): Promise<void> {
-    return this.#commit([
-      movedToRaft(this.#sha256),
-      { key: UNCOMMITTED_ROW, value: undefined },
-      { key: SEAL_ROW, value: utf8(encoded(entries)) },
+  becomeFounder(entries: SealEntries): Promise<void> {
+    return becomeMemberStore(this.engine, this.fence, this.#env, membership(entries));
+  }
+
+  becomeMemberWithoutData(entries: SealEntries): Promise<void> {
+    return this.#commit([movedToRaft(this.#sha256), ...membership(entries)]);
+  }
+
+  /** From this commit on, the member keeps the data here. Without a `generation` it takes a copy. */
+  async keepData(generation: number | undefined, entries?: SealEntries): Promise<void> {
+    if (generation === undefined) await this.engine.folders?.dropAll();
+    const current =
+      generation === undefined ? { key: CURRENT_ROW, value: undefined } : pointerTo(generation, this.#sha256);
+    await becomeMemberStore(this.engine, this.fence, this.#env, [
+      current,
+      ...(entries ? membership(entries) : []),
     ]);
+  }
+
+  forReplica(): Promise<MemberStore> {
+    return openMemberStore(this.engine, this.fence, this.#env);
   }
 
   async sealEntries(): Promise<SealEntries> {
@@ -62,20 +93,21 @@ export class EmbeddedStore {
     await this.#commit([{ key: SEAL_ROW, value: utf8(wanted) }]);
   }
 
-  /** Deletes the rows that the node had while it was alone. Returns whether there were any. */
-  deleteLoneData(signal?: Signal): Promise<boolean> {
-    return deleteGenerations(this.engine, (writes) => this.#commit(writes), signal);
-  }
-
   /** Makes it the empty store of a new node. */
-  async reset(): Promise<void> {
-    await this.deleteLoneData();
-    await this.#commit([CURRENT_ROW, SEAL_ROW].map((key) => ({ key, value: undefined })));
+  reset(): Promise<void> {
+    return resetMemberStore(this.engine, this.fence, [{ key: SEAL_ROW, value: undefined }]);
   }
 
   #commit(writes: readonly Write[]): Promise<void> {
     return this.engine.commit(writes, this.fence, 'urgent');
   }
+}
+
+function membership(entries: SealEntries): readonly Write[] {
+  return [
+    { key: UNCOMMITTED_ROW, value: undefined },
+    { key: SEAL_ROW, value: utf8(encoded(entries)) },
+  ];
 }
 
 function encoded(entries: SealEntries): string {

@@ -6,8 +6,24 @@ import type { Consensus } from '../ha/consensus.ts';
 import type { JoinTarget, JoinTls } from '../ha/join-target.ts';
 import type { Leaser } from '../ha/lease.ts';
 import type { RaftCandidate, RaftCluster } from '../ha/raft.ts';
+import type { CommitLog } from '../ledger/replica/commit-log.ts';
+import type { Peers } from '../ledger/replica/peers.ts';
+import type { Replica, ReplicaDeps } from '../ledger/replica/replica.ts';
 import type { Json } from '../logical/request.ts';
-import type { StorageEngine } from '../storage/engine.ts';
+import type { Key, RowEngine } from '../storage/engine.ts';
+import type { cleanUp } from './upgrade/cleanup.ts';
+import type { Upgrade } from './upgrade/upgrade.ts';
+
+/** The data of a cluster that 0.2.0 has founded, as rows in its etcd. */
+export interface OldRows {
+  readonly engine: RowEngine;
+  /** Once they are frozen: begins the commit log, unless there is one. The engine only reads afterwards. */
+  raise(): Promise<void>;
+  /** Once there is a commit log. Afterwards the values of the other rows may be incomplete. */
+  delete(from: Key, to: Key): Promise<void>;
+  /** Gives the disk space of the deleted rows back. */
+  compact(): Promise<void>;
+}
 
 /** This node's part in the consensus. It runs while the node is sealed. */
 export interface Member extends Consensus {
@@ -15,8 +31,11 @@ export interface Member extends Consensus {
   /** Resolves when the cluster has removed this node. */
   readonly removed: Promise<void>;
   /** After a start their calls fail until the member has seen a quorum. */
-  readonly engine: StorageEngine;
+  readonly log: CommitLog;
   readonly leaser: Leaser;
+  readonly peers: Peers;
+  /** Undefined if the cluster never had them, or has deleted them. Needs a quorum. */
+  oldRows(): Promise<OldRows | undefined>;
   /** Also closes the storage. */
   close(): Promise<void>;
 }
@@ -34,10 +53,8 @@ export type ApiReply = { readonly status: number; readonly json: unknown };
 
 export interface RaftHost {
   readonly hostname: string;
-  /** The most that a new cluster can store. */
-  readonly clusterBytesMax: number;
-  /** The space left on the disk of the storage directory. Infinity when it is unknown. */
-  freeBytes(): Promise<number>;
+  /** Whether the member would still take writes with `bytes` less on its disk. */
+  hasRoom(bytes: number): Promise<boolean>;
   /** The `node_id` that is configured, or was saved. */
   nodeId(): string | undefined;
   saveNodeId(id: string): Promise<void>;
@@ -48,15 +65,15 @@ export interface RaftHost {
   hasMember(): Promise<boolean>;
   /** Deletes them, and whatever an interrupted attempt left. */
   discardMember(): Promise<void>;
-  /** Starts the only member of a new cluster. */
+  /** Starts the only member of a new cluster, with an empty commit log. */
   foundCluster(self: RaftCandidate): Promise<Member>;
   joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member>;
   /** Does not wait for a quorum. */
   resumeMember(self: RaftCandidate): Promise<Member>;
-  /** `createClusterNode`, which a lone node never loads. */
+  /** A lone node loads none of these three. */
   createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode>;
-  /** Gives the disk space of deleted rows of the embedded engine back. */
-  compactEmbedded(): Promise<void>;
+  startReplica(deps: ReplicaDeps): Promise<Replica>;
+  loadUpgrade(): Promise<{ readonly Upgrade: typeof Upgrade; readonly cleanUp: typeof cleanUp }>;
 
   /** Refusal 400 for an address, a query or certificates that can never work. */
   checkTarget(target: JoinTarget): Promise<void>;

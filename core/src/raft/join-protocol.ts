@@ -11,6 +11,9 @@ import type { Env } from '../base/env.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
 import type { JoinAnswer } from '../ha/raft-lifecycle.ts';
 
+/** A joining node names it among its features if it can follow a commit log. */
+export const COMMIT_LOG_FEATURE = 'raft-format-4';
+
 type World = Pick<Env, 'crypto' | 'entropy'>;
 type Exchange = Pick<JoinAnswer, 'challenge' | 'nonce'>;
 

@@ -13,7 +13,7 @@ import { parseSealEntries, type SealEntries } from '../seal/seal-entries.ts';
 import { decodeCopies, type WrappedCopy } from '../seal/wrapped-root-key.ts';
 import { UNKNOWN_CHALLENGE } from './challenges.ts';
 import type { RaftHost } from './host.ts';
-import { answerChallenge, decrypt, grantKey, type SealProof } from './join-protocol.ts';
+import { answerChallenge, COMMIT_LOG_FEATURE, decrypt, grantKey, type SealProof } from './join-protocol.ts';
 
 export type Peer = { readonly address: string; readonly tls: JoinTls };
 
@@ -101,7 +101,7 @@ export class LeaderClient {
       upgrade_version: self.upgradeVersion,
       redundancy_zone: self.zone,
       etcd_version: self.etcdVersion,
-      features: FEATURES,
+      features: [...FEATURES, COMMIT_LOG_FEATURE],
     };
     try {
       const { grant } = await this.#put(peer, 'answer', body, signal);

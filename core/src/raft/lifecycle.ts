@@ -8,13 +8,12 @@ import { Fault } from '../base/refusal.ts';
 import { createScope, orAborted, ScopeEnded } from '../base/scope.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
 import type { RaftCandidate } from '../ha/raft.ts';
-import type { Seen } from '../ledger/reader.ts';
 import { readSealEntries } from '../seal/seal-entries.ts';
 import type { Vault } from '../vault.ts';
 import { convert } from './conversion.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 import { HeldKeys } from './held-keys.ts';
-import type { RaftHost } from './host.ts';
+import type { Member, RaftHost } from './host.ts';
 import type { Joiner } from './joiner.ts';
 import {
   closeLocalVault,
@@ -23,10 +22,11 @@ import {
   openEmptyVault,
   openLocalVault,
 } from './local-vault.ts';
+import { MemberData } from './member-data.ts';
 import {
   keepSealEntries,
   openMemberNode,
-  reclaimLoneData,
+  showProgress,
   untilQuorum,
   unwrapUntilHeld,
 } from './member-tasks.ts';
@@ -84,11 +84,16 @@ export class Lifecycle {
     return this.#scope.signal;
   }
 
+  /** See `RaftLifecycle.upgradeStatus`. */
+  upgradeStatus(): string | undefined {
+    return 'data' in this.#state ? this.#state.data.upgradeStatus() : undefined;
+  }
+
   start(): void {
     const state = this.#state;
     if (state.kind !== 'connecting') return;
     this.run((signal) => unwrapUntilHeld(this.#deps.env, state.keys, signal));
-    this.run((signal) => this.#runMember(state, undefined, signal));
+    this.run((signal) => this.#runMember(state, signal));
   }
 
   /** Runs a task until the node is closed. Its failure is fatal. */
@@ -157,21 +162,18 @@ export class Lifecycle {
   }
 
   async #enter(lone: LocalVault, { self, keys }: Joiner, grant: Bytes): Promise<void> {
-    const { env, host, store, vault } = this.#deps;
+    const { host, store } = this.#deps;
     await store.setUncommittedMember(true);
     const member = await host.joinCluster(self, grant);
     try {
-      await store.becomeMember(keys.entries);
+      await store.becomeMemberWithoutData(keys.entries);
     } catch (error) {
       await member.close();
       throw error;
     }
-    this.#connect(
-      { kind: 'connecting', local: await openEmptyVault(env, vault, 'connecting'), member, keys },
-      undefined,
-    );
+    await this.#connect(member, keys, lone);
     this.#log.write('info', 'successfully joined the raft cluster', { node_id: self.id });
-    this.run(() => closeLocalVault(lone));
+    this.run(() => lone.vault.close());
   }
 
   // Converting.
@@ -180,7 +182,7 @@ export class Lifecycle {
   convert(self: RaftCandidate): Promise<void> {
     const state = this.#state;
     assert(state.kind === 'lone', 'only a lone node is converted');
-    const converting = { kind: 'converting' as const, local: state.local, progress: 'measuring the data' };
+    const converting = { kind: 'converting' as const, local: state.local };
     this.#become(converting);
     const done = this.#convert(converting, self);
     this.run(() => done.catch(() => undefined));
@@ -192,6 +194,8 @@ export class Lifecycle {
     const { vault: lone, ledger } = state.local;
     const stop: { resume?: () => void; rootKey?: Bytes | undefined } = {};
     const stopServing = async () => {
+      // Most of a DR secondary's backlog needs no pause.
+      await ledger.inbox?.drain();
       stop.resume = this.pause.begin();
       stop.rootKey = await lone.node.drainRequests(() => lone.core.seal.retire());
       await ledger.inbox?.drain();
@@ -200,20 +204,12 @@ export class Lifecycle {
       if (entries === undefined) throw new Fault('the seal configuration is missing');
       return entries;
     };
-    const progress = (text: string) => {
-      state.progress = text;
-    };
+    this.#log.write('info', 'converting this node to a Raft cluster');
     try {
-      const { member, seen } = await convert(
-        { env, host, store, self, progress, stopServing, seen: () => ledger.seen() },
-        this.signal,
-      );
+      const member = await convert({ host, store, self, stopServing });
       const keys = new HeldKeys(env, vault, await store.sealEntries());
       if (stop.rootKey !== undefined) keys.hold(stop.rootKey.slice());
-      this.#connect(
-        { kind: 'connecting', local: await openEmptyVault(env, vault, 'connecting'), member, keys },
-        seen,
-      );
+      await this.#connect(member, keys);
       const isStarting = () => this.#state.kind === 'connecting' || this.vault.core.nodeState() === 'standby';
       await this.until(() => !isStarting(), TAKEOVER_MS_MAX);
       this.#log.write('info', 'this node is now the first member of a Raft cluster', { node_id: self.id });
@@ -247,27 +243,41 @@ export class Lifecycle {
 
   // As a member.
 
-  #connect(state: Connecting, seen: Seen | undefined): void {
+  /** `empty` is the vault of a joining node, whose ledger must leave the store first. */
+  async #connect(member: Member, keys: HeldKeys, empty?: LocalVault): Promise<void> {
+    const local = await openEmptyVault(this.#deps.env, this.#deps.vault, 'connecting');
+    const state: Connecting = {
+      kind: 'connecting',
+      local,
+      member,
+      data: new MemberData(this.#deps, member),
+      keys,
+    };
     this.#become(state);
-    this.run((signal) => this.#runMember(state, seen, signal));
+    this.run(async (signal) => {
+      await empty?.ledger.close();
+      await this.#runMember(state, signal);
+    });
   }
 
-  async #runMember(state: Connecting, seen: Seen | undefined, signal: Signal): Promise<void> {
+  async #runMember(state: Connecting, signal: Signal): Promise<void> {
     const { env, host, store, vault } = this.#deps;
-    const { member } = state;
-    const { loading } = state.local;
+    const { member, data, local } = state;
     const scope = createScope(signal);
     const failed = (error: unknown) => this.#deps.failed(messageOf(error));
     scope.run(async (until) => {
-      await this.#adopt(
-        state,
-        await openMemberNode({ env, host, vault, member, seen, loading }, until),
-        until,
+      const opened = await data.open(this.pause, until);
+      const opening = createScope(until);
+      opening.run(
+        (ended) => showProgress(env, { member, local, progress: () => data.progress() }, ended),
+        failed,
       );
-      await Promise.all([
-        reclaimLoneData(env, host, store, until),
-        keepSealEntries(env, store, () => this.vault.core.barrier.ledger, until),
-      ]);
+      const node = await openMemberNode({ ...opened, env, host, vault, member }, until).finally(() =>
+        opening.end(),
+      );
+      await this.#adopt(state, node, until);
+      scope.run(() => data.finishUpgrade(node, until), failed);
+      await keepSealEntries(env, store, () => node.core.barrier.ledger, until);
     }, failed);
     await orAborted(member.removed, signal).finally(() => scope.end());
     const before = this.#state;
@@ -280,7 +290,7 @@ export class Lifecycle {
   }
 
   async #adopt(state: Connecting, node: ClusterNode, signal: Signal): Promise<void> {
-    const { keys, member } = state;
+    const { keys, member, data } = state;
     // The seal remembers this status for a time without a quorum.
     await node.core.seal.status().catch(() => undefined);
     for (let retries = 0; ; retries++) {
@@ -293,7 +303,7 @@ export class Lifecycle {
           });
           return true;
         });
-      if (isOver) this.#become({ kind: 'member', node, member });
+      if (isOver) this.#become({ kind: 'member', node, member, data });
       resume();
       if (isOver) return closeLocalVault(state.local);
       // A stopping node is adopted too, without keys, so that it is closed like any member.
@@ -316,7 +326,9 @@ export class Lifecycle {
       const timeout = this.#deps.env.timers.sleep(HAND_OVER_MS_MAX, patience.signal);
       await Promise.race([closing, timeout]).catch(() => undefined);
       await patience.end();
-      await state.member.close();
+      const closingData = closing.finally(() => state.data.close());
+      closingData.catch(() => undefined);
+      await state.member.close().finally(() => closingData);
     }
     await closing;
   }

@@ -1,24 +1,22 @@
 /** The vault of a Raft node while it is not a member: over the embedded engine, or over nothing. */
 import type { Env } from '../base/env.ts';
 import { NO_QUORUM } from '../ha/database-monitor.ts';
-import type { FollowingLedger } from '../ledger/ledger.ts';
+import type { Ledger } from '../ledger/ledger.ts';
 import { openLedger } from '../ledger/open.ts';
 import { type HaMode, singleNodeMode } from '../node/ha-mode.ts';
 import type { FencingToken, StorageEngine } from '../storage/engine.ts';
 import { memoryEngine } from '../storage/memory.ts';
 import { createVault, type NodeVault, type VaultDeps } from '../vault.ts';
 
-export type LocalVault = { readonly vault: NodeVault; readonly ledger: FollowingLedger };
+export type LocalVault = { readonly vault: NodeVault; readonly ledger: Ledger };
 
-/** `loading` says whether the node is reading the cluster's data, which takes minutes when there is much. */
-export type EmptyVault = LocalVault & { loading(isLoading: boolean): void };
+/** `loading` says what the node does to get the cluster's data; undefined while it has no quorum. */
+export type EmptyVault = LocalVault & { loading(progress: string | undefined): void };
 
 export type LocalVaultDeps = Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
 
 /** A member that has just been started may need so long to answer. Until then its silence is no news, ms. */
 export const CONNECTING_MS = 5000;
-
-const LOADING = 'local node not active: this node is loading the data of its Raft cluster';
 
 export async function openLocalVault(
   env: Env,
@@ -44,8 +42,8 @@ export async function openEmptyVault(
   const isUnreachable = () => state === 'connecting' && env.clock.monotonic() - since >= CONNECTING_MS;
   const database = { isUnreachable, problem: NO_QUORUM, orUnreachable: <T>(work: Promise<T>) => work };
   const ha: HaMode = Object.assign(singleNodeMode(deps), { leader: () => undefined, database });
-  const loading = (isLoading: boolean) => {
-    database.problem = isLoading ? LOADING : NO_QUORUM;
+  const loading = (progress: string | undefined) => {
+    database.problem = progress === undefined ? NO_QUORUM : `local node not active: ${progress}`;
   };
   return { ledger, loading, vault: await createVault({ ...deps, env, ledger, ha, seals: undefined }) };
 }

@@ -1,50 +1,61 @@
 /** What a member of a Raft cluster does in the background. Each task retries until its signal is aborted. */
 import type { Env, Signal } from '../base/env.ts';
 import { orAborted } from '../base/scope.ts';
-import type { ClusterNode } from '../cluster/cluster-node.ts';
+import type { ClusterNode, ClusterNodeDeps } from '../cluster/cluster-node.ts';
 import type { Ledger } from '../ledger/ledger.ts';
-import type { Seen } from '../ledger/reader.ts';
-import { CURRENT_ROW } from '../ledger/rows.ts';
 import { SEAL_RETRY_MS } from '../seal/seal-checks.ts';
 import { readSealEntries } from '../seal/seal-entries.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 import type { HeldKeys } from './held-keys.ts';
 import type { Member, RaftHost } from './host.ts';
 import { CONNECTING_MS, type EmptyVault, type LocalVaultDeps } from './local-vault.ts';
-import { RepeatedProblem } from './repeated-problem.ts';
+import { RepeatedProblem, retried } from './repeated-problem.ts';
 
 const OPEN_RETRY_MS = 200;
 const SEAL_ENTRIES_MS = 2000;
+const PROGRESS_MS = 500;
 
-/** Opens the cluster's storage as a sealed standby. `seen` spares a converted node reading its Merkle index again. */
+export const NO_QUORUM_YET = 'waiting for a quorum of the Raft cluster';
+
+/** Opens the cluster's data as a sealed standby. */
 export async function openMemberNode(
-  deps: {
+  deps: Pick<ClusterNodeDeps, 'storage' | 'leaser'> & {
     readonly env: Env;
     readonly host: RaftHost;
     readonly vault: LocalVaultDeps;
     readonly member: Member;
-    readonly seen: Seen | undefined;
-    readonly loading: EmptyVault['loading'];
   },
   signal: Signal,
 ): Promise<ClusterNode> {
-  const { env, host, member, seen } = deps;
-  const { engine, leaser } = member;
+  const { env, host, member, storage, leaser } = deps;
   const { apiAddress, clusterAddress, apiLevel: version } = deps.vault.config;
   const info = { id: member.cluster.nodeId, hostname: host.hostname, apiAddress, clusterAddress, version };
   const vault = { ...deps.vault, raft: member.cluster, standIn: undefined };
-  const problem = new RepeatedProblem(env, 'warn', 'waiting for a quorum of the Raft cluster');
+  const problem = new RepeatedProblem(env, 'warn', 'could not open the data of the Raft cluster; retrying');
   for (const since = env.clock.monotonic(); ; await env.timers.sleep(OPEN_RETRY_MS, signal)) {
     try {
-      // A new member that is still catching up must not look like an uninitialized cluster.
-      if ((await orAborted(engine.get(CURRENT_ROW), signal)) === undefined) continue;
-      deps.loading(true);
-      return await host.createClusterNode({ env, engine, leaser, info, vault, consensus: member, seen });
+      return await host.createClusterNode({ env, storage, leaser, info, vault, consensus: member, signal });
     } catch (error) {
       if (signal.aborted) throw signal.reason;
-      deps.loading(false);
       if (env.clock.monotonic() - since >= CONNECTING_MS) problem.note(error);
     }
+  }
+}
+
+/** Keeps the status of a connecting node current: it lacks a quorum, or `progress` says what it does. */
+export async function showProgress(
+  env: Env,
+  { member, local, progress }: { readonly member: Member; readonly local: EmptyVault; progress(): string },
+  signal: Signal,
+): Promise<void> {
+  for (; ; await env.timers.sleep(PROGRESS_MS, signal)) {
+    await retried(env, NO_QUORUM_YET, signal, () =>
+      member.confirmQuorum().catch((error: unknown) => {
+        local.loading(undefined);
+        throw error;
+      }),
+    );
+    local.loading(progress());
   }
 }
 
@@ -80,23 +91,5 @@ export async function keepSealEntries(
     } catch (error) {
       if (!signal.aborted) problem.note(error);
     }
-  }
-}
-
-/** Frees the disk space of the data that the node had before its conversion. */
-export async function reclaimLoneData(
-  env: Env,
-  host: RaftHost,
-  store: EmbeddedStore,
-  signal: Signal,
-): Promise<void> {
-  try {
-    if (await store.deleteLoneData(signal)) await host.compactEmbedded();
-  } catch (error) {
-    env.log
-      .named('raft')
-      .write('warn', 'could not delete the data of the embedded engine; the next start retries', {
-        reason: String(error),
-      });
   }
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { LEASE_MS, LEASE_TRY_MS_MAX } from '../base/limits.ts';
 import { NO_QUORUM } from '../ha/database-monitor.ts';
 import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
+import { MemoryDisk } from '../storage/memory.ts';
 import type { Node } from '../testing/several-nodes.ts';
 import { CONNECTING_MS } from './local-vault.ts';
 import { errorsOf, logOf, RaftNodes } from './testing/raft-nodes.ts';
@@ -139,13 +140,62 @@ test("a removed node seals and says so, with Vault's statuses", async () => {
   await raft.close();
 });
 
-test("a member's files beside an embedded engine that does not know them are never discarded", async () => {
+test("neither a member's files nor its data are discarded because the other is missing", async () => {
   const { raft, b } = await pair();
   raft.machine('c').member = raft.machine('b').member;
   await assert.rejects(raft.start('c'), /has the files of a Raft member/);
   assert.notEqual(raft.machine('c').member, undefined);
   raft.kill(b);
   raft.machine('b').member = undefined;
-  assert.equal((await raft.start('b')).state, 'uninitialized');
+  await assert.rejects(raft.start('b'), /"raft\/member.json" is missing/);
+  raft.machine('b').member = raft.machine('a').member;
+  assert.equal((await raft.submitKeys(await raft.start('b'))).json['sealed'], false);
+  await raft.close();
+});
+
+test('members that have all lost the roots of their stores rebuild them', async () => {
+  const { raft, a, b } = await pair();
+  await raft.write(a, 'cubbyhole/first', { value: 'kept' });
+  await raft.pass(1500);
+  for (const node of [a, b]) raft.kill(node);
+  for (const name of ['a', 'b']) {
+    raft.machine(name).disk.root = new MemoryDisk();
+    const node = await raft.start(name);
+    await raft.submitKeys(node);
+    assert.deepEqual((await raft.read(node, 'cubbyhole/first')).json['data'], { value: 'kept' });
+    assert.deepEqual(logOf(node, /taking a copy/), []);
+  }
+  await raft.close();
+});
+
+test('a joining node shows the progress of its copy, and serves nothing before the end', async () => {
+  const raft = new RaftNodes();
+  const a = await raft.startLone('a');
+  const held = Promise.withResolvers<void>();
+  let calls = 0;
+  raft.machine('b').onCopyCall = () => (++calls > 3 ? held.promise : undefined);
+  const b = await raft.startJoined('b', a);
+  const progress = /receiving a copy of the data from node "a" \(\d+%\)/;
+  assert.match(String((await raft.read(b, 'sys/health')).json['storage_problem']), progress);
+  await assert.rejects(raft.read(b, 'sys/mounts'), { status: 503, message: progress });
+  held.resolve();
+  assert.equal((await raft.read(b, 'sys/mounts')).status, 200);
+  await raft.close();
+});
+
+test('a read that meets damage on the active node is answered by the next one', async () => {
+  const { raft, a, b } = await pair();
+  await raft.write(a, 'cubbyhole/victim', { value: 'kept' });
+  await raft.write(a, 'sys/step-down');
+  await raft.until('b is active', () => raft.active() === b);
+  // The first scrub passes, and the entry moves from memory into the table.
+  await raft.pass(15_000);
+  await raft.settle(b.vault.core.barrier.ledger.compact());
+  const [victim] = await b.vault.core.barrier.ledger.scan('local/cubbyhole/', 1);
+  assert.ok(victim !== undefined);
+  for (const [path, { disk }] of raft.machine('b').disk.tables)
+    if (path.endsWith('/data')) disk.rows.set(victim.key, Uint8Array.of(0));
+  assert.deepEqual((await raft.read(b, 'cubbyhole/victim')).json['data'], { value: 'kept' });
+  assert.equal(raft.active()?.name, 'a');
   await raft.close();
 });

@@ -2,7 +2,6 @@
 import type { Env } from '../base/env.ts';
 import { ELSEWHERE_MS_MAX } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
-import { NO_QUORUM } from '../ha/database-monitor.ts';
 import type { RaftLifecycle } from '../ha/raft-lifecycle.ts';
 import type { Elsewhere, HttpAnswer, RequestHead } from '../kernel/answer.ts';
 import type { Request } from '../logical/request.ts';
@@ -44,6 +43,7 @@ export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
     challenge: (serverId) => admission.challenge(serverId),
     answer: (answer) => admission.answer(answer),
     isRemoved: () => life?.state.kind === 'removed',
+    upgradeStatus: () => life?.upgradeStatus(),
   };
   const vault: LocalVaultDeps = {
     keyProofs: new KeyProofs(),
@@ -111,7 +111,8 @@ async function findDestination(life: Lifecycle, head: RequestHead): Promise<Else
   const { state } = life;
   if (state.kind === 'connecting' && state.keys.rootKey !== undefined) {
     if (state.local.vault.answersItself(head.method, head.path)) return undefined;
-    if (!(await life.until(() => life.state !== state, ELSEWHERE_MS_MAX))) throw new Refusal(503, NO_QUORUM);
+    if (!(await life.until(() => life.state !== state, ELSEWHERE_MS_MAX)))
+      throw new Refusal(503, state.local.vault.core.ha.database.problem);
   }
   return life.vault.elsewhere?.(head);
 }

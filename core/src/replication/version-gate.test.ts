@@ -150,7 +150,7 @@ test('a Raft member without a heartbeat blocks the first use, and an older node 
   await raft.join(c, a);
   assert.match(
     errorsOf(await raft.submitKeys(c)),
-    /the version of node "c" lacks \(performance-replication\)/,
+    /the version of node "c" lacks \(performance-replication, raft-format-4\)/,
   );
   assert.deepEqual(members.ids(), ['a', 'b']);
   await raft.close();

@@ -3,7 +3,7 @@ import { SEAL_CONFIG_KEY } from '../barrier/barrier.ts';
 import { type Bytes, equalConstantTime, fromBase64, text, toBase64, utf8 } from '../base/bytes.ts';
 import type { Crypto } from '../base/crypto.ts';
 import { badRequest } from '../base/refusal.ts';
-import type { Ledger } from '../ledger/ledger.ts';
+import type { LedgerTransaction } from '../ledger/ledger.ts';
 import { SHARES_MAX } from './shamir/split.ts';
 
 export type SealConfig = {
@@ -29,10 +29,13 @@ const FINGERPRINT_BYTES = 16;
 const FINGERPRINT_LABEL = utf8('holdfast unseal share');
 
 /** Reads the stored configuration without the barrier; undefined before init. */
-export async function readSealConfig(ledger: Ledger): Promise<SealConfig | undefined> {
+export async function readSealConfig(ledger: EntryReader): Promise<SealConfig | undefined> {
   const stored = await ledger.begin().get(SEAL_CONFIG_KEY);
   return stored === undefined ? undefined : (JSON.parse(text(stored)) as SealConfig);
 }
+
+/** A ledger, or the rows of one that is not open. */
+export type EntryReader = { begin(): Pick<LedgerTransaction, 'get'> };
 
 /** The configuration of a new set of shares (raw, as their holders will hand them in). */
 export function sealConfig(

@@ -3,8 +3,7 @@ import { isObject } from '@holdfast/api/values';
 import { SEALED_ROOT_KEY, WRAPPED_ROOT_KEY } from '../barrier/barrier.ts';
 import { type Bytes, fromBase64, toBase64 } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
-import type { Ledger } from '../ledger/ledger.ts';
-import { readSealConfig, type SealConfig } from './seal-config.ts';
+import { type EntryReader, readSealConfig, type SealConfig } from './seal-config.ts';
 
 export type SealEntries = {
   readonly config: SealConfig;
@@ -20,7 +19,7 @@ export type SealEntriesJson = {
 };
 
 /** Reads them without the barrier. Undefined before init. */
-export async function readSealEntries(ledger: Ledger): Promise<SealEntries | undefined> {
+export async function readSealEntries(ledger: EntryReader): Promise<SealEntries | undefined> {
   const config = await readSealConfig(ledger);
   if (config === undefined) return undefined;
   const sealedRootKey = await ledger.begin().get(SEALED_ROOT_KEY);

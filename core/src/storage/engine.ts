@@ -110,6 +110,22 @@ export interface StorageEngine {
   close(): Promise<void>;
 }
 
+/** An engine that stores the Merkle index as rows. Only such an engine can be shared by several nodes. */
+export interface RowEngine extends StorageEngine {
+  readonly folders?: undefined;
+}
+
+export interface EmbeddedEngine extends StorageEngine {
+  readonly folders: GenerationFolders;
+}
+
+/** An engine in front of another, and of its kind. */
+export type WrapperOf<Engine extends StorageEngine> = StorageEngine & { readonly folders: Engine['folders'] };
+
+export function isEmbedded(engine: StorageEngine): engine is EmbeddedEngine {
+  return engine.folders !== undefined;
+}
+
 /**
  * The first key after all keys that begin with `prefix` (not empty), for use as `Range.to`: the last code
  * point moved up by one, so that no key below the prefix is missed, whatever its letters.

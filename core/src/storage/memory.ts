@@ -16,7 +16,7 @@ import {
   type FencingToken,
   type Key,
   type Range,
-  type StorageEngine,
+  type RowEngine,
   type Write,
 } from './engine.ts';
 import { SortedMap } from './sorted-map.ts';
@@ -59,11 +59,11 @@ export function entriesIn(rows: SortedMap<Bytes>, range: Range): readonly Entry[
 }
 
 /** An engine over `disk`; `type` is the name it reports. */
-export function memoryEngine(type = 'inmem', disk: MemoryDisk = new MemoryDisk()): StorageEngine {
+export function memoryEngine(type = 'inmem', disk: MemoryDisk = new MemoryDisk()): RowEngine {
   return new MemoryEngine(type, disk);
 }
 
-class MemoryEngine implements StorageEngine {
+class MemoryEngine implements RowEngine {
   readonly type: string;
   readonly limits: EngineLimits = LIMITS;
   readonly #disk: MemoryDisk;

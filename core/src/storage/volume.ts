@@ -3,12 +3,23 @@
  * while the disk takes nothing, and with Fault after any other failure.
  */
 import type { Bytes } from '../base/bytes.ts';
-import type { Need, StorageEngine, Write } from './engine.ts';
+import { DamagedData, type Need, type StorageEngine, type Write } from './engine.ts';
 
-/** Ends the message about a file that the store cannot start without. */
-export const LOST_FILE_ADVICE = 'promote a DR secondary, or restore a backup';
+/** A file that the store cannot start without is missing or damaged. */
+export class LostFile extends DamagedData {
+  /** The message without its advice, which is for a single node. */
+  readonly problem: string;
+
+  constructor(problem: string, cause?: unknown) {
+    super(`${problem}: promote a DR secondary, or restore a backup`, cause);
+    this.problem = problem;
+  }
+}
 
 export type FileSize = { readonly name: string; readonly bytes: number };
+
+/** A file of a copy. `link` is the path of a hard link, which is opened when its turn comes. */
+export type FileSource = FileSize & ({ readonly link: string } | { readonly memory: Bytes });
 
 /** It stays readable after its name is removed. One that is never closed is closed by the garbage collector. */
 export interface VolumeFile {
@@ -72,10 +83,14 @@ export type WalPosition = { readonly segment: number; readonly offset: number };
 export interface GenerationFolder {
   readonly volume: Volume;
   readonly path: string;
+  /** Whether a table of a member is too damaged to take rows. */
+  readonly isDamaged: boolean;
   /** Behind the last commit. */
   position(): WalPosition;
   /** The replicated entries that were written since `from`, commit by commit. Undefined when the WAL no longer reaches back. */
   changesSince(from: WalPosition): AsyncIterable<readonly Write[]> | undefined;
+  /** Precedes whatever stores a result of the commits so far. After NoRoom they are durable, but that must still wait. */
+  sync(): Promise<void>;
   /** The next commit begins a segment. */
   rotate(): Promise<void>;
   /** Keeps the WAL from there on, in place of an earlier call. */
@@ -84,13 +99,29 @@ export interface GenerationFolder {
   hasRoom(bytes: number): Promise<boolean>;
   /** Between two commits: `Table.link` for the replicated entries. */
   linkData(path: string): Promise<readonly FileSize[]>;
+  /** Links both tables and the WAL into the folder `path`, while commits go on. They open with every commit before the call. */
+  linkAll(path: string): Promise<readonly FileSource[]>;
 }
 
 export interface GenerationFolders {
+  readonly volume: Volume;
+  /** The open generations. */
+  list(): readonly number[];
+  isOpen(generation: number): boolean;
+  /** As `GenerationFolder.hasRoom`. True while no generation is open. */
+  hasRoom(bytes: number): Promise<boolean>;
+  /** Rejects as a commit of `bytes` would before it writes. */
+  checkRoom(generation: number, bytes: number, need: Need): Promise<void>;
   /** Of a generation that has had a commit. */
   of(generation: number): GenerationFolder;
   /** Opens a new generation whose folder has the table of a file copy. */
   openReceived(generation: number): Promise<void>;
+  /** Opens a new generation whose folder has all files of another member's. */
+  openCopied(generation: number): Promise<void>;
+  /** As `MemberStore.setAside`. */
+  setAside(): Promise<void>;
   /** Deletes a generation whole. */
   drop(generation: number): Promise<void>;
+  /** Deletes every generation, durably. */
+  dropAll(): Promise<void>;
 }

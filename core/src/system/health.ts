@@ -5,7 +5,7 @@ import { Refusal } from '../base/refusal.ts';
 import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import type { Json } from '../logical/request.ts';
 import { autoSealFields, storageFields } from './seal-status.ts';
-import { type Standing, standingOf } from './standing.ts';
+import { mayBeReplaced, type Standing, standingOf } from './standing.ts';
 
 type HealthFields = Fields<typeof sysHealth>;
 type HealthState = NodeState | 'performance-standby' | 'ha-unhealthy' | 'removed';
@@ -95,7 +95,8 @@ function isOutOfService(core: Core, state: NodeState): boolean {
 }
 
 function isConnected({ ha }: Core): boolean {
-  return !ha.database.isUnreachable() && (ha.activeSeenAgoMs?.() ?? HA_SILENCE_MS_MAX) < HA_SILENCE_MS_MAX;
+  const msMax = HA_SILENCE_MS_MAX * (ha.multiplier ?? 1);
+  return !ha.database.isUnreachable() && (ha.activeSeenAgoMs?.() ?? msMax) < msMax;
 }
 
 function raftFields(core: Core, { standby }: Standing): Json {
@@ -147,9 +148,11 @@ function healthJson(core: Core, standing: Standing): Json {
 
 const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   check(fields);
+  const isUnsure = await mayBeReplaced(core);
   const standing = standingOf(core);
   if (!standing.sealed) core.replication.forwarding.noteHealthCheck();
-  const state = passesFor(core, standing, fields);
+  const state =
+    isUnsure && !standing.sealed && !standing.standby ? 'ha-unhealthy' : passesFor(core, standing, fields);
   const { status, fields: names } = CODES[state];
   const first =
     state === 'standby' && standing.performanceStandby ? fields.performancestandbycode : undefined;

@@ -2,15 +2,16 @@ import { sysLeader } from '@holdfast/api/endpoints/sys-status';
 import { Refusal } from '../base/refusal.ts';
 import { rfc3339, ZERO_TIME } from '../base/time.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
-import { standingOf } from './standing.ts';
+import { mayBeReplaced, standingOf } from './standing.ts';
 
 const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   const { config } = core;
+  const isUnsure = await mayBeReplaced(core);
   const { sealed, standby, performanceStandby, activeSince } = standingOf(core);
   const leader = standby ? core.ha.leader() : undefined;
   // Vault knows no leader while sealed, but says so only where there could be one.
   if (sealed && config.haEnabled) throw new Refusal(503, 'Vault is sealed');
-  const active = config.haEnabled && activeSince !== undefined;
+  const active = config.haEnabled && activeSince !== undefined && !isUnsure;
   const lastWal = sealed || standby ? undefined : core.replication.health()['last_wal'];
   return {
     bare: {
@@ -27,10 +28,10 @@ const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   };
 };
 
-/** The WAL index that this node has reached. It reads only what is committed, so the two are equal. */
-function raftIndexes(core: Core): Readonly<Record<string, number>> {
-  const { index } = core.barrier.ledger.head();
-  return { raft_committed_index: index, raft_applied_index: index };
+/** WAL indexes. A member of a cluster learns from the others what it has yet to apply. */
+function raftIndexes({ barrier: { ledger } }: Core): Readonly<Record<string, number>> {
+  const { index } = ledger.head();
+  return { raft_committed_index: ledger.member?.committedIndex() ?? index, raft_applied_index: index };
 }
 
 export const leaderRoute = systemRoute(sysLeader, { read });

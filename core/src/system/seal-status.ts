@@ -1,6 +1,7 @@
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { DatabaseUnreachable } from '../ha/database-monitor.ts';
 import { type Core, type CoreConfig, type SystemHandler, systemRoute } from '../kernel/core.ts';
+import { STALE_STORE } from '../ledger/member-view.ts';
 import { chrootField, type Json } from '../logical/request.ts';
 import type { SealStatus } from '../seal/control.ts';
 import { standingOf } from './standing.ts';
@@ -19,12 +20,16 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
   };
 }
 
-/** Also in `sys/health`. Only the active node knows of damage. */
+/** Also in `sys/health`. On a shared storage only the active node knows of damage. */
 export function storageFields(core: Core): Json {
   const { sealed, standby } = standingOf(core);
+  const { integrity, member } = core.barrier.ledger;
+  const store = member?.status();
+  const isDamaged = store?.state === 'damaged' || (!sealed && !standby && integrity.isDamaged);
   return {
+    ...(member?.isStale() && { storage_problem: STALE_STORE }),
     ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
-    ...(!sealed && !standby && core.barrier.ledger.integrity.isDamaged && { storage_damaged: true }),
+    ...(isDamaged && { storage_damaged: true }),
     ...(core.config.isIsolatedCopy && { isolated_copy: true }),
   };
 }

@@ -3,6 +3,8 @@
  * same, whatever state the node is in.
  */
 import type { NodeState } from '@holdfast/api';
+import { LEASE_MS } from '../base/limits.ts';
+import { withDeadline } from '../base/scope.ts';
 import { type Core, clusterState } from '../kernel/core.ts';
 
 export type Standing = {
@@ -41,6 +43,16 @@ export function standingOf(core: Core): Standing {
       : state === 'standby' && isOfDrPrimary(core),
     activeSince: sealed || state === 'standby' ? undefined : core.activeSince(),
   };
+}
+
+/** Whether this Raft node has the active role although another may have taken over. It tries briefly to renew its lease. */
+export async function mayBeReplaced({ env, ha, raft }: Core): Promise<boolean> {
+  const confirming = raft === undefined ? undefined : ha.confirmLease();
+  if (confirming === undefined) return false;
+  return withDeadline(env.timers, LEASE_MS / 2, 'the lease was not renewed in time', () => confirming).then(
+    () => false,
+    () => true,
+  );
 }
 
 function isOfDrPrimary(core: Core): boolean {

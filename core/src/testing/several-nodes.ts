@@ -12,6 +12,7 @@ import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/cluster-node.ts';
+import { sharedStorage } from '../cluster/storage.ts';
 import type { Leaser, NodeInfo } from '../ha/lease.ts';
 import { MemoryLeases } from '../ha/testing/memory-leases.ts';
 import { HANDLERS } from '../handlers.ts';
@@ -21,7 +22,7 @@ import type { Json, Request } from '../logical/request.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
 import type { SealSettings } from '../seal/key-wrapper.ts';
-import { FencedError, type FencingToken, type StorageEngine } from '../storage/engine.ts';
+import { FencedError, type FencingToken, type RowEngine } from '../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
 import type { Vault } from '../vault.ts';
 import { configOf } from './stage.ts';
@@ -194,7 +195,7 @@ export class SeveralNodes {
     node.workers = this.workers && new SimulatedWorkers(env, this.workers);
     node.vault = await createClusterNode({
       env,
-      engine: this.#engineOf(node),
+      storage: sharedStorage(this.#engineOf(node), env),
       leaser: {
         acquire: node.through(async (asked) => {
           const lease = await leaser.acquire(asked);
@@ -334,10 +335,10 @@ export class SeveralNodes {
   }
 
   /** An engine over whatever disk is there now; a fence of another disk is none. */
-  #engineOf(node: Node): StorageEngine {
+  #engineOf(node: Node): RowEngine {
     const madeOn = new WeakMap<FencingToken, MemoryDisk>();
     let inner = { disk: this.disk, engine: memoryEngine('inmem', this.disk) };
-    const current = (): StorageEngine => {
+    const current = (): RowEngine => {
       if (this.leases.cut.has(node.name)) throw new Fault('the database is out of reach');
       if (inner.disk !== this.disk) {
         inner = { disk: this.disk, engine: memoryEngine('inmem', this.disk) };

@@ -6,6 +6,7 @@
  *   reply    -id      undefined   result
  *   failure  -id      'failed'    SentFailure
  */
+import { PendingCalls } from '../base/pending-calls.ts';
 import { Fault } from '../base/refusal.ts';
 import { packFailure, type SentFailure, unpackFailure } from './failures.ts';
 import type { Port } from './port.ts';
@@ -18,17 +19,14 @@ export type Dispatch<Own extends Calls> = <Name extends keyof Own>(
   input: Parameters<Own[Name]>,
 ) => Promise<unknown>;
 
-type Pending = { resolve(result: unknown): void; reject(failure: unknown): void };
-
 const ITEMS = 3;
 const FAILED = 'failed';
 
 export class Channel<Own extends Calls, Other extends Calls> {
   readonly #port: Port;
   readonly #dispatch: Dispatch<Own>;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new PendingCalls();
   #outgoing: unknown[] = [];
-  #lastId = 0;
   #nextMessage = 0;
   #isClosed = false;
 
@@ -54,8 +52,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
   ): ReturnType<Other[Name]> {
     const reply = new Promise((resolve, reject) => {
       if (this.#isClosed) return reject(gone());
-      this.#pending.set(++this.#lastId, { resolve, reject });
-      this.#queue(this.#lastId, name, input);
+      this.#queue(this.#pending.add({ resolve, reject }), name, input);
     });
     // The other side replies with what its function of this name returns.
     return reply as ReturnType<Other[Name]>;
@@ -64,8 +61,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
   /** The other side has gone. Calls that wait for it fail, and its last messages are ignored. */
   close(): void {
     this.#isClosed = true;
-    for (const { reject } of this.#pending.values()) reject(gone());
-    this.#pending.clear();
+    this.#pending.rejectAll(gone);
   }
 
   #queue(id: number, tag: string | undefined, content: unknown): void {
@@ -91,8 +87,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
         );
         continue;
       }
-      const pending = this.#pending.get(-id);
-      this.#pending.delete(-id);
+      const pending = this.#pending.take(-id);
       if (message[at + 1] === FAILED) pending?.reject(unpackFailure(content as SentFailure));
       else pending?.resolve(content);
     }

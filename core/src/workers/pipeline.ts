@@ -23,6 +23,7 @@ import type { Router } from '../kernel/router.ts';
 import { runFailed, runMatrix } from '../kernel/run-matrix.ts';
 import type { HandedOver, Request } from '../logical/request.ts';
 import type { ServingScope } from '../node/serving-scope.ts';
+import { DamagedData } from '../storage/engine.ts';
 import { servesOnWorker } from './allow-list.ts';
 import type { ToWriter } from './calls.ts';
 import { NeedsWriter, needsWriter } from './failures.ts';
@@ -130,6 +131,8 @@ async function run(deps: WorkerPipelineDeps, pass: Pass): Promise<HttpAnswer> {
 /** A wrong credential counts towards a lockout, and a refusal takes a use of its token. Neither may be lost to a conflict. */
 function isForWriter({ phase, caller }: Pass, failure: unknown): boolean {
   if (phase === 'committed') return false;
+  // The writer records the damage, and may know a node that has the entry intact.
+  if (failure instanceof DamagedData && phase === 'no-effect') return true;
   // Connections are not spread evenly, so only the writer refuses a tenant.
   if (failure instanceof OverShare) return true;
   if (failure instanceof NeedsWriter || failure instanceof WrongCredentials) return true;

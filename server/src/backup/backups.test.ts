@@ -267,9 +267,10 @@ test('a full backup follows when an incremental one meets a damaged WAL entry', 
   const a = await world.start('a');
   await a.configure();
   await a.task('run');
-  for (const value of [1, 2, 3]) await put(a, value);
-  damageRecord(a.volume.root, a.ledger.head().index - 1);
-  a.ledger.seen().tail.clear();
+  await put(a, 1);
+  damageRecord(a.volume.root, a.ledger.head().index);
+  // These push the damaged entry out of memory.
+  for (const letter of 'ab') await put(a, letter.repeat(600_000));
   assert.equal((await a.task('run')).last_error, '');
   assert.equal(world.files('.snap').length, 2);
 });

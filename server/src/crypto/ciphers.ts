@@ -1,9 +1,11 @@
 /** core's symmetric ciphers over node:crypto: small work is done in place, the rest on threads. */
-import * as crypto from 'node:crypto';
 import type { Ciphers, CipherTask } from '@holdfast/core/base/ciphers';
 import { cipherOperations } from './cipher-operations.ts';
 import { onThread } from './key-threads.ts';
 import { plain } from './symmetric.ts';
+
+// After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
+const crypto = process.getBuiltinModule('node:crypto');
 
 /** What is done in place: some 5 µs a task, and 1 ms for the bytes with the slowest of the ciphers. */
 const TASKS_IN_PLACE_MAX = 32;

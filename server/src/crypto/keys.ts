@@ -1,6 +1,6 @@
 /** core's asymmetric keys over node:crypto: forms are read and written in place, work is done on threads. */
 
-import * as crypto from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import { pem, pemBlocks } from '@holdfast/api/pem';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Asker } from '@holdfast/core/base/crypto';
@@ -13,6 +13,9 @@ import { keyOf, onThread } from './key-threads.ts';
 import { nodeLibrary } from './node-library.ts';
 import { quickPair, signsQuickly, verifiesQuickly } from './quick-keys.ts';
 import { plain } from './symmetric.ts';
+
+// After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
+const crypto = process.getBuiltinModule('node:crypto');
 
 type Run = <Name extends keyof KeyOperations>(
   name: Name,
@@ -125,8 +128,8 @@ function tidied(text: string): string | undefined {
   return found && /^[A-Za-z0-9+/]+=*$/.test(found.base64) ? pem(found.label, found.base64) : undefined;
 }
 
-function opened(open: () => crypto.KeyObject): Key | undefined {
-  let key: crypto.KeyObject;
+function opened(open: () => KeyObject): Key | undefined {
+  let key: KeyObject;
   try {
     key = open();
   } catch {
@@ -145,7 +148,7 @@ function opened(open: () => crypto.KeyObject): Key | undefined {
   };
 }
 
-function kindOf(key: crypto.KeyObject): readonly [kind: KeyKind, bits: number] | undefined {
+function kindOf(key: KeyObject): readonly [kind: KeyKind, bits: number] | undefined {
   const details = key.asymmetricKeyDetails;
   if (key.asymmetricKeyType === 'ec') return CURVES[details?.namedCurve ?? ''];
   if (key.asymmetricKeyType === 'ed25519' || key.asymmetricKeyType === 'x25519') {
@@ -155,7 +158,7 @@ function kindOf(key: crypto.KeyObject): readonly [kind: KeyKind, bits: number] |
   return key.asymmetricKeyType === 'rsa' && bits <= MODULUS_BITS_MAX ? ['rsa', bits] : undefined;
 }
 
-function objectOf(der: Bytes): crypto.KeyObject {
+function objectOf(der: Bytes): KeyObject {
   const key = Buffer.from(der);
   try {
     return crypto.createPrivateKey({ key, format: 'der', type: 'pkcs8' });

@@ -25,10 +25,13 @@ export function sha256(message: Bytes): Bytes {
   return bytes;
 }
 
+let zlib: typeof import('node:zlib') | undefined;
+
 /** node:zlib is loaded at the first call, so that a start does not wait for it. */
 export function crc32(message: Bytes, previous = 0): number {
+  zlib ??= process.getBuiltinModule('node:zlib');
   // zlib would begin anew at an array without memory.
-  return message.length === 0 ? previous : process.getBuiltinModule('node:zlib').crc32(message, previous);
+  return message.length === 0 ? previous : zlib.crc32(message, previous);
 }
 
 /** What node:crypto calls the algorithms. */

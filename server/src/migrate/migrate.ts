@@ -3,9 +3,11 @@ import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type Copied, type CopyStep, copyStorage } from '@holdfast/core/ledger/copy';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { threadLibraries } from '../libraries/threaded.ts';
 import { createLog, streamSink } from '../process/log.ts';
 import { parseLogLevel } from '../process/log-line.ts';
-import { systemClock, systemTimers } from '../process/world.ts';
+import { createMetrics } from '../process/metrics.ts';
+import { systemClock, systemEntropy, systemTimers } from '../process/world.ts';
 import { loadMigration } from './config.ts';
 import { openSide } from './open-side.ts';
 
@@ -30,7 +32,16 @@ export async function migrate(options: MigrationOptions): Promise<Copied> {
   if (level === undefined) throw new Fault(`unknown log level "${options.logLevel}"`);
   const log = createLog({ level, format: 'standard', clock: systemClock(), sinks: [streamSink()] });
   for (const warning of warnings) log.write('warn', warning);
-  const env = { log, clock: systemClock(), timers: systemTimers() };
+  const clock = systemClock();
+  const env = {
+    log,
+    clock,
+    timers: systemTimers(),
+    entropy: systemEntropy(),
+    crypto: nodeCrypto(),
+    libraries: threadLibraries,
+    metrics: createMetrics({ clock }),
+  };
   const from = await openSide('source', source, env);
   try {
     const to = await openSide('destination', destination, env);
@@ -38,7 +49,7 @@ export async function migrate(options: MigrationOptions): Promise<Copied> {
       // A server that is started meanwhile is noticed: it needs this turn to write.
       await from.engine.acquire();
       return await copyStorage(from.engine, to.engine, {
-        crypto: nodeCrypto(),
+        crypto: env.crypto,
         ...(options.start !== '' && { start: options.start }),
         reset: options.reset,
         aheadMax: options.maxParallel,

@@ -2,33 +2,28 @@
 import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { isMovedToRaft } from '@holdfast/core/ledger/generations';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
 import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
-import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { hasMember } from '../raft/member/directory.ts';
-import { openStoppedMember } from '../raft/member/offline.ts';
 import { openUnconverted } from '../storage/embedded.ts';
 import { isInUse, openExternal } from '../storage/etcd/external.ts';
-import { openEtcdEngine } from '../storage/etcd/open.ts';
 import { MEMBER_FOLDER, openStorage } from '../storage/open-storage.ts';
+import { openRaftSource } from './raft-source.ts';
 
 export type Side = { readonly engine: StorageEngine; close(): Promise<void> };
-
-type SideEnv = Pick<Env, 'log' | 'clock' | 'timers'>;
 
 const STOP_ALL = 'stop every node of the cluster first';
 
 export async function openSide(
   role: 'source' | 'destination',
   storage: StorageConfig,
-  env: SideEnv,
+  env: Env,
 ): Promise<Side> {
   if (storage.kind === 'etcd') return openEtcd(storage, env);
   if (storage.kind === 'embedded' && (await hasMember(join(storage.path, MEMBER_FOLDER)))) {
-    if (role === 'source') return openRaftSource(storage, env);
+    if (role === 'source') return openMember(storage.path, env);
     throw new Fault(`${storage.path} belongs to a node of a Raft cluster: migrate into an empty directory`);
   }
   // The earlier version must still open a source of its own.
@@ -40,7 +35,7 @@ export async function openSide(
   return { engine, close: () => engine.close() };
 }
 
-async function openEtcd(storage: EtcdConfig, { log }: SideEnv): Promise<Side> {
+async function openEtcd(storage: EtcdConfig, { log }: Env): Promise<Side> {
   const external = await openExternal(storage, { log });
   try {
     if (await isInUse(external))
@@ -52,30 +47,11 @@ async function openEtcd(storage: EtcdConfig, { log }: SideEnv): Promise<Side> {
   }
 }
 
-/** The embedded engine stays open: its lock keeps a server out, also one in another container. */
-async function openRaftSource(
-  storage: Extract<StorageConfig, { kind: 'embedded' }>,
-  env: SideEnv,
-): Promise<Side> {
-  const embedded = await openStorage(storage, env);
-  try {
-    // After a crash in a conversion, the member has only a part of the data, or an older state.
-    if (!(await isMovedToRaft(embedded, nodeCrypto().sha256)))
-      return { engine: embedded, close: () => embedded.close() };
-    const member = await openStoppedMember(join(storage.path, MEMBER_FOLDER), env);
-    const engine = openEtcdEngine(member.client, { type: 'raft', log: env.log });
-    return {
-      engine,
-      close: () =>
-        engine
-          .close()
-          .finally(() => member.close())
-          .finally(() => embedded.close()),
-    };
-  } catch (error) {
-    await embedded.close();
-    throw error;
-  }
+async function openMember(path: string, env: Env): Promise<Side> {
+  await using opening = new AsyncDisposableStack();
+  const engine = await openRaftSource(path, env, opening);
+  const opened = opening.move();
+  return { engine, close: () => opened.disposeAsync() };
 }
 
 /** Only its sessions tell whether a database is in use, so those of the migration get a name of their own. */

@@ -8,13 +8,13 @@ import { RAFT_DEFAULTS } from '../config/raft-stanza.ts';
 import { MachineHost } from './host.ts';
 import { NodeId } from './node-id.ts';
 
-test('the copy of a failed conversion gives its disk space back', async (t) => {
+test('the member of a failed conversion gives its disk space back', async (t) => {
   const path = await mkdtemp(join(tmpdir(), 'holdfast-host-'));
   t.after(() => rm(path, { recursive: true }));
   const storage = { kind: 'embedded', type: 'raft', path, nodeId: 'a', raft: RAFT_DEFAULTS } as const;
   const host = new MachineHost({
     ...{ env: testEnv(), storage, nodeId: await NodeId.read(storage) },
-    ...{ port: undefined, forStandbys: [], compactEmbedded: async () => undefined },
+    ...{ port: undefined, forStandbys: [] },
   });
   await host.discardMember();
   await mkdir(join(path, 'raft/etcd/member'), { recursive: true });

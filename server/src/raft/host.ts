@@ -12,7 +12,6 @@ import type { Member, RaftHost } from '@holdfast/core/raft/host';
 import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
 import type { ClusterPort, Service } from '../cluster/port.ts';
 import type { RaftConfig } from '../config/storage-stanza.ts';
-import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { isolatedDeps, warnOfIsolation } from './isolation.ts';
 import { deleteMember, hasMember, isIsolated } from './member/directory.ts';
@@ -24,25 +23,21 @@ export type HostOptions = {
   readonly env: Env;
   readonly storage: RaftConfig;
   readonly nodeId: NodeId;
+  readonly embedded?: MemberOptions['embedded'];
   /** Undefined with `disable_clustering`. */
   readonly port: ClusterPort | undefined;
   /** What the active node serves to standby nodes. */
   readonly forStandbys: readonly Service[];
   readonly askVersion?: ClusterNodeDeps['askVersion'];
-  readonly compactEmbedded: () => Promise<void>;
 };
 
 /** Anybody can make a node look for etcd, which starts a process. So the result is kept for this long, ms. */
 const ETCD_FOUND_MS = 2000;
-/** A new cluster must have room for its WAL, and for the history that etcd keeps between two compactions. */
-const QUOTA_SHARE = 0.7;
 
 const calls = () => import('./join-calls.ts');
 
 export class MachineHost implements RaftHost {
   readonly hostname: string = hostname();
-  readonly clusterBytesMax: number = OWN_QUOTA_BYTES * QUOTA_SHARE;
-  readonly compactEmbedded: RaftHost['compactEmbedded'];
   readonly #options: HostOptions;
   readonly #folder: string;
   #etcd: { readonly program: Promise<EtcdProgram>; until: number } | undefined;
@@ -50,7 +45,6 @@ export class MachineHost implements RaftHost {
   #isIsolated = false;
 
   constructor(options: HostOptions) {
-    this.compactEmbedded = options.compactEmbedded;
     this.#options = options;
     this.#folder = join(options.storage.path, MEMBER_FOLDER);
   }
@@ -63,6 +57,12 @@ export class MachineHost implements RaftHost {
   checkTarget: RaftHost['checkTarget'] = async (target) => (await calls()).checkTarget(target);
   addressesOf: RaftHost['addressesOf'] = async (...asked) => (await calls()).addressesOf(...asked);
   call: RaftHost['call'] = async (...asked) => (await calls()).call(...asked);
+  startReplica: RaftHost['startReplica'] = async (deps) =>
+    (await import('@holdfast/core/ledger/replica/replica')).Replica.start(deps);
+  loadUpgrade: RaftHost['loadUpgrade'] = async () => ({
+    ...(await import('@holdfast/core/raft/upgrade/upgrade')),
+    ...(await import('@holdfast/core/raft/upgrade/cleanup')),
+  });
 
   get isIsolated(): boolean {
     return this.#isIsolated;
@@ -80,13 +80,23 @@ export class MachineHost implements RaftHost {
   }
 
   /** A file system that does not know its size reports no blocks at all. */
-  async freeBytes(): Promise<number> {
+  async hasRoom(bytes: number): Promise<boolean> {
     const disk = await statfs(this.#options.storage.path).catch(() => undefined);
-    return disk === undefined || disk.blocks === 0 ? Number.POSITIVE_INFINITY : disk.bavail * disk.bsize;
+    if (disk === undefined || disk.blocks === 0) return true;
+    const { roomOf } = await import('./member/disk-room.ts');
+    return roomOf(disk.bavail * disk.bsize - bytes, disk.blocks * disk.bsize) === 'enough';
   }
 
   async foundCluster(self: RaftCandidate): Promise<Member> {
-    return this.#start(self, (await import('./member/member.ts')).foundCluster);
+    const { foundCluster } = await import('./member/member.ts');
+    const { foundLog } = await import('./log/format.ts');
+    return this.#start(self, async (options) => {
+      const member = await foundCluster(options);
+      await foundLog(member.client).catch((error: unknown) =>
+        member.close().then(() => Promise.reject(error)),
+      );
+      return member;
+    });
   }
 
   async joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member> {
@@ -109,12 +119,12 @@ export class MachineHost implements RaftHost {
   }
 
   async #start(self: RaftCandidate, start: (options: MemberOptions) => Promise<RaftMember>): Promise<Member> {
-    const { env, storage, port, forStandbys } = this.#options;
+    const { env, storage, port, forStandbys, embedded } = this.#options;
     if (port === undefined) throw badRequest('a member of a Raft cluster cannot have "disable_clustering"');
     const { withStorage } = await import('./member-storage.ts');
     const { performanceMultiplier } = storage.raft;
     const seeds = (signal: AbortSignal) => this.#seeds(signal);
-    const options = { env, folder: this.#folder, port, etcd: await this.#findEtcd(), self, seeds };
+    const options = { env, folder: this.#folder, port, etcd: await this.#findEtcd(), self, seeds, embedded };
     const listener = await port.serve(forStandbys);
     try {
       const started = await start({ ...options, performanceMultiplier });

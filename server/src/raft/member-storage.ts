@@ -1,19 +1,26 @@
-/** The storage of a Raft member: the etcd engine, its maintenance and the leader lease, over the member's client. */
+/** The storage of a Raft member: the commit log, etcd's maintenance and the leader lease, over the member's client. */
 
 import type { Env } from '@holdfast/core/base/env';
 import type { NodeInfo } from '@holdfast/core/ha/lease';
 import type { Member } from '@holdfast/core/raft/host';
+import type { Need } from '@holdfast/core/storage/engine';
+import { withPrefix } from '../storage/etcd/api.ts';
 import { eraseDeleted } from '../storage/etcd/erase.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
+import { RAFT_PREFIX } from '../storage/etcd/layout.ts';
 import { etcdLeaser } from '../storage/etcd/leaser.ts';
 import { startMaintenance } from '../storage/etcd/maintenance.ts';
-import { openEtcdEngine } from '../storage/etcd/open.ts';
+import { QUORUM_READ } from './lease/record.ts';
+import { UpgradingLeaser } from './lease/upgrading-leaser.ts';
+import { etcdCommitLog } from './log/commit-log.ts';
+import { formatOf } from './log/format.ts';
 import type { RaftMember } from './member/options.ts';
 import { memberReporter } from './member-metrics.ts';
+import type { EtcdRows } from './upgrade/old-rows.ts';
 
-/** An election takes a second. A read that waits much longer has no quorum behind it. */
-const QUORUM_READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
-const ANY_KEY = Buffer.from('quorum');
+/** Counting all rows of a large cluster takes etcd a while. */
+const ROWS_READ = { timeoutMs: 15_000, repeatable: true } as const;
+const FIRST_ROW = { ...withPrefix(`${RAFT_PREFIX}r/g/`), limit: 1, keysOnly: true };
 
 /** Owns `member` from then on. `lost` is told when the storage shows an older state than this node wrote. */
 export function withStorage(
@@ -25,22 +32,32 @@ export function withStorage(
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
   const hasDiskRoom = (nodeId: string, bytes: number) => member.hasDiskRoom(nodeId, bytes);
+  let rows: EtcdRows | undefined;
   let isErasing = false;
   const erase = (): Promise<boolean> => {
     isErasing = true;
-    return eraseDeleted(client, { log, hasDiskRoom, isWanted: () => engine.isWriter }).finally(() => {
+    return eraseDeleted(client, {
+      log,
+      hasDiskRoom,
+      isWanted: () => commitLog.isWriter || rows?.engine.isWriter === true,
+    }).finally(() => {
       isErasing = false;
     });
   };
-  const engine = openEtcdEngine(client, {
-    type: 'raft',
+  const noRoom = (need: Need) => member.noRoom(need);
+  const hasRows = async () => (await client.range(FIRST_ROW, ROWS_READ)).kvs.length > 0;
+  const commitLog = etcdCommitLog(client, {
+    confirm: () => member.logCheck.confirm(),
+    onDamage: (_reason, from) => member.logCheck.suspect(from),
     log,
-    lost,
-    erase,
-    noRoom: (need) => member.noRoom(need),
+    // The frozen rows of a conversion still have what was purged since.
+    erase: async () => !(await hasRows()) && erase(),
+    noRoom,
   });
   const maintenance = startMaintenance(client, {
-    engine,
+    get engine() {
+      return rows?.engine.isWriter ? rows.engine : undefined;
+    },
     env,
     quotaBytes: OWN_QUOTA_BYTES,
     hasDiskRoom,
@@ -53,17 +70,26 @@ export function withStorage(
   return {
     cluster,
     removed,
-    engine,
-    leaser: etcdLeaser(client, { clock: env.clock, isKnown }),
+    log: commitLog,
+    peers: member.replicaPeers,
+    async oldRows() {
+      const hasLog = (await formatOf(client, QUORUM_READ)) === 'log';
+      if (hasLog && !(await hasRows())) return undefined;
+      const { openOldRows } = await import('./upgrade/old-rows.ts');
+      rows ??= openOldRows(client, { log, lost, erase, noRoom });
+      return rows;
+    },
+    leaser: new UpgradingLeaser(client, etcdLeaser(client, { clock: env.clock, isKnown }), member.leaser),
+    multiplier: member.multiplier,
+    whyHandOver: () => member.whyHandOver(),
     isVoter: () => member.isVoter(),
     setActive: (active) => member.setActive(active),
-    async confirmQuorum() {
-      await client.range({ key: ANY_KEY }, QUORUM_READ);
-    },
+    confirmQuorum: () => member.leaser.confirmQuorum(),
     async close() {
       try {
         maintenance.close();
-        await engine.close();
+        commitLog.retreat();
+        await rows?.engine.close();
       } finally {
         await member.close();
       }

@@ -1,15 +1,18 @@
 /** Opens a node with `storage "raft"`. Its embedded engine stays open in every state, and so locks the directory. */
+import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
 import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
 import { createRaftNode, type RaftNode } from '@holdfast/core/raft/raft-node';
+import { DamagedData } from '@holdfast/core/storage/engine';
 import type { RaftConfig } from '../config/storage-stanza.ts';
-import { openEmbeddedStore } from '../storage/embedded.ts';
+import { DATABASE_FOLDER, type EmbeddedOptions, openEmbeddedStore } from '../storage/embedded.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { watchEngine } from '../watch-engine.ts';
 import { type HostOptions, MachineHost } from './host.ts';
 import { LastRun } from './last-run.ts';
-import { isolateIfCopy } from './member/directory.ts';
+import { exists, hasMember, isolateIfCopy } from './member/directory.ts';
 import { NodeId } from './node-id.ts';
 
 /** How often a single node looks whether its cluster ID is known, or has changed. */
@@ -30,14 +33,10 @@ export async function openRaftNode(
 ): Promise<OpenRaftNode> {
   const { env, storage, failed } = options;
   const log = env.log.named('storage');
-  const embedded = await openEmbeddedStore(storage.path, { type: 'raft', log, waiting: options.waiting });
+  const embedded = await openStore(storage.path, { type: 'raft', log, waiting: options.waiting });
   try {
     const nodeId = await NodeId.read(storage);
-    const host = new MachineHost({
-      ...options,
-      nodeId,
-      compactEmbedded: async () => void (await embedded.compact()),
-    });
+    const host = new MachineHost({ ...options, nodeId, embedded });
     const vault = options.vault({ id: () => nodeId.value ?? '', isMember: () => node.isMember() });
     const lastRun = await LastRun.read(storage.path, vault.config.apiAddress, log);
     if (!(await host.hasMember()))
@@ -68,5 +67,23 @@ export async function openRaftNode(
   } catch (error) {
     await embedded.close();
     throw error;
+  }
+}
+
+/** A member opens despite damaged data, so this damage is in its root, which it can rebuild. */
+async function openStore(path: string, options: EmbeddedOptions): ReturnType<typeof openEmbeddedStore> {
+  try {
+    return await openEmbeddedStore(path, options);
+  } catch (error) {
+    if (!(error instanceof DamagedData && (await hasMember(join(path, MEMBER_FOLDER))))) throw error;
+    const root = join(path, DATABASE_FOLDER);
+    const aside = `${root}.damaged`;
+    if (await exists(aside))
+      throw new Fault(`${root} is damaged again: check the disk, delete ${aside}, and start again`, error);
+    await rename(root, aside);
+    options.log.write('error', 'a storage folder is damaged, and was set aside; check the disk', {
+      path: aside,
+    });
+    return openEmbeddedStore(path, options);
   }
 }

@@ -12,11 +12,17 @@ function readsOnAClock() {
   return { clock, read: (ms: number) => reads.read(direct(ms), async () => 'pooled') };
 }
 
-test('reads go to the pool for a while after one that waited for the disk', async () => {
+test('reads go to the pool for a while after several that waited for the disk', async () => {
   const { clock, read } = readsOnAClock();
-  assert.deepEqual([await read(0.01), await read(1), await read(0.01)], ['direct', 'direct', 'pooled']);
+  assert.deepEqual([await read(3), await read(3), await read(0.01)], ['direct', 'direct', 'pooled']);
   clock.ms += 20;
   assert.equal(await read(0.01), 'direct');
+});
+
+test('a read that is slow now and then sends no other to the pool', async () => {
+  const { clock, read } = readsOnAClock();
+  for (; clock.ms < 1000; clock.ms += 100)
+    assert.deepEqual([await read(3), await read(0.01)], ['direct', 'direct']);
 });
 
 test('a loop of quick reads gives others a turn', async () => {

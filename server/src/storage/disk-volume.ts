@@ -4,9 +4,8 @@ import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { Fault } from '@holdfast/core/base/refusal';
 import { NoRoom } from '@holdfast/core/storage/engine';
-import { LOST_FILE_ADVICE, type Table, type Volume, type VolumeFile } from '@holdfast/core/storage/volume';
+import { LostFile, type Table, type Volume, type VolumeFile } from '@holdfast/core/storage/volume';
 import { crc32 } from '../crypto/symmetric.ts';
 import { DirectReads } from './direct-reads.ts';
 import { DiskFile, unreadable, unwritable } from './disk-file.ts';
@@ -93,8 +92,7 @@ class DiskVolume implements Volume {
   async table(folder: string, options: Parameters<Volume['table']>[1]): Promise<Table> {
     const path = join(this.location, folder);
     if ((await this.list(folder)).includes('CURRENT')) await manifestName(path);
-    else if (!options.create)
-      throw new Fault(`the storage file ${join(path, 'CURRENT')} is missing: ${LOST_FILE_ADVICE}`);
+    else if (!options.create) throw new LostFile(`the storage file ${join(path, 'CURRENT')} is missing`);
     const table = await openLevelTable(path, { ...options, spare: this.#spare }).catch((error: unknown) => {
       const reason = options.create ? passingProblem(error) : undefined;
       throw reason === undefined ? error : new NoRoom(reason);

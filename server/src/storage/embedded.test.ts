@@ -7,18 +7,20 @@ import {
   readFileSync,
   renameSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
+import { becomeMemberStore, resetMemberStore } from '@holdfast/core/ledger/folder/member-store';
 import { readCurrent } from '@holdfast/core/ledger/generations';
 import { openLedger } from '@holdfast/core/ledger/open';
 import { write } from '@holdfast/core/ledger/testing/world';
 import { ROOT } from '../../../tools/layers.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
-import { openEmbeddedStore } from './embedded.ts';
+import { openEmbeddedStore, openLoneStore } from './embedded.ts';
 import { openLevelEngine } from './level.ts';
 
 const scratch = () => mkdtempDisposableSync(join(tmpdir(), 'holdfast-embedded-'));
@@ -98,4 +100,25 @@ test('every file and folder of the store is kept to its user', async () => {
     names.filter((name) => (statSync(join(path, name)).mode & 0o077) !== 0),
     [],
   );
+});
+
+test("a member's store is refused as a single node's until it is reset, which keeps a linked folder", async () => {
+  using folder = scratch();
+  using other = scratch();
+  symlinkSync(other.path, join(folder.path, 'generations'));
+  const env = { ...testEnv(), crypto: nodeCrypto() };
+  const options = { type: 'file', log: env.log };
+  const { engine, ledger } = await start(folder.path);
+  await write(ledger, { 'shared/a': '1' });
+  await ledger.close();
+  await becomeMemberStore(engine, await engine.acquire(), env);
+  await engine.close();
+  await assert.rejects(openLoneStore(folder.path, options), /belongs to a member of a Raft cluster/);
+  const member = await openEmbeddedStore(folder.path, options);
+  await resetMemberStore(member, await member.acquire());
+  await member.close();
+  assert.deepEqual(readdirSync(other.path), []);
+  await (await openLoneStore(folder.path, options)).close();
+  assert.equal((await verifiedHead(folder.path)).index, 0);
+  assert.deepEqual(readdirSync(other.path), ['1']);
 });

@@ -61,6 +61,16 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
   }
 }
 
+/** The same for whoever knows nothing of a commit log. */
+export async function openLoneStore(path: string, options: EmbeddedOptions): Promise<FolderEngine> {
+  const engine = await openEmbeddedStore(path, options);
+  if (!engine.isMember) return engine;
+  await engine.close();
+  throw new Fault(
+    'this directory belongs to a member of a Raft cluster: only a server with storage "raft" opens it',
+  );
+}
+
 /** The rows of a store of an earlier version, which are those of any engine of rows. Undefined for other folders. */
 export async function openUnconverted(path: string, type: string): Promise<StorageEngine | undefined> {
   const folder = join(path, DATABASE_FOLDER);

@@ -4,8 +4,7 @@
  */
 import { link, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Fault } from '@holdfast/core/base/refusal';
-import { type FileSize, LOST_FILE_ADVICE } from '@holdfast/core/storage/volume';
+import { type FileSize, LostFile } from '@holdfast/core/storage/volume';
 import { readManifest } from './level-manifest.ts';
 
 /** An attempt fails when a compaction ends during it, and deletes a file. */
@@ -31,8 +30,7 @@ export async function linkDatabase(from: string, to: string): Promise<readonly F
 /** LevelDB follows whatever path CURRENT holds, and the files of a copy come from another server. */
 export async function manifestName(folder: string): Promise<string> {
   const name = MANIFEST_LINE.exec(await readFile(join(folder, CURRENT), 'latin1'))?.[1];
-  if (name === undefined)
-    throw new Fault(`the storage file ${join(folder, CURRENT)} is damaged: ${LOST_FILE_ADVICE}`);
+  if (name === undefined) throw new LostFile(`the storage file ${join(folder, CURRENT)} is damaged`);
   return name;
 }
 

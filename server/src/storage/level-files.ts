@@ -4,7 +4,7 @@ import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
-import { LOST_FILE_ADVICE } from '@holdfast/core/storage/volume';
+import { LostFile } from '@holdfast/core/storage/volume';
 import { ClassicLevel } from 'classic-level';
 import { makeFolder } from '../process/make-folder.ts';
 import { checkLevelLogs } from './level-log.ts';
@@ -69,11 +69,11 @@ export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<
     await database.open();
   } catch (error) {
     if (passingProblem(causeOf(error)) === undefined || !(await spare.use())) {
-      throw new Fault(await openingProblem(path, causeOf(error)), error);
+      throw await openingFault(path, error);
     }
     database = databaseIn(path, sizes);
     await database.open().catch(async (again: unknown) => {
-      throw new Fault(await openingProblem(path, causeOf(again)), again);
+      throw await openingFault(path, again);
     });
   }
   await keepFilesToUser(path);
@@ -130,15 +130,15 @@ async function keepFilesToUser(path: string): Promise<void> {
   }
 }
 
-async function openingProblem(path: string, cause: unknown): Promise<string> {
-  if (codeOf(cause) === 'LEVEL_LOCKED') {
-    return `the storage folder ${path} is in use by another process; stop that one first`;
-  }
+async function openingFault(path: string, error: unknown): Promise<Fault> {
+  const cause = causeOf(error);
+  if (codeOf(cause) === 'LEVEL_LOCKED')
+    return new Fault(`the storage folder ${path} is in use by another process; stop that one first`, error);
   const problem = `cannot open the storage folder ${path}: ${messageOf(cause)}`;
-  if (/Corruption|No such file/.test(problem)) return `${problem}; ${LOST_FILE_ADVICE}`;
-  if (!isOutOfSpace(problem)) return `${problem}${await ownerHint(path, cause)}`;
+  if (/Corruption|No such file/.test(problem)) return new LostFile(problem, error);
+  if (!isOutOfSpace(problem)) return new Fault(`${problem}${await ownerHint(path, cause)}`, error);
   const needed = Math.ceil((await logBytes(path)) / MIB) + 1;
-  return `${problem}; free ${needed} MiB there and start again`;
+  return new Fault(`${problem}; free ${needed} MiB there and start again`, error);
 }
 
 /** What to do when the folder, or the one that it is to be made in, is of another user: started once by root, for example. */

@@ -11,8 +11,7 @@
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crcOf } from '@holdfast/core/base/crc';
-import { Fault } from '@holdfast/core/base/refusal';
-import { LOST_FILE_ADVICE } from '@holdfast/core/storage/volume';
+import { LostFile } from '@holdfast/core/storage/volume';
 
 export const BLOCK_BYTES: number = 32 * 1024;
 export const HEADER_BYTES = 7;
@@ -48,8 +47,8 @@ export async function checkLevelLogs(path: string): Promise<void> {
     try {
       const hole = await findHole(file);
       if (hole === undefined) continue;
-      throw new Fault(
-        `the storage file ${join(path, name)} is damaged at byte ${hole}, before intact commits: ${LOST_FILE_ADVICE}`,
+      throw new LostFile(
+        `the storage file ${join(path, name)} is damaged at byte ${hole}, before intact commits`,
       );
     } finally {
       await file.close();

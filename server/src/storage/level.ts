@@ -65,7 +65,11 @@ const RETRY_MS_MAX = 60_000;
 /** Most bytes that stand in LevelDB's log only while room is short. */
 const UNFLUSHED_BYTES_MAX = MIB;
 
-const KEY_AS_BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const;
+/** LevelDB names the kind of a status first. A read beyond the end of a mapped table is an invalid argument. */
+const DAMAGE = /^Corruption|\.(ldb|sst): (No such file|Invalid argument)/;
+
+/** The barrier caches what is read again. A block that LevelDB does not keep leaves its memory to the next read. */
+const SINGLE_READ = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false } as const;
 
 type LevelOptions = {
   /** The name that the engine reports. */
@@ -310,7 +314,7 @@ class LevelEngine implements StorageEngine {
       this.#torn = writes.map(({ key }) => key);
       return this.#stop(reason);
     }
-    this.#failure = new Fault(`writing the storage failed, restart is needed: ${messageOf(error)}`, error);
+    this.#failure = faultOf('writing the storage failed, restart is needed', error);
     return this.#failure;
   }
 
@@ -407,7 +411,7 @@ class LevelEngine implements StorageEngine {
 function readNow(database: Database, key: Key): Bytes | undefined {
   try {
     // Given a text, the binding cuts a key short whose last letter does not fit its buffer whole.
-    const value = database.getSync<Bytes, Bytes>(briefUtf8(key), KEY_AS_BYTES);
+    const value = database.getSync<Bytes, Bytes>(briefUtf8(key), SINGLE_READ);
     return value && plain(value);
   } catch (error) {
     throw unreadable(error);
@@ -415,9 +419,10 @@ function readNow(database: Database, key: Key): Bytes | undefined {
 }
 
 function unreadable(error: unknown): Fault {
-  const message = `reading the storage failed: ${messageOf(error)}`;
-  // LevelDB names the kind of a status at the start of its text.
-  return messageOf(error).startsWith('Corruption')
-    ? new DamagedData(message, error)
-    : new Fault(message, error);
+  return faultOf('reading the storage failed', error);
+}
+
+function faultOf(what: string, error: unknown): Fault {
+  const message = `${what}: ${messageOf(error)}`;
+  return DAMAGE.test(messageOf(error)) ? new DamagedData(message, error) : new Fault(message, error);
 }

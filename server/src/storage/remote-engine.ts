@@ -12,7 +12,7 @@ import {
   type Key,
   type Need,
   type Range,
-  type StorageEngine,
+  type RowEngine,
   type Write,
 } from '@holdfast/core/storage/engine';
 import { GatheredReads } from './gathered-reads.ts';
@@ -39,7 +39,7 @@ export type Changes = ReadonlyMap<Key, Bytes | undefined>;
 /** A serializable read may lack the last commits of other nodes. It is the default, where the database has such reads. */
 export type Consistency = 'serializable' | 'linearizable';
 
-export abstract class RemoteEngine implements StorageEngine {
+export abstract class RemoteEngine implements RowEngine {
   abstract readonly type: string;
   readonly limits: EngineLimits = LIMITS;
   readonly #reads = new GatheredReads((keys) => this.readMany(keys));

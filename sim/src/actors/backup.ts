@@ -74,6 +74,19 @@ export async function restoreElsewhere(world: World, machine: Machine, backup: B
   order.acknowledged = true;
 }
 
+/** Replaces the data of `machine` with an earlier `backup` of its own. */
+export async function restoreInPlace(world: World, machine: Machine, { file }: Backup): Promise<void> {
+  const core = machine.vault?.core;
+  if (core === undefined) return;
+  const order = world.order('restore', machine);
+  world.rolledBack.add(machine.name);
+  await bounded(
+    world,
+    core.replication.restore({ file, force: false, seal: (behind) => core.seal.seal(behind) }),
+  );
+  order.ended = world.now;
+}
+
 function bounded<T>(world: World, work: Promise<T>): Promise<T | undefined> {
   return Promise.race([
     work.catch((error: unknown) => {

@@ -3,6 +3,7 @@ import { KV_MOUNTS } from '../world/image.ts';
 import type { Random } from '../world/random.ts';
 import type { SeveralNodes } from '../world/several-nodes.ts';
 import type { World } from '../world/world.ts';
+import { flipBits, loseDisk, losePower, replaceNode } from './raft/members.ts';
 
 /** Each with its weight. */
 export type NodeTroubles = Readonly<Partial<Record<keyof typeof TROUBLES, number>>>;
@@ -36,7 +37,7 @@ const TROUBLES = {
     await world.scheduler.sleep(random.pick([300, 1600, 6000]) * random.between(0.5, 1.5));
     database.join(name);
   },
-  async apart({ apart, names }, random, world) {
+  async apart({ database: { apart }, names }, random, world) {
     const pair = random.shuffled(names).slice(0, 2).join(' ');
     apart.add(pair);
     await world.scheduler.sleep(random.between(300, 6000));
@@ -45,10 +46,7 @@ const TROUBLES = {
   async reset(cluster, random) {
     cluster.database.reset(someNode(cluster, random));
   },
-  async 'step-down'(cluster) {
-    const { rootTokens } = cluster;
-    await cluster.call('update', 'sys/step-down', { token: rootTokens[0] });
-  },
+  'step-down': (cluster) => cluster.stepDown(),
   async restart({ database }, random) {
     if (database.up) await database.restart(random.pick([100, 1000, 4000]) * random.between(0.5, 1.5));
   },
@@ -96,7 +94,58 @@ const TROUBLES = {
   async compaction({ database }) {
     if (database.kind === 'etcd') database.compact();
   },
+  /** This and the following need Raft storage. */
+  async isolated(cluster, random, world) {
+    const { raft, names } = cluster;
+    const name = someNode(cluster, random);
+    world.note('fault', `${name} reaches no other node`);
+    raft.cut.add(name);
+    for (const other of names) raft.apart.add(`${name} ${other}`);
+    await world.scheduler.sleep(random.pick([300, 1600, 6000]) * random.between(0.5, 1.5));
+    for (const other of names) raft.apart.delete(`${name} ${other}`);
+    raft.join(name);
+  },
+  async 'node-power-loss'(cluster, random, world) {
+    const name = someNode(cluster, random);
+    losePower(world, cluster, [name]);
+    await startLater(cluster, name, random);
+  },
+  async 'site-power-loss'(cluster, random, world) {
+    losePower(world, cluster, cluster.names);
+    if (random.chance(0.3)) loseDisk(world, cluster, random.pick(cluster.names));
+    await Promise.all(cluster.names.map((name) => startLater(cluster, name, random)));
+  },
+  async 'lost-disk'(cluster, random, world) {
+    const name = someNode(cluster, random);
+    loseDisk(world, cluster, name);
+    await startLater(cluster, name, random);
+  },
+  async 'full-disk'(cluster, random, world) {
+    const name = someNode(cluster, random);
+    const { knobs } = cluster.raft.diskOf(name);
+    world.note('fault', `the disk of ${name} is full`);
+    knobs.full = true;
+    await world.scheduler.sleep(random.between(200, 5000));
+    knobs.full = false;
+  },
+  async 'slow-syncs'(cluster, random, world) {
+    const { knobs } = cluster.raft.diskOf(someNode(cluster, random));
+    Object.assign(knobs, { slowChance: random.between(0.2, 1), slowMs: random.pick([50, 600]) });
+    await world.scheduler.sleep(random.between(500, 5000));
+    knobs.slowChance = 0;
+  },
+  async 'flipped-bits'(cluster, random, world) {
+    const kinds = random.shuffled(['entry', 'index', 'wal'] as const).slice(random.below(3));
+    await flipBits(world, cluster, someNode(cluster, random), kinds, random);
+  },
+  replaced: (cluster, random, world) =>
+    replaceNode(world, cluster, random.pick(cluster.names), random.between(0, 2000)),
 } satisfies Readonly<Record<string, Trouble>>;
+
+async function startLater(cluster: SeveralNodes, name: string, random: Random): Promise<void> {
+  await cluster.options.scheduler.sleep(random.between(50, 2500));
+  cluster.startNode(name);
+}
 
 /** Troubles of the world's clusters for `ms`, several at the same time. */
 export async function troubleNodes(

@@ -46,6 +46,9 @@ import { R42 } from './r42-a-writer-reads-its-own-write.ts';
 import { R43 } from './r43-a-secondary-serves-one-position.ts';
 import { R44 } from './r44-the-performance-set-converges.ts';
 import { R45 } from './r45-one-performance-primary-per-epoch.ts';
+import { R46 } from './r46-a-member-stores-one-commit.ts';
+import { R47 } from './r47-a-majority-has-the-data.ts';
+import { R48 } from './r48-the-members-converge.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -89,3 +92,5 @@ export const INVARIANTS: readonly Invariant[] = [
 ];
 
 export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43, R44, R45];
+
+export const RAFT_INVARIANTS: readonly Invariant[] = [R46, R47, R48];

@@ -15,6 +15,7 @@ const ROLE_CHANGES: readonly string[] = [
   'disable',
   'update-primary',
   'enable-secondary',
+  'restore',
 ];
 
 /** Records that stood in a database and do not any more. */

@@ -9,6 +9,7 @@ import { LEDGER_MUTANTS } from '../../mutants/ledger.ts';
 import { MOUNT_MUTANTS } from '../../mutants/mounts.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
 import { PERFORMANCE_MUTANTS } from '../../mutants/performance.ts';
+import { RAFT_MUTANTS } from '../../mutants/raft.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
 import { SAFETY_MUTANTS } from '../../mutants/safety.ts';
 import { SEAL_MUTANTS } from '../../mutants/seals.ts';
@@ -28,6 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...WORKER_MUTANTS,
   ...MOUNT_MUTANTS,
   ...NODE_MUTANTS,
+  ...RAFT_MUTANTS,
   ...SAFETY_MUTANTS,
   ...KEY_MUTANTS,
   ...SEAL_MUTANTS,

@@ -7,6 +7,7 @@ import type { Clock, Timers } from '@holdfast/core/base/env';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
+import { sharedStorage } from '@holdfast/core/cluster/storage';
 import type { Lease, Leaser, NodeInfo } from '@holdfast/core/ha/lease';
 import type { Write } from '@holdfast/core/storage/engine';
 import { entriesIn } from '@holdfast/core/storage/memory';
@@ -69,13 +70,14 @@ export class SimDatabase extends SharedStore {
     return lost.length;
   }
 
-  open({ node, id, process, clock, timers, lost }: Opening): Opened {
+  async open({ node, id, process, env, lost }: Opening): Promise<Opened> {
+    const { clock, timers } = env;
     const connect = () => new SimConnection(this, node, process, this.scheduler);
     const engine = new PostgresqlEngine(
       { writing: connect(), reading: [connect()] },
       { table: TABLE, time: { now: clock.monotonic, sleep: timers.sleep }, lost },
     );
-    return { engine, leaser: leaserOf(connect(), id, { clock, timers }) };
+    return { storage: sharedStorage(engine, env), leaser: leaserOf(connect(), id, { clock, timers }) };
   }
 
   async answer(asked: string, values: readonly Parameter[]): Promise<readonly Row[]> {

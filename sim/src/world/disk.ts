@@ -80,6 +80,10 @@ export type DiskImage = {
 
 type Pending = { readonly writes: readonly Write[]; readonly process: Process };
 
+export function commitTimeOf({ commitMs, slowChance, slowMs }: DiskKnobs, random: Random): number {
+  return random.chance(slowChance) ? random.between(commitMs, slowMs) : commitMs * random.between(0.5, 1.5);
+}
+
 export class SimDisk {
   readonly name: string;
   readonly knobs: DiskKnobs = { ...HEALTHY };
@@ -106,9 +110,7 @@ export class SimDisk {
 
   /** How long the next commit takes until it is durable, ms. */
   commitTime(): number {
-    const { commitMs, slowChance, slowMs } = this.knobs;
-    if (this.#random.chance(slowChance)) return this.#random.between(commitMs, slowMs);
-    return commitMs * this.#random.between(0.5, 1.5);
+    return commitTimeOf(this.knobs, this.#random);
   }
 
   begin(pending: Pending): void {

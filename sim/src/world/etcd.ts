@@ -1,167 +1,41 @@
-/**
- * An etcd cluster below the nodes, each of which has a local member. The real client, engine and leaser run against it: here is
- * what elections, a lost quorum and members that lag do to their requests.
- */
+/** `storage "etcd"`: the real engine and leaser, with all rows in etcd. */
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { sharedStorage } from '@holdfast/core/cluster/storage';
 import type { NodeInfo } from '@holdfast/core/ha/lease';
 import type { Key } from '@holdfast/core/storage/engine';
-import type { Method, Operation, Request, Response } from '@holdfast/server/storage/etcd/api';
-import { EtcdClient } from '@holdfast/server/storage/etcd/client';
+import type { Operation } from '@holdfast/server/storage/etcd/api';
 import { EtcdEngine } from '@holdfast/server/storage/etcd/engine';
-import type { Channel, Metadata, Sent } from '@holdfast/server/storage/etcd/grpc';
 import { inlineValue, keyIn, Layout, RAFT_PREFIX } from '@holdfast/server/storage/etcd/layout';
 import { etcdLeaser } from '@holdfast/server/storage/etcd/leaser';
-import { EtcdProblem, statusProblem } from '@holdfast/server/storage/etcd/problem';
-import { type Change, EtcdModel, isReadOnly } from '@holdfast/server/storage/etcd/testing/model';
-import type { EtcdTime } from '@holdfast/server/storage/etcd/time';
-import type { Process } from './process.ts';
-import { type Opened, type Opening, SharedStore } from './shared-store.ts';
+import type { Change } from '@holdfast/server/storage/etcd/testing/model';
+import { EtcdMembers } from './etcd-members.ts';
+import type { Opened, Opening } from './shared-store.ts';
 
-const MEMBERS = ['1', '2', '3'];
 /** So low that many commits are staged. */
 const REQUEST_LIMITS = { bytesMax: 1024 * 1024, operationsMax: 10 };
-/** How long followers still forward proposals to a leader that is gone, ms. */
-const ELECTION_TIMEOUT_MS = 400;
-const UNAVAILABLE = 14;
 
-export class SimEtcd extends SharedStore {
-  readonly kind = 'etcd';
-  readonly #model = new EtcdModel();
+export class SimEtcd extends EtcdMembers {
   readonly #layout = new Layout(RAFT_PREFIX);
-  /** The members that have stopped applying their log: where, and the answers that they owe. */
-  readonly #lagging = new Map<string, { readonly revision: number; readonly owed: (() => void)[] }>();
   /** Rows that the disk, which the checkers watch, gets when their commit is complete. */
   readonly #written = new Map<Key, Bytes | undefined>();
-  #leaderlessSince: number | undefined;
   #loaded = false;
 
-  override get serves(): boolean {
-    return super.serves && this.#leaderlessSince === undefined;
-  }
-
-  open({ node, process, clock, lost }: Opening): Opened {
+  async open(opening: Opening): Promise<Opened> {
+    const { env, lost } = opening;
     this.#load();
-    const time: EtcdTime = {
-      now: clock.monotonic,
-      after: (ms, work) => {
-        // A timer that is due in a paused process can still be stopped.
-        let stopped = false;
-        const event = process.after(ms, () => stopped || work());
-        return () => {
-          stopped = true;
-          this.scheduler.cancel(event);
-        };
-      },
-    };
-    const endpoints = MEMBERS.map((name) => ({
-      name,
-      local: node.endsWith(name),
-      openChannel: async () => this.#channel(node, process, name),
-    }));
-    const client = new EtcdClient(endpoints, { time });
+    const client = this.connect(opening);
     const engine = new EtcdEngine(client, {
-      type: 'raft',
+      type: 'etcd',
       prefix: RAFT_PREFIX,
       requestLimits: REQUEST_LIMITS,
       lost,
     });
-    return { engine, leaser: etcdLeaser(client, { clock }) };
+    return { storage: sharedStorage(engine, env), leaser: etcdLeaser(client, { clock: env.clock }) };
   }
 
   holder(): NodeInfo | undefined {
-    const [lease] = this.#model.range({ key: this.#layout.lease }).kvs;
+    const [lease] = this.model.range({ key: this.#layout.lease }).kvs;
     return lease && (JSON.parse(Buffer.from(lease.value).toString()) as { node: NodeInfo }).node;
-  }
-
-  /** The leader is lost, and there is a new one after `ms`: an election, or a lost quorum if it is long. */
-  async elect(ms: number): Promise<void> {
-    if (this.#leaderlessSince !== undefined) return;
-    this.#leaderlessSince = this.scheduler.now;
-    await this.scheduler.sleep(ms);
-    this.#leaderlessSince = undefined;
-    this.#model.term += 1;
-  }
-
-  /** One member applies nothing for `ms`. */
-  async lag(ms: number): Promise<void> {
-    if (this.#lagging.size > 0) return;
-    const member = this.random.pick(MEMBERS);
-    const owed: (() => void)[] = [];
-    this.#lagging.set(member, { revision: this.#model.revision, owed });
-    await this.scheduler.sleep(ms);
-    this.#lagging.delete(member);
-    for (const answer of owed) answer();
-  }
-
-  compact(): void {
-    this.#model.compacted = this.#model.revision;
-  }
-
-  #channel(node: string, process: Process, member: string): Channel {
-    const session = this.session(node);
-    const isThere = () => this.up && session === this.session(node);
-    if (!this.up) throw new Error('connection refused');
-    const pending = new Set<() => void>();
-    let isOpen = true;
-    const close = () => {
-      isOpen = false;
-      for (const fail of pending) fail();
-    };
-    const send = <M extends Method>(
-      method: M,
-      request: Request<M>,
-      metadata: Metadata,
-    ): Sent<Response<M>> => {
-      const { promise: response, resolve, reject } = Promise.withResolvers<Response<M>>();
-      const fail = () => reject(new EtcdProblem('lost', 'the connection was reset'));
-      pending.add(fail);
-      const back = (act: () => void) =>
-        this.travel(node, () =>
-          process.deliver(() => {
-            if (!isThere()) return close();
-            pending.delete(fail);
-            act();
-          }),
-        );
-      this.travel(node, () => {
-        if (!pending.has(fail) && !this.comesAllTheSame()) return;
-        if (!isThere()) return back(fail);
-        this.#serve(member, method, request, metadata).then(
-          (answer) => back(() => resolve(answer)),
-          (error: unknown) => back(() => reject(error)),
-        );
-      });
-      return { response, cancel: () => void pending.delete(fail) };
-    };
-    return {
-      get isOpen() {
-        return isOpen;
-      },
-      send,
-      close,
-    };
-  }
-
-  /** Never settles if the request is lost with the leader. */
-  async #serve<M extends Method>(member: string, method: M, request: Request<M>, { hasleader }: Metadata) {
-    const model = this.#model;
-    const leaderlessMs = this.scheduler.now - (this.#leaderlessSince ?? Number.POSITIVE_INFINITY);
-    if (hasleader && leaderlessMs > ELECTION_TIMEOUT_MS)
-      throw statusProblem(UNAVAILABLE, 'etcdserver: no leader');
-    if (isSerializable(method, request))
-      return model.answer(method, request, this.#lagging.get(member)?.revision);
-    if (this.#leaderlessSince !== undefined) return new Promise<never>(() => undefined);
-    await this.scheduler.sleep(this.disk.commitTime());
-    // The next leader may or may not have the entry.
-    if (this.#leaderlessSince !== undefined && this.random.chance(0.5))
-      return new Promise<never>(() => undefined);
-    if (this.readOnly === (model.space === 'free')) model.space = this.readOnly ? 'exhausted' : 'free';
-    try {
-      return model.answer(method, request);
-    } finally {
-      const owed = this.#lagging.get(member)?.owed;
-      if (owed !== undefined) await new Promise<void>((resolve) => owed.push(resolve));
-    }
   }
 
   /** The cluster begins with the rows that its disk was given. */
@@ -171,9 +45,9 @@ export class SimEtcd extends SharedStore {
     for (const [key, value] of this.disk.rows.entries('', undefined)) {
       const success: Operation[] = [];
       this.#layout.write(success, key, value, false);
-      this.#model.txn({ success });
+      this.model.txn({ success });
     }
-    this.#model.applied = (changes) => this.#mirror(changes);
+    this.model.applied = (changes) => this.#mirror(changes);
   }
 
   #mirror(changes: readonly Change[]): void {
@@ -182,15 +56,9 @@ export class SimEtcd extends SharedStore {
       if (key.compare(rows.key) < 0 || key.compare(rows.rangeEnd) >= 0) continue;
       this.#written.set(keyIn(rows, key), value && inlineValue(value));
     }
-    if (this.#written.size === 0 || this.#model.range({ key: staged }).count > 0) return;
+    if (this.#written.size === 0 || this.model.range({ key: staged }).count > 0) return;
     const writes = [...this.#written].map(([key, value]) => ({ key, value }));
     this.#written.clear();
     this.disk.store(writes);
   }
-}
-
-function isSerializable(method: Method, request: Request<Method>): boolean {
-  if (method === 'range') return (request as Request<'range'>).serializable === true;
-  const txn = request as Request<'txn'>;
-  return isReadOnly(txn) && (txn.success ?? []).every(({ range }) => range?.serializable === true);
 }

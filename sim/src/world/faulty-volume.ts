@@ -2,6 +2,8 @@
 
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { StorageEngine } from '@holdfast/core/storage/engine';
+import { memoryEngine } from '@holdfast/core/storage/memory';
 import { memoryVolume, type VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
 import type { Table, Volume, VolumeFile } from '@holdfast/core/storage/volume';
 import { crc32 } from '@holdfast/server/crypto/symmetric';
@@ -12,14 +14,24 @@ import type { Random } from './random.ts';
 export type FileWrite = { readonly path: string; readonly offset: number; readonly bytes: Bytes };
 
 export type VolumeParts = {
-  readonly disk: SimDisk;
+  readonly disk: Pick<SimDisk, 'knobs' | 'commitTime'>;
   readonly content: VolumeDisk;
   readonly process: Process;
   readonly random: Random;
   readonly segmentBytes: number;
-  readonly wrote: (write: FileWrite) => void;
-  readonly failed: () => void;
+  readonly wrote?: (write: FileWrite) => void;
+  readonly failed?: () => void;
 };
+
+/** A record with its head row takes about 1 kB, and the Merkle index gets a checkpoint every four segments. */
+export const SEGMENT_BYTES = [2048, 4096, 8192, 32_768] as const;
+
+export function flipBitIn(content: VolumeDisk, path: string, random: Random): void {
+  const file = content.files.get(path);
+  if (file === undefined) return;
+  const [at, bit] = [random.below(file.size), 1 << random.below(8)];
+  for (const bytes of [file.bytes, file.durable]) if (at < bytes.length) bytes[at] = (bytes[at] ?? 0) ^ bit;
+}
 
 export class FaultyVolume {
   readonly volume: Volume;
@@ -44,6 +56,14 @@ export class FaultyVolume {
     };
   }
 
+  /** The engine beside the volume. */
+  root(): StorageEngine {
+    const root = memoryEngine('sim', this.#parts.content.root);
+    const commit = root.commit.bind(root);
+    root.commit = (...all) => this.synced(() => commit(...all));
+    return root;
+  }
+
   /** Runs `effect` after the time of one sync. */
   async synced<T>(effect: () => Promise<T>): Promise<T> {
     await this.#sleep(this.#parts.disk.commitTime());
@@ -59,7 +79,7 @@ export class FaultyVolume {
         return file.readNow(offset, length);
       },
       write: (offset, bytes) => {
-        this.#parts.wrote({ path, offset, bytes });
+        this.#parts.wrote?.({ path, offset, bytes });
         return file.write(offset, bytes);
       },
       sync: () => this.synced(() => file.sync()),
@@ -97,7 +117,7 @@ export class FaultyVolume {
 
   #mayFail(chance: number): void {
     if (chance === 0 || this.isInspected || !this.#parts.random.chance(chance)) return;
-    this.#parts.failed();
+    this.#parts.failed?.();
     throw new Fault('input/output error');
   }
 

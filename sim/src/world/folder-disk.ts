@@ -14,11 +14,11 @@ import { rootRow } from '@holdfast/core/ledger/folder/root-rows';
 import { FRAME_HEADER_BYTES } from '@holdfast/core/ledger/folder/segments';
 import { GENERATIONS, generationOf, isOfIndex, RowKeys } from '@holdfast/core/ledger/rows';
 import { type Key, prefixEnd, type StorageEngine, type Write } from '@holdfast/core/storage/engine';
-import { MemoryDisk, memoryEngine } from '@holdfast/core/storage/memory';
+import { MemoryDisk } from '@holdfast/core/storage/memory';
 import type { SortedMap } from '@holdfast/core/storage/sorted-map';
 import { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
 import { type DiskImage, type DiskWatch, SimDisk } from './disk.ts';
-import { FaultyVolume, type FileWrite } from './faulty-volume.ts';
+import { FaultyVolume, type FileWrite, flipBitIn, SEGMENT_BYTES } from './faulty-volume.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
 import { WatchedEngine } from './watched-engine.ts';
@@ -29,8 +29,6 @@ export type FolderImage = {
   readonly rotten: Set<Key>;
 };
 
-/** A record with its head row takes about 1 kB, and the Merkle index gets a checkpoint every four segments. */
-const SEGMENT_BYTES = [2048, 4096, 8192, 32_768] as const;
 /** Most machines convert at their first start. The others run on rows until a restart, as in a rolling upgrade. */
 const CONVERTING_START = [1, 1, 1, 1, 2, 3] as const;
 const WAL_FILE = /\/wal-(\d+)$/;
@@ -77,9 +75,7 @@ export class FolderDisk extends SimDisk {
         this.hasFailed = true;
       },
     });
-    const root = memoryEngine('sim', content.root);
-    const commit = root.commit.bind(root);
-    root.commit = (...all) => volume.synced(() => commit(...all));
+    const root = volume.root();
     await convertStore(root, volume.volume, env);
     // The server replaces the root with one that lacks the old rows.
     for (const key of keysBelow(content.root.rows, GENERATIONS)) content.root.rows.delete(key);
@@ -154,10 +150,7 @@ export class FolderDisk extends SimDisk {
   }
 
   flipBit(path: string, random: Random): void {
-    const file = this.folders?.content.files.get(path);
-    if (file === undefined) return;
-    const [at, bit] = [random.below(file.size), 1 << random.below(8)];
-    for (const bytes of [file.bytes, file.durable]) if (at < bytes.length) bytes[at] = (bytes[at] ?? 0) ^ bit;
+    if (this.folders !== undefined) flipBitIn(this.folders.content, path, random);
     if (!WAL_FILE.test(path)) return;
     const log = new RowKeys(Number(path.split('/')[1])).log;
     for (const key of keysBelow(this.rows, log)) this.folders?.rotten.add(key);

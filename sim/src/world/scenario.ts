@@ -85,7 +85,11 @@ export type Scenario = {
   /** Whether their standby nodes serve reads. */
   readonly standbyReads?: true;
   /** What several nodes share; PostgreSQL when absent. */
-  readonly store?: 'etcd';
+  readonly store?: 'etcd' | 'raft';
+  /** Whether the nodes of a Raft cluster run no vaults. */
+  readonly ledgersOnly?: true;
+  /** What a Raft log keeps for a node that is behind; drawn when absent. */
+  readonly raftLogBytesMax?: number;
   /** Whether somebody borrows accounts that an engine makes outside. */
   readonly borrows?: true;
   /** Whether keys are watched: those that a client `uses` and rotates, or those that the story `rekeys`. */
@@ -154,9 +158,9 @@ export function setupOf(seed: number): Setup {
   return seed % 6 === 3 ? 'rows' : 'folders';
 }
 
-/** Several nodes share a store of rows in every setup. */
+/** Several nodes have the storage of their scenario in every setup. */
 export function withSetup(scenario: Scenario, setup: Setup): Scenario {
-  if (setup === 'rows') return scenario;
+  if (setup === 'rows' || scenario.ledgersOnly) return scenario;
   const random = new Random(scenario.seed, 'workers');
   const workers: WorkerSettings = {
     count: random.pick([2, 3]),

@@ -1,8 +1,9 @@
 /**
- * A cluster whose nodes share a database. Requests come in at any of them, and go on to the active one as the edge of the
- * server sends them there: never twice.
+ * A cluster whose nodes share a database or a Raft log. Requests come in at any of them, and go on to the active one as the
+ * edge of the server sends them there: never twice.
  */
 
+import { assert } from '@holdfast/core/base/assert';
 import { Refusal } from '@holdfast/core/base/refusal';
 import {
   type ClusterNode,
@@ -17,9 +18,11 @@ import { SimDatabase } from './database.ts';
 import { SimEtcd } from './etcd.ts';
 import { Machine, type MachineOptions } from './machine.ts';
 import { Process, timeOf } from './process.ts';
+import { SimRaft } from './raft/raft.ts';
 import type { Random } from './random.ts';
 import { handled } from './request-workers.ts';
 import type { Scenario } from './scenario.ts';
+import type { Opened, Opening } from './shared-store.ts';
 
 const METHODS = { read: 'GET', list: 'LIST', update: 'PUT', delete: 'DELETE', patch: 'PATCH' } as const;
 /** How long a request looks for the active node, ms. */
@@ -66,21 +69,32 @@ export class Node {
 }
 
 export class SeveralNodes extends Machine {
-  readonly database: SimDatabase | SimEtcd;
+  readonly database: SimDatabase | SimEtcd | SimRaft;
   readonly names: readonly string[];
   readonly nodes: Map<string, Node> = new Map();
-  /** Pairs of nodes that do not reach each other, as `a1 a2`. */
-  readonly apart: Set<string> = new Set();
-  readonly #random: Random;
+  protected readonly random: Random;
   readonly #standbyReads: boolean;
   #runs = 0;
 
-  constructor(options: MachineOptions, count: number, random: Random, { store, standbyReads }: Scenario) {
+  constructor(
+    options: MachineOptions,
+    count: number,
+    random: Random,
+    { store, standbyReads, raftLogBytesMax }: Scenario,
+  ) {
     super(options);
-    this.database = new (store === 'etcd' ? SimEtcd : SimDatabase)(options.disk, options.scheduler, random);
+    this.database =
+      store === 'raft'
+        ? new SimRaft(options, random, raftLogBytesMax)
+        : new (store === 'etcd' ? SimEtcd : SimDatabase)(options.disk, options.scheduler, random);
     this.names = Array.from({ length: count }, (_, i) => `${options.name}${i + 1}`);
-    this.#random = random;
+    this.random = random;
     this.#standbyReads = standbyReads === true;
+  }
+
+  get raft(): SimRaft {
+    assert(this.database instanceof SimRaft, 'the cluster has Raft storage');
+    return this.database;
   }
 
   get active(): Node | undefined {
@@ -122,13 +136,14 @@ export class SeveralNodes extends Machine {
     this.#runs += 1;
     this.booting = false;
     for (const name of [...this.nodes.keys()]) this.kill(name);
-    if (powerLoss) this.options.network.dark.add(this.name);
+    if (!powerLoss) return;
+    this.options.network.dark.add(this.name);
+    if (this.database instanceof SimRaft) for (const disk of this.database.disks.values()) disk.losePower();
   }
 
   override calm(): void {
     super.calm();
     this.database.calm();
-    this.apart.clear();
     for (const node of this.nodes.values()) if (node.process.paused) node.process.resume();
     if (this.up) for (const name of this.names) this.startNode(name);
   }
@@ -142,6 +157,7 @@ export class SeveralNodes extends Machine {
     const node = new Node(name, process, this.starts);
     this.nodes.set(name, node);
     this.#open(node).catch((error: unknown) => {
+      watch.log(this, 'error', name, 'the node has ended', { error: String(error) });
       watch.failed(error);
       if (process.alive) this.kill(name);
     });
@@ -152,9 +168,13 @@ export class SeveralNodes extends Machine {
     if (node === undefined) return;
     node.process.kill();
     this.nodes.delete(name);
-    this.database.reset(name);
+    this.database.died(name);
     this.options.network.died(node.process, this.name, false);
     for (const lost of node.owed) lost();
+  }
+
+  async stepDown(): Promise<void> {
+    await this.call('update', 'sys/step-down', { token: this.rootTokens[0] });
   }
 
   /** What a client hears who reads at the node `name`. */
@@ -171,7 +191,7 @@ export class SeveralNodes extends Machine {
       back({ kind: 'refused' });
       return;
     }
-    const entry = this.#random.pick(nodes);
+    const entry = this.random.pick(nodes);
     const lost = () => back({ kind: 'lost' });
     entry.owed.add(lost);
     entry.process.deliver(() => {
@@ -184,23 +204,27 @@ export class SeveralNodes extends Machine {
 
   async #open(node: Node): Promise<void> {
     const { name, process } = node;
-    const { options, database } = this;
-    const { engine, leaser } = database.open({
-      ...{ node: name, id: node.id, process, ...timeOf(process, this.clock) },
+    const env = this.envOf(process, name);
+    node.workers = this.workersOf(env, name);
+    const opening: Opening = {
+      ...{ node: name, id: node.id, process, env: { ...env, log: env.log.named(name) } },
       lost: (reason) => {
-        if (node.vault === undefined) engine.retreat?.();
+        if (node.vault === undefined) opened.storage.retreat();
         else node.vault.storeWentBack(reason);
       },
-    });
-    const env = this.envOf(process, name);
+    };
+    const opened = await this.database.open(opening);
+    await this.serve(node, opening, opened);
+  }
+
+  protected async serve(node: Node, { env }: Opening, opened: Opened): Promise<void> {
+    const { name, process } = node;
     const vault: ClusterNodeDeps['vault'] = this.partsOf(process, name);
     const { apiAddress, clusterAddress, apiLevel: version } = vault.config;
     const info = { id: name, hostname: name, apiAddress, clusterAddress, version };
-    node.workers = this.workersOf(env, name);
     node.vault = await createClusterNode({
-      env: { ...env, log: env.log.named(name) },
-      engine,
-      leaser,
+      ...opened,
+      env,
       info,
       askVersion: ({ clusterAddress }) => this.#askVersion(node, clusterAddress),
       vault: {
@@ -209,7 +233,7 @@ export class SeveralNodes extends Machine {
         config: { ...vault.config, haEnabled: true, performanceStandby: this.#standbyReads },
       },
     });
-    options.watch.log(this, 'info', name, 'the node is up', {});
+    this.options.watch.log(this, 'info', name, 'the node is up', {});
   }
 
   /** Somebody unseals what is sealed, as long as the cluster is to run. */
@@ -265,7 +289,7 @@ export class SeveralNodes extends Machine {
   }
 
   #areApart(a: Node, b: Node): boolean {
-    return this.apart.has(`${a.name} ${b.name}`) || this.apart.has(`${b.name} ${a.name}`);
+    return this.database.areApart(a.name, b.name);
   }
 
   /** A node that is dead or cut off never answers, and a paused one answers late. */

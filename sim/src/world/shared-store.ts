@@ -1,7 +1,7 @@
-/** What the nodes of a cluster share, PostgreSQL or etcd, and what happens to their connections with it. */
-import type { Clock, Timers } from '@holdfast/core/base/env';
-import type { Leaser, NodeInfo } from '@holdfast/core/ha/lease';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
+/** What the nodes of a cluster share, PostgreSQL, etcd or a Raft log, and what happens to their connections with it. */
+import type { Env } from '@holdfast/core/base/env';
+import type { ClusterNodeDeps } from '@holdfast/core/cluster/cluster-node';
+import type { NodeInfo } from '@holdfast/core/ha/lease';
 import type { SimDisk } from './disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
@@ -12,12 +12,11 @@ export type Opening = {
   /** Of this start of the node. */
   readonly id: string;
   readonly process: Process;
-  readonly clock: Clock;
-  readonly timers: Timers;
+  readonly env: Env;
   readonly lost: (reason: string) => void;
 };
 
-export type Opened = { readonly engine: StorageEngine; readonly leaser: Leaser };
+export type Opened = Pick<ClusterNodeDeps, 'storage' | 'leaser' | 'consensus'>;
 
 export abstract class SharedStore {
   readonly disk: SimDisk;
@@ -25,6 +24,8 @@ export abstract class SharedStore {
   protected readonly random: Random;
   /** Nodes that do not reach it. */
   readonly cut: Set<string> = new Set();
+  /** Pairs of nodes that do not reach each other, as `a1 a2`. */
+  readonly apart: Set<string> = new Set();
   readonly #stuck: { readonly node: string; readonly go: () => void }[] = [];
   /** What its clock shows beyond the true time, ms. */
   clockMs = 0;
@@ -42,8 +43,8 @@ export abstract class SharedStore {
     this.random = random;
   }
 
-  /** The real engine, and a leaser, for one start of a node. */
-  abstract open(opening: Opening): Opened;
+  /** The real storage, and a leaser, for one start of a node. */
+  abstract open(opening: Opening): Promise<Opened>;
 
   abstract holder(): NodeInfo | undefined;
 
@@ -63,6 +64,14 @@ export abstract class SharedStore {
   /** Every connection of `node` breaks, perhaps in the middle of a statement. */
   reset(node: string): void {
     this.#breaks.set(node, (this.#breaks.get(node) ?? 0) + 1);
+  }
+
+  died(node: string): void {
+    this.reset(node);
+  }
+
+  areApart(one: string, other: string): boolean {
+    return this.apart.has(`${one} ${other}`) || this.apart.has(`${other} ${one}`);
   }
 
   session(node: string): string {
@@ -85,6 +94,7 @@ export abstract class SharedStore {
 
   calm(): void {
     for (const node of [...this.cut]) this.join(node);
+    this.apart.clear();
     this.readOnly = false;
     this.latencyMs = 0.3;
   }

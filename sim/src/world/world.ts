@@ -14,6 +14,7 @@ import { Machine, type MachineOptions } from './machine.ts';
 import { certificateName, type NetworkWatch, type SimNetwork } from './network.ts';
 import { Operations } from './operations.ts';
 import { AccountServer } from './outside.ts';
+import { LogDisk } from './raft/log-disk.ts';
 import type { Random } from './random.ts';
 import type { Scenario } from './scenario.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -180,7 +181,8 @@ export class World {
         pagedMounts: scenario.pagedMounts ?? false,
       });
       const random = this.random(`machine/${name}`);
-      const disk = new (scenario.folders ? FolderDisk : SimDisk)(name, random, {
+      const Disk = scenario.store === 'raft' ? LogDisk : scenario.folders ? FolderDisk : SimDisk;
+      const disk = new Disk(name, random, {
         committed: (at, writes) => this.history.committed(at, writes),
         replaced: (at) => this.history.scan(at),
         broke: (at, text) => this.violate('R1', `${at.name}: ${text}`),
@@ -248,10 +250,14 @@ export class World {
 
   /** The driver of a database takes time to load: only worlds that need it do. */
   async #cluster(options: MachineOptions): Promise<Machine> {
-    const { nodes = 1 } = this.scenario;
+    const { nodes = 1, store, ledgersOnly } = this.scenario;
     if (nodes === 1) return new Machine(options);
-    const { SeveralNodes } = await import('./several-nodes.ts');
-    return new SeveralNodes(options, nodes, this.random(`nodes/${options.name}`), this.scenario);
+    const Nodes = ledgersOnly
+      ? (await import('./raft/bare-nodes.ts')).BareNodes
+      : (await import('./several-nodes.ts')).SeveralNodes;
+    const cluster = new Nodes(options, nodes, this.random(`nodes/${options.name}`), this.scenario);
+    if (store === 'raft') await cluster.raft.found(cluster.names);
+    return cluster;
   }
 
   /** Orders `kind` of `machine` and remembers it. */

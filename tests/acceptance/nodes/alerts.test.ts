@@ -1,17 +1,23 @@
 /** Prometheus evaluates docs/alerts.yml over three Raft nodes with an auto seal and a DR secondary, through their outages. */
 import assert from 'node:assert/strict';
-import { globSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { LOG_TAIL_BYTES_MAX } from '../../../core/src/base/limits.ts';
-import { connectTo, SOCKETS } from '../../../server/src/raft/member/sockets.ts';
-import { EtcdClient } from '../../../server/src/storage/etcd/client.ts';
-import { Layout, RAFT_PREFIX } from '../../../server/src/storage/etcd/layout.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { Random } from '../../chaos/random.ts';
 import { Relay } from '../../chaos/relay.ts';
 import { resize, smallDisk } from '../../chaos/small-disk.ts';
-import { type Cleanup, follow, get, put, rejoin, type Site, startSite, staticSeal } from '../site.ts';
+import {
+  type Cleanup,
+  follow,
+  get,
+  operationToken,
+  put,
+  rejoin,
+  type Site,
+  startSite,
+  staticSeal,
+} from '../site.ts';
 import { insist } from './cluster.ts';
 import { Prometheus, RULES } from './prometheus.ts';
 import { startRaftCluster } from './raft-cluster.ts';
@@ -44,29 +50,17 @@ async function openRelay(t: Cleanup): Promise<Relay> {
   return relay;
 }
 
-/** Flips a bit of the entry whose key ends so, in its row and in its WAL entry. Returns what restores the latter. */
-async function damage(t: Cleanup, site: Site, ending: string): Promise<() => Promise<unknown>> {
-  const { node } = site;
-  const [socket = ''] = globSync(join(node.dataFolder, 'raft', 'run-*', SOCKETS.client));
-  const client = new EtcdClient([{ name: node.name, open: () => connectTo(socket) }]);
-  t.after(async () => client.close());
-  const { kvs } = await client.range(new Layout(RAFT_PREFIX).rows);
-  const rows = kvs.map(({ key, value }) => ({ key: Buffer.from(key), value: Buffer.from(value) }));
-  const entry = rows.find(({ key }) => String(key).endsWith(ending));
-  assert.ok(entry !== undefined);
-  const tag = entry.value.subarray(-16);
-  const copies = rows.filter(({ value }) => value.includes(tag));
-  // The newest WAL entries are also in memory.
-  for (let bytes = 0; bytes <= LOG_TAIL_BYTES_MAX; bytes += MIB / 2)
-    await insist(site, 'cubbyhole/filler', { value: 'x'.repeat(MIB / 2) });
-  const write = (some: typeof rows) => client.txn({ success: some.map((row) => ({ put: row })) });
-  await write(
-    copies.map(({ key, value }) => {
-      const place = value.indexOf(tag);
-      return { key, value: Buffer.from(value.map((byte, at) => (at === place ? byte ^ 1 : byte))) };
-    }),
-  );
-  return () => write(copies.filter((row) => row !== entry));
+/** Flips a bit in the value of the entry whose key ends so, while the node is stopped. */
+async function damage({ node }: Site, ending: string): Promise<void> {
+  await node.stop();
+  const tables = globSync(join(node.dataFolder, 'generations/*/data/*.{ldb,log}'));
+  const path =
+    tables.find((table) => readFileSync(table).includes(ending)) ?? assert.fail('no file has the entry');
+  const bytes = readFileSync(path);
+  const at = bytes.indexOf(ending) + ending.length + 30;
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  writeFileSync(path, bytes);
+  await node.start();
 }
 
 /** One of each thing that a metric counts. */
@@ -144,24 +138,20 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
     await prometheus.fires('BackupFailing a-', 'PrimaryUnprotected a-', 'LinkDown b');
   });
 
-  await t.test(
-    'damage of which neither the backup nor the secondary has a copy, and its repair',
-    async () => {
-      await insist(a, 'sys/policy/victim', { policy: 'path "a" { capabilities = ["read"] }' });
-      const restoreWal = await damage(t, a, '/victim');
-      await insist(a, 'sys/replication/merkle-check', {});
-      await prometheus.fires('DataDamaged a-');
-      await restoreWal();
-      await insist(a, 'sys/replication/reindex', {});
-      await prometheus.fires('DataRepaired a-');
-    },
-  );
+  // A Raft member would take a copy from the others before the alert is due.
+  await t.test('damage on the secondary, which cannot ask its primary for a copy', async () => {
+    const token = await operationToken(b);
+    await damage(b, 'reader');
+    await insist(b, 'sys/replication/dr/secondary/merkle-check', { dr_operation_token: token });
+    await prometheus.fires('DataDamaged b');
+  });
 
-  await t.test('the backup and the link are restored', async () => {
+  await t.test('the backup and the link are restored, which repairs the damage', async () => {
     rmSync(backups);
     renameSync(`${backups}.away`, backups);
     await rejoin(b, a, 'secondary');
-    await prometheus.holds('vault_storage_damaged{instance!="b"} == 0');
+    await prometheus.fires('DataRepaired b');
+    await prometheus.holds('vault_storage_damaged{instance="b"} == 0');
   });
 
   await t.test('a sealed node, which keeps no gauge of the active node', async () => {

@@ -17,8 +17,6 @@ import { readSecrets, writeSecrets } from './secrets.ts';
 
 const SECRETS = countOf('secrets in the guide on Raft', 20_000, 1_000);
 const SECRETS_PER_KEY = 50;
-/** Six nodes share the cores of one machine. */
-const PATIENT = 'performance_multiplier = 5';
 
 async function termOf(cluster: RaftSites): Promise<number> {
   return (await insist(await cluster.active(), 'sys/key-status', undefined, 'GET')).data.term;
@@ -27,7 +25,7 @@ async function termOf(cluster: RaftSites): Promise<number> {
 test('the guide loses nothing, with a key rotation and a restart of all nodes after each step', async (t) => {
   const start = (name: string) => {
     const extraConfig = staticSeal();
-    return startRaftCluster(t, name, 3, { node: () => ({ extraConfig, storageConfig: PATIENT }) });
+    return startRaftCluster(t, name, 3, { node: () => ({ extraConfig }) });
   };
   const [a, b] = await Promise.all([start('a'), start('b')]);
   const founder = await a.active();

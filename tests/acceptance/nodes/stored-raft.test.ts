@@ -11,9 +11,14 @@ import { call, Sample } from '../stored/sample.ts';
 const REBUILT = /the Merkle tree is being rebuilt/;
 
 for (const seal of ['shamir', 'static']) {
-  test(`a rotated cluster of 0.2.0 with a ${seal} seal opens, and repairs its index once`, async (t) => {
+  test(`a rotated cluster of 0.2.0 with a ${seal} seal opens, and converts itself`, async (t) => {
     const sample = Sample.unpack(t, `raft-0.2.0-${seal}`);
     assert.match(await startAndRead(sample), REBUILT);
+    await until(
+      () => `the rows are deleted:\n${sample.log}`,
+      async () => /the data of the earlier format is deleted/.test(sample.log),
+    );
+    assert.equal(sample.log.match(/is converted to format 4.*needs_copy=false/g)?.length, 3, sample.log);
     await sample.stop();
     assert.doesNotMatch(await startAndRead(sample), REBUILT);
     assert.doesNotMatch(sample.log, /damaged/);

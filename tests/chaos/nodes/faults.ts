@@ -7,6 +7,8 @@ type Repair = () => Promise<void> | void;
 
 export type Fault<C extends Cluster> = {
   readonly name: string;
+  /** Before the clients begin. */
+  prepare?(cluster: C): Promise<void>;
   /** `serving` names the nodes that have to take writes while the fault lasts. */
   make(cluster: C): Promise<{ readonly serving: readonly string[]; readonly repair: Repair }>;
 };

@@ -70,7 +70,7 @@ export class RaftCluster extends Cluster {
   }
 }
 
-function processesOf({ node }: Site): readonly number[] {
+export function processesOf({ node }: Site): readonly number[] {
   return node.pid === undefined ? [] : familyOf(node.pid);
 }
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_MS } from '../../../core/src/base/limits.ts';
-import { needBundledEtcd, needEtcd, needPostgresql } from '../../../tools/need.ts';
+import { needBundledEtcd, needEtcd, needPostgresql, needPrograms } from '../../../tools/need.ts';
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { Broken, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';
@@ -17,6 +17,7 @@ import { type Cluster, NODE_HOSTS } from '../nodes/cluster.ts';
 import type { Fault } from '../nodes/faults.ts';
 import { HOSTS, PostgresqlCluster } from '../nodes/postgresql-cluster.ts';
 import { POSTGRESQL_FAULTS } from '../nodes/postgresql-faults.ts';
+import { PowerLoss } from '../nodes/power-loss.ts';
 import { RaftCluster } from '../nodes/raft-cluster.ts';
 import { RAFT_FAULTS } from '../nodes/raft-faults.ts';
 import type { Scenario } from '../scenario.ts';
@@ -42,6 +43,23 @@ export const raftScenario: Scenario = raftOn('raft', 'the bundled etcd', needBun
 export const raftDebianScenario: Scenario = {
   ...raftOn('raft-debian', "Debian's etcd", needEtcd),
   onRequest: 'it repeats "raft"',
+};
+
+export const raftPowerScenario: Scenario = {
+  ...raftOn('raft-power', 'the bundled etcd', () => {
+    needPrograms('strace');
+    return needBundledEtcd();
+  }),
+  covers: 'C15 R1 R6 R21 R32 R47',
+  about: 'network namespaces: three Raft nodes lose power at once, and with it unsynced writes (root)',
+  rounds: 5,
+  onRequest: 'each round restarts all nodes twice, once under strace',
+  async inside(world, lan, words) {
+    const fault = new PowerLoss(world);
+    const notes = await story(world, await RaftCluster.start(world, lan, words[2] ?? ''), [fault], words);
+    if (fault.changedFiles === 0) throw new Broken('no power loss took an unsynced write: run more rounds');
+    return `${notes}; ${fault.changedFiles} files lost unsynced changes`;
+  },
 };
 
 function raftOn(name: string, which: string, needProgram: () => string): Scenario {
@@ -75,6 +93,7 @@ async function story<C extends Cluster>(
     if (left.length === 0) left = faults;
     const fault = world.random.pick(left);
     left = left.filter((other) => other !== fault);
+    await fault.prepare?.(cluster);
     const clients = new Clients(world, cluster.sites, history, `run-${round}`);
     try {
       await suffer(world, cluster, clients, fault);

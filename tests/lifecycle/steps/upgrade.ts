@@ -2,8 +2,10 @@
  * A rolling upgrade, the active node last. From a release it moves one side of the DR pair to the build under test, secondaries
  * first. Otherwise the program stays the same, and autopilot sees a higher version.
  */
+import assert from 'node:assert/strict';
 import type { Cluster } from '../cluster.ts';
 import type { Deployment } from '../deployment.ts';
+import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
 
 export const upgrade: Step = {
@@ -20,12 +22,23 @@ export const upgrade: Step = {
       if (!cluster.software.isReleased) cluster.upgrades += 1;
       cluster.software = deployment.software;
       await cluster.restart([await cluster.restartStandbys()]);
+      if (cluster.isRaft && cluster.everyServer.length > 1) await isConverted(cluster);
     };
     const released = releasedNext(deployment);
     if (released.length === 0) await deployment.onSome(random, roll);
     else await Promise.all(released.map(roll));
   },
 };
+
+/** Only a node that keeps the data itself reports a store. */
+function isConverted(cluster: Cluster): Promise<void> {
+  return eventually(async () => {
+    assert.deepEqual((await cluster.operate('GET', 'sys/storage/raft/configuration')).warnings ?? [], []);
+    const { data } = await cluster.operate('GET', 'sys/storage/raft/autopilot/state');
+    for (const { node } of cluster.servers)
+      assert.equal(data.servers[node.name].store?.state, 'complete', node.name);
+  });
+}
 
 function releasedNext(deployment: Deployment): readonly Cluster[] {
   const released = deployment.running().filter(({ software }) => software.isReleased);

@@ -2,6 +2,7 @@
 import { utf8 } from '../../base/bytes.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { RaftCandidate, RaftCluster, RaftServer } from '../raft.ts';
+import type { StoreStatus } from '../store-status.ts';
 
 export function candidate(id: string, more: Partial<RaftCandidate> = {}): RaftCandidate {
   return {
@@ -12,6 +13,18 @@ export function candidate(id: string, more: Partial<RaftCandidate> = {}): RaftCa
     upgradeVersion: '',
     zone: '',
     etcdVersion: '3.6.0',
+    ...more,
+  };
+}
+
+/** A complete store, unless `more` says otherwise. */
+export function storeAt(applied: number, more: Partial<StoreStatus> = {}): StoreStatus {
+  return {
+    state: 'complete',
+    applied,
+    root: '',
+    synced: { sequence: applied, bytes: 0 },
+    compacted: 0,
     ...more,
   };
 }

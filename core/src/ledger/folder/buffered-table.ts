@@ -1,4 +1,4 @@
-/** A table with the rows that are durable in the WAL and not yet in it. They are written behind the commits, many at once. */
+/** A table with the rows that are in the WAL and not yet in it. They are written behind the commits, many at once. */
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { type Entry, isWithin, type Key, type Range, rangeBehind, type Write } from '../../storage/engine.ts';
@@ -15,6 +15,7 @@ type Rows = Map<Key, Bytes | undefined>;
 
 export class BufferedTable {
   readonly table: Table;
+  readonly #syncWal: () => Promise<void>;
   readonly #turns = new Mutex();
   #newer: Rows = new Map();
   #newerBytes = 0;
@@ -22,7 +23,8 @@ export class BufferedTable {
   #older: Rows = new Map();
   #olderBytes = 0;
 
-  constructor(table: Table) {
+  constructor(table: Table, syncWal: () => Promise<void>) {
+    this.#syncWal = syncWal;
     this.table = table;
   }
 
@@ -74,6 +76,9 @@ export class BufferedTable {
   }
 
   async #writeOlder(): Promise<void> {
+    if (this.#older.size === 0) return;
+    // A row may reach the disk as soon as the table has it.
+    await this.#syncWal();
     let batch: Write[] = [];
     let bytes = 0;
     for (const [key, value] of this.#older) {

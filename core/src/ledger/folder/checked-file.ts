@@ -3,15 +3,16 @@ import { BinaryReader, BinaryWriter } from '../../base/binary.ts';
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import { type Pace, UNPACED } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
+import { DamagedData } from '../../storage/engine.ts';
 import type { Volume } from '../../storage/volume.ts';
 
-/** The version of the embedded store, in docs/formats/README.md. */
+/** The version of these files and of a single node's store, in docs/formats/README.md. */
 export const STORE_FORMAT = 3;
 /** Checksum, and length of the document. */
 const HEADER_BYTES = 8;
 const STEP_BYTES: number = 2 * 1024 * 1024;
 
-export class DamagedFile extends Fault {}
+export class DamagedFile extends DamagedData {}
 
 export async function writeChecked(
   volume: Volume,
@@ -20,6 +21,15 @@ export async function writeChecked(
   parts: readonly Bytes[] = [],
   pace: Pace = UNPACED,
 ): Promise<void> {
+  await volume.replace(path, await encodeChecked(volume, document, parts, pace));
+}
+
+export async function encodeChecked(
+  volume: Volume,
+  document: object,
+  parts: readonly Bytes[] = [],
+  pace: Pace = UNPACED,
+): Promise<readonly Bytes[]> {
   const json = utf8(JSON.stringify({ format: STORE_FORMAT, ...document }));
   let checksum = 0;
   for (const part of [json, ...parts]) {
@@ -29,7 +39,7 @@ export async function writeChecked(
     }
   }
   const header = new BinaryWriter(HEADER_BYTES).uint32(checksum).uint32(json.length).finish();
-  await volume.replace(path, [header, json, ...parts]);
+  return [header, json, ...parts];
 }
 
 /**

@@ -5,6 +5,8 @@
  *   data/<name>                 a file of the table with the replicated entries
  *   pages-<class>               the pages of the Merkle index
  *   directory-<class>-<depth>   their directory, as it is in memory
+ *
+ * A copy for a member of a Raft cluster has the files of a generation under their own names (docs/formats/embedded-store.md).
  */
 import { Fault } from '../../base/refusal.ts';
 import type { CheckpointFile } from '../file-copy.ts';
@@ -23,6 +25,8 @@ export type CopyPlan = {
 };
 
 const TABLE_FILE = /^data\/[A-Za-z0-9][A-Za-z0-9-]*(\.[a-z]+)?$/;
+const OWN_FILE = /^own\/[A-Za-z0-9][A-Za-z0-9-]*(\.[a-z]+)?$/;
+const GENERATION_FILE = /^(state|synced|index|wal-\d{8,15}|pages-(shared|local)-\d{1,15})$/;
 
 export function tableFileName(name: string): string {
   return `data/${name}`;
@@ -63,6 +67,20 @@ export function planOf(files: readonly CheckpointFile[]): CopyPlan {
   return { targets, index };
 }
 
+/** Throws Fault unless `files` can be those of a member's generation. */
+export function memberTargetsOf(files: readonly CheckpointFile[]): readonly Target[] {
+  const refused = (why: string) => invalid(why, "the other node's");
+  const names = new Set(files.map(({ name }) => name));
+  if (names.size !== files.length) throw refused('a name is repeated');
+  if (!names.has('state') || !names.has('synced')) throw refused('the checkpoint is missing');
+  return files.map(({ name, bytes }) => {
+    if (![TABLE_FILE, OWN_FILE, GENERATION_FILE].some((form) => form.test(name)))
+      throw refused('a name is not allowed');
+    if (!Number.isSafeInteger(bytes) || bytes < 0) throw refused('a size is not allowed');
+    return { name, bytes, path: name };
+  });
+}
+
 /** Its memory is bounded by the size of the pages, for which the disk has room. */
 function directoryAmong(
   sizes: ReadonlyMap<string, number>,
@@ -79,6 +97,6 @@ function directoryAmong(
   throw invalid('the index directory is missing, or has the wrong size');
 }
 
-function invalid(why: string): Fault {
-  return new Fault(`the primary's list of files is invalid: ${why}`);
+function invalid(why: string, whose = "the primary's"): Fault {
+  return new Fault(`${whose} list of files is invalid: ${why}`);
 }

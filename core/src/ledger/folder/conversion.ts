@@ -106,12 +106,10 @@ class Conversion {
     const source = `${toHex(this.#sha256((await this.#root.get(head)) as Bytes))}/${await this.#sumOf(this.#root, `${data}own/`)}`;
     const row = await this.#root.get(PROGRESS_ROW);
     const before = row && (decodeDocument(PROGRESS_ROW, row, this.#sha256) as Progress);
-    const resumed =
-      before?.source === source
-        ? await GenerationStore.open(this.#volume, generation, this.#env.log)
-        : undefined;
+    const home = { volume: this.#volume, log: this.#env.log, isMember: false };
+    const resumed = before?.source === source ? await GenerationStore.open(home, generation) : undefined;
     if (resumed === undefined) await this.#note(undefined);
-    const store = resumed ?? (await GenerationStore.create(this.#volume, generation, this.#env.log));
+    const store = resumed ?? (await GenerationStore.create(home, generation));
     try {
       await this.#copyEntries(store, (resumed && before?.next) ?? data, source);
       const { oldest, head: last } = document;

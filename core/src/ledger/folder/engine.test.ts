@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text, toHex, utf8 } from '../../base/bytes.ts';
-import { createScope } from '../../base/scope.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { NoRoom } from '../../storage/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
 import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import { copyStorage } from '../copy.ts';
 import type { Ledger } from '../ledger.ts';
-import { ChangeTracker, LiveCopy } from '../live-copy.ts';
 import { openLedger } from '../open.ts';
 import { contents, dice, flipped, open, valueAt, write } from '../testing/world.ts';
 import { openFolderEngine } from './testing/store.ts';
@@ -174,7 +172,7 @@ test('a flipped bit in an old frame costs only its WAL entry', async () => {
   }
 });
 
-test('a WAL with a hole is compacted, copied, converted and truncated', async () => {
+test('a WAL with a hole is compacted, copied and truncated', async () => {
   const first = await sixCommits();
   await first.close();
   const { ledger, engine, env } = await start(
@@ -183,11 +181,7 @@ test('a WAL with a hole is compacted, copied, converted and truncated', async ()
   const progress = () => undefined;
   const rows = new MemoryDisk();
   const member = memoryEngine('inmem', rows);
-  const fence = await member.acquire();
-  const copy = await LiveCopy.of(env, new ChangeTracker(engine), createScope().signal);
-  await copy.copyBulk(member, fence, progress);
-  await copy.verifyBulk(member, fence, progress);
-  assert.equal(await copy.finish(member, fence), ledger.head().root);
+  await copyStorage(engine, member, { crypto: env.crypto, aheadMax: 1, progress });
   rows.rows.delete('g/1/log/0000000000000005');
   const back = new VolumeDisk();
   await copyStorage(member, await openFolderEngine(back, env), { crypto: env.crypto, aheadMax: 1, progress });

@@ -2,56 +2,64 @@
  * Takes a checkpoint of the current generation for a file copy. Between two commits, the files of the `data/` table are linked and
  * a checkpoint of the index begins, so both are exactly at one head. Commits go on while the index pages are written.
  *
- * Only that table and the index are read here. Neither ever holds an entry of `own/`, which is in the WAL and a table of its own.
+ * A DR secondary gets only that table and the index. Neither ever holds an entry of `own/`, which is in the WAL and a table of its own.
  */
-import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, toHex } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
-import type { FileSize, GenerationFolder, VolumeFile } from '../../storage/volume.ts';
+import type { FileSize, FileSource, GenerationFolder, Volume, VolumeFile } from '../../storage/volume.ts';
 import type { Checkpointer } from '../checkpointer.ts';
-import type { Checkpoint, CheckpointFile, FileExport } from '../file-copy.ts';
+import type { CheckpointFile, FileExport } from '../file-copy.ts';
 import type { Journal } from '../journal.ts';
 import type { Head } from '../ledger.ts';
-import type { PagedClasses } from '../pages/paged-index.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
+import type { PagedClasses, PagedIndex } from '../pages/paged-index.ts';
+import type { StoreCopy } from '../replica/member-store.ts';
 import { REPLICATED_CLASSES } from '../scan.ts';
 import { directoryName, pagesName, tableFileName } from './checkpoint-files.ts';
-import { EXPORTS_FOLDER } from './generation-store.ts';
-
-/** `link` is the path of a hard link, which is opened when its turn comes. */
-type Source = CheckpointFile & ({ readonly link: string } | { readonly memory: Bytes });
+import { EXPORTS_FOLDER, linkFile } from './generation-store.ts';
 
 const EXPORTS_POLL_MS = 1000;
 
-export async function exportFiles(journal: Journal, checkpointer: Checkpointer): Promise<FileExport> {
-  const { pages, rows } = journal.content;
-  const folder = journal.engine.folders?.of(rows.generation);
-  assert(pages !== undefined && folder !== undefined, 'only the embedded store has files');
-  const { volume } = folder;
-  const path = `${EXPORTS_FOLDER}/${toHex(journal.env.entropy.bytes(8))}`;
-  try {
-    await volume.makeFolder(path);
-    return await pages.exclusively(async () => {
-      const { atCut, classes } = await checkpointer.writeInTurn(pages, () => linkData(journal, folder, path));
-      const tables = atCut.files.map(({ name, bytes }) => ({
-        name: tableFileName(name),
-        bytes,
-        link: `${path}/data/${name}`,
-      }));
-      const sources = [...(await linkIndex(classes, folder, path)), ...tables];
-      const entries = classes.shared.pages.count(0, 0) + classes.local.pages.count(0, 0);
-      const files = sources.map(({ name, bytes }) => ({ name, bytes }));
-      return new FolderExport(folder, path, { head: atCut.head, entries, files }, sources);
-    });
-  } catch (error) {
-    await volume.remove(path);
-    throw error;
-  }
+export function exportFiles(journal: Journal<IndexPages>, checkpointer: Checkpointer): Promise<FileExport> {
+  return withLinks(journal, async (folder, pages, path) => {
+    const { atCut, classes } = await checkpointer.writeInTurn(pages, () => linkData(journal, folder, path));
+    const tables = atCut.files.map(({ name, bytes }) => ({
+      name: tableFileName(name),
+      bytes,
+      link: `${path}/data/${name}`,
+    }));
+    const copy = new LinkedFiles(folder.volume, path, [
+      ...(await linkIndex(classes, folder, path)),
+      ...tables,
+    ]);
+    const entries = classes.shared.pages.count(0, 0) + classes.local.pages.count(0, 0);
+    return {
+      checkpoint: { head: atCut.head, entries, files: copy.files },
+      async next(bytesMax) {
+        // The links keep replaced files on the disk. Clients need that room more than a secondary does.
+        if (!copy.isRead && !(await folder.hasRoom(0)))
+          throw new Fault('the disk is too full to keep a checkpoint');
+        return copy.next(bytesMax);
+      },
+      release: () => copy.release(),
+    };
+  });
+}
+
+/** For a member: the last checkpoints and the WAL, as a start would find them. It needs no room, and holds up no commit. */
+export function exportGeneration(journal: Journal<IndexPages>): Promise<StoreCopy> {
+  return withLinks(journal, async (folder, _, path) => {
+    const { volume } = folder;
+    const sources = [...(await folder.linkAll(path))];
+    for (const name of await volume.list(folder.path))
+      if (name === 'index' || name.startsWith('pages-')) sources.push(await linkFile(folder, name, path));
+    return new LinkedFiles(volume, path, sources);
+  });
 }
 
 /** Resolves when the file copies that are under way have ended. Their links keep replaced files on the disk. */
-export async function awaitExports({ engine, content, env }: Journal): Promise<void> {
-  const volume = engine.folders?.of(content.rows.generation).volume;
-  if (volume === undefined) return;
+export async function awaitExports({ index, env }: Journal<IndexPages>): Promise<void> {
+  const { volume } = index.folders;
   const begun = await volume.list(EXPORTS_FOLDER);
   while ((await volume.list(EXPORTS_FOLDER)).some((name) => begun.includes(name))) {
     if (env.timers?.sleep === undefined) throw new Fault('a file copy keeps links to the old files');
@@ -59,9 +67,29 @@ export async function awaitExports({ engine, content, env }: Journal): Promise<v
   }
 }
 
+/** Gives `work` a new folder for its links. No file of the index changes meanwhile. */
+async function withLinks<T>(
+  journal: Journal<IndexPages>,
+  work: (folder: GenerationFolder, pages: PagedIndex, path: string) => Promise<T>,
+): Promise<T> {
+  const { rows } = journal.content;
+  const { pages, folders } = journal.index;
+  const path = `${EXPORTS_FOLDER}/${toHex(journal.env.entropy.bytes(8))}`;
+  try {
+    await folders.volume.makeFolder(path);
+    return await pages.exclusively(async () => {
+      if (pages.isClosed || !folders.isOpen(rows.generation)) throw new Fault('the ledger is closed');
+      return work(folders.of(rows.generation), pages, path);
+    });
+  } catch (error) {
+    await folders.volume.remove(path);
+    throw error;
+  }
+}
+
 /** Runs between two commits. */
 async function linkData(
-  { content }: Journal,
+  { content }: Journal<IndexPages>,
   folder: GenerationFolder,
   path: string,
 ): Promise<{ readonly head: Head; readonly files: readonly FileSize[] }> {
@@ -75,8 +103,8 @@ async function linkIndex(
   classes: PagedClasses,
   folder: GenerationFolder,
   path: string,
-): Promise<readonly Source[]> {
-  const sources: Source[] = [];
+): Promise<readonly FileSource[]> {
+  const sources: FileSource[] = [];
   for (const keyClass of REPLICATED_CLASSES) {
     const { file, pages } = classes[keyClass];
     const { bytes: memory, depth } = pages.directory;
@@ -88,29 +116,31 @@ async function linkIndex(
   return sources;
 }
 
-class FolderExport implements FileExport {
-  readonly checkpoint: Checkpoint;
-  readonly #folder: GenerationFolder;
+class LinkedFiles implements StoreCopy {
+  readonly files: readonly CheckpointFile[];
+  readonly #volume: Volume;
   readonly #path: string;
   /** The last one is being read. */
-  readonly #unread: Source[];
+  readonly #unread: FileSource[];
   #offset = 0;
   #file: VolumeFile | undefined;
   /** For each piece in turn. */
   #room = EMPTY;
 
-  constructor(folder: GenerationFolder, path: string, checkpoint: Checkpoint, sources: readonly Source[]) {
-    this.checkpoint = checkpoint;
-    this.#folder = folder;
+  constructor(volume: Volume, path: string, sources: readonly FileSource[]) {
+    this.files = sources.map(({ name, bytes }) => ({ name, bytes }));
+    this.#volume = volume;
     this.#path = path;
     this.#unread = sources.filter(({ bytes }) => bytes > 0).reverse();
+  }
+
+  get isRead(): boolean {
+    return this.#unread.length === 0;
   }
 
   async next(bytesMax: number): Promise<Bytes> {
     const source = this.#unread.at(-1);
     if (source === undefined) return EMPTY;
-    // The links keep replaced files on the disk. Clients need that room more than a secondary does.
-    if (!(await this.#folder.hasRoom(0))) throw new Fault('the disk is too full to keep a checkpoint');
     const piece = await this.#read(source, Math.min(bytesMax, source.bytes - this.#offset));
     this.#offset += piece.length;
     if (this.#offset === source.bytes) await this.#endFile(source);
@@ -120,23 +150,23 @@ class FolderExport implements FileExport {
   async release(): Promise<void> {
     this.#unread.length = 0;
     await this.#closeFile();
-    await this.#folder.volume.remove(this.#path);
+    await this.#volume.remove(this.#path);
   }
 
-  async #read(source: Source, length: number): Promise<Bytes> {
+  async #read(source: FileSource, length: number): Promise<Bytes> {
     if ('memory' in source) return source.memory.subarray(this.#offset, this.#offset + length);
-    this.#file ??= await this.#folder.volume.open(source.link);
+    this.#file ??= await this.#volume.open(source.link);
     if (this.#room.length < length) this.#room = new Uint8Array(length);
     const piece = await this.#file?.read(this.#offset, length, this.#room);
     if (piece?.length !== length) throw new Fault(`the storage file ${source.link} is missing or too short`);
     return piece;
   }
 
-  async #endFile(source: Source): Promise<void> {
+  async #endFile(source: FileSource): Promise<void> {
     this.#unread.pop();
     this.#offset = 0;
     await this.#closeFile();
-    if ('link' in source) await this.#folder.volume.remove(source.link);
+    if ('link' in source) await this.#volume.remove(source.link);
   }
 
   async #closeFile(): Promise<void> {

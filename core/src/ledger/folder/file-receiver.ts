@@ -1,11 +1,20 @@
 /** Writes the consecutive bytes of a file copy to their targets. Each part is synced while the next arrives. */
 import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
-import type { Volume, VolumeFile } from '../../storage/volume.ts';
+import { Fault } from '../../base/refusal.ts';
+import type { GenerationFolders, Volume, VolumeFile } from '../../storage/volume.ts';
 import type { Target } from './checkpoint-files.ts';
 
+const MIB: number = 1024 * 1024;
 /** So little is left to sync at the end, and other writers to this disk never wait for more. */
-const SYNC_BYTES: number = 16 * 1024 * 1024;
+const SYNC_BYTES: number = 16 * MIB;
+
+export async function needRoom(folders: GenerationFolders, whose: string, bytes: number): Promise<void> {
+  if (await folders.hasRoom(bytes)) return;
+  throw new Fault(
+    `${whose} files need ${Math.ceil(bytes / MIB)} MiB, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
+  );
+}
 
 export class FileReceiver {
   readonly #volume: Volume;

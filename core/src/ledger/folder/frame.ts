@@ -23,11 +23,12 @@ export type Frame = {
   readonly first: number;
   /** As log rows. */
   readonly records: readonly Bytes[];
-  /** The head row under `HEAD`, and entries under their own keys. */
+  /** The head row under `HEAD`, a member's place in the commit log under `APPLIED`, and entries under their own keys. */
   readonly rows: readonly Write[];
 };
 
 export const HEAD = 'head';
+export const APPLIED = 'applied';
 
 /** With room for the header in front. */
 export function encodeFrame({ kind, oldest, first, records, rows }: Frame): Bytes {

@@ -3,14 +3,15 @@
  * entries follow into two tables, so that the one with the replicated entries can be sent to a secondary.
  *
  * Invariant: `state` describes a position of the WAL, the tables hold at least every commit before it, and the WAL has every
- * commit behind it. Writing a commit into the tables again changes nothing.
+ * commit behind it. Writing a commit into the tables again changes nothing. No table gets a commit before the WAL has synced it.
  */
 import { assert } from '../../base/assert.ts';
-import { type Bytes, EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
+import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
 import type { Log } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { Fault } from '../../base/refusal.ts';
 import {
+  DamagedData,
   type Entry,
   isWithin,
   type Key,
@@ -23,16 +24,17 @@ import {
 import { compareKeys } from '../../storage/key-order.ts';
 import {
   type FileSize,
+  type FileSource,
   type GenerationFolder,
-  LOST_FILE_ADVICE,
+  LostFile,
   type Table,
   type Volume,
   type WalPosition,
 } from '../../storage/volume.ts';
 import { LOST_LOG_ROW, RowKeys } from '../rows.ts';
 import { BufferedTable } from './buffered-table.ts';
-import { DamagedFile, readChecked, writeChecked } from './checked-file.ts';
-import { decodeFrame, encodeFrame, type Frame, HEAD, rowsIn } from './frame.ts';
+import { DamagedFile, encodeChecked, readChecked, writeChecked } from './checked-file.ts';
+import { APPLIED, decodeFrame, encodeFrame, type Frame, HEAD, rowsIn } from './frame.ts';
 import {
   advanced,
   changeOf,
@@ -45,11 +47,15 @@ import {
   withoutSegmentsBefore,
 } from './log-rows.ts';
 import { rangeOver, type Section } from './sections.ts';
-import { Segments, WAL_START } from './segments.ts';
+import { Segments, type StoredFrame, WAL_START } from './segments.ts';
+import { encodeSyncMark, SYNC_MARK_NAME } from './sync-mark.ts';
 
 export const GENERATIONS_FOLDER = 'generations';
 /** Holds the hard links of file copies that are being sent. */
 export const EXPORTS_FOLDER: string = `${GENERATIONS_FOLDER}/exports`;
+
+/** A member of a Raft cluster defers the syncs of its WAL. */
+export type StoreHome = { readonly volume: Volume; readonly log: Log; readonly isMember: boolean };
 
 type State = {
   readonly position: WalPosition;
@@ -62,6 +68,8 @@ type State = {
 
 /** With more rows waiting for the tables, commits wait too. */
 const BUFFERED_BYTES_MAX: number = 8 * 1024 * 1024;
+/** A member whose table is damaged buffers so much, until a copy replaces it. */
+const DAMAGED_BYTES_MAX: number = 64 * 1024 * 1024;
 const MOVED_FRAME_BYTES: number = 128 * 1024;
 const MARKS: Key = 'checkpoint/';
 const MARKS_MAX = 16;
@@ -86,21 +94,23 @@ export class GenerationStore implements GenerationFolder {
   #isDraining = false;
   #isCheckpointing = false;
   #trouble: unknown;
+  #isMember: boolean;
+  #isTableDamaged = false;
   #isClosed = false;
 
   private constructor(
-    volume: Volume,
+    { volume, log, isMember }: StoreHome,
     generation: number,
-    logger: Log,
     state: State,
     [data, own]: [Table, Table],
   ) {
     this.volume = volume;
     this.path = pathOf(generation);
     this.#rows = new RowKeys(generation);
-    this.#logger = logger;
-    this.#data = new BufferedTable(data);
-    this.#own = new BufferedTable(own);
+    this.#logger = log;
+    this.#data = new BufferedTable(data, () => this.sync());
+    this.#isMember = isMember;
+    this.#own = new BufferedTable(own, () => this.sync());
     this.#stored = state;
     this.#head = state.head === undefined ? undefined : fromBase64(state.head);
     this.#log = state.log;
@@ -114,61 +124,63 @@ export class GenerationStore implements GenerationFolder {
   }
 
   /** An empty generation, in the place of whatever its folder holds. */
-  static async create(volume: Volume, generation: number, log: Log): Promise<GenerationStore> {
-    const path = pathOf(generation);
+  static async create(home: StoreHome, generation: number): Promise<GenerationStore> {
+    const [{ volume }, path] = [home, pathOf(generation)];
     await volume.remove(path);
     await volume.makeFolder(path);
-    return GenerationStore.around(volume, generation, log);
+    return GenerationStore.around(home, generation);
   }
 
   /** A generation without commits, with the tables that its folder has already. */
-  static async around(volume: Volume, generation: number, log: Log): Promise<GenerationStore> {
-    const path = pathOf(generation);
+  static async around(home: StoreHome, generation: number): Promise<GenerationStore> {
+    const [{ volume }, path] = [home, pathOf(generation)];
     const state = { position: WAL_START, head: undefined, log: NO_LOG, number: 0 };
-    const store = await GenerationStore.#over(volume, generation, log, state, true);
+    const store = await GenerationStore.#over(home, generation, state, true);
     await store.#orClosed(() => writeChecked(volume, `${path}/state`, state));
     return store;
   }
 
   /** Undefined when the folder is missing, or its creation has not ended. */
-  static async open(volume: Volume, generation: number, log: Log): Promise<GenerationStore | undefined> {
-    const state = await readChecked<State>(volume, `${pathOf(generation)}/state`);
-    return state && GenerationStore.#over(volume, generation, log, state, false);
+  static async open(home: StoreHome, generation: number): Promise<GenerationStore | undefined> {
+    const state = await readChecked<State>(home.volume, `${pathOf(generation)}/state`);
+    return state && GenerationStore.#over(home, generation, state, false);
   }
 
   /**
    * Opens a generation that is known to be complete. Without its `state` it replays all segments, which is safe: a segment is
    * removed only when the tables have its commits.
    */
-  static async openCurrent(volume: Volume, generation: number, log: Log): Promise<GenerationStore> {
-    const path = pathOf(generation);
+  static async openCurrent(home: StoreHome, generation: number): Promise<GenerationStore> {
+    const [{ volume }, path] = [home, pathOf(generation)];
     let problem = `the storage file ${path}/state is missing`;
-    const opened = await GenerationStore.open(volume, generation, log).catch((error: unknown) => {
+    const opened = await GenerationStore.open(home, generation).catch((error: unknown) => {
       if (!(error instanceof DamagedFile)) throw error;
       problem = error.message;
     });
     if (opened) return opened;
-    log.write('warn', 'the checkpoint is lost, and is being rebuilt from the WAL', { reason: problem });
+    home.log.write('warn', 'the checkpoint is lost, and is being rebuilt from the WAL', { reason: problem });
     let hasHead = false;
     const position = await Segments.wholeFrom(volume, path, ({ payload }) => {
       hasHead ||= decodeFrame(payload).rows.some(({ key }) => key === HEAD);
     });
     if (position === undefined || !hasHead)
-      throw new Fault(`${problem}, and cannot be rebuilt from the WAL: ${LOST_FILE_ADVICE}`);
+      throw new LostFile(`${problem}, and cannot be rebuilt from the WAL`);
     const state = { position, head: undefined, log: NO_LOG, number: 0 };
-    const store = await GenerationStore.#over(volume, generation, log, state, false);
+    const store = await GenerationStore.#over(home, generation, state, false);
     await store.#orClosed(() => store.#replaceState());
     return store;
   }
 
-  static async #over(volume: Volume, generation: number, log: Log, state: State, create: boolean) {
-    const path = pathOf(generation);
+  static async #over(home: StoreHome, generation: number, state: State, create: boolean) {
+    const [{ volume }, path] = [home, pathOf(generation)];
     const data = await volume.table(`${path}/data`, { create, isSmall: false });
     const own = await volume.table(`${path}/own`, { create, isSmall: true }).catch(async (error: unknown) => {
       await data.close();
       throw error;
     });
-    const store = new GenerationStore(volume, generation, log, state, [data, own]);
+    const store = new GenerationStore(home, generation, state, [data, own]);
+    // A member may close a generation whose Merkle index has not said which segments it needs.
+    if (home.isMember && !create) store.retain(WAL_START);
     await store.#orClosed(() => store.#recover());
     return store;
   }
@@ -183,14 +195,18 @@ export class GenerationStore implements GenerationFolder {
   }
 
   async #recover(): Promise<void> {
-    const { number } = this.#stored;
+    const { number, position } = this.#stored;
     if (number > 0 && (await this.#own.get(checkpointMark(number))) === undefined)
-      throw new Fault(`the storage folder ${this.path}/own has lost files: ${LOST_FILE_ADVICE}`);
-    this.#segments = await Segments.open(this.volume, this.path, this.#stored.position, async (stored) => {
+      throw new LostFile(`the storage folder ${this.path}/own has lost files`);
+    const redo = async (stored: StoredFrame) => {
       const frame = decodeFrame(stored.payload);
       this.#take(frame, rowsIn(frame), stored.position);
       if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoRoom);
-    });
+    };
+    if (this.#isMember) {
+      this.#segments = await Segments.openDeferred(this.volume, this.path, position);
+      for await (const stored of this.#segments.since(position)) await redo(stored);
+    } else this.#segments = await Segments.open(this.volume, this.path, position, redo);
     const { droppedBytes, end } = this.#segments;
     if (droppedBytes > 0)
       this.#logger.write(
@@ -227,6 +243,7 @@ export class GenerationStore implements GenerationFolder {
       const key = row.slice(rows.data.length);
       return await this.#tableOf(key).get(key);
     }
+    if (row === rows.applied) return this.#own.get(APPLIED);
     if (row === rows.head) return this.#head?.slice();
     return (await this.range({ from: row, to: `${row}\0`, limit: 1 }))[0]?.value;
   }
@@ -238,7 +255,7 @@ export class GenerationStore implements GenerationFolder {
   /** As `StorageEngine.commit`. The store keeps the values. */
   commit(writes: readonly Write[], need: Need): Promise<void> {
     return this.#commits.run(async () => {
-      const { data, log, head } = this.#rows;
+      const { log } = this.#rows;
       const logWrites: LogWrite[] = [];
       const all: Write[] = [];
       const framed: Write[] = [];
@@ -247,25 +264,42 @@ export class GenerationStore implements GenerationFolder {
           logWrites.push({ index: this.#rows.indexOfLogRow(row), value });
           continue;
         }
-        assert(
-          row === head || row.startsWith(data),
-          'the embedded store has a head row, log rows and data rows',
-        );
-        const write = { key: row === head ? HEAD : row.slice(data.length), value };
+        const write = { key: this.#keyOf(row), value };
         all.push(write);
         if (!isInRecord) framed.push(write);
       }
       const kind = framed.length < all.length ? 'records' : 'rows';
       const frame: Frame = { kind, ...changeOf(this.#log, logWrites), rows: framed };
       const bytes = encodeFrame(frame);
-      if (this.#trouble !== undefined || this.#isOverfull())
-        await this.#drain().catch(need === 'urgent' ? unlessNoRoom : undefined);
-      if (!(await this.#data.table.takes(2 * bytes.length, need)))
-        throw new NoRoom('no space left on device');
+      await this.checkRoom(bytes.length, need);
       const { oldest } = this.#log;
       this.#take(frame, all, await this.#segments.append(bytes));
       this.#workBehind(oldest !== this.#log.oldest);
     });
+  }
+
+  async checkRoom(bytes: number, need: Need): Promise<void> {
+    this.#segments.checkWritable();
+    const mayBuffer = need === 'urgent' && !(this.#isTableDamaged && this.#isOverfull(DAMAGED_BYTES_MAX));
+    if (this.#trouble !== undefined || this.#isOverfull())
+      await this.#drain().catch(mayBuffer ? unlessNoRoom : undefined);
+    if (!(await this.#data.table.takes(2 * bytes, need))) throw new NoRoom('no space left on device');
+  }
+
+  async sync(): Promise<void> {
+    await this.#segments?.sync();
+  }
+
+  /** `commit` makes the store a member's. Until then, earlier versions ignore what this adds. */
+  becomeMember(commit: () => Promise<void>): Promise<void> {
+    return this.#commits.run(async () => {
+      await this.#segments.deferAfter(commit);
+      this.#isMember = true;
+    });
+  }
+
+  get isDamaged(): boolean {
+    return this.#isTableDamaged;
   }
 
   position(): WalPosition {
@@ -278,7 +312,9 @@ export class GenerationStore implements GenerationFolder {
 
   async *#changesSince(from: WalPosition): AsyncGenerator<readonly Write[]> {
     for await (const { payload } of this.#segments.since(from))
-      yield rowsIn(decodeFrame(payload)).filter(({ key }) => key !== HEAD && !key.startsWith('own/'));
+      yield rowsIn(decodeFrame(payload)).filter(
+        ({ key }) => key !== HEAD && key !== APPLIED && !key.startsWith('own/'),
+      );
   }
 
   retain(from: WalPosition): void {
@@ -294,6 +330,31 @@ export class GenerationStore implements GenerationFolder {
     return this.#data.table.link(path);
   }
 
+  async linkAll(path: string): Promise<readonly FileSource[]> {
+    // The receiver then replays little, and no damage to an older frame stops it. On a full disk a flush would fail the table.
+    if (!this.#isClosed && (await this.hasRoom(0))) await this.checkpoint().catch(unlessNoRoom);
+    return this.#checkpoints.run(async () => {
+      if (this.#isClosed) throw new Fault('the storage is closed');
+      const sources: FileSource[] = [];
+      for (const [folder, { table }] of Object.entries({ data: this.#data, own: this.#own })) {
+        for (const { name, bytes } of await table.link(`${path}/${folder}`))
+          sources.push({ name: `${folder}/${name}`, bytes, link: `${path}/${folder}/${name}` });
+      }
+      // Taken after the tables, so that they are not ahead of it.
+      const { end } = this.#segments;
+      await this.sync().catch(unlessNoRoom);
+      for (const file of await this.#segments.filesBefore(end))
+        sources.push({ ...(await linkFile(this, file.name, path)), ...file });
+      const state = concat(...(await encodeChecked(this.volume, this.#stored)));
+      for (const [name, memory] of Object.entries({
+        [SYNC_MARK_NAME]: encodeSyncMark(this.volume, end),
+        state,
+      }))
+        sources.push({ name, bytes: memory.length, memory });
+      return sources;
+    });
+  }
+
   /** Makes the tables durable up to the last commit, and removes the segments that nothing needs. */
   checkpoint(): Promise<void> {
     return this.#checkpoints.run(async () => {
@@ -307,6 +368,7 @@ export class GenerationStore implements GenerationFolder {
         };
       });
       if (state.position !== this.#stored.position) {
+        await this.sync();
         await this.#drain();
         await this.#data.table.flush();
         await this.#own.table.write([
@@ -345,6 +407,7 @@ export class GenerationStore implements GenerationFolder {
   #take(frame: Frame, rows: readonly Write[], position: WalPosition): void {
     for (const { key, value } of rows) {
       if (key === HEAD) this.#head = value?.slice();
+      else if (key === APPLIED) this.#own.set(key, value);
       else this.#tableOf(key).set(key, value);
     }
     this.#log = advanced(this.#log, frame, position);
@@ -372,8 +435,16 @@ export class GenerationStore implements GenerationFolder {
       });
   }
 
-  #checkpointFailed(error: unknown): void {
+  /** A member goes on with its WAL while a damaged table takes no rows, as on a full disk. */
+  #troubleOf(error: unknown): unknown {
+    if (!(this.#isMember && error instanceof DamagedData)) return error;
+    this.#isTableDamaged = true;
+    return new NoRoom('a table is damaged', 'a copy from another node has replaced it');
+  }
+
+  #checkpointFailed(cause: unknown): void {
     if (this.#isClosed) return;
+    const error = this.#troubleOf(cause);
     const level = error instanceof NoRoom ? 'debug' : 'warn';
     this.#logger.write(level, 'could not write a checkpoint; the next start takes longer', {
       error: String(error),
@@ -388,13 +459,13 @@ export class GenerationStore implements GenerationFolder {
       await Promise.all([this.#data.drain(), this.#own.drain()]);
       this.#trouble = undefined;
     } catch (error) {
-      this.#trouble = error;
-      throw error;
+      this.#trouble = this.#troubleOf(error);
+      throw this.#trouble;
     }
   }
 
-  #isOverfull(): boolean {
-    return this.#data.bytes + this.#own.bytes > BUFFERED_BYTES_MAX;
+  #isOverfull(bytesMax: number = BUFFERED_BYTES_MAX): boolean {
+    return this.#data.bytes + this.#own.bytes > bytesMax;
   }
 
   #segmentNeeded({ position, log }: Pick<State, 'position' | 'log'>): number {
@@ -420,6 +491,14 @@ export class GenerationStore implements GenerationFolder {
       [records, bytes, index] = [[], 0, index + records.length];
     }
     this.#log = { ...log, runs: [...runs, ...kept] };
+  }
+
+  /** In a frame. */
+  #keyOf(row: Key): Key {
+    const { data, head, applied } = this.#rows;
+    if (row.startsWith(data)) return row.slice(data.length);
+    assert(row === head || row === applied, 'the embedded store has no index rows');
+    return row === head ? HEAD : APPLIED;
   }
 
   #tableOf(key: Key): BufferedTable {
@@ -483,11 +562,24 @@ export function pathOf(generation: number): string {
   return `${GENERATIONS_FOLDER}/${generation}`;
 }
 
+/** Links a file of `folder` into the folder `to`. */
+export async function linkFile(
+  { volume, path }: GenerationFolder,
+  name: string,
+  to: string,
+): Promise<FileSource> {
+  const link = `${to}/${name}`;
+  await volume.link(`${path}/${name}`, link);
+  const file = await volume.open(link);
+  if (file === undefined) throw new Fault(`the storage file ${link} is missing`);
+  return { name, link, bytes: await file.size().finally(() => file.close()) };
+}
+
 /** A row of the table `own`. No Merkle index covers that table, so only this shows that it went back to an older state. */
 function checkpointMark(number: number): Key {
   return MARKS + number;
 }
 
-function unlessNoRoom(error: unknown): void {
+export function unlessNoRoom(error: unknown): void {
   if (!(error instanceof NoRoom)) throw error;
 }

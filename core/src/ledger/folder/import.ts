@@ -2,12 +2,10 @@
  * Makes a staged generation of the files of a primary's checkpoint. It gets a WAL and a table of `own/` of its own, both empty.
  * Until it is adopted it is not the current generation, so a start after a crash deletes it.
  */
-import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import { inTurns, paceOf } from '../../base/pace.ts';
-import { Fault } from '../../base/refusal.ts';
 import type { GenerationFolders, Volume } from '../../storage/volume.ts';
-import { type Content, Draft } from '../content.ts';
+import type { Content } from '../content.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
 import { FEATURE_FOLDERS, type Features, featuresAfter } from '../features.ts';
 import { bytesOf, type Checkpoint, type FileImport } from '../file-copy.ts';
@@ -15,34 +13,25 @@ import type { Generations } from '../generations.ts';
 import { Journal } from '../journal.ts';
 import { Divergence, type Ledger } from '../ledger.ts';
 import { isConsistent } from '../pages/directory-check.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
 import { type PagedClass, type PagedIndex, triesOf } from '../pages/paged-index.ts';
 import { settle } from '../repair.ts';
 import { pagesOf, type ReplicatedClass } from '../scan.ts';
 import { type CopyPlan, planOf, receivedPagesName } from './checkpoint-files.ts';
-import { FileReceiver } from './file-receiver.ts';
+import { FileReceiver, needRoom } from './file-receiver.ts';
 import { pathOf } from './generation-store.ts';
-
-const MIB: number = 1024 * 1024;
 
 export type ImportDeps = {
   /** Of the current generation. */
-  readonly journal: Journal;
-  readonly generations: Generations;
-  readonly ledgerOver: (staged: Journal) => Ledger;
+  readonly journal: Journal<IndexPages>;
+  readonly generations: Generations<IndexPages>;
+  readonly ledgerOver: (staged: Journal<IndexPages>) => Ledger;
 };
 
 export async function importFiles(deps: ImportDeps, checkpoint: Checkpoint): Promise<FileImport> {
-  const { engine, content } = deps.journal;
-  const { folders } = engine;
-  assert(folders !== undefined, 'only the embedded store has files');
-  const current = folders.of(content.rows.generation);
-  const bytes = bytesOf(checkpoint);
-  if (!(await current.hasRoom(bytes))) {
-    throw new Fault(
-      `the primary's files need ${Math.ceil(bytes / MIB)} MiB, and the disk of ${current.volume.location} does not have that much free above its reserve`,
-    );
-  }
-  const files = new FolderImport(deps, folders, current.volume, checkpoint);
+  const { folders } = deps.journal.index;
+  await needRoom(folders, "the primary's", bytesOf(checkpoint));
+  const files = new FolderImport(deps, folders, folders.volume, checkpoint);
   await files.begin();
   return files;
 }
@@ -53,7 +42,7 @@ class FolderImport implements FileImport {
   readonly #volume: Volume;
   readonly #checkpoint: Checkpoint;
   readonly #plan: CopyPlan;
-  readonly #empty: Content;
+  readonly #empty: Content<'memory'>;
   readonly #receiver: FileReceiver;
   /** Open from the middle of `finish` on. */
   #pages: PagedIndex | undefined;
@@ -84,12 +73,11 @@ class FolderImport implements FileImport {
 
   async finish(): Promise<Ledger> {
     const { journal: current, generations, ledgerOver } = this.#deps;
-    const { engine, fence, env, sha256 } = current;
+    const { engine, fence, env } = current;
     await this.#receiver.finish();
     await this.#folders.openReceived(this.#generation);
-    const content = await current.exclusive(() => generations.create(this.#empty));
-    const { pages } = content;
-    assert(pages !== undefined, 'a generation in a folder has pages');
+    const { content, index } = await current.exclusive(() => generations.create(this.#empty));
+    const { pages } = index;
     this.#pages = pages;
     const classes = {
       shared: await this.#indexOf('shared', pages),
@@ -97,9 +85,9 @@ class FolderImport implements FileImport {
     };
     await pages.install(classes, paceOf(env));
     const received = { ...content, ...triesOf(classes), ...(await this.#stateIn(content)), repairing: true };
-    const staged = new Journal(engine, fence, env, received);
+    const staged = new Journal(engine, fence, env, { content: received, index });
     await staged.exclusive(async () => {
-      await staged.write(new Draft(received, sha256));
+      await staged.write(staged.draft());
       await settle(staged, this.#checkpoint.head);
     });
     return ledgerOver(staged);

@@ -5,13 +5,18 @@
  *
  * An empty frame ends a segment. Frames are synced one by one, so only the last can be torn: damage before a whole frame is
  * a loss of commits, and a start that has to replay them refuses it.
+ *
+ * A member of a Raft cluster has its commits in the commit log too, so it defers the sync. Then any frame behind the sync mark
+ * can be torn, and a start cuts the WAL at the first. A segment is always synced before the next one begins.
  */
 import { assert } from '../../base/assert.ts';
 import { brief } from '../../base/brief.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import { Mutex } from '../../base/mutex.ts';
 import { Fault } from '../../base/refusal.ts';
 import { NoRoom } from '../../storage/engine.ts';
-import { LOST_FILE_ADVICE, type Volume, type VolumeFile, type WalPosition } from '../../storage/volume.ts';
+import { LostFile, type Volume, type VolumeFile, type WalPosition } from '../../storage/volume.ts';
+import { SyncMark } from './sync-mark.ts';
 
 export type StoredFrame = { readonly position: WalPosition; readonly payload: Bytes; readonly end: number };
 
@@ -34,6 +39,10 @@ export class Segments {
   /** Whether a part of a refused frame may still lie behind `#end`. */
   #isTorn = false;
   #droppedBytes = 0;
+  /** Present while syncs are deferred. */
+  #mark: SyncMark | undefined;
+  readonly #syncs = new Mutex();
+  #failure: Fault | undefined;
 
   private constructor(volume: Volume, folder: string, oldest: number, end: WalPosition) {
     this.#volume = volume;
@@ -48,11 +57,13 @@ export class Segments {
     folder: string,
     from: WalPosition,
     redo: (frame: StoredFrame) => Promise<void>,
+    mark?: SyncMark,
   ): Promise<Segments> {
     const numbers = await numbersIn(volume, folder);
     let oldest = from.segment;
     while (numbers.includes(oldest - 1)) oldest -= 1;
     const segments = new Segments(volume, folder, oldest, from);
+    segments.#mark = mark;
     // A crash may have kept the removal of a later segment, and lost that of an earlier one.
     for (const stray of numbers) if (stray < oldest) await volume.remove(segments.#pathOf(stray));
     for await (const frame of segments.#frames(from)) {
@@ -60,11 +71,24 @@ export class Segments {
       segments.#end = behind(frame);
     }
     if (numbers.some((number) => number > segments.#end.segment)) throw segments.#damaged(segments.#end);
+    if (mark?.position && isBefore(segments.#end, mark.position)) throw segments.#damaged(segments.#end);
     // The last process may have only written the frame that ends a segment.
     if (segments.#end.offset === 0 && segments.#end.segment > from.segment)
       await segments.#sync(segments.#end.segment - 1);
     await segments.#cutTornFrame();
     return segments;
+  }
+
+  /** The same with deferred syncs. The caller replays the commits afterwards, when they are known to be durable. */
+  static async openDeferred(volume: Volume, folder: string, from: WalPosition): Promise<Segments> {
+    const mark = new SyncMark(volume, folder);
+    try {
+      await mark.read();
+      return await Segments.open(volume, folder, from, async () => undefined, mark);
+    } catch (error) {
+      await mark.close();
+      throw error;
+    }
   }
 
   /**
@@ -101,11 +125,12 @@ export class Segments {
     return this.#oldest;
   }
 
-  /** `frame` begins with FRAME_HEADER_BYTES of room. Gives its position once it is durable. After NoRoom nothing of it is stored. */
+  /** `frame` begins with FRAME_HEADER_BYTES of room. Gives its position. After NoRoom nothing of it is stored. */
   async append(frame: Bytes): Promise<WalPosition> {
+    if (this.#mark !== undefined && this.#mark.position === undefined) await this.sync();
     if (this.#end.offset >= this.#volume.segmentBytes) await this.rotate();
     const position = this.#end;
-    await this.#write(frame);
+    await this.#write(frame, this.#mark !== undefined);
     this.#end = { segment: position.segment, offset: position.offset + frame.length };
     return position;
   }
@@ -113,12 +138,50 @@ export class Segments {
   /** The next frame begins a segment. */
   async rotate(): Promise<void> {
     if (this.#end.offset === 0) return;
-    await this.#write(brief(FRAME_HEADER_BYTES));
+    await this.#write(brief(FRAME_HEADER_BYTES), false);
     this.#end = { segment: this.#end.segment + 1, offset: 0 };
-    await this.close();
+    await this.#closeFile();
   }
 
-  /** The commits from `from` on that were durable at the call. Fault at damage, and at a segment that was removed. */
+  /** Defers the syncs once `commit` has made the store a member's. No frame may be appended meanwhile. */
+  async deferAfter(commit: () => Promise<void>): Promise<void> {
+    const mark = new SyncMark(this.#volume, this.#folder);
+    try {
+      await mark.write(this.#end);
+      await commit();
+    } catch (error) {
+      await mark.close();
+      throw error;
+    }
+    this.#mark = mark;
+  }
+
+  /** As `GenerationFolder.sync`. Frames may be appended meanwhile. */
+  async sync(): Promise<void> {
+    const [mark, wanted] = [this.#mark, this.#end];
+    const isDone = () => mark?.position !== undefined && !isBefore(mark.position, wanted);
+    if (mark === undefined || isDone()) return;
+    await this.#syncs.run(async () => {
+      if (isDone()) return;
+      const end = this.#end;
+      await this.#syncDeferred(this.#file);
+      await mark.write(end);
+    });
+  }
+
+  /** Throws when no frame can be appended any more. */
+  checkWritable(): void {
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** The files with the frames before `end`. Only the last has a size, since the others no longer change. */
+  async filesBefore(end: WalPosition): Promise<readonly { name: string; bytes?: number }[]> {
+    const ended = (await numbersIn(this.#volume, this.#folder)).filter((number) => number < end.segment);
+    const last = end.offset > 0 ? [{ name: nameOf(end.segment), bytes: end.offset }] : [];
+    return [...ended.map((number) => ({ name: nameOf(number) })), ...last];
+  }
+
+  /** The commits from `from` on that were appended before the call. Fault at damage, and at a segment that was removed. */
   async *since(from: WalPosition): AsyncGenerator<StoredFrame> {
     const until = this.#end;
     let reached = from;
@@ -148,13 +211,22 @@ export class Segments {
     while (this.#oldest < segment) await this.#volume.remove(this.#pathOf(this.#oldest++));
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    return this.#syncs.run(async () => {
+      this.#failure ??= new Fault('the storage is closed');
+      await this.#closeFile();
+      await this.#mark?.close();
+    });
+  }
+
+  async #closeFile(): Promise<void> {
     const file = this.#file;
     this.#file = undefined;
     await file?.close();
   }
 
-  async #write(frame: Bytes): Promise<void> {
+  async #write(frame: Bytes, isDeferred: boolean): Promise<void> {
+    this.checkWritable();
     const { segment, offset } = this.#end;
     const header = new DataView(frame.buffer, frame.byteOffset, FRAME_HEADER_BYTES);
     header.setUint32(0, frame.length - FRAME_HEADER_BYTES);
@@ -172,6 +244,8 @@ export class Segments {
       this.#isTorn = true;
       await file.write(offset, frame);
       this.#isTorn = false;
+      if (isDeferred) return;
+      if (this.#mark !== undefined) return await this.#syncs.run(() => this.#syncDeferred(file));
       if (end > this.#size) await this.#writeAhead(file, end, frame.length);
       await file.sync();
     } catch (error) {
@@ -183,6 +257,19 @@ export class Segments {
       });
       throw error;
     }
+  }
+
+  /** The kernel may drop the pages of a sync that failed, and reports that once. Their commits cannot be refused any more. */
+  async #syncDeferred(file: VolumeFile | undefined): Promise<void> {
+    this.checkWritable();
+    await file?.sync().catch((error: unknown) => {
+      const why = error instanceof NoRoom ? error.why : String(error);
+      this.#failure =
+        error instanceof Fault
+          ? error
+          : new Fault(`writing the storage failed, restart is needed: ${why}`, error);
+      throw this.#failure;
+    });
   }
 
   async #writeAhead(file: VolumeFile, end: number, frameBytes: number): Promise<void> {
@@ -200,7 +287,7 @@ export class Segments {
   async #cut(file: VolumeFile): Promise<void> {
     await file.truncate(this.#end.offset);
     this.#size = this.#end.offset;
-    await file.sync();
+    await (this.#mark === undefined ? file.sync() : this.#syncs.run(() => this.#syncDeferred(file)));
     this.#isTorn = false;
   }
 
@@ -216,12 +303,14 @@ export class Segments {
     if (file === undefined && offset === 0) return;
     this.#file = file;
     try {
-      if (file === undefined)
-        throw new Fault(`the storage file ${this.#pathOf(segment)} is missing: ${LOST_FILE_ADVICE}`);
+      if (file === undefined) throw new LostFile(`the storage file ${this.#pathOf(segment)} is missing`);
       const size = await file.size();
       if (size < offset) throw this.#damaged(this.#end);
+      if (this.#mark?.position !== undefined) return await this.#cut(file);
       const rest = await file.read(offset, size - offset);
       this.#droppedBytes = rest.findLastIndex((byte) => byte !== 0) + 1;
+      // Without its mark, a member cannot tell whether the tables have that commit.
+      if (this.#mark !== undefined && this.#droppedBytes > 0) throw this.#damaged(this.#end);
       // No header is all zeros.
       for (let at = this.#droppedBytes - 1; at > 0; at--) {
         if (uint32At(rest, at) <= rest.length && this.#payloadAt(rest, at, offset + at))
@@ -297,14 +386,18 @@ export class Segments {
   }
 
   #pathOf(segment: number): string {
-    return `${this.#folder}/wal-${String(segment).padStart(8, '0')}`;
+    return `${this.#folder}/${nameOf(segment)}`;
   }
 
   #damaged({ segment, offset }: WalPosition): Fault {
-    return new Fault(
-      `the storage file ${this.#pathOf(segment)} is damaged at byte ${offset}, before intact commits: ${LOST_FILE_ADVICE}`,
+    return new LostFile(
+      `the storage file ${this.#pathOf(segment)} is damaged at byte ${offset}, before intact commits`,
     );
   }
+}
+
+function nameOf(segment: number): string {
+  return `wal-${String(segment).padStart(8, '0')}`;
 }
 
 async function numbersIn(volume: Volume, folder: string): Promise<readonly number[]> {

@@ -13,6 +13,7 @@ import { Generations } from '../generations.ts';
 import { Journal } from '../journal.ts';
 import { Divergence, type EncodedRecord, type LogRecord } from '../ledger.ts';
 import { openLedger } from '../open.ts';
+import { PagedLayout } from '../pages/paged-layout.ts';
 import { decodeRecord, encodeRecord } from '../record.ts';
 import { dice, open, valueAt, write } from '../testing/world.ts';
 import { durableIndex } from './durable-index.ts';
@@ -228,7 +229,7 @@ test('a full inbox takes more only as it is applied', async () => {
       engine,
       fence,
       env,
-      (await new Generations(engine, fence, env).open()).content,
+      await new Generations(new PagedLayout(engine), fence, env).open(),
     );
     const inbox = new FileInbox(journal, engine.folders, () => assert.fail('no page is damaged'), limits);
     const unapplied: number[] = [];

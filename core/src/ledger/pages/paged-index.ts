@@ -194,6 +194,7 @@ export class PagedIndex {
       local: described(classes.local),
     };
     const parts = REPLICATED_CLASSES.map((keyClass) => classes[keyClass].pages.directory.bytes);
+    await this.#folder.sync();
     await writeChecked(this.#folder.volume, this.#pathOf('index'), document, parts, pace);
     for (const keyClass of REPLICATED_CLASSES) this.#unused.delete(classes[keyClass].file);
     this.#changes -= this.#changesBefore;

@@ -1,4 +1,4 @@
-/** Nodes with Raft storage in one process: the real life cycle and embedded store, over machines and a consensus in memory. */
+/** Nodes with Raft storage in one process: the real life cycle, embedded store and replica, over machines and a consensus in memory. */
 import assert from 'node:assert/strict';
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -12,19 +12,23 @@ import { MemoryLeases } from '../../ha/testing/memory-leases.ts';
 import { MemoryRaft } from '../../ha/testing/memory-raft.ts';
 import { HANDLERS } from '../../handlers.ts';
 import { openFolderEngine } from '../../ledger/folder/testing/store.ts';
-import { followLedger } from '../../ledger/open.ts';
+import { Replica } from '../../ledger/replica/replica.ts';
+import { MemoryLog } from '../../ledger/replica/testing/memory-log.ts';
+import { MemoryMembers } from '../../ledger/replica/testing/memory-peers.ts';
 import type { Json } from '../../logical/request.ts';
 import type { UnwrapAtPrimary } from '../../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../../replication/link/network.ts';
 import type { SealSettings } from '../../seal/key-wrapper.ts';
-import type { StorageEngine, Write } from '../../storage/engine.ts';
-import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
+import type { Entry, StorageEngine, WrapperOf } from '../../storage/engine.ts';
+import { type MemoryDisk, memoryEngine } from '../../storage/memory.ts';
 import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import { type Answered, Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { configOf } from '../../testing/stage.ts';
 import { SimulatedWorkers } from '../../testing/workers.ts';
-import type { ApiReply, ApiRequest, Member, RaftHost } from '../host.ts';
+import type { ApiReply, ApiRequest, Member, OldRows, RaftHost } from '../host.ts';
 import { createRaftNode } from '../raft-node.ts';
+import { cleanUp } from '../upgrade/cleanup.ts';
+import { Upgrade } from '../upgrade/upgrade.ts';
 
 const NO_TLS = {
   ...{ serverName: '', caCert: '', clientCert: '', clientKey: '' },
@@ -42,7 +46,14 @@ const SAME_CERTIFICATES: Env['crypto'] = {
   createLeaf: async () => leaf,
 };
 
-type Consensus = { readonly disk: MemoryDisk; readonly leases: MemoryLeases; readonly raft: MemoryRaft };
+type Consensus = {
+  readonly log: MemoryLog;
+  readonly members: MemoryMembers;
+  readonly leases: MemoryLeases;
+  readonly raft: MemoryRaft;
+  /** In a cluster of 0.2.0. */
+  rows?: { readonly disk: MemoryDisk; isRaised: boolean };
+};
 
 /** What a node keeps across restarts, and what a test may change about it. */
 export class Machine {
@@ -52,16 +63,17 @@ export class Machine {
   retryJoin: readonly string[] = [];
   seals: SealSettings | undefined;
   hasEtcd = true;
-  clusterBytesMax: number = Number.POSITIVE_INFINITY;
-  freeBytes: number = Number.POSITIVE_INFINITY;
+  hasRoom = true;
   /** Whether its member reaches the others. */
   hasQuorum = true;
   /** Runs before each call that needs the quorum. */
   onMemberCall: () => void = () => undefined;
+  /** Runs at each call of a copy that it takes. */
+  onCopyCall: () => void | Promise<void> = () => undefined;
   /** Runs after each durable change. */
   onStep: (step: string) => void | Promise<void> = () => undefined;
-  /** What its member stores of a commit. */
-  stored: (writes: readonly Write[]) => readonly Write[] = (writes) => writes;
+  /** What its member reads of the rows of 0.2.0. */
+  scanned: (page: readonly Entry[]) => readonly Entry[] = (page) => page;
   /** Tells its running member that it was removed. */
   remove: () => void = () => undefined;
 }
@@ -123,7 +135,7 @@ export class RaftNodes extends SeveralNodes {
         handlers: HANDLERS,
         workers: node.workers?.pool,
         seals: seals && (() => seals),
-        config: { ...configOf(name), haEnabled: true, storageType: 'raft' },
+        config: { ...configOf(name), haEnabled: true, storageType: 'raft', version: '0.3.0' },
         network: network?.(`${name}.test:8201`) ?? {
           connect: nobody,
           listen: async () => ({ close: async () => undefined }),
@@ -162,6 +174,7 @@ export class RaftNodes extends SeveralNodes {
   /** Ends a node as kill -9 does. */
   kill(node: Node): void {
     node.pause();
+    this.machine(node.name).member?.members.isolated.add(node.name);
     if (this.nodes.includes(node)) this.nodes.splice(this.nodes.indexOf(node), 1);
   }
 
@@ -188,15 +201,16 @@ export class RaftNodes extends SeveralNodes {
     await this.until('the time has passed', () => this.env.clock.monotonic() >= end);
   }
 
-  /** Every test ends as a new node would begin: from the stored rows alone, which must need no repair. */
-  override async close(): Promise<void> {
-    const members = new Set(this.nodes.flatMap(({ name }) => this.machine(name).member ?? []));
-    await super.close();
-    for (const { disk } of members) {
-      const ledger = await followLedger(memoryEngine('raft', disk), this.env);
-      assert.equal(ledger.seen().staleIndex, false, 'the stored Merkle index does not match the data');
-      await ledger.close();
-    }
+  newConsensus(voters: readonly RaftCandidate[]): Consensus {
+    const leases = new MemoryLeases(this.env.clock);
+    const consensus = {
+      log: new MemoryLog(),
+      members: new MemoryMembers(),
+      leases,
+      raft: new MemoryRaft(...voters),
+    };
+    this.#clusters.push(consensus);
+    return consensus;
   }
 
   async #step<T>(node: Node, step: string, change: () => T | Promise<T>): Promise<T> {
@@ -205,7 +219,11 @@ export class RaftNodes extends SeveralNodes {
     return result;
   }
 
-  #engineOf(node: Node, inner: StorageEngine, kind: 'embedded' | 'member'): StorageEngine {
+  #engineOf<Engine extends StorageEngine>(
+    node: Node,
+    inner: Engine,
+    kind: 'embedded' | 'member',
+  ): WrapperOf<Engine> {
     const machine = this.machine(node.name);
     const reach = () => (kind === 'member' ? withQuorum(machine, inner) : inner);
     return {
@@ -213,12 +231,12 @@ export class RaftNodes extends SeveralNodes {
       limits: inner.limits,
       folders: inner.folders,
       get: node.through(async (key) => reach().get(key)),
-      range: node.through(async (range) => reach().range(range)),
+      range: node.through(async (range) =>
+        kind === 'member' ? machine.scanned(await reach().range(range)) : inner.range(range),
+      ),
       acquire: node.through(async () => reach().acquire()),
-      commit: (writes, fence) =>
-        this.#step(node, `a commit to the ${kind} engine`, () =>
-          reach().commit(kind === 'member' ? machine.stored(writes) : writes, fence),
-        ),
+      commit: (writes, fence, need) =>
+        this.#step(node, `a commit to the ${kind} engine`, () => reach().commit(writes, fence, need)),
       close: async () => undefined,
     };
   }
@@ -233,8 +251,7 @@ export class RaftNodes extends SeveralNodes {
       });
     return {
       hostname: node.name,
-      clusterBytesMax: machine.clusterBytesMax,
-      freeBytes: async () => machine.freeBytes,
+      hasRoom: async () => machine.hasRoom,
       nodeId: () => machine.nodeId,
       saveNodeId: (id) =>
         this.#step(node, 'saving the node ID', () => {
@@ -247,15 +264,12 @@ export class RaftNodes extends SeveralNodes {
         this.#step(node, 'discarding the member', () => {
           machine.member = undefined;
         }),
-      foundCluster: (self) => {
-        const leases = new MemoryLeases(this.env.clock);
-        this.#clusters.push({ disk: new MemoryDisk(), leases, raft: new MemoryRaft(self) });
-        return become('founding the cluster', self, this.#clusters.at(-1));
-      },
+      foundCluster: (self) => become('founding the cluster', self, this.newConsensus([self])),
       joinCluster: (self, grant) => become('starting the member', self, this.#clusters[Number(text(grant))]),
       resumeMember: (self) => become('resuming the member', self, machine.member),
       createClusterNode,
-      compactEmbedded: async () => undefined,
+      startReplica: async (deps) => Replica.start(deps),
+      loadUpgrade: async () => ({ Upgrade, cleanUp }),
       checkTarget: async () => undefined,
       addressesOf: async (target) => (target.kind === 'address' ? [target.address] : []),
       call: node.through((request) => this.intercept(request, (sent) => this.#send(sent))),
@@ -264,20 +278,34 @@ export class RaftNodes extends SeveralNodes {
 
   #memberOf(node: Node, { id }: RaftCandidate, consensus: Consensus): Member {
     const machine = this.machine(node.name);
-    const { disk, leases, raft } = consensus;
+    const { leases, raft, members } = consensus;
+    const log = consensus.log.handle();
+    log.transit = node.through(async (_call, leg) => {
+      assert.notEqual(consensus.rows?.isRaised, false, 'the cluster has no commit log');
+      if (leg === 'request') withQuorum(machine, undefined);
+    });
+    const peers = members.handle(id, raft.voters().includes(id));
+    peers.transit = node.through(async (_id, call) => (call === 'copy' ? machine.onCopyCall() : undefined));
+    members.isolated.delete(id);
     const removal = Promise.withResolvers<void>();
     machine.remove = removal.resolve;
     const leaser = () => withQuorum(machine, leases.of(id));
     return {
       cluster: {
         ...raft.of(id),
+        setVoter: async (other, voter) => {
+          await raft.of(id).setVoter(other, voter);
+          members.votes.set(other, voter);
+        },
         admit: async (candidate) => {
           await this.#step(node, 'the admission', () => raft.of(id).admit(candidate));
           return utf8(String(this.#clusters.indexOf(consensus)));
         },
       },
       removed: removal.promise,
-      engine: this.#engineOf(node, memoryEngine('raft', disk), 'member'),
+      log,
+      peers,
+      oldRows: () => this.#rowsOf(node, consensus),
       leaser: {
         acquire: node.through(async (info) => leaser().acquire(info)),
         holder: node.through(async () => leaser().holder()),
@@ -288,6 +316,31 @@ export class RaftNodes extends SeveralNodes {
       isVoter: () => raft.voters().includes(id),
       setActive: () => undefined,
       close: async () => undefined,
+    };
+  }
+
+  async #rowsOf(node: Node, { rows }: Consensus): Promise<OldRows | undefined> {
+    withQuorum(this.machine(node.name), undefined);
+    if (rows === undefined) return undefined;
+    const inner = memoryEngine('raft', rows.disk);
+    const engine = this.#engineOf(node, inner, 'member');
+    if ((await engine.range({ from: 'g/', to: 'g0', limit: 1 })).length === 0) return undefined;
+    return {
+      engine: {
+        ...engine,
+        acquire: () =>
+          rows.isRaised ? Promise.reject(new Fault('the cluster has a commit log')) : engine.acquire(),
+      },
+      compact: async () => undefined,
+      raise: () =>
+        this.#step(node, 'beginning the log', () => {
+          rows.isRaised = true;
+        }),
+      delete: (from, to) =>
+        this.#step(node, 'deleting rows', async () => {
+          for (const { key } of await inner.range({ from, to, limit: inner.limits.rangeEntriesMax }))
+            rows.disk.rows.delete(key);
+        }),
     };
   }
 

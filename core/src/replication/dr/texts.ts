@@ -29,6 +29,8 @@ export const WARNING = {
     'Damaged entries were found. They are being fetched from the primary again; see the replication status.',
   repair:
     'Damage was found. It is repaired if a connected cluster, the WAL or a backup has an intact copy. Until then sys/health shows storage_damaged.',
+  raftNodes:
+    'Not every Raft node has verified its data; see raft_nodes. A damaged node repairs itself from the others.',
   reindexAdopts:
     'The reindex adopts damaged data. The affected entries are lost on this cluster, and secondaries move their copies to a stranded set.',
   reindex:
@@ -109,7 +111,9 @@ export const TEXT = {
   outdated:
     'that cluster is not the latest primary of this replication set: another one was promoted after it',
   reindexDamaged:
-    'the stored data is damaged, and no intact copy was found: with several Raft nodes, step down, because the other nodes may be intact; otherwise connect a DR secondary, fail over to one, or restore a backup. A reindex with force=true adopts the damage',
+    'the stored data is damaged, and no intact copy was found: connect a DR secondary, fail over to one, or restore a backup. A reindex with force=true adopts the damage',
+  reindexMember:
+    'the data of this node is damaged, and another Raft node may have it intact: wait for the repair, and start or remove the nodes that are down',
   promoteDamaged:
     'the stored data of this secondary is damaged: wait for its repair, choose another secondary, or promote with force=true',
   reindexRuns: 'A reindex is already running; the replication status shows its progress.',

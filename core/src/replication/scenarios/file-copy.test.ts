@@ -195,16 +195,20 @@ for (const side of ['a', 'b'] as const) {
   });
 }
 
-test('a broken connection leaves no files on either side, and the logical copy takes over', async () => {
+test('a broken connection leaves no files on either side, and the logical copy takes over after the third', async () => {
   const { world, a, b, atA, atB, count, begin, verified } = await setUp({ b: SLOW });
   await begin();
   assert.notDeepEqual(atA.paths('generations/exports/'), []);
-  world.network.reset(a.address, b.address);
+  for (const attempt of [1, 2, 3]) {
+    await world.until('files arrive', () => atB.paths(`generations/${attempt + 1}/`).length > 0);
+    assert.deepEqual(['checkpoint-request', 'scan-request'].map(count), [attempt, 0]);
+    world.network.reset(a.address, b.address);
+  }
   await world.until('the logical copy runs', () => count('scan-request') > 0);
-  assert.match(String((await b.status())['last_error']), /the file copy failed/);
+  assert.match(String((await b.status())['last_error']), /the file copy was interrupted/);
   assert.deepEqual([atA.paths('generations/exports/'), atB.paths('generations/2')], [[], []]);
   await verified();
-  assert.equal(count('checkpoint-request'), 1);
+  assert.equal(count('checkpoint-request'), 3);
   await world.close();
 });
 

@@ -27,6 +27,9 @@ export type FileCopyOptions = {
   readonly bytesPerSecond: number;
 };
 
+/** The connection ended, as it does when the primary's active node changes. Another file copy may succeed. */
+export class FileCopyInterrupted extends Fault {}
+
 export class FileCopy {
   readonly #env: Env;
   readonly #options: FileCopyOptions;
@@ -43,7 +46,9 @@ export class FileCopy {
     const { copies, primary } = this.#options;
     let files: FileImport | undefined;
     try {
-      const { checkpoint } = await primary.ask({ kind: 'checkpoint-request', format: copies.format });
+      const { checkpoint } = await primary
+        .ask({ kind: 'checkpoint-request', format: copies.format })
+        .catch(interrupted);
       if (checkpoint === undefined) return undefined;
       files = await copies.import(checkpoint);
       await this.#transfer(checkpoint, files);
@@ -51,6 +56,7 @@ export class FileCopy {
     } catch (error) {
       await files?.discard();
       if (this.#signal.aborted) throw this.#signal.reason;
+      if (error instanceof FileCopyInterrupted) throw error;
       throw new Fault(`the file copy failed, so the logical copy is used: ${messageOf(error)}`, error);
     }
   }
@@ -86,11 +92,16 @@ export class FileCopy {
     const requested = this.#options.primary.ask({ kind: 'piece-request', bytes }).then(({ piece }) => {
       if (piece.length !== bytes) throw new MalformedFrame('a piece differs from the requested size');
       return piece;
-    });
+    }, interrupted);
     // When an earlier piece fails, nobody waits for this one.
     requested.catch(() => undefined);
     return requested;
   }
+}
+
+function interrupted(error: unknown): never {
+  if (error instanceof MalformedFrame) throw error;
+  throw new FileCopyInterrupted(`the file copy was interrupted: ${messageOf(error)}`, error);
 }
 
 function* pieceSizes({ files }: Checkpoint, bytesMax: number): Generator<number> {

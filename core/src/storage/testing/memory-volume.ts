@@ -6,7 +6,7 @@ import { crcOf } from '../../base/crc.ts';
 import { Fault } from '../../base/refusal.ts';
 import { NoRoom, type Write } from '../engine.ts';
 import { entriesIn, MemoryDisk, memoryEngine } from '../memory.ts';
-import type { Table, Volume, VolumeFile } from '../volume.ts';
+import { LostFile, type Table, type Volume, type VolumeFile } from '../volume.ts';
 
 /** Says which of `count` cases happens. */
 export type Choice = (count: number) => number;
@@ -181,16 +181,16 @@ export function memoryVolume(
         for (const all of [disk.files, disk.tables, disk.folders]) all.delete(path);
     },
     async table(path, { create }) {
-      if (create && !disk.tables.has(path)) {
+      const copied = `${path}/${ROWS_FILE}`;
+      if ((create || disk.files.has(copied)) && !disk.tables.has(path)) {
         await grow();
-        const copied = `${path}/${ROWS_FILE}`;
         const rows = decodeRows(disk.files.get(copied)?.durable ?? EMPTY);
         disk.files.delete(copied);
         disk.folders.delete(path);
         disk.tables.set(path, { disk: rows, durable: rows.clone(), unsynced: [] });
       }
       const content = disk.tables.get(path);
-      if (content === undefined) throw new Fault(`the storage folder ${path} is missing`);
+      if (content === undefined) throw new LostFile(`the storage folder ${path} is missing`);
       return tableOf(content);
     },
   };

@@ -12,23 +12,25 @@ import type { SOCKETS } from './sockets.ts';
 export const ALPN = 'holdfast-raft-1';
 const DIAL_MS_MAX = 3000;
 
-export type Channel = keyof typeof SOCKETS | 'status';
+export type Channel = keyof typeof SOCKETS | 'status' | 'copy' | 'lease';
 
 export type Dialled = Remote & { readonly socket: TLSSocket };
 
 export class Dialler {
   readonly material: TlsMaterial;
   readonly #crypto: Crypto;
+  readonly #msMax: number;
   readonly #tls: TlsOptions;
 
-  constructor(crypto: Crypto, material: TlsMaterial) {
+  constructor(crypto: Crypto, material: TlsMaterial, multiplier = 1) {
+    this.#msMax = DIAL_MS_MAX * multiplier;
     this.material = material;
     this.#crypto = crypto;
     this.#tls = { ...clusterTls(material), ALPNProtocols: [ALPN] };
   }
 
   /** A connection to whichever node has a certificate of this cluster's CA. The caller checks the pin. */
-  async dial(address: string, channel: Channel, msMax: number = DIAL_MS_MAX): Promise<Dialled> {
+  async dial(address: string, channel: Channel, msMax: number = this.#msMax): Promise<Dialled> {
     const tls = { ...this.#tls, servername: serverName(channel) };
     let socket: TLSSocket | undefined;
     try {

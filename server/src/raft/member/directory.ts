@@ -1,4 +1,5 @@
 /** The files of a member in `<path>/raft` (docs/formats/raft-directory.md). */
+import { createHash } from 'node:crypto';
 import { chmod, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isObject, messageOf } from '@holdfast/api/values';
@@ -13,6 +14,12 @@ import { asRegistry, type Registry } from './registry.ts';
 const STATE_FILE = 'member.json';
 const DATA_FOLDER = 'etcd';
 const OLD_DATA_FOLDER = 'etcd.old';
+
+/**
+ * The file begins with a second copy of the state behind its SHA-256, which is preferred while it matches. Version 0.2.0 carries
+ * an outdated one along, but writes no space before the colon.
+ */
+const CHECKED_COPY = /^\{"checked" :"([0-9a-f]{64})([^"]*)"/;
 
 /** Version 0.2.0 would not keep a copy isolated, and refuses this format. */
 export const ISOLATED_FORMAT = 2;
@@ -53,9 +60,10 @@ export async function deleteMember(folder: string): Promise<void> {
 }
 
 export function parseState(text: string): MemberState {
+  const [, sum, copy = ''] = CHECKED_COPY.exec(text) ?? [];
   let document: unknown;
   try {
-    document = JSON.parse(text);
+    document = JSON.parse(sum === sumOf(copy) ? Buffer.from(copy, 'base64').toString() : withoutCopy(text));
   } catch {
     // The parser's message quotes the text, which holds private keys.
     throw new Fault('it is not valid JSON');
@@ -63,8 +71,24 @@ export function parseState(text: string): MemberState {
   if (!isObject(document) || (document['format'] !== 1 && document['format'] !== ISOLATED_FORMAT))
     throw new Fault('its format is unknown to this version');
   asRegistry(document['registry']);
+  const { checked: _checked, ...state } = document;
   // Only nodes of the cluster write this format.
-  return document as MemberState;
+  return state as MemberState;
+}
+
+export function stateText(state: MemberState): string {
+  const plain = JSON.stringify(state);
+  const copy = Buffer.from(plain).toString('base64');
+  return `{"checked" :"${sumOf(copy)}${copy}",\n${plain.slice(1)}`;
+}
+
+/** The plain state is on the second line. Damage to the first may have left no valid JSON. */
+function withoutCopy(text: string): string {
+  return text.replace(/^.{100,}?,\n(?="\w+":)/s, '{');
+}
+
+function sumOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
 }
 
 export async function readState(folder: string): Promise<MemberState> {
@@ -85,7 +109,7 @@ export async function writeState(folder: string, state: MemberState): Promise<vo
   const draft = join(folder, `${STATE_FILE}.new`);
   {
     await using file = await open(draft, 'w', 0o600);
-    await file.writeFile(JSON.stringify(state));
+    await file.writeFile(stateText(state));
     await file.sync();
   }
   await rename(draft, join(folder, STATE_FILE));

@@ -9,6 +9,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Env, Signal, Timers } from '@holdfast/core/base/env';
@@ -29,8 +30,12 @@ const STOP_MS_MAX = 1000;
 const WARNING_EVERY_MS = 60_000;
 const WARNINGS_MAX = 100;
 const START_POLL_MS = 25;
-/** The part of the node's memory near which etcd collects garbage more often. Otherwise its heap grows to twice the live data. */
+/** The part of the node's memory near which etcd collects garbage more often. */
 const HEAP_PART = 0.6;
+/** A commit passes through a dozen goroutines in turn. With a spare thread, Go wakes that thread for each of them. */
+const CORES_PER_THREAD = 4;
+/** How far the heap grows beyond the live data between two collections, in percent. */
+const HEAP_GROWTH = 50;
 
 export type Exit = {
   readonly how: string;
@@ -69,7 +74,7 @@ export class EtcdRunner {
     const child = spawn(program, flags, {
       cwd: this.#sockets,
       detached: true,
-      env: { ...etcdEnvironment(), GOMEMLIMIT: String(heapLimitBytes()) },
+      env: { ...etcdEnvironment(), ...goSettings() },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     this.#guard.stdin?.write(`${child.pid ?? ''}\n`);
@@ -159,6 +164,10 @@ export async function endLeftover(folder: string): Promise<void> {
 }
 
 /** Go does not know the memory limit of a container. */
-function heapLimitBytes(): number {
-  return Math.floor(HEAP_PART * memoryBytes());
+function goSettings(): Record<string, string> {
+  return {
+    GOMEMLIMIT: String(Math.floor(HEAP_PART * memoryBytes())),
+    GOGC: String(HEAP_GROWTH),
+    GOMAXPROCS: String(Math.ceil(availableParallelism() / CORES_PER_THREAD)),
+  };
 }

@@ -102,8 +102,9 @@ export class LocalMember {
     if (duty === 'ask-for-member') return this.#askForMember(memberId);
     if (duty === 'start-empty') {
       // A rebuild that fails must not replace the files of the member that was lost first.
-      const isKept =
-        this.#lost !== undefined && (state.data?.served || !(await hasDataAside(options.folder)));
+      const wasDamaged =
+        this.#lost !== undefined || (state.data && self.damagedMember === state.data.memberId);
+      const isKept = wasDamaged && (state.data?.served || !(await hasDataAside(options.folder)));
       if (isKept) await setDataAside(options.folder);
       else await rm(dataFolder(options.folder), { recursive: true, force: true });
       [this.#fatalExits, this.#lost] = [0, undefined];

@@ -1,12 +1,17 @@
 /** Real members, on Debian's etcd and on the bundled one. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { shareOf } from '../../../../tools/campaign.ts';
 import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
+import { etcdCommitLog } from '../log/commit-log.ts';
+import { foundLog } from '../log/format.ts';
+import { MemoryCopy, readFiles } from '../log/testing/copies.ts';
 import { findEtcd } from './find-etcd.ts';
 import { openStoppedMember } from './offline.ts';
+import { ENTRY_BYTES } from './padding.ts';
 import { eventually, form, isRecovered, testNodes } from './testing/nodes.ts';
 
 const [debian, bundled] = await Promise.all([
@@ -34,6 +39,32 @@ describe('Raft members', { concurrency: 2 }, () => {
         await eventually(() => b.leads());
       });
 
+      await t.test('a large commit reaches the others, and its entries are padded', async () => {
+        const commit = randomBytes(1000 * ENTRY_BYTES);
+        await foundLog(b.member.client);
+        const log = etcdCommitLog(b.member.client);
+        await log.append(1, commit, await log.takeOver(), 'ordinary');
+        await eventually(async () => (await c.member.client.status('c')).raftAppliedIndex > 700);
+        assert.deepEqual((await etcdCommitLog(c.member.client).read(1, 0, 'latest')).commits, [commit]);
+      });
+
+      await t.test('a node sends four copies at once, until its store is closed', async () => {
+        const files = [randomBytes(100_000)];
+        const exports: MemoryCopy[] = [];
+        const exportCopy = async () => {
+          const copy = new MemoryCopy(files);
+          exports.push(copy);
+          return copy;
+        };
+        const open = () => c.member.replicaPeers.openCopy('a', undefined, t.signal);
+        a.member.replicaPeers.serve({ status: () => undefined, exportCopy });
+        for (let i = 0; i < 4; i++) assert.deepEqual(await readFiles(await open()), files);
+        await assert.rejects(open(), /4 copies already/);
+        a.member.replicaPeers.serve(undefined);
+        await eventually(() => exports.every(({ isReleased }) => isReleased));
+        await assert.rejects(open(), /store is not open/);
+      });
+
       await t.test('a killed etcd is restarted', async () => {
         process.kill(c.etcdPid, 'SIGKILL');
         await eventually(() => c.logged(/etcd exited/));
@@ -51,6 +82,22 @@ describe('Raft members', { concurrency: 2 }, () => {
         await c.resume();
         await eventually(() => existsSync(join(c.folder, 'etcd.old/member/wal')));
         await a.sees('a:voter b:voter c:voter');
+      });
+
+      await t.test('a member with one flipped bit in its database is found, and rebuilt', async () => {
+        await c.stop();
+        rmSync(join(c.folder, 'etcd.old'), { recursive: true });
+        const path = join(c.folder, 'etcd/member/snap/db');
+        // In the registry, where the other nodes would take it for a recovery.
+        writeFileSync(
+          path,
+          readFileSync(path, 'latin1').replaceAll('"generation":0', '"generation":1'),
+          'latin1',
+        );
+        await c.resume();
+        await eventually(() => existsSync(join(c.folder, 'etcd.old/member/wal')));
+        await a.sees('a:voter b:voter c:voter');
+        assert.doesNotMatch(readFileSync(join(c.folder, 'member.json'), 'utf8'), /"generation":1/);
       });
 
       await t.test('all nodes move to other addresses at once', async () => {

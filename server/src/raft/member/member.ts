@@ -26,7 +26,7 @@ import { type RecoveryRequest, readRecoveryRequest } from './recovery.ts';
 import { firstRegistry, nodeWithPin, withNode } from './registry.ts';
 import { RunningMember } from './running-member.ts';
 import { createSocketFolder, removeSocketFolders } from './sockets.ts';
-import { versionProblem } from './versions.ts';
+import { unsafePatchWarning, versionProblem } from './versions.ts';
 import { logEnd } from './wal.ts';
 
 export type { MemberOptions, RaftMember };
@@ -116,8 +116,8 @@ async function formatOf(folder: string): Promise<MemberState['format']> {
   return (await isIsolated(folder)) ? ISOLATED_FORMAT : 1;
 }
 
-function diallerOf({ env }: MemberOptions, credentials: Credentials): Dialler {
-  return new Dialler(env.crypto, newInstance(credentials));
+function diallerOf({ env, performanceMultiplier }: MemberOptions, credentials: Credentials): Dialler {
+  return new Dialler(env.crypto, newInstance(credentials), performanceMultiplier);
 }
 
 async function claim(folder: string): Promise<void> {
@@ -133,6 +133,8 @@ async function started(
   request?: RecoveryRequest,
 ): Promise<RaftMember> {
   const env = { ...options.env, log: options.env.log.named('storage.raft') };
+  const warning = unsafePatchWarning(options.etcd.version);
+  if (warning !== undefined) env.log.write('warn', warning, { path: options.etcd.path });
   await removeSocketFolders(options.folder);
   const member = new RunningMember(
     { ...options, env },

@@ -4,6 +4,7 @@ import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/ha/raft';
 import type { MemberState } from './directory.ts';
 import { newCredentials, ownPin } from './identity.ts';
+import type { LogCheck } from './log-check.ts';
 import type { MemberOptions } from './options.ts';
 import type { Peers } from './peers.ts';
 import {
@@ -11,6 +12,7 @@ import {
   type Live,
   nodeWithId,
   type Registry,
+  type Stores,
   votes,
   withLeaving,
   withNode,
@@ -31,6 +33,8 @@ type Parts = {
   readonly roster: Roster;
   readonly store: RegistryStore;
   readonly peers: Peers;
+  readonly logCheck: LogCheck;
+  stores(): Stores;
   report(): Promise<Report>;
 };
 
@@ -47,18 +51,21 @@ export class Membership implements RaftCluster {
 
   /** Works without a quorum: the exchange with the other nodes also brings the newest registry. */
   async servers(): Promise<readonly RaftServer[]> {
-    const { roster, peers, report } = this.#parts;
+    const { roster, peers, report, logCheck } = this.#parts;
     const [own] = await Promise.all([report(), peers.refresh()]);
     const reports = new Map(peers.reports).set(roster.pin, own);
+    const hasStores = this.#parts.stores() !== undefined;
     return roster.registry.nodes
       .filter(({ leaving }) => !leaving)
       .map((node) => {
-        const { pin, leaving: _leaving, serial: _serial, member, ...server } = node;
+        const { pin, leaving: _leaving, serial: _serial, damagedMember: _damaged, member, ...server } = node;
         return {
           ...server,
           voter: votes(node),
           hasMember: member !== undefined,
           raft: reports.get(pin)?.raft,
+          store: hasStores ? (reports.get(pin)?.store ?? 'unknown') : undefined,
+          isLogDamaged: logCheck.differs(node),
         };
       });
   }
@@ -72,8 +79,11 @@ export class Membership implements RaftCluster {
       ({ id, address }) => id === candidate.id || address === candidate.address,
     );
     await Promise.all(rivals.map((rival) => peers.ask(rival.pin)));
+    if (rivals.length > 0) await peers.refresh();
     this.#admittedAt.set(pin, clock.monotonic());
-    await this.#update((registry) => admitted(registry, candidate, pin, peers.live, this.#starting()));
+    await this.#update((registry) =>
+      admitted(registry, candidate, pin, peers.live, this.#starting(), this.#parts.stores()),
+    );
     log.write('info', 'added node to the Raft configuration', {
       node_id: candidate.id,
       address: candidate.address,
@@ -90,7 +100,7 @@ export class Membership implements RaftCluster {
   async setVoter(id: string, voter: boolean): Promise<void> {
     const { peers } = this.#parts;
     if (!voter) await peers.refresh();
-    await this.#update((registry) => withVote(registry, id, voter, peers.live));
+    await this.#update((registry) => withVote(registry, id, voter, peers.live, this.#parts.stores()));
   }
 
   async setNonVoter(id: string, nonVoter: boolean): Promise<void> {
@@ -101,7 +111,9 @@ export class Membership implements RaftCluster {
     const { options, roster, peers } = this.#parts;
     const isListed = (registry: Registry) => registry.nodes.some((node) => node.id === id);
     await peers.refresh();
-    await this.#update((registry) => (isListed(registry) ? withLeaving(registry, id, peers.live) : registry));
+    await this.#update((registry) =>
+      isListed(registry) ? withLeaving(registry, id, peers.live, this.#parts.stores()) : registry,
+    );
     options.env.log.write('info', 'removing node from the Raft configuration', { node_id: id });
     // This node has to answer the request while it is still part of the cluster.
     if (id === this.nodeId) return;

@@ -16,10 +16,7 @@ const COPY_FOLDER = 'etcd.offline';
 
 export type StoppedMember = { readonly client: EtcdClient; close(): Promise<void> };
 
-/**
- * etcd serves nothing without a quorum, so it runs as the only member on a copy of the data, which `close` deletes: the
- * member itself stays as it is, and writes are lost. Rejects with Fault while a server uses the folder.
- */
+/** Rejects with Fault while a server uses the folder. */
 export async function openStoppedMember(
   folder: string,
   env: Pick<Env, 'log' | 'clock' | 'timers'>,
@@ -42,6 +39,19 @@ export async function openStoppedMember(
       { path: folder },
     );
   }
+  return startOnCopy(folder, data.memberId, env, etcd);
+}
+
+/**
+ * etcd serves nothing without a quorum, so it runs as the only member on a copy of the data, which `close` deletes: the
+ * member itself stays as it is, and writes are lost.
+ */
+export async function startOnCopy(
+  folder: string,
+  memberId: string,
+  env: Pick<Env, 'log' | 'clock' | 'timers'>,
+  etcd: EtcdProgram,
+): Promise<StoppedMember> {
   const copy = resolve(folder, COPY_FOLDER);
   const sockets = await createSocketFolder(folder);
   const runner = new EtcdRunner(env, folder, sockets);
@@ -58,7 +68,7 @@ export async function openStoppedMember(
   try {
     await rm(copy, { recursive: true, force: true });
     await cp(dataFolder(folder), copy, { recursive: true, mode: constants.COPYFILE_FICLONE });
-    await commitLog(copy, data.memberId);
+    await commitLog(copy, memberId);
     run = runner.start(
       etcd.path,
       etcdFlags(etcd.version, { mode: 'force', data: copy, peerUrl: 'unix://offline:1', others: [] }),

@@ -1,7 +1,9 @@
 /** What a node needs to take part in a Raft cluster, and what it gets. */
 import type { Env } from '@holdfast/core/base/env';
+import type { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
 import type { RaftCandidate, RaftCluster } from '@holdfast/core/ha/raft';
-import type { Need } from '@holdfast/core/storage/engine';
+import type { Peers } from '@holdfast/core/ledger/replica/peers';
+import type { Need, StorageEngine } from '@holdfast/core/storage/engine';
 import type { ClusterPort } from '../../cluster/port.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import type { EtcdProgram } from './find-etcd.ts';
@@ -10,6 +12,8 @@ export type MemberOptions = {
   readonly env: Env;
   /** `<path>/raft`. Its files are described in docs/formats/raft-directory.md. */
   readonly folder: string;
+  /** The node's embedded store, which a recovery examines. */
+  readonly embedded?: StorageEngine | undefined;
   readonly port: ClusterPort;
   readonly etcd: EtcdProgram;
   readonly self: Omit<RaftCandidate, 'etcdVersion'>;
@@ -23,6 +27,14 @@ export interface RaftMember {
   /** Its calls fail while no member with a quorum has started: etcd serves nothing until it has seen one. */
   readonly client: EtcdClient;
   readonly cluster: RaftCluster;
+  /** It answers the other nodes from the start, also while this one is sealed. */
+  readonly leaser: QuorumLeaser;
+  /** As those of `Consensus`. */
+  readonly multiplier: number;
+  whyHandOver(): string | undefined;
+  readonly replicaPeers: Peers;
+  /** `log-check.ts`. */
+  readonly logCheck: { confirm(): Promise<void>; suspect(from?: number): void };
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;
   /** Whether this `node_id`, at this host and port, is this process or one that it has accepted. */

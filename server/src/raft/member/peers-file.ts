@@ -8,12 +8,14 @@ export type Listed = {
   readonly id: string;
   readonly address: string;
   readonly nonVoter: boolean;
+  /** The operator gives up the commits after this one. */
+  readonly acceptLossAfter?: number;
   /** Set where the registry knows the node by another ID. */
   readonly pin?: string;
 };
 
 const EXAMPLE = '[{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]';
-const FIELDS: readonly string[] = ['id', 'address', 'non_voter'];
+const FIELDS: readonly string[] = ['id', 'address', 'non_voter', 'accept_loss_after'];
 
 /** Throws a Fault that names the mistake. */
 export function parsePeers(text: string, ownId: string): readonly Listed[] {
@@ -50,9 +52,13 @@ export function unknownAmong(listed: readonly Listed[], registry: Registry): rea
  * Whether the listed nodes are too few to change the membership through Raft. A single node does not rely on its copy of
  * the registry, which may have missed the last promotion.
  */
-export function needsForce(registry: Registry, listed: readonly Listed[]): boolean {
+export function needsForce(
+  registry: Registry,
+  listed: readonly Listed[],
+  hasLog: (node: NodeRecord) => boolean = () => true,
+): boolean {
   const voters = registry.nodes.filter(votes);
-  const left = voters.filter((node) => entryOf(listed, node) !== undefined);
+  const left = voters.filter((node) => entryOf(listed, node) !== undefined && hasLog(node));
   return listed.length === 1 || left.length < quorumOf(voters.length);
 }
 
@@ -89,7 +95,12 @@ export function withOnlyMember(registry: Registry, pin: string, generation: numb
   if (registry.generation >= generation) return registry;
   const nodes = registry.nodes.map((node) =>
     node.pin === pin && node.member !== undefined
-      ? { ...node, serial: node.member.serial, member: { ...node.member, voter: true } }
+      ? {
+          ...node,
+          serial: node.member.serial,
+          damagedMember: undefined,
+          member: { ...node.member, voter: true },
+        }
       : { ...node, serial: node.serial + 1, member: undefined },
   );
   return { ...registry, generation, nodes };
@@ -108,5 +119,13 @@ function parseEntry(entry: unknown): Listed {
   }
   const nonVoter = typeof given === 'string' ? parseBool(given) : given;
   if (typeof nonVoter !== 'boolean') throw new Fault(`"non_voter" of "${id}" must be true or false`);
-  return { id: id.trim(), address: hostPort[1], nonVoter };
+  const { accept_loss_after: acceptLossAfter } = entry;
+  if (acceptLossAfter !== undefined && typeof acceptLossAfter !== 'number')
+    throw new Fault(`"accept_loss_after" of "${id}" must be the number of a commit`);
+  return {
+    id: id.trim(),
+    address: hostPort[1],
+    nonVoter,
+    ...(acceptLossAfter !== undefined && { acceptLossAfter }),
+  };
 }

@@ -11,6 +11,7 @@ import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import { text } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { StoreStatus } from '@holdfast/core/ha/store-status';
 import type { FrameSocket } from '../../cluster/frame-socket.ts';
 import { splitAddress } from '../../cluster/tls-network.ts';
 import { type Claim, isFork, OBJECTIONS, type Objection, objectionTo } from './claim.ts';
@@ -70,6 +71,7 @@ type Link = {
   warnedAt?: number;
   /** Undefined after a failed exchange. */
   report?: Report | undefined;
+  store?: StoreStatus | undefined;
   problem?: string | undefined;
   refusal?: string | undefined;
 };
@@ -81,12 +83,14 @@ export class Peers {
   readonly #parts: Parts;
   readonly #options: MemberOptions;
   readonly #roster: Roster;
+  readonly #multiplier: number;
   readonly #links = new Map<string, Link>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#options = parts.options;
     this.#roster = parts.roster;
+    this.#multiplier = parts.options.performanceMultiplier ?? 1;
   }
 
   /** Why one of the other nodes does not accept this process. */
@@ -108,6 +112,11 @@ export class Peers {
     return this.#links.get(pin)?.report;
   }
 
+  /** From its last report, also if it has been silent since. */
+  lastStoreOf(pin: string): StoreStatus | undefined {
+    return this.#links.get(pin)?.store;
+  }
+
   /** Whether an accepted process has this `cluster_addr`. */
   hasNodeAt(address: string): boolean {
     return [...this.#links.values()].some((link) => link.address === address);
@@ -124,7 +133,7 @@ export class Peers {
 
   /** Also those that answered a moment ago. */
   get recentlyLive(): Live {
-    const since = this.#options.env.clock.monotonic() - LIVE_MS;
+    const since = this.#options.env.clock.monotonic() - LIVE_MS * this.#multiplier;
     const recent = [...this.#links].filter(
       ([, { answeredAt }]) => answeredAt !== undefined && answeredAt > since,
     );
@@ -179,7 +188,7 @@ export class Peers {
 
   accept(socket: TLSSocket, caller: Remote): void {
     const connection = statusConnection(socket);
-    socket.setTimeout(10 * SILENCE_MS, () => connection.close());
+    socket.setTimeout(10 * SILENCE_MS * this.#multiplier, () => connection.close());
     // The caller reports the failure.
     this.#serve(connection, caller).catch(() => connection.close());
   }
@@ -265,12 +274,13 @@ export class Peers {
   async #converse(session: Session): Promise<Report> {
     const { options, roster, tunnels } = this.#parts;
     const { remote, address } = session;
-    const answer = await answerTo(session.connection, {
+    const question: Question = {
       address: options.self.address,
       edition: editionOf(roster.registry),
       claim: this.#claim(),
       registry: session.edition && this.#newerThan(session.edition),
-    });
+    };
+    const answer = await answerTo(session.connection, question, this.#multiplier);
     if (answer === 'late') {
       tunnels.cut(remote.pin);
       throw new Fault('no answer');
@@ -352,6 +362,7 @@ export class Peers {
     if (link.report === undefined) log.write('info', 'connected to Raft peer', this.#named(pin));
     [link.report, link.problem, link.answeredAt] = [report, undefined, clock.monotonic()];
     link.refusal = undefined;
+    link.store = report.store;
   }
 
   #failed(pin: string, link: Link, error: unknown): void {

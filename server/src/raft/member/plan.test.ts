@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { storeAt } from '@holdfast/core/ha/testing/memory-raft';
 import { withOnlyMember } from './peers-file.ts';
 import { nextStep, progressOf, TRANSFER_AFTER_MS, type View } from './plan.ts';
 import { admitted, peerUrl, type Registry, withLeaving, withNewMember, withVote } from './registry.ts';
@@ -12,6 +13,7 @@ class Cluster {
   leader = 'a';
   ledMs = TRANSFER_AFTER_MS;
   active: string | undefined;
+  stores: View['stores'];
   readonly silent = new Set<string>();
   readonly behind = new Set<string>();
 
@@ -42,10 +44,10 @@ class Cluster {
   settle(): string {
     const changes: string[] = [];
     for (let steps = 0; steps < 100; steps++) {
-      const { registry, members, live, active, ledMs } = this;
+      const { registry, members, live, active, ledMs, stores } = this;
       const serving = registry.nodes.filter(({ pin, member }) => live.has(pin) && member !== undefined);
       const applied = new Map(serving.map(({ pin }) => [pin, this.behind.has(pin) ? 0 : 5000]));
-      const step = nextStep({ registry, members, self: this.leader, live, applied, active, ledMs });
+      const step = nextStep({ registry, members, self: this.leader, live, applied, active, ledMs, stores });
       if (step === undefined) return changes.join(', ');
       if (step.kind === 'record') {
         this.registry = step.registry;
@@ -131,6 +133,21 @@ test('a removal waits while it would cost the quorum', () => {
   assert.equal(cluster.settle(), '');
   cluster.silent.clear();
   assert.equal(cluster.settle(), 'remove c');
+});
+
+test('a promotion waits for the copy, and a removal for a majority of complete stores', () => {
+  const cluster = new Cluster('ab');
+  const stores = new Map([...'ab'].map((pin) => [pin, storeAt(9)]));
+  cluster.stores = stores;
+  cluster.admit('c', true);
+  assert.equal(cluster.settle(), 'add c');
+  stores.set('c', storeAt(9));
+  assert.equal(cluster.settle(), 'promote c');
+  cluster.registry = withLeaving(cluster.registry, 'b', cluster.live, stores);
+  stores.set('c', storeAt(9, { state: 'damaged' }));
+  assert.equal(cluster.settle(), '');
+  stores.set('c', storeAt(9));
+  assert.equal(cluster.settle(), 'remove b');
 });
 
 test('leadership follows the active node once that has caught up, and not right after an election', () => {

@@ -3,14 +3,17 @@
  * write, and follows from the state alone, so the reconciler may crash or move to another node between any two.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { isCurrent, whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
 import type { EtcdMember } from '../../storage/etcd/api.ts';
 import {
+  hasDamagedMember,
   keepsVote,
   type Live,
   type NodeRecord,
   peerUrl,
   quorumOf,
   type Registry,
+  type Stores,
   votes,
   withNode,
   withoutNodes,
@@ -32,6 +35,7 @@ export type View = {
   readonly live: Live;
   /** By pin, for the members that serve. */
   readonly applied: ReadonlyMap<string, number>;
+  readonly stores?: Stores;
   /** The pin of the active node. */
   readonly active: string | undefined;
   /** For how long this member has been the leader. */
@@ -45,7 +49,9 @@ export type Step =
   | { readonly kind: 'remove'; readonly memberId: string };
 
 export function nextStep(view: View): Step | undefined {
-  return record(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view);
+  return (
+    record(view) ?? abdication(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view)
+  );
 }
 
 /**
@@ -105,6 +111,12 @@ function record({ registry, members }: View): Step | undefined {
   return undefined;
 }
 
+/** A leader sends its database to each member that is new or far behind. */
+function abdication(view: View): Step | undefined {
+  const isDamaged = view.registry.nodes.some((node) => node.pin === view.self && hasDamagedMember(node));
+  return isDamaged ? moveTo(successor(view)) : undefined;
+}
+
 function removal(view: View): Step | undefined {
   const { registry, members, self } = view;
   const owner = (id: string) => registry.nodes.find((node) => node.member?.id === id);
@@ -114,13 +126,8 @@ function removal(view: View): Step | undefined {
   });
   for (const { id, isLearner } of unwanted) {
     if (owner(id)?.pin === self) continue;
-    if (
-      isLearner ||
-      hasQuorum(
-        view,
-        voterIds(view).filter((other) => other !== id),
-      )
-    )
+    const rest = voterIds(view).filter((other) => other !== id);
+    if (isLearner || (hasQuorum(view, rest) && hasStoreMajority(view, rest)))
       return { kind: 'remove', memberId: id };
   }
   // A leader that removes itself leaves the cluster without one until an election.
@@ -131,7 +138,11 @@ function promotion(view: View): Step | undefined {
   for (const node of view.registry.nodes) {
     const { member } = node;
     if (member === undefined || member.voter || member.serial !== node.serial || !node.wantsVote) continue;
-    if (hasCaughtUp(view, node) && hasQuorum(view, [...voterIds(view), member.id])) {
+    if (
+      hasCaughtUp(view, node) &&
+      hasCurrentStore(view, node) &&
+      hasQuorum(view, [...voterIds(view), member.id])
+    ) {
       return { kind: 'promote', node, memberId: member.id };
     }
   }
@@ -172,6 +183,17 @@ function moveTo(node: NodeRecord | undefined): Step | undefined {
 function hasCaughtUp({ applied, self }: View, { pin }: NodeRecord): boolean {
   const index = applied.get(pin);
   return index !== undefined && (applied.get(self) ?? 0) - index <= TRAILING_ENTRIES_MAX;
+}
+
+function hasCurrentStore({ stores }: View, { pin }: NodeRecord): boolean {
+  return stores === undefined || isCurrent(stores.get(pin), [...stores.values()]);
+}
+
+function hasStoreMajority({ registry, stores }: View, voters: readonly string[]): boolean {
+  if (stores === undefined) return true;
+  const storeOf = (id: string) =>
+    stores.get(registry.nodes.find(({ member }) => member?.id === id)?.pin ?? '');
+  return whyNoStoreMajority(voters.map(storeOf), [...stores.values()]) === undefined;
 }
 
 function voterIds({ members }: View): readonly string[] {

@@ -14,9 +14,11 @@ type State =
 export class QuorumWatch {
   readonly #env: Pick<Env, 'clock' | 'log' | 'metrics'>;
   readonly #peersFile: string;
+  readonly #patienceMs: number;
   #state: State = { kind: 'quorum' };
 
-  constructor(env: Pick<Env, 'clock' | 'log' | 'metrics'>, peersFile: string) {
+  constructor(env: Pick<Env, 'clock' | 'log' | 'metrics'>, peersFile: string, multiplier = 1) {
+    this.#patienceMs = PATIENCE_MS * multiplier;
     this.#env = env;
     this.#peersFile = peersFile;
   }
@@ -32,7 +34,7 @@ export class QuorumWatch {
     } else if (state.kind === 'quorum') {
       this.#state = { kind: 'leaderless', since: now };
     } else if (
-      state.kind === 'lost' ? now - state.loggedAt >= REMINDER_MS : now - state.since >= PATIENCE_MS
+      state.kind === 'lost' ? now - state.loggedAt >= REMINDER_MS : now - state.since >= this.#patienceMs
     ) {
       this.#state = { kind: 'lost', loggedAt: now };
       const voters = registry.nodes.filter(votes);

@@ -1,10 +1,12 @@
 /**
  * Recovery with `peers.json`. Listed nodes that are a quorum remove the others through Raft. Fewer wait for each other; the
- * one with the most recent log then becomes the only member, and the others replicate from it.
+ * one with the most recent log then becomes the only member, and the others replicate from it. `planRecovery` says
+ * which store continues that log.
  *
  * Invariants
  *   -    From the start, no node that the file does not list is trusted.
  *   -    A recovery changes the registry once, and raises its generation: the file of a node that starts late changes nothing.
+ *   -    Nothing changes while a commit that a survivor knows of would be lost, unless the file accepts that.
  *   -    The file is deleted last, and every step before that can be repeated after a crash.
  */
 import { readFile, rm } from 'node:fs/promises';
@@ -12,8 +14,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import { rfc3339 } from '@holdfast/core/base/time';
+import type { Holdings, RecoveryPlan, Survivor } from '@holdfast/core/ha/recovery-plan';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import { cutLog } from '../log/format.ts';
 import type { Dialler } from './dialler.ts';
 import { dataFolder, exists, type MemberState, peersFile, setDataAside, syncFolder } from './directory.ts';
+import { acceptedPlan, noCopy, storeHoldings, unreadableLog, withLog } from './holdings.ts';
 import { ownPin } from './identity.ts';
 import type { LocalMember } from './local-member.ts';
 import type { MemberOptions } from './options.ts';
@@ -29,7 +36,7 @@ import {
   withListedOnly,
   withOnlyMember,
 } from './peers-file.ts';
-import { nodeWithPin, type Registry } from './registry.ts';
+import { nodeWithPin, type Registry, type Stores, withNode } from './registry.ts';
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
 import type { Report } from './status.ts';
@@ -39,7 +46,16 @@ const POLL_MS = 100;
 const REMINDER_MS = 10_000;
 
 /** What the operator asked for, and what this node has. */
-export type RecoveryRequest = { readonly listed: readonly Listed[]; readonly end: LogEnd };
+export type RecoveryRequest = {
+  readonly listed: readonly Listed[];
+  readonly end: LogEnd;
+  /** The member whose log this node has. */
+  readonly memberId: string | undefined;
+  /** With the log only if this node is listed alone. */
+  readonly holdings: Holdings | undefined;
+};
+
+type Offer = NonNullable<Report['recovery']>;
 
 type Parts = {
   readonly options: MemberOptions;
@@ -48,14 +64,17 @@ type Parts = {
   readonly local: LocalMember;
   readonly peers: Peers;
   readonly dialler: Dialler;
+  readonly client: EtcdClient;
+  stores(): Stores;
 };
 
 /** Undefined without a `peers.json`. Rejects with Fault, before anything has changed, if it cannot be obeyed. */
 export async function readRecoveryRequest(
-  { env, folder, self }: MemberOptions,
+  options: MemberOptions,
   state: MemberState,
   dialler: Dialler,
 ): Promise<RecoveryRequest | undefined> {
+  const { env, folder, self } = options;
   const path = peersFile(folder);
   if (!(await exists(path))) return undefined;
   try {
@@ -76,12 +95,27 @@ export async function readRecoveryRequest(
     }
     // The files of a member that was removed are of no use: etcd never takes its ID back.
     const hasCopy = data !== undefined && node?.member?.id === data.memberId;
-    const end = hasCopy ? await logEnd(dataFolder(folder)) : { term: 0, index: 0 };
-    if (listed.length === 1 && end.index === 0) throw new Fault('this node has no copy of the data');
-    return { listed, end };
+    return await examined(options, listed, hasCopy ? data.memberId : undefined);
   } catch (error) {
     throw new Fault(`cannot recover with ${path}: ${messageOf(error)}`);
   }
+}
+
+async function examined(
+  options: MemberOptions,
+  listed: readonly Listed[],
+  member: string | undefined,
+): Promise<RecoveryRequest> {
+  const { folder, self } = options;
+  const stored = await storeHoldings(options);
+  const failed = (error: unknown) => Promise.reject(stored ? unreadableLog(folder, error) : error);
+  const end = member === undefined ? { term: 0, index: 0 } : await logEnd(dataFolder(folder)).catch(failed);
+  const memberId = end.index > 0 ? member : undefined;
+  if (listed.length > 1) return { listed, end, memberId, holdings: stored };
+  const holdings = stored && (await withLog(stored, options, memberId));
+  if (holdings !== undefined) acceptedPlan([{ id: self.id, end, ...holdings }], listed);
+  else if (memberId === undefined) throw noCopy(listed);
+  return { listed, end, memberId, holdings };
 }
 
 export class Recovery {
@@ -91,6 +125,8 @@ export class Recovery {
   /** That of the registry before this recovery. */
   readonly #generation: number;
   #listed: readonly Listed[];
+  /** Reading the log starts an etcd, so that waits until the log is needed. */
+  #holdings: Offer['holdings'];
   #isDone: boolean;
 
   constructor(parts: Parts, request: RecoveryRequest) {
@@ -98,6 +134,7 @@ export class Recovery {
     this.#parts = parts;
     this.#request = request;
     this.#listed = request.listed;
+    this.#holdings = request.listed.length === 1 ? request.holdings : request.holdings && 'pending';
     this.#ids = request.listed.map(({ id }) => id).sort();
     const { recovery, registry } = roster.state;
     this.#generation =
@@ -114,7 +151,7 @@ export class Recovery {
   }
 
   get report(): Report['recovery'] {
-    return this.#isDone ? undefined : { listed: this.#ids, end: this.#request.end };
+    return this.#isDone ? undefined : this.#offer();
   }
 
   /** Resolves when the listed nodes can have a quorum. Until then etcd must not be started otherwise. */
@@ -127,10 +164,9 @@ export class Recovery {
         this.#listed = await identified(this.#listed, roster.registry, dialler);
         roster.trustOnly(this.#listed);
       }
-      const ends = this.#ends();
-      const missing = this.#ids.filter((id) => !ends.has(id));
-      if (missing.length === 0 && this.#needsForce() && mostRecent(ends) === options.self.id)
-        return this.#force(signal);
+      const offers = this.#offers();
+      const missing = this.#ids.filter((id) => !offers.has(id));
+      if (missing.length === 0 && this.#needsForce() && (await this.#forceIfChosen(offers, signal))) return;
       if (missing.length > 0 && waited % REMINDER_MS === 10 * POLL_MS) {
         log.write(
           'warn',
@@ -147,8 +183,9 @@ export class Recovery {
   }
 
   /** Needs the quorum. */
-  async finish(): Promise<void> {
+  async finish(signal: Signal): Promise<void> {
     const { options, roster, store } = this.#parts;
+    await this.#awaitStore(signal);
     if (!this.#isDone) await store.update((registry) => recovered(registry, this.#listed, this.#generation));
     await roster.save();
     this.#isDone = true;
@@ -180,37 +217,112 @@ export class Recovery {
   #needsForce(): boolean {
     const { self, registry } = this.#parts.roster;
     return (
-      self !== undefined && registry.generation <= this.#generation && needsForce(registry, this.#listed)
+      self !== undefined &&
+      registry.generation <= this.#generation &&
+      needsForce(registry, this.#listed, ({ pin }) => this.#hasLog(pin))
     );
+  }
+
+  /** A survivor with only its store cannot vote. One that has not answered is waited for either way. */
+  #hasLog(pin: string): boolean {
+    const { roster, peers } = this.#parts;
+    if (this.#request.holdings === undefined) return true;
+    const report = pin === roster.pin ? { recovery: this.#offer() } : peers.reportOf(pin);
+    return report !== undefined && report.recovery?.end.index !== 0;
   }
 
   /** Of the nodes that recover with the same list. */
-  #ends(): ReadonlyMap<string, LogEnd> {
+  #offers(): ReadonlyMap<string, Offer> {
     const { options, roster, peers } = this.#parts;
-    const ends = new Map([[options.self.id, this.#request.end]]);
+    const offers = new Map([[options.self.id, this.#offer()]]);
     for (const node of roster.peers) {
       const { id } = entryOf(this.#listed, node) ?? node;
       const recovery = peers.reportOf(node.pin)?.recovery;
-      if (recovery !== undefined && isDeepStrictEqual(recovery.listed, this.#ids)) ends.set(id, recovery.end);
+      if (recovery !== undefined && isDeepStrictEqual(recovery.listed, this.#ids)) offers.set(id, recovery);
     }
-    return ends;
+    return offers;
   }
 
-  async #force(signal: Signal): Promise<void> {
+  #offer(): Offer {
+    return { listed: this.#ids, end: this.#request.end, holdings: this.#holdings };
+  }
+
+  async #forceIfChosen(offers: ReadonlyMap<string, Offer>, signal: Signal): Promise<boolean> {
+    const { options } = this.#parts;
+    let plan: RecoveryPlan | undefined;
+    if ([...offers.values()].some(({ holdings }) => holdings !== undefined)) {
+      if (typeof this.#holdings !== 'object')
+        this.#holdings = await withLog(this.#request.holdings, options, this.#request.memberId);
+      const survivors = [...offers].flatMap(([id, { end, holdings }]): Survivor[] =>
+        typeof holdings === 'object' ? [{ id, end, ...holdings }] : [],
+      );
+      if (survivors.length < offers.size) return false;
+      plan = acceptedPlan(survivors, this.#listed);
+    }
+    const chosen = plan?.leader.id ?? mostRecent(new Map([...offers].map(([id, { end }]) => [id, end])));
+    if (chosen === options.self.id) await this.#force(plan, signal);
+    return chosen === options.self.id;
+  }
+
+  /** There is no plan while the cluster keeps its data in etcd. */
+  async #force(plan: RecoveryPlan | undefined, signal: Signal): Promise<void> {
     const { options, roster, store, local } = this.#parts;
-    const memberId = roster.state.data?.memberId;
-    if (memberId === undefined || this.#request.end.index === 0)
-      throw new Fault('none of the nodes in peers.json has a copy of the data');
+    const kept = plan !== undefined && plan.leader.log === undefined ? undefined : this.#request.memberId;
+    if (kept === undefined && plan === undefined) throw noCopy(this.#listed);
     await local.stop();
-    await commitLog(dataFolder(options.folder), memberId);
-    await local.startAlone('force', signal);
+    await (kept === undefined ? setDataAside(options.folder) : commitLog(dataFolder(options.folder), kept));
+    const id = await local.startAlone(kept === undefined ? 'found' : 'force', signal);
+    if (plan !== undefined) await this.#fitLog(plan, signal);
+    await roster.setData({ memberId: id, served: true });
+    const member = { id, serial: roster.self?.member?.serial ?? 1, voter: true };
     const generation = roster.registry.generation + 1;
     await store.update((registry) =>
-      withListedOnly(withOnlyMember(registry, roster.pin, generation), this.#listed),
+      withListedOnly(
+        withOnlyMember(withNode(registry, roster.pin, { member }), roster.pin, generation),
+        this.#listed,
+      ),
     );
     options.env.log.write('info', 'raft recovery continues from the log of this node', {
       index: this.#request.end.index,
+      ...(plan && { last_commit: plan.last, data_from: plan.source }),
     });
+  }
+
+  /** Leaves only the commits that the chosen store can apply, unless that is all of them. */
+  async #fitLog({ leader: { log }, store, last, known }: RecoveryPlan, signal: Signal): Promise<void> {
+    const { options, client } = this.#parts;
+    if (log?.last === last && log.obstacles.every(({ swapId }) => swapId !== undefined)) return;
+    await cutLog(client, { oldest: store.applied + 1, last }, { signal });
+    const fields = { last_commit: last, last_stored_write: rfc3339(store.time) };
+    if (last < known)
+      options.env.log.write('warn', 'raft recovery has dropped acknowledged writes, as peers.json allows', {
+        ...fields,
+        lost_commits: known - last,
+      });
+    else if (log === undefined)
+      options.env.log.write(
+        'warn',
+        'raft recovery found no Raft log: any writes that no survivor had applied are lost',
+        fields,
+      );
+  }
+
+  /** A quorum of votes need not have the data, and the unlisted nodes may be the only ones that do. */
+  async #awaitStore(signal: Signal): Promise<void> {
+    const { options, roster, stores } = this.#parts;
+    const isOpen = () =>
+      this.#request.holdings !== undefined && roster.registry.generation <= this.#generation;
+    for (let waited = 0; isOpen(); waited += POLL_MS) {
+      const known = [...(stores()?.values() ?? [])].filter((store) => store !== undefined);
+      if (known.some(({ state }) => state !== 'incomplete')) return;
+      if (known.length > 0 && waited % REMINDER_MS === 20 * POLL_MS) {
+        options.env.log.write(
+          'error',
+          'raft recovery is waiting for a node with a complete copy of the data: list and start one. If none is left, list one node alone, and it reports what would be lost',
+        );
+      }
+      await options.env.timers.sleep(POLL_MS, signal);
+    }
   }
 }
 

@@ -1,17 +1,23 @@
 /** The registry in etcd. Reads are linearizable, and every change is a compare-and-swap. */
+import { createHash } from 'node:crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { hasRevision } from '../../storage/etcd/api.ts';
+import { hasRevision, withPrefix } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { asRegistry, isNewer, type Registry } from './registry.ts';
 import type { Roster } from './roster.ts';
 
 const KEY = Buffer.from('raft/registry');
+/** The SHA-256 of the registry. Version 0.2.0 does not write it, so it counts only at the registry's revision. */
+const SUM_KEY = Buffer.from('raft/registry-sum');
+const BOTH_KEYS = withPrefix(KEY.toString());
 const ATTEMPTS_MAX = 20;
 
 export type Stored = { readonly registry: Registry; readonly revision: number };
 
 export class RegistryStore {
+  /** Told when a member has given a registry that does not match its checksum. */
+  onDamage: () => void = () => undefined;
   readonly #client: EtcdClient;
   readonly #roster: Roster;
   readonly #signal: Signal;
@@ -24,9 +30,15 @@ export class RegistryStore {
 
   /** Until the founder has stored the first registry, its own copy stands for it. */
   async read(): Promise<Stored> {
-    const [row] = (await this.#client.range({ key: KEY }, { signal: this.#signal })).kvs;
+    const { kvs } = await this.#client.range(BOTH_KEYS, { signal: this.#signal });
+    const [row, sum] = [KEY, SUM_KEY].map((wanted) => kvs.find(({ key }) => wanted.equals(key)));
+    if (row === undefined && sum !== undefined) {
+      this.onDamage();
+      throw new Fault('the stored Raft configuration is missing');
+    }
     if (row === undefined) return { registry: this.#roster.registry, revision: 0 };
-    const registry = asRegistry(JSON.parse(Buffer.from(row.value).toString()));
+    const value = sum?.modRevision === row.modRevision ? this.#verified(row.value, sum.value) : row.value;
+    const registry = asRegistry(JSON.parse(Buffer.from(value).toString()));
     this.#roster.learn(registry);
     return { registry, revision: row.modRevision };
   }
@@ -36,7 +48,10 @@ export class RegistryStore {
     const registry = { ...changed, version: changed.version + 1 };
     const put = { key: KEY, value: Buffer.from(JSON.stringify(registry)) };
     const { succeeded } = await this.#client.txn(
-      { compare: [hasRevision(KEY, before.revision)], success: [{ put }] },
+      {
+        compare: [hasRevision(KEY, before.revision)],
+        success: [{ put }, { put: { key: SUM_KEY, value: sumOf(put.value) } }],
+      },
       { signal: this.#signal, repeatable: true },
     );
     if (succeeded) this.#roster.learn(registry);
@@ -55,4 +70,17 @@ export class RegistryStore {
     }
     throw new Fault('the Raft configuration is being changed by other requests');
   }
+
+  /** Every node passes a newer registry on, so a damaged one must never be learned. This node's copy may stand in for it. */
+  #verified(value: Uint8Array, sum: Uint8Array): Uint8Array {
+    if (sumOf(value).equals(sum)) return value;
+    this.onDamage();
+    const known = Buffer.from(JSON.stringify(this.#roster.registry));
+    if (known.equals(value) || sumOf(known).equals(sum)) return known;
+    throw new Fault('the stored Raft configuration does not match its checksum');
+  }
+}
+
+function sumOf(value: Uint8Array): Buffer {
+  return createHash('sha256').update(value).digest();
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { storeAt } from '@holdfast/core/ha/testing/memory-raft';
 import {
   admitted,
   asRegistry,
@@ -13,6 +14,23 @@ import { candidate, votersOf } from './testing/registries.ts';
 
 const three = votersOf('abc');
 const all = new Set('abc');
+
+test('a voter is not removed, demoted or replaced while the others lack a majority of complete stores', () => {
+  const stores = new Map(
+    Object.entries({ a: storeAt(9), b: storeAt(0, { state: 'incomplete' }), c: storeAt(9) }),
+  );
+  for (const change of [
+    (id: string) => withLeaving(three, id, all, stores),
+    (id: string) => withVote(three, id, false, all, stores),
+    (id: string) => admitted(three, candidate(id), 'pin', new Set('a'), new Set(), stores),
+  ]) {
+    assert.throws(
+      () => change('c'),
+      /node "c": only 1 of the other 2 voters are known to have a complete copy/,
+    );
+    assert.notDeepEqual(change('b'), three);
+  }
+});
 
 test('the ID and the address of a running node are refused', () => {
   assert.throws(

@@ -10,6 +10,8 @@
 import { isObject } from '@holdfast/api/values';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import type { RaftCandidate } from '@holdfast/core/ha/raft';
+import { whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
+import type { StoreStatus } from '@holdfast/core/ha/store-status';
 import { minorOf, versionProblem } from './versions.ts';
 
 const FORMAT = 1;
@@ -25,6 +27,8 @@ export type NodeRecord = RaftCandidate & {
   readonly serial: number;
   /** The one that it has, as the reconciler last saw it. */
   readonly member?: { readonly id: string; readonly serial: number; readonly voter: boolean } | undefined;
+  /** The ID of its last member that differed from the others. */
+  readonly damagedMember?: string | undefined;
 };
 
 export type Registry = {
@@ -44,6 +48,9 @@ export type Edition = Pick<Registry, 'generation' | 'version'>;
 
 /** Pins of the nodes that answer. */
 export type Live = ReadonlySet<string>;
+
+/** The stores of the nodes that answer, by pin. Undefined while the cluster keeps its data in etcd: then every voter has it. */
+export type Stores = ReadonlyMap<string, StoreStatus | undefined> | undefined;
 
 export function firstRegistry(founder: RaftCandidate, pin: string): Registry {
   const nodes = [{ ...founder, nonVoter: false, pin, wantsVote: true, leaving: false, serial: 1 }];
@@ -120,6 +127,7 @@ export function admitted(
   pin: string,
   live: Live,
   starting: Live = new Set(),
+  stores?: Stores,
 ): Registry {
   if (nodeWithPin(registry, pin) !== undefined) return registry;
   const isCandidate = ({ id, address }: NodeRecord) => id === candidate.id && address === candidate.address;
@@ -138,10 +146,9 @@ export function admitted(
       );
     }
   }
-  const rest = withoutNodes(
-    registry,
-    registry.nodes.filter(({ id }) => id === candidate.id),
-  );
+  const replaced = registry.nodes.filter(({ id }) => id === candidate.id);
+  for (const node of replaced.filter(keepsVote)) assertStoresWithout(registry, node, stores, 'replace');
+  const rest = withoutNodes(registry, replaced);
   const problem = versionProblem(candidate, rest);
   if (problem !== undefined) throw badRequest(problem);
   return {
@@ -151,16 +158,26 @@ export function admitted(
 }
 
 /** etcd cannot demote a member, so a voter that loses its vote gets a new one. */
-export function withVote(registry: Registry, id: string, wantsVote: boolean, live: Live): Registry {
+export function withVote(
+  registry: Registry,
+  id: string,
+  wantsVote: boolean,
+  live: Live,
+  stores?: Stores,
+): Registry {
   const node = nodeWithId(registry, id);
   if (wantsVote || !keepsVote(node)) return withNode(registry, node.pin, { wantsVote });
   assertQuorumWithout(registry, node, live, 'demote');
+  assertStoresWithout(registry, node, stores, 'demote');
   return withNode(registry, node.pin, { wantsVote, serial: node.serial + 1 });
 }
 
-export function withLeaving(registry: Registry, id: string, live: Live): Registry {
+export function withLeaving(registry: Registry, id: string, live: Live, stores?: Stores): Registry {
   const node = nodeWithId(registry, id);
   if (keepsVote(node)) assertQuorumWithout(registry, node, live, 'remove');
+  // A non-voter may have one of the few complete stores.
+  if (keepsVote(node) || stores?.get(node.pin)?.state === 'complete')
+    assertStoresWithout(registry, node, stores, 'remove');
   return withNode(registry, node.pin, { leaving: true, wantsVote: false });
 }
 
@@ -177,6 +194,18 @@ export function withNewMember(registry: Registry, pin: string, memberId: string)
   return withNode(registry, pin, { serial: node.serial + 1 });
 }
 
+/** Has a member replaced that differs from the others, unless no other voter would be left to copy from. */
+export function withDamagedMember(registry: Registry, memberId: string): Registry {
+  const node = registry.nodes.find(({ member }) => member?.id === memberId);
+  if (node === undefined || !registry.nodes.some((other) => other !== node && keepsVote(other)))
+    return registry;
+  return withNode(withNewMember(registry, node.pin, memberId), node.pin, { damagedMember: memberId });
+}
+
+export function hasDamagedMember({ member, damagedMember }: NodeRecord): boolean {
+  return member !== undefined && member.id === damagedMember;
+}
+
 export function nodeWithId(registry: Registry, id: string): NodeRecord {
   const node = registry.nodes.find((one) => one.id === id);
   if (node === undefined) throw badRequest(`node "${id}" is not in the Raft configuration`);
@@ -186,6 +215,17 @@ export function nodeWithId(registry: Registry, id: string): NodeRecord {
 function withEtcdMinor(registry: Registry): Registry {
   const oldest = Math.min(...registry.nodes.map((node) => minorOf(node.etcdVersion)));
   return { ...registry, etcdMinor: Math.max(registry.etcdMinor, oldest) };
+}
+
+function assertStoresWithout(registry: Registry, node: NodeRecord, stores: Stores, operation: string): void {
+  const rest = registry.nodes.filter((other) => other !== node && keepsVote(other));
+  const why =
+    stores &&
+    whyNoStoreMajority(
+      rest.map(({ pin }) => stores.get(pin)),
+      [...stores.values()],
+    );
+  if (why !== undefined) throw badRequest(`cannot ${operation} node "${node.id}": ${why}`);
 }
 
 function assertQuorumWithout(registry: Registry, node: NodeRecord, live: Live, operation: string): void {

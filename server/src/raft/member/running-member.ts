@@ -1,46 +1,64 @@
 /** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them going. */
 import type { Signal } from '@holdfast/core/base/env';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
+import { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
 import type { Listener } from '@holdfast/core/replication/link/network';
 import type { Need } from '@holdfast/core/storage/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
+import { serveLease, TunnelNetwork } from '../lease/network.ts';
+import { leaseRecord } from '../lease/record.ts';
+import { ReplicaPeers } from '../log/replica-peers.ts';
 import type { Dialler } from './dialler.ts';
 import { type MemberState, peersFile } from './directory.ts';
 import { type Disk, diskOf, fits, noRoomAmong, UNKNOWN_DISK } from './disk-room.ts';
 import { EtcdRunner, leads } from './etcd-process.ts';
 import { LocalMember } from './local-member.ts';
+import { LogCheck } from './log-check.ts';
 import { Membership } from './membership.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
+import { Pace } from './pace.ts';
+import { Padding } from './padding.ts';
 import { Participation } from './participation.ts';
 import { Peers } from './peers.ts';
 import { isSettled, progressOf, successor, type View } from './plan.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
 import { Recovery, type RecoveryRequest } from './recovery.ts';
-import { keepsVote, votes } from './registry.ts';
+import { keepsVote, type Stores, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { touchSockets } from './sockets.ts';
-import type { Report } from './status.ts';
-import { BUSY_MS, CALM_MS, Tasks } from './tasks.ts';
+import { type Report, within } from './status.ts';
+import { BUSY_MS, CALM_MS, IDLE_MS, Tasks } from './tasks.ts';
 import { Tunnels } from './tunnels.ts';
 
 const SEARCH_MS = 5000;
 /** Sightings are also saved when a node goes silent, and at a stop. This is for a crash of all nodes, ms. */
 const SIGHTINGS_MS = 10_000;
+const REVIEW_MS = 1000;
 const TOUCH_MS = 3_600_000;
 /** Lets the answer to a `remove-peer` of this node get out, ms. */
 const REMOVED_AFTER_MS = 1000;
+/** An idle node checks its disk and its etcd process this often, ms. */
+const IDLE_TEND_MS = 1000;
+/** A report does not wait longer for etcd, whatever the multiplier: the node that asks may have a smaller one, ms. */
+const REPORT_MS_MAX = 600;
+/** Time for the other nodes to report that their disks have filled up too, ms. */
+const HAND_OVER_AFTER_MS = 3000;
 
 export class RunningMember implements RaftMember {
-  readonly client: EtcdClient = new EtcdClient([]);
+  readonly client: EtcdClient;
+  readonly leaser: QuorumLeaser;
+  readonly multiplier: number;
   readonly cluster: Membership;
   readonly removed: Promise<void>;
   readonly roster: Roster;
   readonly store: RegistryStore;
   readonly local: LocalMember;
   readonly peers: Peers;
+  readonly replicaPeers: ReplicaPeers;
+  readonly logCheck: LogCheck;
   readonly tunnels: Tunnels;
   readonly #options: MemberOptions;
   readonly #sockets: string;
@@ -50,12 +68,17 @@ export class RunningMember implements RaftMember {
   readonly #scope = createScope();
   readonly #removal = Promise.withResolvers<void>();
   readonly #tasks: Tasks;
+  readonly #pace: Pace;
   #listener: Listener | undefined;
   #closing: Promise<void> | undefined;
   #status: EtcdStatus | undefined;
+  #statusAt = Number.NEGATIVE_INFINITY;
+  #wasIdle = false;
   /** The newest Raft term, and when this node first saw it. */
   #term = { number: 0, since: 0 };
   #disk = UNKNOWN_DISK;
+  /** When the disk last had enough room. */
+  #hadRoomAt = 0;
   #active = false;
 
   /** Owns the folder `sockets` from then on. */
@@ -66,11 +89,19 @@ export class RunningMember implements RaftMember {
     sockets: string,
     request?: RecoveryRequest,
   ) {
-    const { env, folder } = options;
-    const { client } = this;
+    const { env, folder, performanceMultiplier: multiplier = 1 } = options;
+    const padding = new Padding({
+      log: options.env.log,
+      status: () => this.#status,
+      openPeerSocket: () => this.local.open('peer'),
+    });
+    const client = new EtcdClient([], { onTransaction: (txn) => padding.follow(txn), multiplier });
     const report = () => this.#report();
     const roster = new Roster(folder, state, env.crypto);
     const store = new RegistryStore(client, roster, this.#scope.signal);
+    this.client = client;
+    this.multiplier = multiplier;
+    this.#pace = new Pace(env.clock);
     this.#options = options;
     this.#sockets = sockets;
     this.#tasks = new Tasks(env, this.#scope);
@@ -84,16 +115,44 @@ export class RunningMember implements RaftMember {
       dialler,
       sockets,
       ask: (pin) => this.peers.ask(pin),
+      isActive: () => this.#active,
     });
     this.peers = new Peers({ options, roster, dialler, tunnels: this.tunnels, report });
     this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store });
-    this.cluster = new Membership({ options, roster, store, peers: this.peers, report });
+    const logCheck = new LogCheck({
+      options,
+      roster,
+      client,
+      store,
+      signal: this.#scope.signal,
+      reports: () => this.#reports(),
+    });
+    this.logCheck = logCheck;
+    store.onDamage = () => logCheck.suspect();
+    this.cluster = new Membership({
+      options,
+      roster,
+      store,
+      peers: this.peers,
+      report,
+      logCheck,
+      stores: () => this.#stores(),
+    });
     const { local, peers, tunnels } = this;
-    this.#recovery = request && new Recovery({ options, roster, store, local, peers, dialler }, request);
+    this.replicaPeers = new ReplicaPeers({ options, roster, peers, tunnels });
+    this.#recovery =
+      request &&
+      new Recovery(
+        { options, roster, store, local, peers, dialler, client, stores: () => this.#stores() },
+        request,
+      );
     this.#participation = new Participation({ options, roster, store, peers, tunnels });
+    const network = new TunnelNetwork(roster, tunnels, multiplier);
+    this.leaser = new QuorumLeaser({ env, multiplier, network, record: leaseRecord(client) });
     this.#setEndpoints();
     roster.onChange(() => {
       this.#setEndpoints();
+      this.leaser.configurationChanged();
       this.#tasks.wake();
     });
   }
@@ -103,6 +162,10 @@ export class RunningMember implements RaftMember {
       this.tunnels.services(
         (channel) => this.local.open(channel),
         (socket, caller) => this.peers.accept(socket, caller),
+        {
+          copy: (socket, caller) => this.replicaPeers.accept(socket, caller),
+          lease: (socket, { pin }) => serveLease(socket, (question) => this.leaser.answer(pin, question)),
+        },
       ),
     );
   }
@@ -111,7 +174,7 @@ export class RunningMember implements RaftMember {
   run(): void {
     const recovery = this.#recovery;
     const { env, folder } = this.#options;
-    const quorum = new QuorumWatch(env, peersFile(folder));
+    const quorum = new QuorumWatch(env, peersFile(folder), this.multiplier);
     this.#tasks.keep('exchange status with Raft peers', async () => {
       await this.peers.refresh();
       return this.#pause();
@@ -120,12 +183,13 @@ export class RunningMember implements RaftMember {
       await recovery?.prepare(signal);
       await orAborted(this.#participation.introduce(), signal);
       if (recovery !== undefined)
-        this.#tasks.keep('finish the recovery', () => recovery.finish().then(() => 'done'));
+        this.#tasks.keep('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
       this.#tasks.keep('run etcd', () => this.#tend(quorum));
       this.#tasks.keep('change the Raft membership', (ending) => this.#lead(ending));
       this.#tasks.keep('record this node in the Raft configuration', () =>
-        this.#participation.record().then(() => CALM_MS),
+        this.#participation.record().then(() => Math.max(CALM_MS, this.#pause())),
       );
+      this.#tasks.keep('compare the Raft logs', () => this.logCheck.review().then(() => REVIEW_MS));
       this.#tasks.keep('remember the Raft peers', async () => {
         this.roster.keepSightings();
         return SIGHTINGS_MS;
@@ -140,7 +204,12 @@ export class RunningMember implements RaftMember {
 
   isVoter(): boolean {
     const { self } = this.roster;
-    return self !== undefined && keepsVote(self);
+    return (
+      self !== undefined &&
+      keepsVote(self) &&
+      !this.logCheck.isOdd(self) &&
+      this.#recovery?.report === undefined
+    );
   }
 
   hasNode(id: string, address: string): boolean {
@@ -161,6 +230,19 @@ export class RunningMember implements RaftMember {
     );
   }
 
+  whyHandOver(): string | undefined {
+    const shortMs = this.#options.env.clock.monotonic() - this.#hadRoomAt;
+    if (this.#disk.room === 'enough' || shortMs < HAND_OVER_AFTER_MS || this.noRoom('ordinary') !== undefined)
+      return undefined;
+    const unsealed = this.leaser.heartbeats().filter(({ sealed }) => sealed === false);
+    const hasSuccessor = this.roster.peers.some((node) => {
+      const { disk, store } = this.peers.reportOf(node.pin) ?? {};
+      const canWrite = disk?.room === 'enough' && store?.state === 'complete' && store.problem === undefined;
+      return canWrite && keepsVote(node) && unsealed.some(({ id }) => id === node.id);
+    });
+    return hasSuccessor ? 'the disk of this node is full, and another node can take writes' : undefined;
+  }
+
   hasDiskRoom(nodeId: string, bytes: number): boolean {
     return this.roster.registry.nodes.some(({ id, pin }) => id === nodeId && fits(bytes, this.#diskOf(pin)));
   }
@@ -172,6 +254,7 @@ export class RunningMember implements RaftMember {
 
   async #close(): Promise<void> {
     this.#active = false;
+    this.leaser.close();
     await this.#scope.end();
     // An election takes the place of a hand-over that fails.
     await this.#handOver().catch(() => undefined);
@@ -188,7 +271,7 @@ export class RunningMember implements RaftMember {
   }
 
   async #handOver(): Promise<void> {
-    await this.#report();
+    await this.#askStatus();
     if (!leads(this.#status)) return;
     await this.peers.refresh();
     const next = successor({ ...this.#seen(), registry: this.roster.registry })?.member;
@@ -211,6 +294,7 @@ export class RunningMember implements RaftMember {
     if (disk.room !== 'enough' && this.#disk.room === 'enough')
       env.log.write('warn', 'the disk of Raft storage is nearly full', { path: folder });
     this.#disk = disk;
+    if (disk.room === 'enough') this.#hadRoomAt = env.clock.monotonic();
     const reports = [await this.#report(), ...peers.reports.values()];
     const mayRun = this.#participation.review();
     quorum.observe(
@@ -221,7 +305,7 @@ export class RunningMember implements RaftMember {
     await this.tunnels.converge();
     await (mayRun ? local.converge(this.#status) : local.stop());
     await roster.save();
-    return this.#pause();
+    return Math.min(IDLE_TEND_MS, this.#pause());
   }
 
   async #lead(signal: Signal): Promise<number> {
@@ -229,7 +313,7 @@ export class RunningMember implements RaftMember {
     if (!leads(this.#status)) return this.#pause();
     const parts = { client: this.client, store: this.store, log: env.log, endpoint: self.id };
     if (!(await reconcile(parts, this.#seen(), signal))) return this.#pause();
-    await this.#report();
+    await this.#askStatus();
     return 0;
   }
 
@@ -251,13 +335,19 @@ export class RunningMember implements RaftMember {
   }
 
   async #report(): Promise<Report> {
+    const isRecent = this.#options.env.clock.monotonic() - this.#statusAt < IDLE_MS;
+    if (!isRecent || !this.#isIdle()) await within(this.#askStatus(), REPORT_MS_MAX);
+    return this.#lastReport();
+  }
+
+  async #askStatus(): Promise<void> {
     const status = await this.local.status();
     const before = this.#status;
     this.#status = status;
+    this.#statusAt = this.#options.env.clock.monotonic();
     if (status !== undefined && status.raftTerm !== this.#term.number)
       this.#term = { number: status.raftTerm, since: this.#options.env.clock.monotonic() };
     if (leads(status) && !leads(before)) this.#tasks.wake();
-    return this.#lastReport();
   }
 
   #lastReport(): Report {
@@ -267,7 +357,9 @@ export class RunningMember implements RaftMember {
       active: this.#active,
       disk: this.#disk,
       raft,
+      revision: status?.header?.revision,
       hasLeader: hasLeader(status),
+      store: this.replicaPeers.status,
       recovery: this.#recovery?.report,
     };
   }
@@ -278,9 +370,23 @@ export class RunningMember implements RaftMember {
 
   #seen(): Omit<View, 'registry' | 'members'> {
     const self = this.roster.pin;
-    const reports = new Map(this.peers.reports).set(self, this.#lastReport());
     const ledMs = this.#options.env.clock.monotonic() - this.#term.since;
-    return { self, ledMs, live: this.peers.recentlyLive, ...progressOf(self, reports) };
+    return {
+      self,
+      ledMs,
+      live: this.peers.recentlyLive,
+      stores: this.#stores(),
+      ...progressOf(self, this.#reports()),
+    };
+  }
+
+  #reports(): ReadonlyMap<string, Report> {
+    return new Map(this.peers.reports).set(this.roster.pin, this.#lastReport());
+  }
+
+  #stores(): Stores {
+    const stores = new Map([...this.#reports()].map(([pin, { store }]) => [pin, store]));
+    return this.replicaPeers.hasStore || [...stores.values()].some(Boolean) ? stores : undefined;
   }
 
   #setEndpoints(): void {
@@ -297,14 +403,30 @@ export class RunningMember implements RaftMember {
         name: id,
         open: () => tunnels.open(roster.peers.find((node) => node.id === id)?.pin ?? '', 'client'),
       }));
-    const hasMember = roster.self?.member !== undefined || roster.registry.version === 0;
+    const hasMember =
+      roster.self?.member !== undefined ||
+      roster.registry.version === 0 ||
+      this.#recovery?.report !== undefined;
     this.client.setEndpoints(hasMember ? [local, ...remote] : remote);
+    this.logCheck.steer();
   }
 
   #pause(): number {
     const isStarting =
       this.roster.self?.member !== undefined && this.#status === undefined && this.local.isStarting;
-    return isStarting || !isSettled(this.roster.registry, this.peers.live) ? BUSY_MS : CALM_MS;
+    if (isStarting || !isSettled(this.roster.registry, this.peers.live)) return BUSY_MS;
+    return this.#isIdle() ? IDLE_MS : CALM_MS;
+  }
+
+  /** The end of an idle time also ends the long pauses of the tasks. */
+  #isIdle(): boolean {
+    const { roster, peers, leaser } = this;
+    const reports = [this.#lastReport(), ...peers.reports.values()];
+    const more = `${roster.registry.version} ${leaser.lastRenewal()?.holder.id}`;
+    const isIdle = this.#pace.isIdle(reports, more) && reports.length > roster.peers.length;
+    if (this.#wasIdle && !isIdle) this.#tasks.wake();
+    this.#wasIdle = isIdle;
+    return isIdle;
   }
 }
 

@@ -2,6 +2,8 @@
 import type { TLSSocket } from 'node:tls';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { Holdings } from '@holdfast/core/ha/recovery-plan';
+import type { StoreStatus } from '@holdfast/core/ha/store-status';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import type { Claim, Objection } from './claim.ts';
 import type { Disk } from './disk-room.ts';
@@ -17,9 +19,19 @@ export type Report = {
   readonly disk: Disk;
   /** Undefined while its etcd does not answer. */
   readonly raft?: { readonly term: number; readonly appliedIndex: number } | undefined;
+  /** That of its etcd's keys. */
+  readonly revision?: number | undefined;
   readonly hasLeader: boolean;
-  /** Set while it recovers with `peers.json`. */
-  readonly recovery?: { readonly listed: readonly string[]; readonly end: LogEnd } | undefined;
+  /** Undefined until its store has been compared with the log. Version 0.2.0 has none. */
+  readonly store?: StoreStatus | undefined;
+  /** Set while it recovers with `peers.json`. A node whose data is in etcd has no `holdings`. */
+  readonly recovery?:
+    | {
+        readonly listed: readonly string[];
+        readonly end: LogEnd;
+        readonly holdings?: Holdings | 'pending' | undefined;
+      }
+    | undefined;
 };
 
 type Message = {
@@ -44,10 +56,14 @@ export function send(connection: FrameSocket, message: Question | Answer): Promi
   return connection.send(utf8(JSON.stringify(message)));
 }
 
-export async function answerTo(connection: FrameSocket, question: Question): Promise<Answer | 'late'> {
+export async function answerTo(
+  connection: FrameSocket,
+  question: Question,
+  multiplier = 1,
+): Promise<Answer | 'late'> {
   const frame = await within(
     send(connection, question).then(() => connection.receive()),
-    SILENCE_MS,
+    SILENCE_MS * multiplier,
   );
   if (frame === undefined) throw new Fault('connection closed');
   return frame === 'late' ? frame : JSON.parse(text(frame));

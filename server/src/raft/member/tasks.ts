@@ -4,7 +4,8 @@ import type { Env, Signal } from '@holdfast/core/base/env';
 import { createScope, type Scope } from '@holdfast/core/base/scope';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 
-/** Pause of each task, ms: while all is as it should be, and while something is about to change. */
+/** Pause of each task, ms: while the cluster is idle, while all is as it should be, and while something is about to change. */
+export const IDLE_MS = 4000;
 export const CALM_MS = 500;
 export const BUSY_MS = 100;
 

@@ -3,8 +3,8 @@
  * TLS connection, piped to a socket of the other node's etcd.
  *
  * Invariants
- *   -    etcd's traffic flows only between nodes that have each other's pin in their registries.
- *   -    It flows with one process of each node: the one that the status exchange dialled and accepted last.
+ *   -    etcd's traffic and copies of stores flow only between nodes that have each other's pin in their registries.
+ *   -    They flow with one process of each node: the one that the status exchange dialled and accepted last.
  */
 import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
@@ -12,14 +12,18 @@ import type { TLSSocket } from 'node:tls';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Service } from '../../cluster/port.ts';
-import { ALPN, type Dialler, serverName } from './dialler.ts';
+import { REAL_TIME } from '../../storage/etcd/time.ts';
+import { asksForEntries, Batching } from './batching.ts';
+import { ALPN, type Channel, type Dialler, serverName } from './dialler.ts';
 import { type Remote, remoteOf } from './identity.ts';
-import { memberName } from './registry.ts';
+import { memberName, quorumOf, votes } from './registry.ts';
 import type { Roster } from './roster.ts';
 import { listenAt, type SOCKETS } from './sockets.ts';
 
 /** How long the last bytes of a closed connection may take, ms. */
 const LINGER_MS = 5000;
+
+type Write = (chunk: Buffer) => boolean;
 
 type Parts = {
   readonly crypto: Crypto;
@@ -28,21 +32,28 @@ type Parts = {
   readonly sockets: string;
   /** Runs a status exchange with a node, which may `bind` it. */
   ask(pin: string): Promise<void>;
+  isActive(): boolean;
 };
 
 export class Tunnels {
   readonly #parts: Parts;
-  readonly #open = new Map<Socket, Remote>();
+  readonly #open = new Map<Socket, Remote & { readonly channel: Channel }>();
   /** Where the local etcd calls the other members, by member name. */
   readonly #entrances = new Map<string, Server>();
   /** The process of each node, by pin. Its address may be newer than the registry's, which cannot change without a quorum. */
   readonly #bound = new Map<string, { readonly instance: string; readonly address: string }>();
   /** Nodes that only the status exchange dials, so that etcd's retries do not pile up behind a slow name lookup. */
   readonly #unreachable = new Set<string>();
+  readonly #batching: Batching;
   #isSuspended = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#batching = new Batching({
+      time: REAL_TIME,
+      isActive: parts.isActive,
+      isQuorum: (pins) => this.#isQuorum(pins),
+    });
     parts.roster.onChange(() => this.#closeUntrusted());
   }
 
@@ -50,9 +61,10 @@ export class Tunnels {
   services(
     openLocal: (channel: keyof typeof SOCKETS) => Promise<Socket>,
     acceptStatus: (socket: TLSSocket, caller: Remote) => void,
+    acceptAdmitted: Readonly<Record<'copy' | 'lease', (socket: TLSSocket, caller: Remote) => void>>,
   ): readonly Service[] {
     const { crypto, dialler } = this.#parts;
-    return (['peer', 'client', 'status'] as const).map((channel) => ({
+    return (['peer', 'client', 'status', 'copy', 'lease'] as const).map((channel) => ({
       name: serverName(channel),
       alpn: ALPN,
       material: () => dialler.material,
@@ -60,10 +72,18 @@ export class Tunnels {
         const caller = remoteOf(crypto, certificate);
         socket.on('error', () => socket.destroy());
         if (channel === 'status') return acceptStatus(socket, caller);
-        splice(
-          socket,
-          this.#admit(socket, caller).then(() => openLocal(channel)),
-        );
+        const admitted = this.#admit(socket, caller, channel);
+        if (channel === 'copy' || channel === 'lease')
+          admitted.then(
+            () => acceptAdmitted[channel](socket, caller),
+            () => socket.destroy(),
+          );
+        else
+          splice(
+            socket,
+            admitted.then(() => openLocal(channel)),
+            (request) => (asksForEntries(request) ? this.#batching.writerTo(caller.pin, socket) : undefined),
+          );
       },
     }));
   }
@@ -91,7 +111,7 @@ export class Tunnels {
   }
 
   /** A connection to the node with this pin. Rejects with Fault. */
-  async open(pin: string, channel: keyof typeof SOCKETS): Promise<TLSSocket> {
+  async open(pin: string, channel: Exclude<Channel, 'status'>): Promise<TLSSocket> {
     const { roster, dialler, ask } = this.#parts;
     const expected = roster.addressOf(pin);
     if (expected === undefined) throw new Fault('the node is not in the Raft configuration');
@@ -100,13 +120,15 @@ export class Tunnels {
     const address = this.#bound.get(pin)?.address;
     if (address === undefined || this.#unreachable.has(pin)) throw new Fault(`${expected} cannot be reached`);
     const { socket, instance } = await dialler.dial(address, channel);
-    await this.#admit(socket, { pin, instance });
+    await this.#admit(socket, { pin, instance }, channel);
     return socket;
   }
 
   /** Ends the connections with a node that has gone silent, so that etcd makes new ones instead of waiting for TCP. */
   cut(pin: string): void {
-    for (const [socket, other] of this.#open) if (other.pin === pin) socket.destroy();
+    // A copy would have to start again, so it has longer deadlines of its own.
+    for (const [socket, other] of this.#open)
+      if (other.pin === pin && other.channel !== 'copy') socket.destroy();
   }
 
   /** Listens for the local etcd on the socket of every other member. */
@@ -136,7 +158,7 @@ export class Tunnels {
   }
 
   /** Rejects with Fault, and closes the socket, if the process is not trusted. An unknown one may be the node after a restart. */
-  async #admit(socket: Socket, remote: Remote): Promise<void> {
+  async #admit(socket: Socket, remote: Remote, channel: Channel): Promise<void> {
     const { roster, ask } = this.#parts;
     if (!this.isBound(remote) && roster.peer(remote.pin) !== undefined) await ask(remote.pin);
     if (socket.destroyed || !this.#trusts(remote)) {
@@ -144,8 +166,16 @@ export class Tunnels {
       throw new Fault('another process answers for the node');
     }
     socket.setNoDelay(true);
-    this.#open.set(socket, remote);
+    this.#open.set(socket, { ...remote, channel });
     socket.once('close', () => this.#open.delete(socket));
+  }
+
+  #isQuorum(others: readonly string[]): boolean {
+    const { roster } = this.#parts;
+    const voters = roster.registry.nodes.filter(votes);
+    return (
+      voters.filter(({ pin }) => pin === roster.pin || others.includes(pin)).length >= quorumOf(voters.length)
+    );
   }
 
   #trusts(remote: Remote): boolean {
@@ -157,11 +187,17 @@ export class Tunnels {
   }
 }
 
-/** Pipes both ways, with back-pressure, until either side closes. */
-function splice(near: Socket, opening: Promise<Socket>): void {
+/** Pipes both ways, with back-pressure, until either side closes. `writerFor` sees the first bytes from `near`. */
+function splice(
+  near: Socket,
+  opening: Promise<Socket>,
+  writerFor?: (request: Buffer) => Write | undefined,
+): void {
   near.on('error', () => near.destroy());
-  const carry = (from: Socket, to: Socket) => {
-    from.pipe(to);
+  const carry = (from: Socket, to: Socket, write: Write) => {
+    from.on('data', (chunk: Buffer) => write(chunk) || from.pause()).resume();
+    to.on('drain', () => from.resume());
+    from.once('end', () => to.end());
     from.once('close', () => {
       to.destroySoon();
       if (!to.destroyed) setTimeout(() => to.destroy(), LINGER_MS).unref();
@@ -171,8 +207,12 @@ function splice(near: Socket, opening: Promise<Socket>): void {
     (far) => {
       far.on('error', () => far.destroy());
       if (near.destroyed) return void far.destroy();
-      carry(near, far);
-      carry(far, near);
+      let answer: Write = (chunk) => near.write(chunk);
+      near.once('data', (request: Buffer) => {
+        answer = writerFor?.(request) ?? answer;
+      });
+      carry(near, far, (chunk) => far.write(chunk));
+      carry(far, near, (chunk) => answer(chunk));
     },
     () => near.destroy(),
   );

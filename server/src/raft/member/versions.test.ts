@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { versionProblem } from './versions.ts';
+import { unsafePatchWarning, versionProblem } from './versions.ts';
 
 /** For node 0 of a cluster whose nodes last ran `versions`. */
 function problem(etcdVersion: string, etcdMinor: number, ...versions: readonly string[]): string {
   const nodes = versions.map((version, at) => ({ id: String(at), etcdVersion: version }));
   return versionProblem({ id: '0', etcdVersion }, { etcdMinor, nodes }) ?? '';
 }
+
+test('patches that can lose writes get a warning that names a safe one', () => {
+  assert.match(unsafePatchWarning('3.4.21') ?? '', /etcd 3.4.21 can lose .* 3.4.22 or a later 3.4/);
+  assert.match(unsafePatchWarning('3.5.5') ?? '', /3.5.6 or a later 3.5/);
+  for (const version of ['3.4.22', '3.5.6', '3.6.0']) assert.equal(unsafePatchWarning(version), undefined);
+});
 
 test('a jump from etcd 3.4 to 3.6 names the version in between', () => {
   assert.match(problem('3.6.18', 4, '3.4.23'), /HOLDFAST_ETCD to etcd 3.4 .* or to 3.5.26 or a later 3.5/);

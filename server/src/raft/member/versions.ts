@@ -9,6 +9,9 @@ export const OLDEST_ETCD = '3.4';
  */
 const PATCHES_BEFORE_UPGRADE: Readonly<Record<number, number>> = { 5: 26, 6: 11 };
 
+/** By minor version, the oldest patch that etcd recommends for production (its CHANGELOG/README.md). */
+const OLDEST_SAFE_PATCHES: Readonly<Record<number, number>> = { 4: 22, 5: 6 };
+
 type NodeVersion = { readonly id: string; readonly etcdVersion: string };
 
 /** 6 for 3.6.18. */
@@ -18,6 +21,14 @@ export function minorOf(version: string): number {
 
 export function isSupported(version: string): boolean {
   return version.startsWith('3.') && minorOf(version) >= minorOf(OLDEST_ETCD);
+}
+
+/** Such a version is not refused, because an existing cluster has to start in order to be upgraded. */
+export function unsafePatchWarning(version: string): string | undefined {
+  const minor = minorOf(version);
+  const oldest = OLDEST_SAFE_PATCHES[minor] ?? 0;
+  if (patchOf(version) >= oldest) return undefined;
+  return `etcd ${version} can lose acknowledged writes in a crash: set HOLDFAST_ETCD to etcd 3.${minor}.${oldest} or a later 3.${minor}, and restart one node at a time`;
 }
 
 /** Why `node` cannot be part of a cluster that runs at 3.`etcdMinor`, and whose nodes last ran these versions. */
@@ -42,13 +53,17 @@ export function versionProblem(
   const behind = nodes.find(
     (node) =>
       minorOf(node.etcdVersion) === etcdMinor &&
-      Number(node.etcdVersion.split('.')[2]) < (PATCHES_BEFORE_UPGRADE[etcdMinor] ?? 0),
+      patchOf(node.etcdVersion) < (PATCHES_BEFORE_UPGRADE[etcdMinor] ?? 0),
   );
   if (step === 0 || hasMoved || behind === undefined) return undefined;
   return problem(
     `node "${behind.id}" last ran etcd ${behind.etcdVersion}`,
     `First restart every node with HOLDFAST_ETCD set to etcd ${upgradable(etcdMinor)}`,
   );
+}
+
+function patchOf(version: string): number {
+  return Number(version.split('.')[2]);
 }
 
 function upgradable(minor: number): string {

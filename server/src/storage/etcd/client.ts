@@ -14,7 +14,7 @@ import {
 import { Call, type CallOptions, type Plan } from './call.ts';
 import { type Endpoint, type Health, Link, type LinkOptions, type Login } from './link.ts';
 import { EtcdProblem } from './problem.ts';
-import { type EtcdTime, REAL_TIME } from './time.ts';
+import { type EtcdTime, REAL_TIME, stretched } from './time.ts';
 
 /** Defragmentation rewrites the whole database, and compaction may delete most of it, ms. */
 const MAINTENANCE_MS_MAX = 10 * 60_000;
@@ -29,19 +29,26 @@ export type ClientOptions = {
   /** A key that the login may read. It need not exist. */
   readonly probeKey?: string;
   readonly time?: EtcdTime;
+  /** Multiplies the deadlines, repetitions and probes of every call. */
+  readonly multiplier?: number;
+  /** Told of each call of `txn` that was answered. */
+  readonly onTransaction?: (request: Request<'txn'>) => void;
 };
 
 export class EtcdClient {
   readonly time: EtcdTime;
   readonly #options: LinkOptions;
+  readonly #onTransaction: ClientOptions['onTransaction'];
   readonly #calls = new Set<Pick<Call<Method>, 'fail'>>();
   #links: readonly Link[] = [];
+  #avoided: readonly string[] = [];
   #closed = false;
 
   constructor(endpoints: readonly Endpoint[], options: ClientOptions = {}) {
     this.time = options.time ?? REAL_TIME;
+    this.#onTransaction = options.onTransaction;
     this.#options = {
-      time: this.time,
+      time: stretched(this.time, options.multiplier ?? 1),
       login: options.login,
       probeKey: Buffer.from(options.probeKey ?? 'probe'),
     };
@@ -67,6 +74,20 @@ export class EtcdClient {
     for (const link of before) if (!this.#links.includes(link)) link.close();
   }
 
+  /** From now on only the calls that name one of these endpoints reach it. */
+  avoid(names: readonly string[]): void {
+    this.#avoided = names;
+  }
+
+  /** Serializable, at the member behind one endpoint. */
+  rangeAt(
+    endpoint: string,
+    request: Request<'range'>,
+    options: CallOptions = {},
+  ): Promise<Response<'range'>> {
+    return this.#at(endpoint, 'range', { ...request, serializable: true }, options);
+  }
+
   /** Linearizable unless the request says `serializable`. */
   range(request: Request<'range'>, options: CallOptions = {}): Promise<Response<'range'>> {
     const isLocalRead = request.serializable === true;
@@ -75,8 +96,10 @@ export class EtcdClient {
   }
 
   /** Rejects as 'lost' if its outcome is unknown. See `CallOptions.repeatable`. */
-  txn(request: Request<'txn'>, options: CallOptions = {}): Promise<Response<'txn'>> {
-    return this.#atVoter('txn', request, options);
+  async txn(request: Request<'txn'>, options: CallOptions = {}): Promise<Response<'txn'>> {
+    const response = await this.#atVoter('txn', request, options);
+    this.#onTransaction?.(request);
+    return response;
   }
 
   /** Serializable reads, at one revision of one member. */
@@ -177,7 +200,7 @@ export class EtcdClient {
 
   async #call<M extends Method>(plan: Plan<M>): Promise<Response<M>> {
     if (this.#closed) throw new EtcdProblem('unavailable', 'the etcd client is closed');
-    const call = new Call(plan, this.time);
+    const call = new Call(plan, this.#options.time);
     this.#calls.add(call);
     try {
       return await call.response;
@@ -194,6 +217,8 @@ export class EtcdClient {
       (!learnerServes && link.isLearner ? LEARNER_RANK : 0) +
       (link.endpoint.local === true ? 0 : 1);
     for (const link of this.#links) link.recheck();
-    return this.#links.toSorted((a, b) => rank(a) - rank(b));
+    return this.#links
+      .filter(({ endpoint }) => !this.#avoided.includes(endpoint.name))
+      .sort((a, b) => rank(a) - rank(b));
   }
 }

@@ -10,7 +10,6 @@ import {
   type FencingToken,
   type Key,
   type Need,
-  NoRoom,
   type Range,
 } from '@holdfast/core/storage/engine';
 import {
@@ -28,6 +27,7 @@ import { EtcdProblem } from './problem.ts';
 import { RangeReader, wholeValue } from './range.ts';
 import { applyStaged, encodePiece, grouped, intoPieces, type RequestLimits, sizeOf } from './staging.ts';
 import { Views } from './views.ts';
+import { WriteStop } from './write-stop.ts';
 import { takeOver, type Waiting, write } from './writer.ts';
 
 /** The database grows by about this many bytes for each that is written: pages are not full. */
@@ -62,14 +62,13 @@ export class EtcdEngine extends RemoteEngine {
   readonly #layout: Layout;
   readonly #views: Views;
   readonly #ranges: RangeReader;
+  readonly #stop: WriteStop;
   readonly #erasures = new Mutex();
   #writing: Writing | undefined;
   /** What ordinary commits may still add, bytes, and why not more. */
   #room = { bytes: Number.POSITIVE_INFINITY, why: '' };
   /** What commits have added since the last `limitGrowth`, bytes. */
   #added = 0;
-  /** Why no writes are taken now, as the log was told. */
-  #stopped: string | undefined;
 
   /** The client stays the caller's, and stays open. */
   constructor(client: EtcdClient, options: EngineOptions) {
@@ -77,6 +76,7 @@ export class EtcdEngine extends RemoteEngine {
     this.type = options.type;
     this.#client = client;
     this.#options = options;
+    this.#stop = new WriteStop(options.log);
     this.#layout = new Layout(options.prefix);
     this.#ranges = new RangeReader(this.#layout);
     this.#views = new Views(client, this.#layout, options.timeoutMs ?? AWAY_MS_MAX, (reason) => {
@@ -147,15 +147,15 @@ export class EtcdEngine extends RemoteEngine {
     for (const [key, value] of writes) this.#layout.write(operations, key, value, writing.large.has(key));
     const added = GROWTH * operations.reduce((sum, each) => sum + (each.put ? sizeOf(each) : 0), 0);
     const needsRoom = need === 'ordinary' && added > 0;
-    if (needsRoom && added > this.#room.bytes) throw this.#stop(this.#room.why, 'space is freed');
+    if (needsRoom && added > this.#room.bytes) throw this.#stop.refuse(this.#room.why, 'space is freed');
     const diskFull = added > 0 ? this.#options.noRoom?.(need) : undefined;
-    if (diskFull !== undefined) throw this.#stop(diskFull, 'the disk is writable again');
+    if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
     this.#room.bytes -= added;
     this.#added += added;
     try {
       await this.#write(writing, operations);
     } catch (error) {
-      if (error instanceof EtcdProblem) throw this.#stop(explained(error), 'etcd is writable again');
+      if (error instanceof EtcdProblem) throw this.#stop.refuse(explained(error), 'etcd is writable again');
       this.#writing = undefined;
       throw error;
     }
@@ -163,9 +163,7 @@ export class EtcdEngine extends RemoteEngine {
       if (isLarge(value)) writing.large.add(key);
       else writing.large.delete(key);
     }
-    if (!needsRoom || this.#stopped === undefined) return;
-    this.#stopped = undefined;
-    this.#options.log?.write('info', 'the database is writable again');
+    if (needsRoom) this.#stop.end();
   }
 
   /** Rejects with EtcdProblem only if nothing was committed. */
@@ -199,15 +197,7 @@ export class EtcdEngine extends RemoteEngine {
   #waiting(): Waiting {
     const { timeoutMs = AWAY_MS_MAX } = this.#options;
     const signal = this.retreated;
-    return { timeoutMs: this.#stopped === undefined ? timeoutMs : STILL_AWAY_MS_MAX, signal };
-  }
-
-  /** Says that no write is taken now, in the log only once. */
-  #stop(reason: string, until: string): NoRoom {
-    if (this.#stopped !== until)
-      this.#options.log?.write('error', `the storage is read-only until ${until}`, { reason });
-    this.#stopped = until;
-    return new NoRoom(reason, until);
+    return { timeoutMs: this.#stop.isStopped ? STILL_AWAY_MS_MAX : timeoutMs, signal };
   }
 }
 

@@ -8,7 +8,7 @@ export const OWN_QUOTA_BYTES: number = 8192 * MIB;
 export const OWN_REQUEST_BYTES: number = 10 * MIB;
 export const OWN_OPERATIONS_MAX = 16_384;
 /** Raft entries between two snapshots, and the WAL files that a member keeps. */
-export const SNAPSHOT_ENTRIES = 5000;
+export const SNAPSHOT_ENTRIES = 2000;
 export const WAL_FILES = 2;
 
 /** Flags that etcd 3.4, 3.5 and 3.6 all accept. */
@@ -17,12 +17,12 @@ export function memberFlags(quotaBytes: number = OWN_QUOTA_BYTES): readonly stri
     `--quota-backend-bytes=${quotaBytes}`,
     `--max-request-bytes=${OWN_REQUEST_BYTES}`,
     `--max-txn-ops=${OWN_OPERATIONS_MAX}`,
-    // A follower calls an election after one to two timeouts, which has to fit into the leader lease with a renewal.
-    // Heartbeats pass through the event loops of both nodes, so a shorter timeout causes elections on a busy machine.
-    '--heartbeat-interval=100',
-    '--election-timeout=600',
+    // A follower calls an election after one to two timeouts, which has to end with the leader lease of a dead node.
+    // A member sends nothing during an fsync, so the timeout is also the longest fsync with which writes go on.
+    '--heartbeat-interval=280',
+    '--election-timeout=1400',
     '--pre-vote=true',
-    // etcd keeps this many entries in memory; 100,000 by default before 3.6.
+    // Before 3.6, etcd keeps this many entries in memory besides the 5,000 for slow followers. A snapshot also commits the database.
     `--snapshot-count=${SNAPSHOT_ENTRIES}`,
     // A write is durable in etcd's log. Each commit of its database costs two more fsyncs, by default ten times a second.
     '--backend-batch-interval=500ms',

@@ -21,6 +21,7 @@ async function maintain(
     down?: string;
     behind?: string;
     compactionMs?: number;
+    forMs?: number;
     isWriter?: boolean;
     /** Heartbeats move the revision on. */
     ticking?: boolean;
@@ -69,7 +70,7 @@ async function maintain(
     quotaBytes: 1000 * MIB,
     ...options,
   });
-  await world.pass(30_000);
+  await world.pass(state.forMs ?? 30_000);
   maintenance.close();
   return { done, room, measured: [...measured], metrics: env.metrics, log: env.log.lines };
 }
@@ -134,4 +135,19 @@ test('a member that denies its status is reported once, and one that is down is 
 test("etcd's CORRUPT alarm is a gauge", async () => {
   const { metrics } = await maintain({ size: 10, used: 10, errors: ['memberID:7 alarm:CORRUPT '] });
   assert.equal(metrics.value('vault.etcd.corrupt_alarm'), 1);
+});
+
+test('a commit log is compacted once after its last write, and is then left alone', async () => {
+  const { done, metrics } = await maintain({ size: 10, used: 10, forMs: 600_000 }, { engine: undefined });
+  assert.deepEqual(done, ['compact']);
+  assert.equal(metrics.value('vault.etcd.limit_bytes'), 1000 * MIB);
+});
+
+test('a commit log is defragmented when the writes have stopped', async () => {
+  const defragmented = async (ticking: boolean) =>
+    (await maintain({ size: 500, used: 5, ticking, forMs: 60_000 }, { engine: undefined })).done.filter(
+      (task) => task !== 'compact',
+    );
+  assert.deepEqual(await defragmented(true), []);
+  assert.deepEqual(await defragmented(false), ['defragment a', 'defragment b', 'defragment c']);
 });

@@ -1,6 +1,7 @@
 /**
  * Keeps etcd's database within its quota: compaction, defragmentation of one member at a time, and the NOSPACE alarm. Above the
  * quota etcd takes no write at all, not even for the leader lease, so the engine refuses ordinary writes well before.
+ * A commit log is bounded by its writer, and only needs what was trimmed to be freed. An idle cluster is not written to.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
@@ -12,6 +13,8 @@ import { EtcdProblem, hasReason } from './problem.ts';
 
 const MIB = 1024 * 1024;
 const MEASURE_MS = 1000;
+/** Between two measurements of a commit log that stands still, ms. */
+const IDLE_MEASURE_MS = 10_000;
 /** Parts of the quota: where ordinary writes stop, and from where history is given up as soon as possible. */
 const WRITABLE_PART = 0.8;
 const PRESSING_PART = 0.75;
@@ -21,11 +24,14 @@ const ALARMING_PART = 0.95;
 /** The pause after a compaction is at least `ms`, and `factor` times its duration: each scans the whole database. */
 const COMPACTION_PAUSES = {
   routine: { ms: 5 * 60_000, factor: 30 },
+  trimmed: { ms: 30_000, factor: 10 },
   soon: { ms: 3000, factor: 3 },
   alarmed: { ms: 3000, factor: 0 },
 } as const;
 /** Growth that is worth an earlier compaction, and free space that is worth a defragmentation, bytes. */
 const WORTHWHILE_BYTES = 64 * MIB;
+/** A commit log under load reuses its free pages. Only so many bytes of them are worth the pause of a member. */
+const BUSY_LOG_FREE_BYTES = 1024 * MIB;
 /** A database of this size is defragmented within the leader lease, so that no other member has to serve meanwhile. */
 const QUICK_BYTES = 32 * MIB;
 /** Pause after a failure, ms. */
@@ -34,7 +40,8 @@ const RETRY_MS = 10_000;
 const WARN_MS = 3_600_000;
 
 export type MaintenanceOptions = {
-  readonly engine: Pick<EtcdEngine, 'limitGrowth' | 'isWriter'>;
+  /** Absent where etcd keeps only a commit log. */
+  readonly engine?: Pick<EtcdEngine, 'limitGrowth' | 'isWriter'> | undefined;
   readonly env: Pick<Env, 'log' | 'metrics'>;
   /** The members' `--quota-backend-bytes`. Otherwise it is known only from etcd 3.6, which reports it. */
   readonly quotaBytes?: number | undefined;
@@ -113,7 +120,8 @@ class Maintainer {
   async #round(): Promise<void> {
     const survey = await this.#survey();
     if (this.#closed.signal.aborted) return;
-    this.#stopTimer = this.#client.time.after(MEASURE_MS, () => void this.#round());
+    const pauseMs = survey !== undefined && this.#isIdle(survey) ? IDLE_MEASURE_MS : MEASURE_MS;
+    this.#stopTimer = this.#client.time.after(pauseMs, () => void this.#round());
     this.#options.onLocalStatus?.(survey?.members.find(({ local }) => local));
     if (survey === undefined) return;
     this.#publish(survey);
@@ -130,6 +138,14 @@ class Maintainer {
     this.#busy = false;
   }
 
+  get #keepsLog(): boolean {
+    return this.#options.engine === undefined;
+  }
+
+  #isIdle({ revision, alarmed }: Survey): boolean {
+    return this.#keepsLog && !alarmed && revision === this.#previous?.revision;
+  }
+
   #isFree(): boolean {
     return this.#options.readOnly !== true && !this.#busy && this.#client.time.now() >= this.#notBefore;
   }
@@ -139,7 +155,7 @@ class Maintainer {
     const { endpoints } = this.#client;
     const members = await this.#measure(endpoints.filter(({ local }) => local === true));
     // A node that neither writes nor maintains needs only its own member's sizes, for the metrics.
-    if (members.length === 0 || members.some(isLocalLeader) || this.#options.engine.isWriter)
+    if (members.length === 0 || members.some(isLocalLeader) || this.#options.engine?.isWriter)
       members.push(...(await this.#measure(endpoints.filter(({ local }) => local !== true))));
     if (members.length === 0) return undefined;
     const reported = members.map(({ dbSizeQuota }) => dbSizeQuota).filter((quota) => quota > 0);
@@ -186,11 +202,11 @@ class Maintainer {
     env.metrics.gauge('vault.etcd.nospace_alarm', alarmed ? 1 : 0);
     env.metrics.gauge('vault.etcd.corrupt_alarm', isCorrupt ? 1 : 0);
     if (!Number.isFinite(quota)) return;
-    const limit = Math.floor(quota * WRITABLE_PART);
+    const limit = this.#keepsLog ? quota : Math.floor(quota * WRITABLE_PART);
     env.metrics.gauge('vault.etcd.limit_bytes', limit);
     // Only a defragmentation shrinks the file, so its size stops writes only where one will follow.
     const fileRoom = this.#options.readOnly === true ? quota : quota * ALARMING_PART - size;
-    engine.limitGrowth(
+    engine?.limitGrowth(
       Math.min(limit - inUse, fileRoom),
       `the database has reached its size limit of ${Math.round(limit / MIB)} MiB`,
     );
@@ -218,7 +234,8 @@ class Maintainer {
     const room = quota * WRITABLE_PART - last.inUse;
     const hasGrown = inUse - last.inUse > Math.min(Math.max(WORTHWHILE_BYTES, last.inUse / 2), room / 2);
     const isDue = hasGrown || inUse > quota * PRESSING_PART;
-    const { ms, factor } = COMPACTION_PAUSES[alarmed ? 'alarmed' : isDue ? 'soon' : 'routine'];
+    const usual = this.#keepsLog ? 'trimmed' : 'routine';
+    const { ms, factor } = COMPACTION_PAUSES[alarmed ? 'alarmed' : isDue ? 'soon' : usual];
     return revision > last.revision && this.#client.time.now() - last.at > Math.max(ms, factor * last.tookMs);
   }
 
@@ -234,6 +251,7 @@ class Maintainer {
     if (alarmed && this.#compacted.revision >= revision && !this.#defragmented.has(endpoint)) return true;
     if (alarmed || dbSize > quota * CROWDED_PART) return free > dbSize / 10;
     if (this.#options.isErasing?.()) return false;
+    if (this.#keepsLog && revision !== this.#previous?.revision && free < BUSY_LOG_FREE_BYTES) return false;
     const isWorthwhile = free > Math.max(dbSizeInUse, Math.min(WORTHWHILE_BYTES, quota / 4));
     return isWorthwhile && allAnswered && mayPause(member, members);
   }

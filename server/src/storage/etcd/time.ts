@@ -15,6 +15,13 @@ export const REAL_TIME: EtcdTime = {
   },
 };
 
+/** A time in which every wait takes `factor` times as long. */
+export function stretched(time: EtcdTime, factor: number): EtcdTime {
+  return factor === 1
+    ? time
+    : { now: () => time.now() / factor, after: (ms, work) => time.after(ms * factor, work) };
+}
+
 export function pause(time: EtcdTime, ms: number): Promise<void> {
   return new Promise((resolve) => time.after(ms, resolve));
 }

@@ -8,16 +8,19 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { FencedError } from '@holdfast/core/storage/engine';
 import { TAKE_OVERS_MAX, UNSURE_MS_MAX } from '../remote-engine.ts';
 import {
-  decodeTurn,
+  decodeAnyTurn,
   encodeTurn,
   FIRST_TURN,
   isSame,
+  type LogBounds,
   movedOn,
+  requireRows,
   type Turn,
   takenOver,
   wentBack,
 } from '../turn.ts';
 import { hasRevision, hasValue, type KeyValue, type Operation, revisionOf } from './api.ts';
+import type { CallOptions } from './call.ts';
 import type { EtcdClient } from './client.ts';
 import { EtcdProblem } from './problem.ts';
 import { sizeOf } from './staging.ts';
@@ -27,16 +30,38 @@ const REPEAT_MS = 1000;
 const REPEAT_MS_PER_KIB = 1;
 
 export type Written = { readonly turn: Turn; readonly revision: number };
-export type Waiting = { readonly timeoutMs: number; readonly signal: Signal };
+export type Waiting = {
+  readonly timeoutMs: number;
+  readonly signal: Signal;
+  /** How long an unknown outcome is pursued. */
+  readonly unsureMsMax?: number;
+};
 
-/** Makes the caller the one writer. */
-export async function takeOver(client: EtcdClient, key: Buffer, waiting: Waiting): Promise<Written> {
-  const options = { ...waiting, repeatable: true, repeatAfterMs: REPEAT_MS };
+/** What a takeover writes with its turn. 'leave' keeps the present writer. */
+export type Succession = { readonly log?: LogBounds; readonly operations?: readonly Operation[] } | 'leave';
+
+/** Linearizable. */
+export async function readTurn(client: EtcdClient, key: Buffer, waiting: Waiting): Promise<Turn> {
+  return turnIn((await client.range({ key }, repeated(waiting))).kvs[0]);
+}
+
+/** Makes the caller the one writer. `succeed` is asked about each turn that this tries to replace. */
+export async function takeOver(
+  client: EtcdClient,
+  key: Buffer,
+  waiting: Waiting,
+  succeed: (found: Turn) => Succession | Promise<Succession> = ofRows,
+): Promise<Written> {
+  const options = repeated(waiting);
   let [row] = (await client.range({ key }, options)).kvs;
   for (let i = 0; i < TAKE_OVERS_MAX; i++) {
-    const turn = takenOver(turnIn(row));
+    const found = turnIn(row);
+    const succession = await succeed(found);
+    if (succession === 'leave') return { turn: found, revision: row?.modRevision ?? 0 };
+    const { log, operations = [] } = succession;
+    const turn = { ...takenOver(found), ...(log && { log }) };
     const compare = [hasRevision(key, row?.modRevision ?? 0)];
-    const success = [{ put: { key, value: encodeTurn(turn) } }];
+    const success = [{ put: { key, value: encodeTurn(turn) } }, ...operations];
     const response = await client.txn({ compare, success, failure: [{ range: { key } }] }, options);
     row = response.responses[0]?.range?.kvs[0];
     if (response.succeeded || isSame(turnIn(row), turn)) return { turn, revision: revisionOf(response) };
@@ -46,7 +71,7 @@ export async function takeOver(client: EtcdClient, key: Buffer, waiting: Waiting
 
 /**
  * Applies `operations` in the turn after `turn`. Rejects with FencedError or EtcdProblem if it is certain that nothing was or
- * will be written, and otherwise with a plain Fault.
+ * will be written, and otherwise with a plain Fault. `log` is what the operations make of a log's bounds.
  */
 export async function write(
   client: EtcdClient,
@@ -54,15 +79,17 @@ export async function write(
   turn: Turn,
   operations: readonly Operation[],
   waiting: Waiting,
+  log?: LogBounds,
 ): Promise<Written> {
-  const next = movedOn(turn);
+  const next = { ...movedOn(turn), ...(log && { log }) };
   const request = {
     compare: [hasValue(key, encodeTurn(turn))],
     success: [{ put: { key, value: encodeTurn(next) } }, ...operations],
     failure: [{ range: { key } }],
   };
   const bytes = operations.reduce((sum, operation) => sum + sizeOf(operation), 0);
-  const repeatAfterMs = REPEAT_MS + (bytes / 1024) * REPEAT_MS_PER_KIB;
+  const options = repeated(waiting, bytes);
+  const { unsureMsMax = UNSURE_MS_MAX } = waiting;
   const begun = client.time.now();
   let unsure = false;
   const onUnsure = () => {
@@ -70,7 +97,7 @@ export async function write(
   };
   for (;;) {
     try {
-      const response = await client.txn(request, { ...waiting, repeatable: true, repeatAfterMs, onUnsure });
+      const response = await client.txn(request, { ...options, onUnsure });
       if (!response.succeeded) confirm(turn, turnIn(response.responses[0]?.range?.kvs[0]), unsure);
       return { turn: next, revision: revisionOf(response) };
     } catch (error) {
@@ -84,12 +111,16 @@ export async function write(
         else unsure ||= !isSame(turnIn(found.kvs[0]), turn);
       }
       if (!unsure) throw error;
-      const isOver = waiting.signal.aborted || client.isClosed || client.time.now() - begun > UNSURE_MS_MAX;
+      const isOver = waiting.signal.aborted || client.isClosed || client.time.now() - begun > unsureMsMax;
       if (isOver || error.kind === 'refused') {
         throw new Fault(`etcd did not confirm whether it stored the last writes: ${error.message}`, error);
       }
     }
   }
+}
+
+export function turnIn(row: KeyValue | undefined): Turn {
+  return row === undefined ? FIRST_TURN : decodeAnyTurn(row.value);
 }
 
 /** Returns if the transaction after `turn` had been applied by an earlier attempt. */
@@ -100,6 +131,12 @@ function confirm(turn: Turn, found: Turn, unsure: boolean): void {
   throw new FencedError('another writer has taken over the storage');
 }
 
-function turnIn(row: KeyValue | undefined): Turn {
-  return row === undefined ? FIRST_TURN : decodeTurn(row.value);
+function ofRows(found: Turn): Succession {
+  requireRows(found);
+  return {};
+}
+
+function repeated({ timeoutMs, signal }: Waiting, bytes = 0): CallOptions {
+  const repeatAfterMs = REPEAT_MS + (bytes / 1024) * REPEAT_MS_PER_KIB;
+  return { timeoutMs, signal, repeatable: true, repeatAfterMs };
 }

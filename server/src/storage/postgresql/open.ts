@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { RowEngine } from '@holdfast/core/storage/engine';
 import type { PostgresqlConfig } from '../../config/database-stanza.ts';
 import type { SharedStorage } from '../../open-node.ts';
 import { Connection } from './connection.ts';
@@ -46,7 +46,7 @@ export async function openPostgresqlEngine(
 }
 
 /** Adds the leaser to an open engine. */
-export function sharePostgresql(storage: PostgresqlConfig, engine: StorageEngine, env: Env): SharedStorage {
+export function sharePostgresql(storage: PostgresqlConfig, engine: RowEngine, env: Env): SharedStorage {
   const leaser = postgresqlLeaser(storage, { clock: env.clock, log: env.log.named('storage') });
   const close = async (): Promise<void> => {
     await leaser.close();

@@ -3,7 +3,7 @@ import {
   sysStorageRaftAutopilotState,
   sysStorageRaftRemovePeer,
 } from '@holdfast/api/endpoints/sys-storage-raft';
-import type { RaftServerState, RaftState } from '@holdfast/api/raft-state';
+import { copyText, type RaftServerState, type RaftState } from '@holdfast/api/raft-state';
 import { call } from '../../api/call.ts';
 import { useAnswer } from '../../api/use-answer.ts';
 import { confirmWord } from '../../components/confirm-word.ts';
@@ -61,6 +61,7 @@ export function RaftNodes({
               <Tag tone={server.healthy ? 'success' : 'danger'}>
                 {server.healthy ? 'healthy' : 'unhealthy'}
               </Tag>
+              <StoreState store={server.store} />
             </td>
             <td>{server.last_contact}</td>
             <td>{server.last_index || <span className="muted">unknown</span>}</td>
@@ -72,6 +73,16 @@ export function RaftNodes({
         ))}
       </Table>
     </>
+  );
+}
+
+function StoreState({ store }: { readonly store: RaftServerState['store'] }) {
+  if (store === undefined) return null;
+  const { state, problem, copy } = store;
+  return (
+    <div className="muted">
+      {[`data ${state}`, problem, copy && copyText(copy)].filter(Boolean).join('; ')}
+    </div>
   );
 }
 

@@ -3,7 +3,7 @@ import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { goValue } from '../../../output/go-format.ts';
-import { printSecret } from '../../../output/print.ts';
+import { printSecret, printWarnings } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, isMap, mapOf, textOf } from '../../../output/tree.ts';
 import { askWithDrToken, drTokenFlag } from './dr-token.ts';
@@ -27,6 +27,7 @@ Usage: {program} operator raft list-peers [options]
     const secret = await orFail('Error reading the raft cluster configuration', asked);
     if (secret === undefined) throw new Failure(2, 'No raft cluster configuration found');
     if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);
+    printWarnings(call.terminal, secret);
     const servers = mapOf(secret.data?.get('config')).get('servers');
     const rows = (isList(servers) ? servers : [])
       .filter(isMap)

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NoRoom } from '../../../storage/engine.ts';
+import { memoryEngine } from '../../../storage/memory.ts';
 import { pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
 import { World } from '../../testing/world.ts';
 import { restore, snapshotOf } from './testing/snapshot.ts';
@@ -347,5 +349,28 @@ test('a restore that is cut off by a crash left everything as it was, or is done
   assert.ok(['old', 'new'].includes((await a.read('k')) ?? ''));
   await a.write('k', 'newer');
   assert.equal(await a.read('k'), 'newer');
+  await world.close();
+});
+
+test('a restore whose swap is refused leaves neither staged data nor a stranded set', async () => {
+  const world = new World();
+  let isRefusing = false;
+  const a = await world.cluster('a', {
+    engine(disk) {
+      const engine = memoryEngine('inmem', disk);
+      const commit = engine.commit.bind(engine);
+      engine.commit = (writes, ...rest) =>
+        isRefusing && writes.some(({ key }) => key === 'current')
+          ? Promise.reject(new NoRoom('no room'))
+          : commit(writes, ...rest);
+      return engine;
+    },
+  });
+  const snapshot = await snapshotOf(a);
+  await a.write('later', 'x');
+  isRefusing = true;
+  await assert.rejects(restore(a, snapshot), /no room/);
+  assert.deepEqual([await a.read('later'), await a.replication.strandedSets()], ['x', []]);
+  await world.until('the staged data is gone', () => a.disk.rows.get('g/2/head') === undefined);
   await world.close();
 });

@@ -38,7 +38,7 @@ import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { CLUSTER_KEY, putOwn, sealOfSums } from '../snapshot.ts';
 import { keepDifferences } from '../stranded/own-writes.ts';
-import { isEmpty, keepStranded } from '../stranded/stranded.ts';
+import { dropStranded, isEmpty, keepStranded } from '../stranded/stranded.ts';
 
 export type RestoreOptions = {
   /** One snapshot, or a function that fills the staged ledger from several files. */
@@ -111,11 +111,14 @@ export class Restorer {
 async function restore(dr: Dr, options: Restore): Promise<Response> {
   const { barrier, env } = dr.deps;
   const ledger = await barrier.ledger.stage();
-  // Once the swap is attempted it may be this cluster's data, and must not be discarded.
+  // Once the swap is attempted it may be this cluster's data, and must not be discarded. A refusal changes nothing.
   let isAdopted = false;
   const adopt = () => {
     isAdopted = true;
-    return barrier.ledger.adopt(ledger);
+    return barrier.ledger.adopt(ledger).catch((error: unknown) => {
+      isAdopted = !isRefused(error);
+      throw error;
+    });
   };
   try {
     const sha256 = (message: Bytes) => env.crypto.sha256(message);
@@ -191,11 +194,12 @@ async function restoreInPlace(
       'the snapshot is of a time when another cluster of this replication set had been promoted: restored here it would make a second primary. Restore it there, or disable replication on this cluster first',
     );
   }
+  let stranded: string | undefined;
   await change({
     transition: 'restore',
     reason: 'restoring a snapshot',
     async prepare() {
-      await keepWhatIsMissing(dr, staged, setId);
+      stranded = await keepWhatIsMissing(dr, staged, setId);
       await carryOwn(ledger, staged.ledger);
       await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
       await continueAfter(env, ledger, staged.ledger);
@@ -206,7 +210,14 @@ async function restoreInPlace(
       if (!(await haveSameShares(ledger, staged.ledger))) await noteRestoredShares(env, ledger, beside);
       beside.seal();
     },
-    commit: staged.adopt,
+    commit: () =>
+      staged.adopt().catch(async (error: unknown) => {
+        if (stranded !== undefined && isRefused(error)) {
+          await dropStranded(barrier, stranded);
+          await dr.stranded.recount();
+        }
+        throw error;
+      }),
     async reopen() {
       barrier.seal();
       await barrier.unseal(rootKey);
@@ -215,18 +226,23 @@ async function restoreInPlace(
   log.write('info', 'restored a snapshot', { index: head.index, entries: staged.read.entries });
 }
 
-/** Acknowledged writes that are not in the snapshot stay readable, as those of a primary that was replaced. */
-async function keepWhatIsMissing(dr: Dr, staged: Staged, setId: string): Promise<void> {
+/** Whether the swap has not happened, as when too few nodes of a Raft cluster could take the data. */
+function isRefused(error: unknown): boolean {
+  return error instanceof Refusal;
+}
+
+/** Acknowledged writes that the snapshot lacks stay readable, as those of a primary that was replaced. Gives the ID of a new set. */
+async function keepWhatIsMissing(dr: Dr, staged: Staged, setId: string): Promise<string | undefined> {
   const { barrier, env } = dr.deps;
   const { ledger } = barrier;
   const { index, hash } = staged.read.head;
   const last = ledger.head();
-  if (last.index === index && last.hash === hash) return;
+  if (last.index === index && last.hash === hash) return undefined;
   const known = await hashAt(ledger, index);
   const fork = known === hash ? index : undefined;
   const facts = { setId, fork, assumed: Math.min(index, last.index), now: env.clock.now() };
   const { set, before } = await keepStranded(barrier, ledger, { ...facts, cause: 'restore' });
-  if (isEmpty(set)) return;
+  if (isEmpty(set)) return undefined;
   dr.stranded.add(set, before);
   if (!set.complete) await keepDifferences(barrier, staged.ledger, set.id);
   dr.log.write(
@@ -239,6 +255,7 @@ async function keepWhatIsMissing(dr: Dr, staged: Staged, setId: string): Promise
       complete: set.complete,
     },
   );
+  return before === undefined ? set.id : undefined;
 }
 
 /**

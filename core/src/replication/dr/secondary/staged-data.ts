@@ -1,12 +1,12 @@
 /**
- * The primary's data while a new secondary stages it beside its own. The first attempt copies files where both sides can. If
- * that fails, later attempts use the logical copy, and each continues with what is already staged (R18).
+ * The primary's data while a new secondary stages it beside its own. It copies files where both sides can. If that fails, or
+ * is interrupted too often, later attempts use the logical copy, and each continues with what is already staged (R18).
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { Ledger } from '../../../ledger/ledger.ts';
 import type { SyncClient } from '../../sync/client.ts';
-import { FileCopy, type FileCopyOptions } from '../../sync/file-copy.ts';
+import { FileCopy, FileCopyInterrupted, type FileCopyOptions } from '../../sync/file-copy.ts';
 import { runSync } from '../../sync/run.ts';
 import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
 
@@ -18,15 +18,17 @@ type Source = Omit<FileCopyOptions, 'copies'> & {
 
 /** A logical copy counts as verified, since its index is made of its entries. */
 type State =
-  | { readonly kind: 'empty'; readonly mayCopyFiles: boolean }
+  | { readonly kind: 'empty'; readonly fileCopiesLeft: number }
   | { readonly kind: 'files' | 'verified'; readonly staged: Ledger };
 
-const EMPTY: State = { kind: 'empty', mayCopyFiles: false };
+/** A file copy cannot resume, but three are still faster than one logical copy. */
+const FILE_COPIES_MAX = 3;
+const EMPTY: State = { kind: 'empty', fileCopiesLeft: 0 };
 
 export class StagedData {
   readonly #env: Env;
   readonly #live: Ledger;
-  #state: State = { kind: 'empty', mayCopyFiles: true };
+  #state: State = { kind: 'empty', fileCopiesLeft: FILE_COPIES_MAX };
 
   constructor(env: Env, live: Ledger) {
     this.#env = env;
@@ -41,9 +43,20 @@ export class StagedData {
   /** Brings the staged ledger to a state of the primary. */
   async fill({ version, ...source }: Source, signal: Signal): Promise<Ledger> {
     const copies = this.#live.fileCopies();
-    if (this.#state.kind === 'empty' && this.#state.mayCopyFiles && copies && version >= FILE_COPY_VERSION) {
+    if (
+      this.#state.kind === 'empty' &&
+      this.#state.fileCopiesLeft > 0 &&
+      copies &&
+      version >= FILE_COPY_VERSION
+    ) {
+      const fileCopiesLeft = this.#state.fileCopiesLeft - 1;
       this.#state = EMPTY;
-      const staged = await new FileCopy(this.#env, { ...source, copies }, signal).run();
+      const staged = await new FileCopy(this.#env, { ...source, copies }, signal)
+        .run()
+        .catch((error: unknown) => {
+          if (error instanceof FileCopyInterrupted) this.#state = { kind: 'empty', fileCopiesLeft };
+          throw error;
+        });
       if (staged !== undefined) {
         this.#state = { kind: 'files', staged };
         if (this.#live.epochs()[0]?.id === staged.epochs()[0]?.id) await this.#verify(staged, signal);

@@ -18,6 +18,8 @@ const ROUNDS_MAX = 8;
 /** The pause before all sources are tried again doubles from the first to the second. */
 const SEARCH_PAUSE_MS_MIN = 30_000;
 const SEARCH_PAUSE_MS_MAX = 3_600_000;
+/** The other Raft nodes scrub at half speed. They get this long, and this many times what this node's check took. */
+const MEMBERS_WAIT = { ms: 15_000, factor: 3 } as const;
 const NAMED_ENTRIES_MAX = 100;
 
 export class MerkleChecker {
@@ -38,6 +40,7 @@ export class MerkleChecker {
     const { deps, state } = this.#dr;
     const { ledger } = deps.barrier;
     mustAllow(state.role(), 'merkle-check');
+    const [begun, members] = [deps.env.clock.monotonic(), ledger.member?.checkAll()];
     // Sealing must not wait for a scan of all data. An aborted scan reads to its end, and its result is discarded.
     const result = await orAborted(ledger.verify(), state.signal());
     const corrupted = isCorrupted(result);
@@ -45,10 +48,19 @@ export class MerkleChecker {
     if (corrupted) ledger.integrity.requestRepair();
     const check = await this.record(corrupted);
     const report = merkleReport(result, ledger.head(), check.time);
-    if (!corrupted) return { data: { merkle_corruption_report: report } };
+    const waitMs = MEMBERS_WAIT.ms + MEMBERS_WAIT.factor * (deps.env.clock.monotonic() - begun);
+    const nodes = await members?.(waitMs, state.signal());
+    const warnings = [
+      ...(corrupted ? [this.#healer.hasPrimary ? WARNING.selfRepair : WARNING.repair] : []),
+      ...(Object.values(nodes ?? {}).some((node) => node !== 'intact') ? [WARNING.raftNodes] : []),
+    ];
     return {
-      data: { merkle_corruption_report: report, damaged_entries: named.slice(0, NAMED_ENTRIES_MAX).sort() },
-      warnings: [this.#healer.hasPrimary ? WARNING.selfRepair : WARNING.repair],
+      data: {
+        merkle_corruption_report: report,
+        ...(corrupted && { damaged_entries: named.slice(0, NAMED_ENTRIES_MAX).sort() }),
+        ...(nodes && { raft_nodes: nodes }),
+      },
+      ...(warnings.length > 0 && { warnings }),
     };
   }
 
@@ -57,6 +69,7 @@ export class MerkleChecker {
     const { ledger } = this.#dr.deps.barrier;
     await this.#turn.run(async () => {
       await this.#repairData();
+      if (this.#awaitsCopy()) return;
       await ledger.repairIndex(() => undefined);
       await this.record(ledger.integrity.isDamaged);
     });
@@ -84,6 +97,7 @@ export class MerkleChecker {
   async record(corrupted: boolean): Promise<LastCheck> {
     const { deps, state, copy } = this.#dr;
     const check = { time: deps.env.clock.now(), corrupted };
+    if (this.#awaitsCopy()) return check;
     this.#wasCorrupted ||= corrupted;
     await deps.barrier.transact(async (tx) => {
       putJson(tx, CHECK_KEY, check);
@@ -98,11 +112,12 @@ export class MerkleChecker {
     const { deps, log, observer } = this.#dr;
     const { ledger } = deps.barrier;
     const { integrity } = ledger;
+    if (this.#awaitsCopy()) return;
     // A client is waiting for the entries that are known already.
     await this.#healer.fromPeers();
     for (let round = 1; ; round++) {
       await ledger.verify();
-      if (!integrity.isDamaged) return;
+      if (!integrity.isDamaged || this.#awaitsCopy()) return;
       if (round === 1) {
         log.write('error', 'merkle check found corruption in the stored data', { entries: integrity.count });
         observer.event('damage-found', 'error', 'The stored data is damaged.');
@@ -115,11 +130,16 @@ export class MerkleChecker {
       log.write('error', 'found no intact copy of the damaged data; retrying', { entries: integrity.count });
   }
 
+  /** The cluster's data is intact then, and nothing that follows from this node's damage may reach the Raft log. */
+  #awaitsCopy(): boolean {
+    return this.#dr.deps.barrier.ledger.member?.awaitsCopy() === true;
+  }
+
   /** Without hashes no entry can be fetched by itself. A resync prevents a promotion, so it begins only with the primary in reach. */
   async #resyncIfUnlocated(): Promise<void> {
     const { deps, state } = this.#dr;
     const { isUnlocated, isIndexLost } = deps.barrier.ledger.integrity;
-    if ((isUnlocated || isIndexLost) && state.view().connection === 'ready')
+    if ((isUnlocated || isIndexLost) && state.view().connection === 'ready' && !this.#awaitsCopy())
       await repairFromPrimary(this.#dr);
   }
 }

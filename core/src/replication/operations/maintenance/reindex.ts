@@ -18,7 +18,7 @@ import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 
 /** `isDamaged` is undefined until the data is checked and repaired. */
-type Progress = { done: number; total: number; isDamaged?: boolean };
+type Progress = { done: number; total: number; isDamaged?: boolean; refusal?: string | undefined };
 
 /** How long the request waits for the check of the data. After that only the status shows a refusal. */
 const CHECK_WAIT_MS = 3000;
@@ -32,7 +32,7 @@ export class Reindexer {
   readonly #tasks: Tasks;
   readonly #merkle: MerkleChecker;
   readonly #waiters: Waiters;
-  #wasRefused = false;
+  #refusal: string | undefined;
   #running: Progress | undefined;
   /** Unix seconds of the last success; 0 for never. */
   #lastFinished = 0;
@@ -74,7 +74,7 @@ export class Reindexer {
       () => progress.isDamaged !== undefined || this.#running !== progress,
       CHECK_WAIT_MS,
     );
-    if (progress.isDamaged && !force) throw badRequest(TEXT.reindexDamaged);
+    if (progress.refusal !== undefined) throw badRequest(progress.refusal);
     return accepted(WARNING.reindex, progress.isDamaged ? WARNING.reindexAdopts : undefined);
   }
 
@@ -82,8 +82,8 @@ export class Reindexer {
     const running = this.#running;
     return {
       last_reindex_epoch: String(this.#lastFinished),
-      ...(this.#wasRefused &&
-        this.#dr.deps.barrier.ledger.integrity.isDamaged && { last_reindex_error: TEXT.reindexDamaged }),
+      ...(this.#refusal !== undefined &&
+        this.#dr.deps.barrier.ledger.integrity.isDamaged && { last_reindex_error: this.#refusal }),
       ...(running && {
         reindex_in_progress: true,
         reindex_stage: 'building',
@@ -100,9 +100,10 @@ export class Reindexer {
     try {
       await orAborted(this.#merkle.repairData(), signal);
       progress.isDamaged = barrier.ledger.integrity.isDamaged;
-      this.#wasRefused = progress.isDamaged && !force;
+      progress.refusal = progress.isDamaged ? this.#whyNotAdopt(force) : undefined;
+      this.#refusal = progress.refusal;
       this.#waiters.wake();
-      if (this.#wasRefused) throw badRequest(TEXT.reindexDamaged);
+      if (progress.refusal !== undefined) throw badRequest(progress.refusal);
       const report = (done: number, total: number) => {
         progress.done = done;
         progress.total = total;
@@ -118,6 +119,12 @@ export class Reindexer {
       this.#waiters.wake();
       env.metrics.gauge('vault.core.replication.reindex_stage', STAGE.done);
     }
+  }
+
+  /** Every other Raft node would replace its data with a copy of the adopted damage. */
+  #whyNotAdopt(force: boolean): string | undefined {
+    if (this.#dr.deps.barrier.ledger.member?.untried().length) return TEXT.reindexMember;
+    return force ? undefined : TEXT.reindexDamaged;
   }
 
   /** The first note covers a crash, and the second the writes made meanwhile. */

@@ -6,6 +6,13 @@ import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { CheckStep } from '../../../ledger/ledger.ts';
+import {
+  FIRST_SCRUB_MS,
+  PAUSE_MS_MAX,
+  PROGRESS_LOG_MS,
+  SLEEP_MS_MAX,
+  scrubPace,
+} from '../../../ledger/scrub-pace.ts';
 import { DamagedData } from '../../../storage/engine.ts';
 import { adoptedAt } from '../../dr/adopted-damage.ts';
 import type { Dr } from '../../dr/dr.ts';
@@ -14,22 +21,8 @@ import { Waiters } from '../../dr/safety/waiters.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 
-/** After a node becomes active: nobody has checked its disk meanwhile. */
-const FIRST_SCRUB_MS = 10_000;
-/** The pause after a scrub is a multiple of the time that it worked, within these bounds. */
-const PAUSE_PER_WORK = 1000;
-const PAUSE_MS_MIN: number = 5 * 60 * 1000;
-const PAUSE_MS_MAX: number = 24 * 60 * 60 * 1000;
 const RETRY_MS = 10_000;
-/** After working this long it sleeps: 19 times as long, or only as long if somebody waits for the result. */
-const WORK_MS = 20;
-const SLEEP_PER_WORK = { routine: 19, awaited: 1 } as const;
-const SLEEP_MS_MAX = 1000;
-/** With more entries than this it sleeps first, so that a new secondary connects and catches up before. */
-const SMALL_ENTRIES_MAX = 2000;
-const FIRST_SLEEP_MS = 500;
 const GAUGE_MS = 5000;
-const PROGRESS_LOG_MS = 60_000;
 
 export class Scrubber {
   readonly #dr: Dr;
@@ -40,7 +33,6 @@ export class Scrubber {
   #endedAt = 0;
   #dueAt = 0;
   #recordedAt = 0;
-  #workedMs = 0;
 
   constructor(dr: Dr, merkle: MerkleChecker) {
     this.#dr = dr;
@@ -56,7 +48,11 @@ export class Scrubber {
     this.#endedAt = env.clock.monotonic();
     this.#recordedAt = this.#endedAt;
     this.#dueAt = this.#endedAt + FIRST_SCRUB_MS;
-    if ((await barrier.read(lastCheck).catch(() => undefined))?.corrupted) integrity.report();
+    if ((await barrier.read(lastCheck).catch(() => undefined))?.corrupted) {
+      // On Raft that result may be another node's, so it only starts a check.
+      if (barrier.ledger.member === undefined) integrity.report();
+      else integrity.requestRepair();
+    }
     integrity.onChange = () => this.wake();
     env.metrics.increment('vault.storage.repaired_entries', 0);
     this.#publish();
@@ -134,47 +130,26 @@ export class Scrubber {
     const started = env.clock.monotonic();
     const isCopy = copy.progress() !== undefined;
     const passed = ledger.integrity.beginCheck();
-    this.#workedMs = 0;
-    if (!(await ledger.isIntact(this.#throttle(signal))) || ledger.integrity.isDamaged)
-      await this.#merkle.repair();
+    const pace = scrubPace({ ...env, log }, () => this.#isAwaited(), signal);
+    const step: CheckStep = async (checked, total) => {
+      if (signal.aborted) throw signal.reason;
+      // Known damage needs a repair first.
+      if (ledger.integrity.isNew) throw new DamagedData('a read has found damage');
+      copy.report({ checked, total });
+      await pace.step(checked, total);
+    };
+    if (!(await ledger.isIntact(step)) || ledger.integrity.isDamaged) await this.#merkle.repair();
     else if (isCopy || started - this.#recordedAt >= PAUSE_MS_MAX) {
       await this.#merkle.record(false);
       this.#recordedAt = started;
     }
     this.#endedAt = env.clock.monotonic();
-    if (this.#endedAt >= this.#dueAt)
-      this.#dueAt =
-        this.#endedAt + Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, PAUSE_PER_WORK * this.#workedMs));
+    if (this.#endedAt >= this.#dueAt) this.#dueAt = this.#endedAt + pace.pauseMs();
     if (ledger.integrity.isDamaged) return;
     passed({ adoptedAt: await barrier.read(adoptedAt) });
     const ms = Math.round(this.#endedAt - started);
     if (isCopy) log.write('info', 'verified the copied data', { ms });
     else log.write(ms < PROGRESS_LOG_MS ? 'debug' : 'info', 'scrub finished: the data is intact', { ms });
-  }
-
-  /** It also ends the scan when the node is sealed, or when known damage needs a repair first. */
-  #throttle(signal: Signal): CheckStep {
-    const { deps, log, copy } = this.#dr;
-    const { clock, timers } = deps.env;
-    let woken: number | undefined;
-    let logged = clock.monotonic();
-    return async (checked, total) => {
-      if (signal.aborted) throw signal.reason;
-      if (deps.barrier.ledger.integrity.isNew) throw new DamagedData('a read has found damage');
-      copy.report({ checked, total });
-      const now = clock.monotonic();
-      if (woken !== undefined && now - woken < WORK_MS) return;
-      if (now - logged >= PROGRESS_LOG_MS) {
-        logged = now;
-        log.write('info', 'scrubbing the stored data', { checked, total });
-      }
-      if (woken !== undefined) {
-        this.#workedMs += now - woken;
-        const factor = SLEEP_PER_WORK[this.#isAwaited() ? 'awaited' : 'routine'];
-        await timers.sleep(Math.min(SLEEP_MS_MAX, factor * (now - woken)), signal);
-      } else if (total > SMALL_ENTRIES_MAX) await timers.sleep(FIRST_SLEEP_MS, signal);
-      woken = clock.monotonic();
-    };
   }
 
   #publish(): void {

@@ -12,7 +12,8 @@ const show: SystemHandler<typeof sysStorageRaftConfiguration> = async ({ core })
     voter,
     protocol_version: '3',
   }));
-  return { data: { config: { servers, index: 0 } } };
+  const upgrade = core.raftLifecycle?.upgradeStatus();
+  return { data: { config: { servers, index: 0 } }, ...(upgrade !== undefined && { warnings: [upgrade] }) };
 };
 
 export const storageRaftConfigurationRoute = systemRoute(sysStorageRaftConfiguration, {

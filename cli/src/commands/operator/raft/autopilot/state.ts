@@ -1,4 +1,5 @@
 /** `operator raft autopilot state`: how healthy the nodes of a Raft cluster are. */
+import { copyText } from '@holdfast/api/raft-state';
 import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
@@ -94,7 +95,10 @@ Usage: {program} operator raft autopilot state [options]
 function stateStruct(data: TreeMap): Struct {
   const servers = sortedEntries(mapOf(data.get('servers'))).map(([id, server]): [string, Tree] => [
     id,
-    Object.fromEntries(SERVER.map(([name, field]) => [field, member(server, name)])),
+    Object.fromEntries([
+      ...SERVER.map(([name, field]) => [field, member(server, name)]),
+      ...ownFields(server).map(([title, text]) => [title.replace(' ', ''), text]),
+    ]),
   ]);
   const upgrade = data.get('upgrade_info');
   return {
@@ -198,5 +202,25 @@ function serverLines(server: Tree): readonly string[] {
     return goValue(member(server, name));
   };
   const optional = OPTIONAL_LINES.filter((title) => value(title) !== '');
-  return [...LINES, ...optional].map((title) => `      ${`${title}:`.padEnd(19)}${value(title)}`);
+  const lines = [...[...LINES, ...optional].map((title) => [title, value(title)]), ...ownFields(server)];
+  return lines.map(([title, text]) => `      ${`${title}:`.padEnd(19)}${text}`);
+}
+
+/** What Vault does not report. A healthy node has a complete store, and prints exactly as with Vault's command. */
+function ownFields(server: Tree): readonly (readonly [title: string, text: string])[] {
+  if (member(server, 'healthy') === true) return [];
+  const store = mapOf(member(server, 'store'));
+  const copy = mapOf(store.get('copy'));
+  const progress = {
+    source: textOf(copy.get('source')),
+    phase: textOf(copy.get('phase')),
+    percent: numberOf(copy.get('percent')),
+  };
+  const fields = [
+    ['Problem', textOf(member(server, 'problem'))],
+    ['Store', textOf(store.get('state'))],
+    ['Store Problem', textOf(store.get('problem'))],
+    ['Store Copy', copy.size === 0 ? '' : copyText(progress)],
+  ] as const;
+  return fields.filter(([, text]) => text !== '');
 }

@@ -1,0 +1,46 @@
+/** What a member of a Raft cluster tells the others about its store. It is sent as JSON. */
+
+/** A place in the commit log. `bytes` is the size of all commits up to it. */
+export type LogMark = { readonly sequence: number; readonly bytes: number };
+
+export type StoreState =
+  /** The log continues it, and no damage is known. Only such a store adds failure tolerance. */
+  | 'complete'
+  /** It follows the log, but has damaged entries or another Merkle root. */
+  | 'damaged'
+  /** The log does not continue it: it is empty, too old, or of another history. */
+  | 'incomplete';
+
+export type StoreStatus = {
+  readonly state: StoreState;
+  /** For operators: why it is not complete, or why it cannot apply commits now. */
+  readonly problem?: string | undefined;
+  /** The last commit that it has applied, and its Merkle root. */
+  readonly applied: number;
+  readonly root: string;
+  /** The index of the last WAL entry in it. */
+  readonly walIndex?: number | undefined;
+  /** The last commit that survives a power loss. */
+  readonly synced: LogMark;
+  /** Of the writer: the oldest commit that the log keeps. */
+  readonly logStart?: number | undefined;
+  /** The ID of the swap whose files it holds durably. */
+  readonly prepared?: string | undefined;
+  /** The last swap that it has applied. */
+  readonly swapped?: number | undefined;
+  /** It has compacted its files since this commit. */
+  readonly compacted: number;
+  /** What no Merkle root covers: 'intact' if `own/` and the retained WAL have passed a scrub, 'damaged' if `own/` has not. */
+  readonly unindexed?: 'intact' | 'damaged' | undefined;
+  /** The ID of its request for a scrub of every store, and whether it was intact at the last such requests. */
+  readonly checkWanted?: string | undefined;
+  readonly checks?: Readonly<Record<string, boolean>> | undefined;
+  /** While it takes a copy from the node `source`. */
+  readonly copy?: CopyProgress | undefined;
+};
+
+export type CopyProgress = {
+  readonly source: string;
+  readonly phase: 'receiving' | 'verifying';
+  readonly percent: number;
+};

@@ -1,0 +1,183 @@
+/** Fetches a generation from another member: a copy of its store in place of this one, or the files of a pending swap. */
+
+import { messageOf } from '@holdfast/api/values';
+import type { Env, Signal } from '../../base/env.ts';
+import { Fault } from '../../base/refusal.ts';
+import { orAborted } from '../../base/scope.ts';
+import type { CopyProgress } from '../../ha/store-status.ts';
+import { DamagedData } from '../../storage/engine.ts';
+import type { EngineLedger } from '../engine-ledger.ts';
+import type { Generation } from '../index-store.ts';
+import { Journal } from '../journal.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
+import { isIntact } from '../sum-check.ts';
+import type { PendingSwap } from './commit.ts';
+import type { Follower } from './follower.ts';
+import { type LocalStore, readApplied } from './local-store.ts';
+import type { Peers } from './peers.ts';
+import { isSource } from './retention.ts';
+
+export type CopierDeps = {
+  readonly env: Env;
+  readonly local: LocalStore;
+  readonly follower: Follower;
+  readonly peers: Peers;
+  /** A source has sent damaged data, and does not know it. */
+  foundDamage(): void;
+  ledger(): EngineLedger<IndexPages>;
+};
+
+const PROGRESS_LOG_MS = 5000;
+
+export class Copier {
+  readonly #deps: CopierDeps;
+  /** Failed attempts by source, since the last copy. */
+  readonly #failures = new Map<string, number>();
+  #progress: CopyProgress | undefined;
+  #failure: string | undefined;
+  #loggedAt = 0;
+
+  constructor(deps: CopierDeps) {
+    this.#deps = deps;
+  }
+
+  get progress(): CopyProgress | undefined {
+    return this.#progress;
+  }
+
+  /** Why the last attempt failed. */
+  get failure(): string | undefined {
+    return this.#failure;
+  }
+
+  /** The swap whose files this node lacks. */
+  wantedSwap(): PendingSwap | undefined {
+    const { local, peers } = this.#deps;
+    const { swap } = local.position;
+    return swap?.source === peers.selfId || swap?.id === local.store.prepared()?.id ? undefined : swap;
+  }
+
+  /** The complete member that has failed least, and then the one that is furthest. */
+  source(): string | undefined {
+    const failures = (id: string) => this.#failures.get(id) ?? 0;
+    return this.#deps.peers
+      .list()
+      .filter(isSource)
+      .sort(
+        (a, b) => failures(a.id) - failures(b.id) || (b.status?.applied ?? 0) - (a.status?.applied ?? 0),
+      )[0]?.id;
+  }
+
+  /** The store stays as it is until the copy is verified. */
+  async replaceStore(source: string, reason: string, signal: Signal): Promise<void> {
+    const { env, local, follower, ledger } = this.#deps;
+    env.log.write('info', 'taking a copy of the data from another Raft node', { source, reason });
+    await this.#withCopy(source, undefined, signal, async (copy) => {
+      const { content } = copy;
+      await this.#verify(source, copy, signal);
+      const { journal } = local;
+      const applied = await readApplied(journal, content);
+      await journal.exclusive(async () => {
+        if (!journal.reads) throw new Fault('this node has become active');
+        await ledger().replace(copy, () => local.switchTo(content, applied));
+        follower.reset();
+      });
+      env.log.write('info', 'the copy is verified and installed', { source, merkle_root: content.head.root });
+      env.metrics.increment('vault.raft_storage.copies_installed');
+      await orAborted(follower.follow('latest'), signal);
+    });
+  }
+
+  async prepare({ id, sequence, source, root }: PendingSwap, signal: Signal): Promise<void> {
+    const { local, follower } = this.#deps;
+    await this.#withCopy(source, id, signal, async ({ content }) => {
+      if (content.head.root !== root) throw new Fault('it has another Merkle root than the Raft log names');
+      await local.journal.exclusive(async () => {
+        if (local.position.swap?.id === id)
+          await local.store.setPrepared({ id, sequence, generation: content.rows.generation });
+      });
+    });
+    // The swap may have passed meanwhile.
+    if (follower.gap !== undefined) await orAborted(follower.follow('latest'), signal);
+  }
+
+  /** Gives `use` the files of another store, unverified. */
+  borrow(
+    source: string,
+    signal: Signal,
+    use: (copy: Generation<IndexPages>) => Promise<void>,
+  ): Promise<void> {
+    return this.#withCopy(source, undefined, signal, use);
+  }
+
+  /** The generation is dropped afterwards, unless `use` has made it the current or the prepared one. */
+  async #withCopy(
+    source: string,
+    swapId: string | undefined,
+    signal: Signal,
+    use: (copy: Generation<IndexPages>) => Promise<void>,
+  ): Promise<void> {
+    const { local, ledger } = this.#deps;
+    const { generation } = local.generations.reserve().rows;
+    let copy: Generation<IndexPages> | undefined;
+    try {
+      await this.#receive(source, swapId, generation, signal);
+      copy = await local.generations.load(generation);
+      await use(copy);
+      this.#failures.clear();
+      this.#failure = undefined;
+    } catch (error) {
+      if (signal.aborted) throw signal.reason;
+      if (error instanceof DamagedData) this.#deps.foundDamage();
+      this.#failures.set(source, (this.#failures.get(source) ?? 0) + 1);
+      this.#failure = `the copy from "${source}" failed: ${messageOf(error)}`;
+      throw new Fault(this.#failure, error);
+    } finally {
+      this.#progress = undefined;
+      if (copy === undefined) local.generations.abandon(generation);
+      else if (copy.index !== local.journal.index) await local.generations.release(copy);
+      ledger().sweep();
+    }
+  }
+
+  async #receive(
+    source: string,
+    swapId: string | undefined,
+    generation: number,
+    signal: Signal,
+  ): Promise<void> {
+    const { env, local, peers } = this.#deps;
+    this.#loggedAt = env.clock.monotonic();
+    this.#note(source, 'receiving', 0, 1);
+    const copy = await peers.openCopy(source, swapId, signal);
+    try {
+      const total = copy.files.reduce((sum, { bytes }) => sum + bytes, 0);
+      await local.store.receiveCopy(
+        generation,
+        copy,
+        (bytes) => this.#note(source, 'receiving', bytes, total),
+        signal,
+      );
+    } finally {
+      await copy.release().catch(() => undefined);
+    }
+  }
+
+  async #verify(source: string, copy: Generation<IndexPages>, signal: Signal): Promise<void> {
+    const { env, local } = this.#deps;
+    const step = async (checked: number, total: number) => {
+      if (signal.aborted) throw signal.reason;
+      this.#note(source, 'verifying', checked, total);
+    };
+    if (!(await isIntact(new Journal(local.store.engine, local.store.fence, env, copy), step)))
+      throw new DamagedData('its entries do not match its Merkle tree');
+  }
+
+  #note(source: string, phase: CopyProgress['phase'], done: number, total: number): void {
+    const { clock, log } = this.#deps.env;
+    this.#progress = { source, phase, percent: Math.floor((100 * done) / Math.max(1, total)) };
+    if (clock.monotonic() - this.#loggedAt < PROGRESS_LOG_MS) return;
+    this.#loggedAt = clock.monotonic();
+    log.write('info', 'copying the data from another Raft node', this.#progress);
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * When no member is intact, each repairs its entries from the files of the others: they rarely have the same damage, and the
+ * Merkle index verifies every value. The first that is whole again gives the others a copy.
+ */
+import type { Env, Signal } from '../../base/env.ts';
+import { orAborted } from '../../base/scope.ts';
+import type { Content } from '../content.ts';
+import { readableValue } from '../fetch.ts';
+import { heal } from '../heal.ts';
+import type { Journal } from '../journal.ts';
+import { verify } from '../verify.ts';
+import type { Copier } from './copier.ts';
+import type { LocalStore } from './local-store.ts';
+import type { Peers } from './peers.ts';
+
+export type SalvageDeps = {
+  readonly env: Env;
+  readonly local: LocalStore;
+  readonly peers: Peers;
+  readonly copier: Copier;
+};
+
+/** Each attempt copies all files of a node, ms. */
+const AGAIN_MS: number = 60 * 60 * 1000;
+
+export class Salvage {
+  readonly #deps: SalvageDeps;
+  /** By node, since the store was last intact, on the monotonic clock. */
+  readonly #triedAt = new Map<string, number>();
+  /** So that a node whose copy fails does not keep the others from being asked. */
+  #attempts = 0;
+
+  constructor(deps: SalvageDeps) {
+    this.#deps = deps;
+  }
+
+  /** Whether the files of this node can add nothing. Without its index, this store can verify none of their entries. */
+  hasTried(id: string): boolean {
+    return this.#triedAt.has(id) || this.#deps.local.journal.integrity.isIndexLost;
+  }
+
+  /** The node to ask next. Called at each tick. */
+  source(): string | undefined {
+    const { env, local, peers, copier } = this.#deps;
+    const { isDamaged, isIndexLost } = local.journal.integrity;
+    if (!isDamaged) this.#triedAt.clear();
+    if (!isDamaged || isIndexLost || copier.source() !== undefined) return undefined;
+    const since = env.clock.monotonic() - AGAIN_MS;
+    const due = peers
+      .list()
+      .filter(
+        ({ id, isLive, status }) =>
+          isLive && status?.state === 'damaged' && (this.#triedAt.get(id) ?? since) <= since,
+      );
+    return due[this.#attempts % due.length]?.id;
+  }
+
+  async run(source: string, signal: Signal): Promise<void> {
+    const { env, local, copier } = this.#deps;
+    const { journal } = local;
+    this.#attempts += 1;
+    await orAborted(verify(journal), signal);
+    let entries = 0;
+    if (journal.integrity.count > 0) {
+      await copier.borrow(source, signal, async ({ content }) => {
+        entries = await healFromFiles(journal, content, signal);
+      });
+    }
+    this.#triedAt.set(source, env.clock.monotonic());
+    if (entries === 0) return;
+    env.metrics.increment('vault.storage.repaired_entries', entries);
+    env.log.write('warn', 'repaired damaged entries; check the disk', {
+      entries,
+      source: `the Raft node ${source}`,
+    });
+  }
+}
+
+async function healFromFiles(journal: Journal, content: Content, signal: Signal): Promise<number> {
+  let healed = 0;
+  for (const { key } of journal.integrity.findings()) {
+    if (key === undefined) continue;
+    const value = await readableValue({ engine: journal.engine, content }, key);
+    if (value !== undefined) healed += await orAborted(heal(journal, [{ key, value }]), signal);
+  }
+  return healed;
+}

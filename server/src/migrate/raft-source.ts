@@ -1,0 +1,65 @@
+/** The directory of a stopped Raft member as the source of a migration. The member stays as it is. */
+import { constants, cp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import type { Env } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { reachOf } from '@holdfast/core/ha/recovery-plan';
+import { openMemberStore } from '@holdfast/core/ledger/folder/member-store';
+import { applyLog, summarizeLog, summarizeStore } from '@holdfast/core/ledger/replica/stopped';
+import { storeKindOf } from '@holdfast/core/raft/embedded-store';
+import type { StorageEngine } from '@holdfast/core/storage/engine';
+import { etcdCommitLog } from '../raft/log/commit-log.ts';
+import { formatOf } from '../raft/log/format.ts';
+import { openStoppedMember } from '../raft/member/offline.ts';
+import { openEmbeddedStore, STORE_FOLDERS } from '../storage/embedded.ts';
+import { openEtcdEngine } from '../storage/etcd/open.ts';
+import { MEMBER_FOLDER } from '../storage/open-storage.ts';
+
+const COPY_FOLDER = 'store.offline';
+
+/** `opened` gets all that has to be closed. The embedded store is among it: its lock keeps a server out, also one in another container. */
+export async function openRaftSource(
+  path: string,
+  env: Env,
+  opened: AsyncDisposableStack,
+): Promise<StorageEngine> {
+  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  const open = (folder: string) => openEmbeddedStore(folder, { type: 'raft', log: env.log });
+  const close = (resource: { close(): Promise<void> }) => resource.close();
+  const lock = opened.use(new AsyncDisposableStack());
+  const embedded = lock.adopt(await open(path), close);
+  const kind = await storeKindOf(embedded, sha256);
+  // A first join was interrupted before the data became the cluster's.
+  if (kind === 'lone') return embedded;
+  const { client } = opened.adopt(await openStoppedMember(join(path, MEMBER_FOLDER), env), close);
+  const hasLog = (await formatOf(client)) === 'log';
+  if (!hasLog && kind !== 'member')
+    return opened.adopt(openEtcdEngine(client, { type: 'raft', log: env.log }), close);
+  const log = etcdCommitLog(client);
+  const store = kind === 'member' ? await summarizeStore(embedded, sha256) : undefined;
+  const tail = hasLog ? await summarizeLog(log, sha256) : undefined;
+  if (store === undefined || store.isDamaged || reachOf(store, tail) < (tail?.last ?? 0)) {
+    throw new Fault(
+      `${path} has no complete and intact copy of the data: use the directory of another voter, or recover this node with peers.json first`,
+    );
+  }
+  if (tail === undefined || store.applied >= tail.last) return embedded;
+
+  // The cluster may yet replace the last commits of this log, so they go into a copy. An open store would change under it.
+  const copy = join(path, MEMBER_FOLDER, COPY_FOLDER);
+  const remove = () => rm(copy, { recursive: true, force: true });
+  env.log.write('info', 'applying the end of the Raft log to a copy of the data', {
+    commits: tail.last - store.applied,
+  });
+  await remove();
+  opened.defer(remove);
+  await lock.disposeAsync();
+  for (const name of STORE_FOLDERS)
+    await cp(join(path, name), join(copy, name), { recursive: true, mode: constants.COPYFILE_FICLONE });
+  if ((await summarizeStore(opened.adopt(await open(path), close), sha256))?.applied !== store.applied)
+    throw new Fault('the source was modified during the copy: stop its server, and run it again');
+  const engine = opened.adopt(await open(copy), close);
+  await applyLog({ env, log, store: await openMemberStore(engine, await engine.acquire(), env) }, tail.last);
+  return engine;
+}

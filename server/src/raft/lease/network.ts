@@ -1,0 +1,85 @@
+/**
+ * Carries the messages of the leader lease, on tunnels of their own: nothing here waits for etcd or for a disk. Nodes are named by
+ * their pins, and each connection answers in the order of its questions.
+ */
+import type { TLSSocket } from 'node:tls';
+import { text, utf8 } from '@holdfast/core/base/bytes';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { Answer, Configuration, LeaseNetwork, Question } from '@holdfast/core/ha/quorum/ports';
+import type { FrameSocket } from '../../cluster/frame-socket.ts';
+import { votes } from '../member/registry.ts';
+import type { Roster } from '../member/roster.ts';
+import { statusConnection } from '../member/status.ts';
+import type { Tunnels } from '../member/tunnels.ts';
+
+/** A connection with so many unanswered questions, times `performance_multiplier`, is replaced: it may be half-open. */
+const UNANSWERED_MAX = 10;
+
+type Link = { readonly connection: Promise<FrameSocket>; readonly waiting: PromiseWithResolvers<Answer>[] };
+
+export class TunnelNetwork implements LeaseNetwork {
+  readonly self: string;
+  readonly #roster: Roster;
+  readonly #tunnels: Tunnels;
+  readonly #unansweredMax: number;
+  readonly #links = new Map<string, Link>();
+
+  constructor(roster: Roster, tunnels: Tunnels, multiplier: number) {
+    this.self = roster.pin;
+    this.#roster = roster;
+    this.#tunnels = tunnels;
+    this.#unansweredMax = UNANSWERED_MAX * multiplier;
+  }
+
+  configuration(): Configuration {
+    const { registry, peers } = this.#roster;
+    return {
+      generation: registry.generation,
+      voters: registry.nodes.filter(votes).map(({ pin }) => pin),
+      others: peers.map(({ pin }) => pin),
+    };
+  }
+
+  ask(pin: string, question: Question): Promise<Answer> {
+    const present = this.#links.get(pin);
+    if (present !== undefined && present.waiting.length >= this.#unansweredMax) this.#drop(pin, present);
+    const link = this.#links.get(pin) ?? this.#connect(pin);
+    const answer = Promise.withResolvers<Answer>();
+    link.waiting.push(answer);
+    link.connection.then((connection) => send(connection, question)).catch(() => this.#drop(pin, link));
+    return answer.promise;
+  }
+
+  #connect(pin: string): Link {
+    const link: Link = { connection: this.#tunnels.open(pin, 'lease').then(statusConnection), waiting: [] };
+    const drop = () => this.#drop(pin, link);
+    this.#links.set(pin, link);
+    link.connection
+      .then((connection) => receive<Answer>(connection, (answer) => link.waiting.shift()?.resolve(answer)))
+      .then(drop, drop);
+    return link;
+  }
+
+  /** The status exchange logs why a node cannot be reached. */
+  #drop(pin: string, link: Link): void {
+    if (this.#links.get(pin) === link) this.#links.delete(pin);
+    link.connection.then((connection) => connection.close()).catch(() => undefined);
+    for (const { reject } of link.waiting.splice(0)) reject(new Fault('the node cannot be reached'));
+  }
+}
+
+/** Answers a caller that the tunnels have admitted. */
+export function serveLease(socket: TLSSocket, answer: (question: Question) => Answer): void {
+  const connection = statusConnection(socket);
+  const close = () => connection.close();
+  receive<Question>(connection, (question) => send(connection, answer(question))).then(close, close);
+}
+
+function send(connection: FrameSocket, message: Question | Answer): Promise<void> {
+  return connection.send(utf8(JSON.stringify(message)));
+}
+
+async function receive<Message>(connection: FrameSocket, take: (message: Message) => unknown): Promise<void> {
+  for (let frame = await connection.receive(); frame !== undefined; frame = await connection.receive())
+    await take(JSON.parse(text(frame)));
+}

@@ -1,0 +1,118 @@
+/**
+ * While the row `writer` has format 1, a node of version 0.2.0 may be active, and knows only the lease and the heartbeats that
+ * are keys in etcd. This leaser uses those keys until then, and the quorum's lease afterwards.
+ *
+ * Invariants
+ *   -    Nobody serves under a key lease that was won after the format had changed. Version 0.2.0 refuses that format.
+ *   -    The quorum's lease is claimed only after that change, and after the last key lease has ended, or by its holder.
+ */
+import type { Echo, Lease, Leaser, Member, NodeInfo } from '@holdfast/core/ha/lease';
+import type { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
+import type { KeyValue } from '../../storage/etcd/api.ts';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
+import { QUORUM_READ } from './record.ts';
+
+const layout = new Layout(RAFT_PREFIX);
+
+export class UpgradingLeaser implements Leaser {
+  readonly #client: EtcdClient;
+  readonly #keys: Leaser;
+  readonly #quorum: QuorumLeaser;
+  /** It only moves forward. While it is 'switching' the format has changed, and a key lease may still be held. */
+  #phase: 'keys' | 'switching' | 'quorum' = 'keys';
+
+  constructor(client: EtcdClient, keys: Leaser, quorum: QuorumLeaser) {
+    this.#client = client;
+    this.#keys = keys;
+    this.#quorum = quorum;
+  }
+
+  lastRenewal: QuorumLeaser['lastRenewal'] = () => this.#quorum.lastRenewal();
+  watch: QuorumLeaser['watch'] = (listener) => this.#quorum.watch(listener);
+
+  async acquire(info: NodeInfo): Promise<Lease | undefined> {
+    if ((await this.#readPhase()) !== 'quorum') {
+      const lease = await this.#keys.acquire(info);
+      if (lease === undefined) return undefined;
+      const { kvs } = await this.#client.range({ key: layout.writer }, QUORUM_READ);
+      if (!hasNewFormat(kvs[0])) return this.#switching(lease, info);
+      await this.#retire(lease);
+    }
+    return this.#quorum.acquire(info);
+  }
+
+  async holder(): Promise<NodeInfo | undefined> {
+    return (
+      this.lastRenewal()?.holder ??
+      ((await this.#readPhase()) === 'quorum' ? this.#quorum : this.#keys).holder()
+    );
+  }
+
+  echo(info: Echo): Promise<void> {
+    if (this.#usesQuorum()) return this.#quorum.echo(info);
+    this.#quorum.describe(info);
+    return this.#readPhase().then((phase) => (phase === 'quorum' ? this.#quorum : this.#keys).echo(info));
+  }
+
+  members(): Promise<readonly Member[]> {
+    return (this.#usesQuorum() ? this.#quorum : this.#keys).members();
+  }
+
+  #usesQuorum(): boolean {
+    return this.#phase === 'quorum' || this.lastRenewal() !== undefined;
+  }
+
+  /** A member that is behind shows an earlier phase, which is safe. */
+  async #readPhase(): Promise<'keys' | 'switching' | 'quorum'> {
+    if (this.#phase === 'quorum') return this.#phase;
+    const { responses } = await this.#client.ranges(
+      [{ key: layout.writer }, { key: layout.lease }],
+      QUORUM_READ,
+    );
+    const [writer, lease] = responses.map(({ range }) => range?.kvs[0]);
+    if (!hasNewFormat(writer)) return this.#phase;
+    if (lease === undefined) this.#phase = 'quorum';
+    else if (this.#phase === 'keys') this.#phase = 'switching';
+    return this.#phase;
+  }
+
+  /** A key lease that becomes the quorum's lease in the first renewal after the format has changed. */
+  #switching(byKey: Lease, info: NodeInfo): Lease {
+    let current = byKey;
+    let isReleased = false;
+    const claim = async () =>
+      (await this.#readPhase()) === 'switching' ? this.#quorum.acquire(info) : undefined;
+    return {
+      until: () => current.until(),
+      renew: async () => {
+        const isHeld = await current.renew();
+        if (!isHeld || current !== byKey) return isHeld;
+        const next = await claim().catch(() => undefined);
+        if (next === undefined) return this.#phase === 'keys' || byKey.renew();
+        // The key shows that no other node was active in between, and the new lease then outlasts it.
+        if (!(await byKey.renew()) || !(await next.renew()) || isReleased)
+          return next.release().then(() => false);
+        current = next;
+        // The next holder deletes keys that are left.
+        this.#retire(byKey).catch(() => undefined);
+        return true;
+      },
+      release: () => {
+        isReleased = true;
+        return current.release();
+      },
+    };
+  }
+
+  async #retire(byKey: Lease): Promise<void> {
+    this.#phase = 'quorum';
+    await this.#client.txn({ success: [{ delete: layout.nodes }] }, { repeatable: true });
+    await byKey.release();
+  }
+}
+
+/** A damaged row counts as new only if that much of it can be read. */
+function hasNewFormat(writer: KeyValue | undefined): boolean {
+  return writer !== undefined && Buffer.from(writer.value).includes('"format":2,');
+}

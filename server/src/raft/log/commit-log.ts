@@ -1,0 +1,195 @@
+/**
+ * The commit log in the members' etcd.
+ *
+ * Invariants
+ *   -    Every change is a transaction of `storage/etcd/writer.ts`, and the writer row has the log's bounds.
+ *   -    The transaction with the last part of a commit moves `last`. Nobody reads the parts behind `last`.
+ */
+import type { Bytes } from '@holdfast/core/base/bytes';
+import type { Log } from '@holdfast/core/base/env';
+import { Mutex } from '@holdfast/core/base/mutex';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { CommitLog, LogConsistency, LogPage } from '@holdfast/core/ledger/replica/commit-log';
+import { FencedError, type FencingToken, type Need } from '@holdfast/core/storage/engine';
+import type { Operation } from '../../storage/etcd/api.ts';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import { EtcdProblem } from '../../storage/etcd/problem.ts';
+import { WriteStop } from '../../storage/etcd/write-stop.ts';
+import { takeOver, type Waiting, write } from '../../storage/etcd/writer.ts';
+import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import type { LogBounds, Turn } from '../../storage/turn.ts';
+import { boundsIn } from './format.ts';
+import { commitKey, deleteCommits, deleteParts, encodeStored, partKey, partsOf, WRITER_KEY } from './keys.ts';
+import { DamagedLog, LogReader } from './read.ts';
+
+/** How long a write waits for a member once writes are refused, so that requests do not pile up, ms. */
+const STILL_AWAY_MS_MAX = 3000;
+/** etcd applies one transaction at a time, so an append waits for the deletion of this many commits. */
+const TRIM_COMMITS_MAX = 2048;
+/** In one transaction: 512 KiB. */
+const PARTS_MAX = 8;
+
+export type LogOptions = {
+  readonly log?: Log;
+  /** Why the disks of the members have no room for a commit, if they have none. */
+  readonly noRoom?: (need: Need) => string | undefined;
+  /** As `CommitLog.compact`. */
+  readonly erase?: () => Promise<boolean>;
+  /** Rejects unless the member that this node writes through agrees with the others. */
+  readonly confirm?: () => Promise<void>;
+  /** A member gave a damaged log. It need not be the local one. The last read began at the commit `from`. */
+  readonly onDamage?: (reason: string, from: number) => void;
+};
+
+export type EtcdCommitLog = CommitLog & { readonly isWriter: boolean };
+
+/** Needs no quorum. The client stays the caller's. */
+export function etcdCommitLog(client: EtcdClient, options: LogOptions = {}): EtcdCommitLog {
+  return new EtcdLog(client, options);
+}
+
+class EtcdLog implements EtcdCommitLog {
+  readonly #client: EtcdClient;
+  readonly #options: LogOptions;
+  readonly #reader: LogReader;
+  readonly #stop: WriteStop;
+  readonly #writes = new Mutex();
+  readonly #erasures = new Mutex();
+  #retreated = new AbortController();
+  /** Defined while this node may write. */
+  #turn: Turn | undefined;
+  /** Whether a refused append has left parts behind `last`. */
+  #hasLeftovers = false;
+  #readFrom = 0;
+
+  constructor(client: EtcdClient, options: LogOptions) {
+    this.#client = client;
+    this.#options = options;
+    this.#reader = new LogReader(client);
+    this.#stop = new WriteStop(options.log);
+  }
+
+  get isWriter(): boolean {
+    return this.#turn !== undefined;
+  }
+
+  takeOver(): Promise<FencingToken> {
+    const waiting = this.#waiting(AWAY_MS_MAX);
+    return this.#writes.run(async () => {
+      this.#turn = undefined;
+      await this.#options.confirm?.();
+      const { turn } = await takeOver(this.#client, WRITER_KEY, waiting, (found) => {
+        const log = boundsIn(found);
+        return { log, operations: [deleteParts(log.last + 1, 0)] };
+      });
+      if (waiting.signal.aborted) throw new Fault('this node gave up writing while it took over the storage');
+      this.#turn = turn;
+      return { token: turn.fence };
+    });
+  }
+
+  append(sequence: number, commit: Bytes, fence: FencingToken, need: Need): Promise<void> {
+    return this.#writes.run(async () => {
+      const { last } = boundsIn(this.#turnOf(fence));
+      if (sequence !== last + 1)
+        throw new FencedError(`commit ${sequence} does not follow the Raft log, which ends at ${last}`);
+      this.#requireRoom(need);
+      try {
+        await this.#append(sequence, commit, fence);
+      } catch (error) {
+        this.#hasLeftovers = true;
+        if (!(error instanceof EtcdProblem)) throw error;
+        // etcd exits when its disk is full.
+        this.#requireRoom('ordinary');
+        throw this.#stop.refuse(error.message, 'etcd is writable again');
+      }
+      if (need === 'ordinary') this.#stop.end();
+    });
+  }
+
+  async read(from: number, bytesMax: number, consistency: LogConsistency): Promise<LogPage> {
+    this.#readFrom = from;
+    try {
+      return await this.#reader.read(from, bytesMax, consistency);
+    } catch (error) {
+      if (error instanceof DamagedLog) this.reportDamage(error.message);
+      throw error;
+    }
+  }
+
+  async trim(sequence: number, fence: FencingToken): Promise<void> {
+    for (let isDone = false; !isDone; ) {
+      isDone = await this.#writes.run(async () => {
+        const bounds = boundsIn(this.#turnOf(fence));
+        const goal = Math.min(sequence, bounds.last + 1);
+        const oldest = Math.min(goal, bounds.oldest + TRIM_COMMITS_MAX);
+        if (oldest > bounds.oldest)
+          await this.#write(fence, deleteCommits(bounds.oldest, oldest), { oldest });
+        return oldest === goal;
+      });
+    }
+  }
+
+  retreat(): void {
+    this.#turn = undefined;
+    this.#retreated.abort();
+    this.#retreated = new AbortController();
+  }
+
+  compact(): Promise<boolean> {
+    return this.#erasures.run(async () => (await this.#options.erase?.()) ?? false);
+  }
+
+  reportDamage(reason: string): void {
+    this.#options.onDamage?.(reason, this.#readFrom);
+  }
+
+  async #append(sequence: number, commit: Bytes, fence: FencingToken): Promise<void> {
+    const parts = partsOf(commit).map(
+      (value, i): Operation => ({ put: { key: partKey(sequence, i), value } }),
+    );
+    let at = 0;
+    for (; parts.length - at > PARTS_MAX; at += PARTS_MAX)
+      await this.#write(fence, parts.slice(at, at + PARTS_MAX), {});
+    const closing = [...parts.slice(at), { put: { key: commitKey(sequence), value: encodeStored(commit) } }];
+    if (this.#hasLeftovers) closing.push(deleteParts(sequence, parts.length));
+    await this.#write(fence, closing, { last: sequence });
+    this.#hasLeftovers = false;
+  }
+
+  /** Rejects with EtcdProblem only if nothing was written. Any other rejection spends the fence. */
+  async #write(
+    fence: FencingToken,
+    operations: readonly Operation[],
+    moved: Partial<LogBounds>,
+  ): Promise<void> {
+    const turn = this.#turnOf(fence);
+    const waiting = this.#waiting(this.#stop.isStopped ? STILL_AWAY_MS_MAX : AWAY_MS_MAX);
+    try {
+      const written = await write(this.#client, WRITER_KEY, turn, operations, waiting, {
+        ...boundsIn(turn),
+        ...moved,
+      });
+      if (!waiting.signal.aborted) this.#turn = written.turn;
+    } catch (error) {
+      if (!(error instanceof EtcdProblem)) this.#turn = undefined;
+      else if (waiting.signal.aborted) throw new FencedError('this node gave up writing');
+      throw error;
+    }
+  }
+
+  #turnOf(fence: FencingToken): Turn {
+    if (this.#turn?.fence !== fence.token) throw new FencedError('another writer has taken over the storage');
+    return this.#turn;
+  }
+
+  #requireRoom(need: Need): void {
+    const diskFull = this.#options.noRoom?.(need);
+    if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
+  }
+
+  /** To give up on an unknown outcome would end the active role, and reads with it. The lease ends a node that is cut off. */
+  #waiting(timeoutMs: number): Waiting {
+    return { timeoutMs, signal: this.#retreated.signal, unsureMsMax: Number.POSITIVE_INFINITY };
+  }
+}

@@ -1,0 +1,139 @@
+/**
+ * Carries one copy of a store over one connection between members. The receiver sends a request. The sender answers with the list
+ * of files, then with their bytes in frames that never span two files. An empty frame says that the sender is still at work.
+ */
+import { messageOf } from '@holdfast/api/values';
+import { type Bytes, EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
+import type { Signal, Timers } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { createScope, withDeadline } from '@holdfast/core/base/scope';
+import type { CheckpointFile } from '@holdfast/core/ledger/file-copy';
+import type { StoreCopy } from '@holdfast/core/ledger/replica/member-store';
+import type { Connection } from '@holdfast/core/replication/link/network';
+import { PIECE_BYTES_MAX } from '@holdfast/core/replication/sync/file-frames';
+
+const HEARTBEAT_MS = 2000;
+/** How long a sender may be silent, ms. */
+const SILENCE_MS_MAX = 20_000;
+/** How long either side waits for the other's disk, ms. An export may wait for a compaction. */
+const DISK_MS_MAX: number = 5 * 60_000;
+
+export type CopyChannel = {
+  readonly connection: Connection;
+  readonly timers: Timers;
+  /** `performance_multiplier`. */
+  readonly multiplier: number;
+};
+
+type Request = { readonly swapId?: string | undefined };
+type Offer = { readonly files: readonly CheckpointFile[] } | { readonly refusal: string };
+
+/** However it ends, the connection is closed and the export released. */
+export async function sendCopy(
+  { connection, timers, multiplier }: CopyChannel,
+  exportCopy: (swapId: string | undefined) => Promise<StoreCopy>,
+): Promise<void> {
+  const inTime = <T>(work: Promise<T>) =>
+    withDeadline(timers, DISK_MS_MAX * multiplier, 'the receiver has stalled', () => work);
+  const heartbeats = createScope();
+  heartbeats.run(
+    async (signal) => {
+      for (;;) {
+        await timers.sleep(HEARTBEAT_MS, signal);
+        await connection.send(EMPTY);
+      }
+    },
+    () => connection.close(),
+  );
+  let copy: StoreCopy | undefined;
+  try {
+    const frame = await inTime(connection.receive());
+    if (frame === undefined) return;
+    let offer: Offer;
+    try {
+      copy = await exportCopy(parse<Request>(frame).swapId);
+      offer = { files: copy.files };
+    } catch (error) {
+      offer = { refusal: messageOf(error) };
+    }
+    await inTime(connection.send(utf8(JSON.stringify(offer))));
+    for (
+      let piece = await copy?.next(PIECE_BYTES_MAX);
+      piece?.length;
+      piece = await copy?.next(PIECE_BYTES_MAX)
+    ) {
+      // The socket may still hold a frame when the export reuses its buffer.
+      const own = connection.buffers?.take(piece.length) ?? new Uint8Array(piece.length);
+      own.set(piece);
+      await inTime(connection.send(own));
+    }
+    void heartbeats.end();
+    // To close first would discard the bytes under way. The receiver reports whether it has them all.
+    await inTime(connection.receive()).catch(() => undefined);
+  } finally {
+    connection.close();
+    await heartbeats.end();
+    await copy?.release();
+  }
+}
+
+/** Owns the connection from then on. */
+export async function requestCopy(
+  channel: CopyChannel,
+  swapId: string | undefined,
+  signal: Signal,
+): Promise<StoreCopy> {
+  const { connection } = channel;
+  const release = async () => {
+    signal.removeEventListener('abort', release);
+    connection.close();
+  };
+  signal.addEventListener('abort', release);
+  try {
+    if (signal.aborted) throw new Fault('the copy was cancelled');
+    await connection.send(utf8(JSON.stringify({ swapId } satisfies Request)));
+    const offer = parse<Offer>(await nextFrame(channel));
+    if ('refusal' in offer) throw new Fault(`the node cannot send a copy: ${offer.refusal}`);
+    return { files: offer.files, next: readerOf(channel, offer.files), release };
+  } catch (error) {
+    await release();
+    throw error;
+  }
+}
+
+function readerOf(channel: CopyChannel, files: readonly CheckpointFile[]): StoreCopy['next'] {
+  let left = files.reduce((sum, { bytes }) => sum + bytes, 0);
+  let frame = EMPTY;
+  let at = 0;
+  return async (bytesMax) => {
+    if (at === frame.length && left > 0) {
+      channel.connection.buffers?.recycle(frame);
+      [frame, at] = [await nextFrame(channel), 0];
+      left -= frame.length;
+    }
+    if (left < 0) throw new Fault('the copy is longer than its list of files');
+    const piece = frame.subarray(at, at + bytesMax);
+    at += piece.length;
+    return piece;
+  };
+}
+
+async function nextFrame({ connection, timers, multiplier }: CopyChannel): Promise<Bytes> {
+  const stalled = 'the node that sends the copy has stalled';
+  for (let waitedMs = 0; waitedMs < DISK_MS_MAX * multiplier; waitedMs += HEARTBEAT_MS) {
+    const frame = await withDeadline(timers, SILENCE_MS_MAX * multiplier, stalled, () =>
+      connection.receive(),
+    );
+    if (frame === undefined) throw new Fault('the connection was closed before the end of the copy');
+    if (frame.length > 0) return frame;
+  }
+  throw new Fault(stalled);
+}
+
+function parse<T>(frame: Bytes): T {
+  try {
+    return JSON.parse(text(frame));
+  } catch {
+    throw new Fault('malformed message on the copy channel');
+  }
+}

@@ -1,0 +1,89 @@
+/** What a cluster keeps in its etcd, and the transactions that begin a log. Each needs a quorum, and may be repeated. */
+import { Fault } from '@holdfast/core/base/refusal';
+import { FencedError, type FencingToken } from '@holdfast/core/storage/engine';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
+import { applyStaged } from '../../storage/etcd/staging.ts';
+import { readTurn, takeOver, type Waiting } from '../../storage/etcd/writer.ts';
+import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import { FIRST_TURN, type LogBounds, type Turn } from '../../storage/turn.ts';
+import { deleteCommits, WRITER_KEY } from './keys.ts';
+
+/** Version 0.2.0 keeps rows. */
+export type ClusterFormat = 'none' | 'rows' | 'log';
+
+export async function formatOf(client: EtcdClient, waiting?: Partial<Waiting>): Promise<ClusterFormat> {
+  return formatIn(await readTurn(client, WRITER_KEY, completed(waiting)));
+}
+
+/** Undefined unless the cluster has a log. */
+export async function logBounds(
+  client: EtcdClient,
+  waiting?: Partial<Waiting>,
+): Promise<LogBounds | undefined> {
+  return (await readTurn(client, WRITER_KEY, completed(waiting))).log;
+}
+
+/** Creates an empty log, unless there is one. */
+export async function foundLog(client: EtcdClient, waiting?: Partial<Waiting>): Promise<void> {
+  await takeOver(client, WRITER_KEY, completed(waiting), (found) => {
+    refuseRows(found);
+    return found.log === undefined ? { log: emptyBehind(0) } : 'leave';
+  });
+}
+
+/**
+ * Freezes the rows and creates an empty log, unless there is one. Rejects with FencedError unless `fence` is that of the rows'
+ * writer.
+ */
+export async function raiseToLog(
+  client: EtcdClient,
+  fence: FencingToken,
+  waiting?: Partial<Waiting>,
+): Promise<void> {
+  const layout = new Layout(RAFT_PREFIX);
+  await takeOver(client, WRITER_KEY, completed(waiting), async (found) => {
+    if (found.log !== undefined) return 'leave';
+    if (found.fence !== fence.token) throw new FencedError('another writer has taken over the storage');
+    // A commit that is staged after this moves the turn on, which fails the takeover.
+    await applyStaged(client, layout, completed(waiting));
+    return { log: emptyBehind(0), operations: [{ delete: layout.pieces }] };
+  });
+}
+
+/** Deletes every commit outside of `log`, and fences the writer. */
+export async function cutLog(client: EtcdClient, log: LogBounds, waiting?: Partial<Waiting>): Promise<void> {
+  const operations = [
+    ...deleteCommits(0, log.oldest),
+    ...deleteCommits(log.last + 1, Number.MAX_SAFE_INTEGER),
+  ];
+  await takeOver(client, WRITER_KEY, completed(waiting), (found) => {
+    refuseRows(found);
+    return { log, operations };
+  });
+}
+
+/** Throws Fault unless the cluster has a log. */
+export function boundsIn(turn: Turn): LogBounds {
+  refuseRows(turn);
+  if (turn.log === undefined) throw new Fault('the Raft cluster has no commit log yet');
+  return turn.log;
+}
+
+function refuseRows(turn: Turn): void {
+  if (formatIn(turn) === 'rows')
+    throw new Fault('the Raft cluster still has the storage format of version 0.2.0');
+}
+
+function formatIn(turn: Turn): ClusterFormat {
+  if (turn.log !== undefined) return 'log';
+  return turn === FIRST_TURN ? 'none' : 'rows';
+}
+
+function emptyBehind(last: number): LogBounds {
+  return { oldest: last + 1, last };
+}
+
+function completed(waiting: Partial<Waiting> | undefined): Waiting {
+  return { timeoutMs: AWAY_MS_MAX, signal: new AbortController().signal, ...waiting };
+}

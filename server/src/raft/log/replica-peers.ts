@@ -1,0 +1,112 @@
+/** The other members as the replica sees them: their stores from the status exchange, and their copies through tunnels. */
+import type { TLSSocket } from 'node:tls';
+import { messageOf } from '@holdfast/api/values';
+import { EMPTY } from '@holdfast/core/base/bytes';
+import type { Signal } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { StoreStatus } from '@holdfast/core/ha/store-status';
+import type { StoreCopy } from '@holdfast/core/ledger/replica/member-store';
+import type { Peer, Peers, ReplicaService } from '@holdfast/core/ledger/replica/peers';
+import { FrameSocket } from '../../cluster/frame-socket.ts';
+import type { Remote } from '../member/identity.ts';
+import type { MemberOptions } from '../member/options.ts';
+import type { Peers as StatusExchange } from '../member/peers.ts';
+import { votes } from '../member/registry.ts';
+import type { Roster } from '../member/roster.ts';
+import type { Tunnels } from '../member/tunnels.ts';
+import { type CopyChannel, requestCopy, sendCopy } from './copy-channel.ts';
+
+/** Copies that a node sends at once: a swap in a cluster of five. Each keeps files on its disk. */
+const COPIES_MAX = 4;
+
+type Parts = {
+  readonly options: MemberOptions;
+  readonly roster: Roster;
+  readonly peers: StatusExchange;
+  readonly tunnels: Tunnels;
+};
+
+export class ReplicaPeers implements Peers {
+  readonly selfId: string;
+  readonly #parts: Parts;
+  readonly #sending = new Set<TLSSocket>();
+  #service: ReplicaService | undefined;
+
+  constructor(parts: Parts) {
+    this.selfId = parts.options.self.id;
+    this.#parts = parts;
+  }
+
+  /** That of this node's store. */
+  get status(): StoreStatus | undefined {
+    return this.#service?.status();
+  }
+
+  /** False while the cluster keeps its data in etcd. */
+  get hasStore(): boolean {
+    return this.#service !== undefined;
+  }
+
+  isVoter(): boolean {
+    const { self } = this.#parts.roster;
+    return self !== undefined && votes(self);
+  }
+
+  list(): readonly Peer[] {
+    const { roster, peers } = this.#parts;
+    // Not only the trusted nodes: a member that stops trusts none, and must not count as a majority by itself.
+    return roster.registry.nodes
+      .filter(({ pin }) => pin !== roster.pin)
+      .map((node) => ({
+        id: node.id,
+        isVoter: votes(node),
+        isLive: peers.reportOf(node.pin) !== undefined,
+        status: peers.lastStoreOf(node.pin),
+      }));
+  }
+
+  refresh(): Promise<void> {
+    return this.#parts.peers.refresh();
+  }
+
+  async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<StoreCopy> {
+    const { roster, tunnels } = this.#parts;
+    const socket = await tunnels.open(roster.peers.find((node) => node.id === id)?.pin ?? '', 'copy');
+    return requestCopy(this.#channel(socket, id), swapId, signal);
+  }
+
+  serve(service: ReplicaService | undefined): void {
+    if (service !== this.#service) for (const socket of this.#sending) socket.destroy();
+    this.#service = service;
+  }
+
+  /** The tunnels have admitted `caller`. */
+  accept(socket: TLSSocket, caller: Remote): void {
+    const { options, roster } = this.#parts;
+    const id = roster.peer(caller.pin)?.id ?? '';
+    void sendCopy(this.#channel(socket, id), (swapId) => this.#export(socket, swapId))
+      .catch((error: unknown) =>
+        options.env.log.write('warn', 'cannot send a copy to a Raft peer', {
+          node_id: id,
+          reason: messageOf(error),
+        }),
+      )
+      .finally(() => this.#sending.delete(socket));
+  }
+
+  async #export(socket: TLSSocket, swapId: string | undefined): Promise<StoreCopy> {
+    if (this.#service === undefined) throw new Fault('its store is not open');
+    if (this.#sending.size >= COPIES_MAX) throw new Fault(`it is sending ${COPIES_MAX} copies already`);
+    this.#sending.add(socket);
+    return this.#service.exportCopy(swapId);
+  }
+
+  #channel(socket: TLSSocket, id: string): CopyChannel {
+    const { env, performanceMultiplier = 1 } = this.#parts.options;
+    return {
+      connection: new FrameSocket(socket, `node "${id}"`, EMPTY),
+      timers: env.timers,
+      multiplier: performanceMultiplier,
+    };
+  }
+}

@@ -1,0 +1,47 @@
+/** The rows that a cluster of 0.2.0 keeps in its etcd, for `core/src/raft/upgrade`. */
+import type { OldRows } from '@holdfast/core/raft/host';
+import { revisionOf, withPrefix } from '../../storage/etcd/api.ts';
+import type { EtcdClient } from '../../storage/etcd/client.ts';
+import type { EtcdEngine } from '../../storage/etcd/engine.ts';
+import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
+import { type OpenOptions, openEtcdEngine } from '../../storage/etcd/open.ts';
+import { hasReason } from '../../storage/etcd/problem.ts';
+import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import { formatOf, raiseToLog } from '../log/format.ts';
+
+export type EtcdRows = OldRows & { readonly engine: EtcdEngine };
+
+export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type'>): EtcdRows {
+  const engine = openEtcdEngine(client, { ...options, type: 'raft' });
+  const layout = new Layout(RAFT_PREFIX);
+  const largeValues = [layout.large, withPrefix(`${RAFT_PREFIX}part/`)];
+  return {
+    engine,
+    async raise() {
+      if ((await formatOf(client)) === 'log') return;
+      await raiseToLog(client, await engine.acquire()).finally(() => engine.retreat());
+    },
+    async compact() {
+      const revision = revisionOf(await client.range({ key: layout.writer }));
+      // Little is in use now, so each takes a moment. The maintenance sees to a member that does not answer.
+      for (const { name } of client.endpoints) {
+        await client
+          .status(name)
+          .then(() => client.compactAt(name, revision).catch(unlessCompacted))
+          .then(() => client.defragment(name))
+          .catch(() => undefined);
+      }
+    },
+    async delete(from, to) {
+      const spans = [{ key: layout.row(from), rangeEnd: layout.row(to) }, ...largeValues];
+      await client.txn(
+        { success: spans.map((span) => ({ delete: span })) },
+        { timeoutMs: AWAY_MS_MAX, repeatable: true },
+      );
+    },
+  };
+}
+
+function unlessCompacted(error: unknown): void {
+  if (!hasReason(error, 'compacted')) throw error;
+}

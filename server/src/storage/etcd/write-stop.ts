@@ -1,0 +1,28 @@
+/** Whether writes are being refused. The log hears once when that begins, and once when it ends. */
+import type { Log } from '@holdfast/core/base/env';
+import { NoRoom } from '@holdfast/core/storage/engine';
+
+export class WriteStop {
+  readonly #log: Log | undefined;
+  #until: string | undefined;
+
+  constructor(log: Log | undefined) {
+    this.#log = log;
+  }
+
+  get isStopped(): boolean {
+    return this.#until !== undefined;
+  }
+
+  refuse(reason: string, until: string): NoRoom {
+    if (this.#until !== until)
+      this.#log?.write('error', `the storage is read-only until ${until}`, { reason });
+    this.#until = until;
+    return new NoRoom(reason, until);
+  }
+
+  end(): void {
+    if (this.isStopped) this.#log?.write('info', 'the database is writable again');
+    this.#until = undefined;
+  }
+}

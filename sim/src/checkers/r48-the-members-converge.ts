@@ -1,0 +1,46 @@
+import type { SeveralNodes } from '../world/several-nodes.ts';
+import type { World } from '../world/world.ts';
+import type { Invariant } from './checker.ts';
+import { examine, raftClusters } from './member-stores.ts';
+
+const CONVERGE_MS_MAX = 60_000;
+const LOOK_MS = 500;
+
+export const R48: Invariant = {
+  id: 'R48',
+  sentence:
+    'When the faults end, every Raft member, sealed or not, gets the same data, and neither the log nor a disk keeps what was replaced or purged.',
+  watch: (world) => ({
+    async phaseEnded(phase) {
+      if (phase !== 'safety') for (const cluster of raftClusters(world)) await converge(world, cluster);
+    },
+  }),
+};
+
+async function converge(world: World, cluster: SeveralNodes): Promise<void> {
+  const [end, { last }] = [world.now + CONVERGE_MS_MAX, cluster.raft.log];
+  for (; ; await world.scheduler.sleep(LOOK_MS)) {
+    const obstacle = await obstacleOf(cluster, last);
+    if (obstacle === undefined) return;
+    if (world.now >= end) return world.violate('R48', `${cluster.name} does not converge: ${obstacle}`);
+  }
+}
+
+async function obstacleOf({ raft, active }: SeveralNodes, last: number): Promise<string | undefined> {
+  for (const [name, { content }] of raft.disks) {
+    const status = raft.members.get(name)?.replica.status();
+    if (status?.state !== 'complete' || status.synced.sequence < last)
+      return `${name} lacks commit ${last}, and reports ${JSON.stringify(status)}`;
+    const folders = [...content.folders].filter((path) => /^generations\/(\d+|exports\/\w+)$/.test(path));
+    if (folders.length > 1) return `${name} keeps ${folders}`;
+  }
+  if (active === undefined) return 'no node is active';
+  if (raft.oldest < last) return `the log begins at commit ${raft.oldest} of ${last}`;
+  for (const [name, { content }] of raft.disks) {
+    const { fault } = await examine(raft, content.crashed());
+    // The running store may not need the segment any more.
+    if (fault !== undefined && !(raft.hasWalHole && fault.includes('/wal-')))
+      return `the store of ${name} ${fault}`;
+  }
+  return undefined;
+}
