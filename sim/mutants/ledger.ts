@@ -207,7 +207,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'damage-is-not-repaired',
     file: 'ledger/heal.ts',
-    find: "if (draft.keys.size > 0) await journal.write(draft, 'new', journal.locally);",
+    find: "if (draft.entries.size > 0) await journal.write(draft, 'new', journal.locally);",
     replace: '',
     breaks: 'a damaged entry stays although an intact copy was fetched',
     profile: 'rot-on-primary',

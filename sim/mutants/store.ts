@@ -128,7 +128,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     name: 'new-keys-end-with-a-checkpoint',
     file: 'ledger/pages/paged-index.ts',
     find: 'this.#newKeys.slice(-1)',
-    replace: '[new Map()]',
+    replace: '[new NewKeys()]',
     breaks: 'keys that were written during a checkpoint are in no page',
     profile: 'torn-writes',
     setup: 'folders',

@@ -5,11 +5,12 @@
 import { toHex, utf8 } from '../base/bytes.ts';
 import { inTurns, type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
+import { createScope } from '../base/scope.ts';
 import { NoRoom } from '../storage/engine.ts';
 import type { Journal } from './journal.ts';
-import type { Inbox } from './ledger.ts';
 import type { IndexPages } from './pages/index-pages.ts';
 import type { PagedClasses, PagedIndex } from './pages/paged-index.ts';
+import { mayDefer } from './pages/schedule.ts';
 import { pagesOfData, type ReplicatedClass, scanOnline, storedHash, type Tries } from './scan.ts';
 import { rebased, storedTrie } from './trie.ts';
 
@@ -19,21 +20,24 @@ const CLOSING_CHANGES_MIN = 512;
 const CLOSING_MS_MAX = 8000;
 /** After a failure, ms. */
 const RETRY_MS = 10_000;
-/** An index of so many entries takes some 50 MB when all of it has changed. */
-const SMALL_ENTRIES_MAX = 500_000;
+/** A backlog has ended when no batch has come for this long, ms. */
+const BACKLOG_QUIET_MS = 1000;
+/** Longest wait of one batch for a checkpoint, ms. The heartbeats of a primary may be queued behind it. */
+const THROTTLE_MS_MAX = 250;
 
 export class Checkpointer {
   readonly #journal: Journal<IndexPages>;
-  readonly #inbox: Inbox | undefined;
+  readonly #scope = createScope();
+  #isDeferred = false;
   #running: Promise<void> | undefined;
   /** Monotonic ms. */
   #retryAt = 0;
+  #backlogUntil = Number.NEGATIVE_INFINITY;
   #deadline = Number.POSITIVE_INFINITY;
   /** The index with a damaged page. It is `hopeless` when the data is damaged too, until that is repaired or adopted. */
   #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
 
-  constructor(journal: Journal<IndexPages>, inbox: Inbox | undefined) {
-    this.#inbox = inbox;
+  constructor(journal: Journal<IndexPages>) {
     this.#journal = journal;
   }
 
@@ -53,6 +57,16 @@ export class Checkpointer {
         this.#running = undefined;
         this.review();
       });
+  }
+
+  /** Before each batch of a backlog, outside `exclusive`. It slows a backlog that outruns its checkpoints, and so bounds its memory. */
+  async beforeBatch(): Promise<void> {
+    const { index, env } = this.#journal;
+    this.#backlogUntil = env.clock.monotonic() + BACKLOG_QUIET_MS;
+    if (this.#running === undefined || !index.pages.isOutrun) return;
+    const wait = createScope();
+    await Promise.race([this.#running, env.timers?.sleep?.(THROTTLE_MS_MAX, wait.signal) ?? this.#running]);
+    await wait.end();
   }
 
   /** Writes a checkpoint of the index as it is now. */
@@ -89,7 +103,7 @@ export class Checkpointer {
         return storedTrie(paged.pages);
       };
       const reread = async (key: string) => {
-        pages.note(journal.sha256(utf8(key)), key);
+        pages.note(journal.sha256(utf8(key)), utf8(key));
         return storedHash(journal, key);
       };
       await scanOnline(journal, scan, reread, async (tries, content) => {
@@ -123,17 +137,35 @@ export class Checkpointer {
   async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
     const { index, env } = this.#journal;
     this.#deadline = env.clock.monotonic() + (checkpoint ? CLOSING_MS_MAX : 0);
+    await this.#scope.end();
     await this.#running;
     const { pages } = index;
     if (!checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure) return;
     await this.write().catch((error: unknown) => this.#failed(pages, error, false));
   }
 
-  /** While a backlog is applied, each checkpoint would rewrite most pages of a small index, at a third of the total cost. */
   #isDue(pages: PagedIndex): boolean {
-    const { shared, local } = this.#journal.content;
-    const waits = this.#inbox?.lastIndex !== undefined && shared.count + local.count <= SMALL_ENTRIES_MAX;
-    return waits ? pages.isOverdue : pages.isDue;
+    if (!pages.isDue) return false;
+    const { content, env } = this.#journal;
+    const isBacklog = env.clock.monotonic() < this.#backlogUntil;
+    if (!isBacklog || pages.isOverdue || !mayDefer(pages.changes, content.shared.count + content.local.count))
+      return true;
+    this.#reviewLater();
+    return false;
+  }
+
+  /** No commit need follow the last batch. */
+  #reviewLater(): void {
+    if (this.#isDeferred) return;
+    this.#isDeferred = true;
+    this.#journal.env.timers?.sleep?.(BACKLOG_QUIET_MS, this.#scope.signal).then(
+      () => {
+        this.#isDeferred = false;
+        this.review();
+      },
+      // It has stopped.
+      () => undefined,
+    );
   }
 
   async #write(pages: PagedIndex): Promise<void> {

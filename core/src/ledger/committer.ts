@@ -102,7 +102,7 @@ export class Committer {
     }
     this.#queue = this.#queue.slice(taken);
     try {
-      if (placed.length > 0 && draft.keys.size > 0) await this.#journal.write(draft, 'noted');
+      if (placed.length > 0 && draft.entries.size > 0) await this.#journal.write(draft, 'noted');
       for (const { waiting, result } of placed) waiting.resolve(result);
     } catch (error) {
       for (const { waiting } of placed) waiting.reject(error);

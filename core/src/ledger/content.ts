@@ -2,8 +2,9 @@
 
 import { assert } from '../base/assert.ts';
 import { brief, briefUtf8 } from '../base/brief.ts';
-import { type Bytes, fromHex, toHex } from '../base/bytes.ts';
+import { type Bytes, EMPTY, equalConstantTime, fromHex, toHex } from '../base/bytes.ts';
 import type { Steps } from '../base/pace.ts';
+import { LARGE_BYTES } from '../base/pace.ts';
 import type { Key, Write } from '../storage/engine.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { type Features, featuresAfter } from './features.ts';
@@ -37,6 +38,16 @@ export type HeadDocument = Pick<Content, 'oldest' | 'repairing' | 'damaged'> & {
 };
 
 type State = Pick<Content, 'oldest' | 'repairing' | 'damaged' | 'epochs' | 'features'>;
+
+/** A record whose bytes have its hash, and what they say. `row` is its log row, where that is at hand. */
+export type OpenRecord = {
+  readonly encoded: EncodedRecord;
+  readonly record: LogRecord;
+  readonly row?: Bytes;
+};
+
+/** Entries that are placed in one step: about half a millisecond. */
+const STEP_OPS = 32;
 
 /** Position before the first record. */
 export const START: Position = {
@@ -88,8 +99,8 @@ export function featuresIn({ format }: HeadDocument): Features {
 /** Changes on top of a content: the rows of one engine commit and the content that holds after it. */
 export class Draft<B extends Backing = Backing> {
   readonly records: EncodedRecord[] = [];
-  /** Logical keys written, each once. */
-  readonly keys: Set<Key> = new Set<Key>();
+  /** The last write of each key. */
+  readonly entries: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   /** What is written below own/: no record tells of it. */
   readonly own: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   /** Its records were acknowledged, so it may take the reserve of a disk that is nearly full. */
@@ -97,6 +108,8 @@ export class Draft<B extends Backing = Backing> {
   readonly #base: Content<B>;
   readonly #index: IndexStore;
   readonly #sha256: Sha256;
+  readonly #logRows: Write[] = [];
+  /** Every other row. */
   readonly #rows = new Map<Key, Bytes | undefined>();
   readonly #tries: Readonly<Record<'shared' | 'local', TrieEdit<B>>>;
   #position: Position & { readonly time: number };
@@ -104,6 +117,9 @@ export class Draft<B extends Backing = Backing> {
   #bytes = 0;
   /** Entries written, less entries deleted. */
   #growth = 0;
+  /** The writes of the current step, and `#bytes` at its start. */
+  #stepOps = 0;
+  #stepFrom = 0;
   #expectedRoot: string | undefined;
 
   constructor(base: Content<B>, index: IndexStore, sha256: Sha256) {
@@ -133,15 +149,15 @@ export class Draft<B extends Backing = Backing> {
 
   /** Rows and bytes of the commit so far, the head row not counted. */
   get size(): { readonly rows: number; readonly bytes: number } {
-    return { rows: this.#rows.size, bytes: this.#bytes };
+    return { rows: this.entries.size + this.#logRows.length + this.#rows.size, bytes: this.#bytes };
   }
 
   /** Writes an entry and its place in the index; `undefined` deletes. Returns the hash of what it replaces. */
   write(key: Key, value: Bytes | undefined): Bytes | undefined {
     const keyClass = keyClassOf(key);
     assert(keyClass !== undefined, 'a key begins with shared/, local/ or own/');
-    this.keys.add(key);
-    this.row(this.#base.rows.dataRow(key), value);
+    this.entries.set(key, value);
+    this.#bytes += this.#base.rows.data.length + key.length + (value?.length ?? 0);
     if (keyClass === 'own') {
       this.own.set(key, value);
       return undefined;
@@ -149,12 +165,10 @@ export class Draft<B extends Backing = Backing> {
     const keyBytes = briefUtf8(key);
     const keyHash = this.#sha256(keyBytes);
     const trie = this.#tries[keyClass];
-    const was = trie.get(keyHash);
     const valueHash = value && this.#sha256(value);
-    if (valueHash === undefined) trie.delete(keyHash);
-    else trie.set(keyHash, valueHash);
+    const was = valueHash === undefined ? trie.delete(keyHash) : trie.set(keyHash, valueHash);
     this.#growth += value !== undefined ? 1 : was === undefined ? 0 : -1;
-    this.#index.note(keyHash, was === undefined && value !== undefined ? key : undefined);
+    this.#index.note(keyHash, was === undefined && value !== undefined ? keyBytes : undefined);
     const indexRow = this.#index.rowOf(keyClass, keyBytes, keyHash, valueHash);
     if (indexRow !== undefined) this.row(indexRow.key, indexRow.value);
     if (key === EPOCHS_KEY) this.set({ epochs: value === undefined ? [] : decodeEpochs(value) });
@@ -170,18 +184,43 @@ export class Draft<B extends Backing = Backing> {
     return this.#tries[keyClass].get(this.#sha256(briefUtf8(key))) !== undefined;
   }
 
-  /** Moves the head to `record`, whose ops were written with `write`. `checked` is its hash, where that is known. */
-  append(record: LogRecord, bytes: Bytes, checked?: string): EncodedRecord {
-    assert(record.index === this.#position.index + 1, 'append: the record does not follow the head');
-    const hash = (checked === undefined ? undefined : fromHex(checked)) ?? this.#sha256(bytes);
-    const sealed = { index: record.index, hash: checked ?? toHex(hash), bytes };
-    this.row(this.#base.rows.logRow(record.index), encodeLogRow(bytes, hash));
-    this.#position = { epoch: record.epoch, index: record.index, hash: sealed.hash, time: record.time };
-    this.records.push(sealed);
-    return sealed;
+  /**
+   * Writes the ops of a record that another ledger has written, and moves the head to it. `onMisfit` is told when an op
+   * replaces another value than ours.
+   */
+  *place({ encoded, record, row }: OpenRecord, onMisfit?: (record: LogRecord) => void): Steps<void> {
+    for (const op of record.ops) {
+      const was = this.write(op.key, op.value);
+      if (onMisfit !== undefined && !isSameHash(op.was, was)) onMisfit(record);
+      if (this.endsStep()) yield;
+    }
+    this.#advance(record, encoded, row ?? encodeLogRow(encoded.bytes, fromHex(encoded.hash) ?? EMPTY));
   }
 
-  /** Sets a row of this generation as it is. */
+  /** After each `write` of a long run: whether others should get a turn. */
+  endsStep(): boolean {
+    if (++this.#stepOps < STEP_OPS && this.#bytes - this.#stepFrom < LARGE_BYTES) return false;
+    this.#stepOps = 0;
+    this.#stepFrom = this.#bytes;
+    return true;
+  }
+
+  /** Moves the head to a new record, whose ops were written with `write`. */
+  append(record: LogRecord, bytes: Bytes): void {
+    const hash = this.#sha256(bytes);
+    this.#advance(record, { index: record.index, hash: toHex(hash), bytes }, encodeLogRow(bytes, hash));
+  }
+
+  #advance({ epoch, index, time }: LogRecord, encoded: EncodedRecord, row: Bytes): void {
+    assert(index === this.#position.index + 1, 'append: the record does not follow the head');
+    const key = this.#base.rows.logRow(index);
+    this.#logRows.push({ key, value: row, isInRecord: false });
+    this.#bytes += key.length + row.length;
+    this.#position = { epoch, index, hash: encoded.hash, time };
+    this.records.push(encoded);
+  }
+
+  /** Sets a row of this generation that is no entry's. */
   row(key: Key, value: Bytes | undefined): void {
     this.#rows.set(key, value);
     this.#bytes += key.length + (value?.length ?? 0);
@@ -226,13 +265,18 @@ export class Draft<B extends Backing = Backing> {
       features,
     };
     const writes: Write[] = [];
-    const { data, ownData } = content.rows;
     const hasRecords = this.records.length > 0;
-    for (const [key, value] of this.#rows)
-      writes.push({ key, value, isInRecord: hasRecords && key.startsWith(data) && !key.startsWith(ownData) });
+    for (const [key, value] of this.entries)
+      writes.push({ key: content.rows.dataRow(key), value, isInRecord: hasRecords && !this.own.has(key) });
+    for (const [key, value] of this.#rows) writes.push({ key, value, isInRecord: false });
+    for (const row of this.#logRows) writes.push(row);
     writes.push(headRow(content, this.#sha256));
     return { content, writes };
   }
+}
+
+function isSameHash(a: Bytes | undefined, b: Bytes | undefined): boolean {
+  return a === undefined || b === undefined ? a === b : equalConstantTime(a, b);
 }
 
 function positionOf(head: Position & { readonly time: number }): Position & { readonly time: number } {

@@ -34,6 +34,12 @@ export function addEntry(sum: EntrySum, sign: 1 | -1, keyHash: Bytes, valueHash:
   addAt(sum, sign, keyHash, 0, valueHash, 0);
 }
 
+/** Those of a leaf or a page. */
+export function addEntries(sum: EntrySum, entries: Bytes): void {
+  for (let at = 0; at < entries.length; at += ENTRY_BYTES)
+    addAt(sum, 1, entries, at, entries, at + HASH_BYTES);
+}
+
 export function addSum(sum: EntrySum, sign: 1 | -1, other: EntrySum): void {
   for (const [at, lane] of other.entries()) sum[at] = (sum[at] ?? 0) + sign * lane;
 }
@@ -43,9 +49,7 @@ export function* sumOfTries(tries: readonly Trie[], sha256: (message: Bytes) => 
   for (const trie of tries) {
     for (const part of partsOf(trie, STEP_DEPTH, undefined, sha256)) {
       if (part.kind !== 'entries') continue;
-      const { entries } = part;
-      for (let at = 0; at < entries.length; at += ENTRY_BYTES)
-        addAt(sum, 1, entries, at, entries, at + HASH_BYTES);
+      addEntries(sum, part.entries);
       yield;
     }
   }

@@ -1,22 +1,16 @@
 /** The follower's side of the log: records of another cluster are checked against everything we have (R4). */
 import { assert } from '../base/assert.ts';
-import { equalConstantTime, toHex } from '../base/bytes.ts';
-import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../base/pace.ts';
-import type { Draft } from './content.ts';
+import { toHex } from '../base/bytes.ts';
+import { inTurns, paceOf, type Steps } from '../base/pace.ts';
+import type { Draft, OpenRecord } from './content.ts';
 import { EPOCHS_KEY, extendsHistory } from './epochs.ts';
 import type { Journal } from './journal.ts';
-import { Divergence, type EncodedRecord, type LogRecord, type Op, type Position } from './ledger.ts';
+import { Divergence, type EncodedRecord, type LogRecord, type Position } from './ledger.ts';
 import { decodeRecord } from './record.ts';
 import { decodeLogRow, keyClassOf } from './rows.ts';
 
-/** A record whose bytes have its hash, and what they say. */
-export type OpenRecord = { readonly encoded: EncodedRecord; readonly record: LogRecord };
-
 /** Hears that a record replaces a value other than ours. */
 type OnMisfit = (misfit: Divergence) => void;
-
-/** Entries that are placed in one step: about half a millisecond. */
-const STEP_OPS = 32;
 
 /**
  * Appends `records`. All are checked before the first is written. Records that we have already are skipped.
@@ -126,8 +120,10 @@ function* draftsOf(
 ): Steps<readonly Draft[]> {
   const drafts: Draft[] = [];
   let draft = journal.draft();
-  let placed = 0;
-  for (const { encoded, record } of records) {
+  const misfits = ({ index }: LogRecord) =>
+    onMisfit(new Divergence(`WAL entry ${index} replaces a value that we do not have`));
+  for (const opened of records) {
+    const { encoded, record } = opened;
     if (!fits(journal, draft, encoded, record)) {
       yield* draft.digest();
       drafts.push(draft);
@@ -135,25 +131,14 @@ function* draftsOf(
     }
     const { position, epochs } = draft;
     assertFollows(record, position);
-    for (const op of record.ops) {
-      if (!sameHash(op, draft.write(op.key, op.value))) {
-        onMisfit(new Divergence(`WAL entry ${record.index} replaces a value that we do not have`));
-      }
-      if (++placed % STEP_OPS === 0 || encoded.bytes.length >= LARGE_BYTES) yield;
-    }
+    yield* draft.place(opened, misfits);
     const opens = record.ops.some(({ key }) => key === EPOCHS_KEY);
     if (opens && !extendsHistory(epochs, draft.epochs, position)) {
       throw new Divergence(`WAL entry ${record.index} opens an epoch that does not follow ours`);
     }
     assertInEpoch(record, draft.epochs.at(-1));
-    draft.append(record, encoded.bytes, encoded.hash);
   }
   return [...drafts, draft];
-}
-
-function sameHash(op: Op, found: Op['was']): boolean {
-  if (op.was === undefined || found === undefined) return op.was === found;
-  return equalConstantTime(op.was, found);
 }
 
 /** A record that came again must be the one we have; of a truncated or damaged one nothing can be said, and it is old. */

@@ -23,7 +23,7 @@ export interface IndexStore<B extends Backing = Backing> {
   load(content: Content): Promise<LoadedIndex<B | 'memory'>>;
 
   /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */
-  note(keyHash: Bytes, newKey: Key | undefined): void;
+  note(keyHash: Bytes, newKey: Bytes | undefined): void;
   /** The row that must be in the same commit as the entry, if any. */
   rowOf(
     keyClass: ReplicatedClass,

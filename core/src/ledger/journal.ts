@@ -37,6 +37,9 @@ export type LedgerEnv = {
 /** Changed entries whose paths in the Merkle index take a few milliseconds. */
 const HASHED_AT_ONCE_MAX = 256;
 
+/** So many of another ledger's WAL entries at once are a batch of a backlog. */
+const BACKLOG_RECORDS_MIN = 128;
+
 type Waiter = {
   readonly index: number;
   readonly resolve: () => void;
@@ -81,6 +84,8 @@ export class Journal<Index extends IndexStore = IndexStore> {
   #failure: Error | undefined;
   /** Told after each write, and when other content takes the place of this. */
   onWritten: (() => void) | undefined;
+  /** Awaited before each batch of a backlog. */
+  beforeBatch: (() => Promise<void>) | undefined;
 
   constructor(
     engine: StorageEngine,
@@ -161,6 +166,12 @@ export class Journal<Index extends IndexStore = IndexStore> {
     });
   }
 
+  /** `exclusive`, for work that applies so many WAL entries of another ledger. */
+  applying<T>(records: number, work: () => Promise<T>): Promise<T> {
+    if (records < BACKLOG_RECORDS_MIN || this.beforeBatch === undefined) return this.exclusive(work);
+    return this.beforeBatch().then(() => this.exclusive(work));
+  }
+
   /** Resolves when the work that is under way now has ended, well or badly. */
   settled(): Promise<void> {
     return this.#turn.run(async () => undefined);
@@ -172,17 +183,14 @@ export class Journal<Index extends IndexStore = IndexStore> {
     noted: 'noted' | 'new' = 'new',
     persist: Persist = this.membership?.commit ?? this.locally,
   ): Promise<void> {
-    if (noted === 'new') {
-      const sequence = this.nextSequence();
-      for (const key of draft.keys) this.recent.note(sequence, key);
-    }
-    if (draft.keys.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
+    if (noted === 'new') this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
+    if (draft.entries.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
     await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
-    this.#index.committed(draft.keys.size);
+    this.#index.committed(draft.entries.size);
     this.#take(draft, content);
     this.onWritten?.();
   }
@@ -194,8 +202,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
 
   /** Takes over what another node has made durable: `draft`, and `content` with it. */
   follow(draft: Draft, content: Content<BackingOf<Index>>): void {
-    const sequence = this.nextSequence();
-    for (const key of draft.keys) this.recent.note(sequence, key);
+    this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
     this.#take(draft, content);
   }
 
@@ -207,9 +214,10 @@ export class Journal<Index extends IndexStore = IndexStore> {
   #take(draft: Draft, content: Content<BackingOf<Index>>): void {
     this.#content = content;
     this.#durable = this.#noted;
-    this.integrity.written(draft.keys);
+    const keys = [...draft.entries.keys()];
+    this.integrity.written(keys);
     for (const record of draft.records) this.tail.push(record);
-    this.#tell([...draft.keys], draft.records);
+    this.#tell(keys, draft.records);
   }
 
   /**

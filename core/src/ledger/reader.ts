@@ -9,12 +9,13 @@ import { LOG_TAIL_BYTES_MAX } from '../base/limits.ts';
 import { inTurns, paceOf, type Steps } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { FencedError, type Key } from '../storage/engine.ts';
+import type { OpenRecord } from './content.ts';
 import { type Content, Draft, emptyContent, featuresIn, type HeadDocument, rootsOf } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { readCurrent, readHead } from './generations.ts';
 import type { IndexRows } from './index-rows.ts';
 import type { Journal } from './journal.ts';
-import type { EncodedRecord, LogRecord, Position } from './ledger.ts';
+import type { EncodedRecord, Position } from './ledger.ts';
 import type { LogTail } from './log-tail.ts';
 import type { OwnMemory } from './own-memory.ts';
 import { readTrie, replayed } from './read-index.ts';
@@ -45,7 +46,7 @@ export type Seen = {
 type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
 
 /** Records of the log, or undefined when they are not there or do not follow. */
-type Next = readonly { readonly record: LogRecord; readonly sealed: EncodedRecord }[] | undefined;
+type Next = readonly OpenRecord[] | undefined;
 
 export class Reader {
   /** The index rows were found wrong. Only a writer can repair them. */
@@ -239,10 +240,10 @@ export class Reader {
 
   /** What another node has put back is missing no more; where it wrote something else, ours is lost. */
   #compareMissing(next: NonNullable<Next>): void {
-    for (const { sealed } of next) {
+    for (const { encoded } of next) {
       const [first, ...rest] = this.#missing;
-      if (first === undefined || sealed.index < first.index) continue;
-      if (sealed.index === first.index && sealed.hash === first.hash) this.#missing = rest;
+      if (first === undefined || encoded.index < first.index) continue;
+      if (encoded.index === first.index && encoded.hash === first.hash) this.#missing = rest;
       else this.#giveUp();
     }
   }
@@ -349,17 +350,17 @@ export class Reader {
       bytesMax: STEP_BYTES_MAX,
     });
     if (found.length === 0) return undefined;
-    const next: { record: LogRecord; sealed: EncodedRecord }[] = [];
+    const next: OpenRecord[] = [];
     let { index, hash } = head;
     for (const { key, value } of found) {
       index += 1;
       if (rows.indexOfLogRow(key) !== index) return undefined;
-      const sealed = decodeLogRow(index, value, sha256);
-      if (sealed === undefined) return undefined;
-      const record = decodeRecord(sealed.bytes);
+      const encoded = decodeLogRow(index, value, sha256);
+      if (encoded === undefined) return undefined;
+      const record = decodeRecord(encoded.bytes);
       if (record.previousHash !== hash) return undefined;
-      hash = sealed.hash;
-      next.push({ record, sealed });
+      hash = encoded.hash;
+      next.push({ record, encoded, row: value });
     }
     return next;
   }
@@ -384,13 +385,7 @@ export class Reader {
 }
 
 function* extend(draft: Draft, next: NonNullable<Next>): Steps<void> {
-  for (const { record, sealed } of next) {
-    for (const { key, value } of record.ops) {
-      draft.write(key, value);
-      yield;
-    }
-    draft.append(record, sealed.bytes, sealed.hash);
-  }
+  for (const opened of next) yield* draft.place(opened);
   yield* draft.digest();
 }
 

@@ -42,3 +42,28 @@ it('forgets on command up to a sequence number, which then counts as changed', (
   assert.equal(recent.changed('b', 6), true);
   assert.equal(recent.changed('b', 7), false);
 });
+
+it('answers the same for the keys of a large commit', () => {
+  const recent = new RecentWrites(700);
+  let told = 0;
+  recent.onNote = () => told++;
+  for (const sequence of [1, 2, 3])
+    recent.noteAll(
+      sequence,
+      Array.from({ length: 300 }, (_, i) => `${sequence}/${i}`),
+    );
+  recent.note(4, 'a');
+  assert.equal(told, 901);
+  assert.deepEqual(
+    [1, 2].map((since) => recent.changed('2/7', since)),
+    [true, false],
+  );
+  assert.deepEqual(
+    [2, 3].map((since) => recent.changedWithin({ from: '3/', to: '4' }, since)),
+    [true, false],
+  );
+  assert.deepEqual(
+    [0, 1].map((since) => recent.changed('never', since)),
+    [true, false],
+  );
+});

@@ -34,7 +34,7 @@ export async function patch(journal: Journal, writes: readonly Pick<Op, 'key' | 
     draft.write(write.key, write.value);
     await pace();
   }
-  if (draft.keys.size > 0) await journal.write(draft);
+  if (draft.entries.size > 0) await journal.write(draft);
 }
 
 export async function patchRecords(journal: Journal, records: readonly EncodedRecord[]): Promise<void> {
@@ -52,7 +52,7 @@ export async function patchRecords(journal: Journal, records: readonly EncodedRe
       await pace();
     }
   }
-  if (draft.keys.size > 0) await journal.write(draft);
+  if (draft.entries.size > 0) await journal.write(draft);
 }
 
 /** Takes over `head` when our roots are its roots. Rows of the log before it are left to `sweepLog`. */

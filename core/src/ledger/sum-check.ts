@@ -12,14 +12,14 @@ import { type Pace, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { DamagedData, type Entry, type Key, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
-import { addEntry, emptySum, isEmpty } from './entry-sum.ts';
+import { addEntries, addEntry, emptySum, isEmpty } from './entry-sum.ts';
 import type { CountedPace } from './index-store.ts';
 import type { Journal } from './journal.ts';
 import type { CheckStep } from './ledger.ts';
 import { Directory } from './pages/directory.ts';
 import { keyClassOf } from './rows.ts';
 import { pagesOf, type ReplicatedClass } from './scan.ts';
-import { ENTRY_BYTES, HASH_BYTES, hashOfEntries, lookup, partsOf, type Trie } from './trie.ts';
+import { hashOfEntries, lookup, partsOf, type Trie } from './trie.ts';
 
 /** One row for each entry of a class. */
 type Rows = {
@@ -137,7 +137,8 @@ class SumCheck {
     await this.#journal.settled();
     if (this.#failure !== undefined) throw this.#failure;
     for (const row of page)
-      if (!this.#written?.has(row.key)) addEntry(this.#balance, -1, ...this.#rows.hashesOf(row));
+      if (!this.#written?.size || !this.#written.has(row.key))
+        addEntry(this.#balance, -1, ...this.#rows.hashesOf(row));
     for (const [row, keyHash] of this.#written ?? [])
       if (compareKeys(row, last) <= 0) this.#add(-1, this.#trie, keyHash);
     this.#written?.clear();
@@ -157,8 +158,7 @@ class SumCheck {
       if (part.kind !== 'entries' || part.entries.length === 0) continue;
       const { entries, depth, hash } = part;
       if (!equalConstantTime(hashOfEntries(entries, depth, sha256), hash)) return false;
-      for (let at = 0; at < entries.length; at += ENTRY_BYTES)
-        addEntry(this.#balance, 1, entries.subarray(at), entries.subarray(at + HASH_BYTES));
+      addEntries(this.#balance, entries);
       if (++parts % STEP_PARTS === 0) await pace();
     }
     return true;

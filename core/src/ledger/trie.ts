@@ -199,28 +199,36 @@ export function differences(a: Trie, b: Trie, sha256: Sha256): readonly string[]
 }
 
 /** The nodes of `trie` down to `depth`, each before its children, in the order of their prefixes. */
-export function partsOf(
+export function* partsOf(
   trie: Trie,
   depth: number,
   reused: StoredLeaves | undefined,
   sha256: Sha256,
 ): Generator<TriePart> {
-  function* below(top: TrieTop, place: Omit<TriePart, 'kind'>): Generator<TriePart> {
-    if (top instanceof Stored && top.pages === reused) return yield { kind: 'stored', ...place };
-    const node = place.depth === depth ? top : unfolded(loaded(top, sha256), place.depth);
-    if (place.depth === depth || !(node instanceof Inner))
-      return yield { kind: 'entries', entries: joined(node), ...place };
-    yield { kind: 'inner', ...place };
-    for (const [digit, child] of node.children.entries()) {
-      if (child === undefined) continue;
-      yield* below(child, {
-        depth: place.depth + 1,
-        prefix: BRANCHES * place.prefix + digit,
-        hash: childHash(node, digit),
-      });
+  const waiting = [{ top: trie.top, level: 0, prefix: 0, hash: trie.root }];
+  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+    const { top, level, prefix, hash } = next;
+    if (top instanceof Stored && top.pages === reused) {
+      yield { kind: 'stored', depth: level, prefix, hash };
+      continue;
+    }
+    const node = level === depth ? top : unfolded(loaded(top, sha256), level);
+    if (level === depth || !(node instanceof Inner)) {
+      yield { kind: 'entries', depth: level, prefix, hash, entries: entriesBelow(node) };
+      continue;
+    }
+    yield { kind: 'inner', depth: level, prefix, hash };
+    for (let digit = BRANCHES - 1; digit >= 0; digit--) {
+      const child = node.children[digit];
+      if (child !== undefined)
+        waiting.push({
+          top: child,
+          level: level + 1,
+          prefix: BRANCHES * prefix + digit,
+          hash: childHash(node, digit),
+        });
     }
   }
-  return below(trie.top, { depth: 0, prefix: 0, hash: trie.root });
 }
 
 /** The same trie, in which all that `pages` have too is `Stored`. It refers to no other pages. */
@@ -248,6 +256,8 @@ export class TrieEdit<B extends Backing = Backing> {
   #owner: object = {};
   #top: TrieTop;
   #finished: Trie<B>;
+  /** What the last `#set` has replaced. */
+  #replaced: Bytes | undefined;
 
   constructor(trie: Trie<B>, sha256: Sha256) {
     this.#top = trie.top;
@@ -260,14 +270,18 @@ export class TrieEdit<B extends Backing = Backing> {
     return lookupBelow(this.#top, keyHash);
   }
 
-  set(keyHash: Bytes, valueHash: Bytes): void {
+  /** Returns the value hash that it replaces, as `delete` does. */
+  set(keyHash: Bytes, valueHash: Bytes): Bytes | undefined {
     assert(keyHash.length === HASH_BYTES && valueHash.length === HASH_BYTES, 'trie: hash of a wrong length');
+    this.#replaced = undefined;
     this.#top = this.#set(this.#top, keyHash, valueHash, 0);
+    return this.#replaced;
   }
 
-  delete(keyHash: Bytes): void {
-    if (this.get(keyHash) === undefined) return;
-    this.#top = this.#delete(this.#top, keyHash, 0) ?? EMPTY_LEAF;
+  delete(keyHash: Bytes): Bytes | undefined {
+    const was = this.get(keyHash);
+    if (was !== undefined) this.#top = this.#delete(this.#top, keyHash, 0) ?? EMPTY_LEAF;
+    return was;
   }
 
   /** Hashes the changes so far, a 256th in each step, so that `finish` has little left to do. */
@@ -294,16 +308,20 @@ export class TrieEdit<B extends Backing = Backing> {
       const own = this.#own(node);
       const digit = digitAt(keyHash, depth);
       const child = own.children[digit];
-      const countBefore = countOf(child);
       own.children[digit] = this.#set(child, keyHash, valueHash, depth + 1);
-      own.count += countOf(own.children[digit]) - countBefore;
+      if (this.#replaced === undefined) own.count += 1;
       own.stale |= 1 << digit;
       return own;
     }
     const at = position(node, keyHash);
     if (at < 0) return this.#grown(withEntry(node, -at - 1, keyHash, valueHash), depth);
+    return this.#withValue(node, at * ENTRY_BYTES + HASH_BYTES, valueHash);
+  }
+
+  #withValue(node: Bytes, offset: number, valueHash: Bytes): Bytes {
+    this.#replaced = node.subarray(offset, offset + HASH_BYTES);
     const changed = node.slice();
-    changed.set(valueHash, at * ENTRY_BYTES + HASH_BYTES);
+    changed.set(valueHash, offset);
     return changed;
   }
 
@@ -318,8 +336,10 @@ export class TrieEdit<B extends Backing = Backing> {
     if (to - from === LEAF_BYTES_MAX) return undefined;
     const at = position(twig.subarray(from, to), keyHash);
     // The hashes in front are as long as eight entries.
-    const changed = at < 0 ? withEntry(twig, from / ENTRY_BYTES - at - 1, keyHash, valueHash) : twig.slice();
-    if (at >= 0) changed.set(valueHash, from + at * ENTRY_BYTES + HASH_BYTES);
+    const changed =
+      at < 0
+        ? withEntry(twig, from / ENTRY_BYTES - at - 1, keyHash, valueHash)
+        : this.#withValue(twig, from + at * ENTRY_BYTES + HASH_BYTES, valueHash);
     const leaf = changed.subarray(from, to + changed.length - twig.length);
     changed.set(leafHash(leaf, this.#sha256), digit * HASH_BYTES);
     return changed;
@@ -494,7 +514,7 @@ function loaded(node: TrieTop, sha256: Sha256): Inner | Bytes {
   const count = pages.count(depth, prefix);
   if (count <= LEAF_ENTRIES_MAX) return pages.entries(depth, prefix);
   if (depth === pages.depth) {
-    const whole = shaped(pages.entries(depth, prefix).slice(), depth, NOBODY);
+    const whole = shaped(pages.entries(depth, prefix), depth, NOBODY);
     if (whole instanceof Inner) refresh(whole, sha256);
     return folded(whole);
   }
@@ -540,6 +560,12 @@ function joined(node: TrieTop): Bytes {
   return entries;
 }
 
+/** The same without a copy, where that is possible. They must not be changed. */
+function entriesBelow(node: TrieTop): Bytes {
+  if (node instanceof Inner) return joined(node);
+  return node instanceof Stored ? node.pages.entries(node.depth, node.prefix) : entriesIn(node);
+}
+
 /** Gives the place in `target` behind the last entry. */
 function copyEntries(node: TrieTop, target: Bytes, from: number): number {
   if (node instanceof Inner) {
@@ -547,7 +573,7 @@ function copyEntries(node: TrieTop, target: Bytes, from: number): number {
     for (const child of node.children) if (child !== undefined) at = copyEntries(child, target, at);
     return at;
   }
-  const entries = node instanceof Stored ? node.pages.entries(node.depth, node.prefix) : entriesIn(node);
+  const entries = entriesBelow(node);
   target.set(entries, from);
   return from + entries.length;
 }
@@ -616,7 +642,7 @@ const scratch = new Uint8Array(1 + LEAF_ENTRIES_MAX * ENTRY_BYTES);
 
 /** Of the node at `depth` that has just these entries, in order. */
 export function hashOfEntries(entries: Bytes, depth: number, sha256: Sha256): Bytes {
-  return hashOf(shaped(entries, depth, NOBODY), sha256);
+  return hashOf(entries.length <= LEAF_BYTES_MAX ? entries : shaped(entries, depth, NOBODY), sha256);
 }
 
 /** Of an inner node, from the hashes of its 16 children. */

@@ -220,6 +220,8 @@ export class GenerationStore implements GenerationFolder {
         oldest_index: left.oldest,
       });
     this.#log = left;
+    // Every range would look at each replayed row, until the next commit.
+    if (this.#data.isDue) await this.#drain().catch(unlessNoRoom);
   }
 
   async #replaceState(): Promise<void> {

@@ -12,14 +12,8 @@ import { Mutex } from '../../base/mutex.ts';
 import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../../base/pace.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import type { GenerationFolder, GenerationFolders } from '../../storage/volume.ts';
-import {
-  applyAcknowledged,
-  applyRecords,
-  assertFollows,
-  assertInEpoch,
-  type OpenRecord,
-  openRecord,
-} from '../follow.ts';
+import type { OpenRecord } from '../content.ts';
+import { applyAcknowledged, applyRecords, assertFollows, assertInEpoch, openRecord } from '../follow.ts';
 import type { Journal } from '../journal.ts';
 import { Divergence, type EncodedRecord, type Head, type Inbox, type Position } from '../ledger.ts';
 import { DamagedPage } from '../pages/pages.ts';
@@ -104,7 +98,7 @@ export class FileInbox implements Inbox {
     if (await this.#changingFiles.run(() => this.#store(records, bytes, head)))
       return this.#workInBackground();
     await this.drain();
-    await journal.exclusive(() => applyRecords(journal, records));
+    await journal.applying(records.length, () => applyRecords(journal, records));
   }
 
   async drain(): Promise<void> {
@@ -234,7 +228,7 @@ export class FileInbox implements Inbox {
   async #apply(file: InboxFile): Promise<void> {
     const journal = this.#journal;
     const { records } = await this.#files.read(file.first);
-    await journal.exclusive(async () => {
+    await journal.applying(file.last.index + 1 - file.first, async () => {
       const waiting = continuing(records, journal.content.head, file.last.index);
       await applyAcknowledged(journal, waiting, (misfit) => this.#diverged(misfit));
     });

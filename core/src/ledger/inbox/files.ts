@@ -1,7 +1,7 @@
 /** The files of an inbox, oldest first. Only the newest takes appends. Calls that change them must not overlap. */
 import type { Bytes } from '../../base/bytes.ts';
 import type { GenerationFolder, VolumeFile } from '../../storage/volume.ts';
-import type { OpenRecord } from '../follow.ts';
+import type { OpenRecord } from '../content.ts';
 import type { EncodedRecord, Head, Position } from '../ledger.ts';
 import { encodeBatch, firstIndexOf, lastIndexIn, nameOf, recordsIn } from './format.ts';
 

@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import { BinaryReader, BinaryWriter } from '../../base/binary.ts';
 import { type Bytes, fromHex, toHex } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
-import type { OpenRecord } from '../follow.ts';
+import type { OpenRecord } from '../content.ts';
 import type { EncodedRecord } from '../ledger.ts';
 import { decodeRecord } from '../record.ts';
 import { HASH_BYTES } from '../trie.ts';

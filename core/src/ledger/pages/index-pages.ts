@@ -35,7 +35,7 @@ export class IndexPages implements IndexStore<'pages'> {
     return { tries: await readPages(this.#engine, content, this.pages, this.#env), isStale: false };
   }
 
-  note(keyHash: Bytes, newKey: Key | undefined): void {
+  note(keyHash: Bytes, newKey: Bytes | undefined): void {
     this.pages.note(keyHash, newKey);
   }
 

@@ -1,14 +1,12 @@
 /** Writes a trie as pages behind the end of a file, and makes their directory. What is stored there already is not written again. */
-import { type Bytes, concat } from '../../base/bytes.ts';
+import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { VolumeFile } from '../../storage/volume.ts';
 import { ENTRY_BYTES, partsOf, type Trie } from '../trie.ts';
 import { Directory } from './directory.ts';
-import { encodePage } from './page.ts';
-import type { Pages } from './pages.ts';
-
-/** Gives the keys of one page's entries. It is asked in the order of the key hashes. */
-export type KeySource = (entries: Bytes) => Promise<readonly Bytes[]>;
+import { PageEncoder } from './page.ts';
+import type { PageKeys } from './page-keys.ts';
+import { BATCH_PAGES, type Pages, STEP_PAGES } from './pages.ts';
 
 /** `size` is where the next page goes. */
 export type PageFile = { readonly name: string; readonly file: VolumeFile; size: number };
@@ -23,7 +21,7 @@ export type PageWork = {
   readonly target: PageFile;
   /** The stored parts of the trie are of these pages. `isInTarget` says that they need not be copied. */
   readonly before: { readonly pages: Pages; readonly isInTarget: boolean } | undefined;
-  readonly keysOf: KeySource;
+  readonly keys: PageKeys;
   readonly sha256: (message: Bytes) => Bytes;
   readonly checksum: (bytes: Bytes) => number;
   readonly pace: Pace;
@@ -32,12 +30,14 @@ export type PageWork = {
 export class PageWriter {
   readonly #work: PageWork;
   readonly #directory: Directory;
-  #waiting: Bytes[] = [];
-  #waitingBytes = 0;
+  readonly #encoder: PageEncoder;
+  /** The pages that are written next, by slot: the entries of a changed one, undefined for one that is copied. */
+  #batch = new Map<number, Bytes | undefined>();
   #unsyncedBytes = 0;
 
   constructor(work: PageWork) {
     this.#work = work;
+    this.#encoder = new PageEncoder(work.checksum);
     this.#directory = new Directory(work.depth);
   }
 
@@ -56,28 +56,26 @@ export class PageWriter {
       const first = part.prefix * span;
       starts.fill(starts[filled] as number, filled, first + 1);
       filled = first + span;
-      if (part.kind === 'entries') await this.#addEntries(part.entries, first, filled);
+      if (part.kind === 'entries') this.#addEntries(part.entries, first, filled);
       else if (before?.isInTarget) this.#keepPages(before.pages.directory, part.depth, part.prefix);
       else if (before !== undefined) await this.#copyPages(before.pages, part.depth, part.prefix);
+      if (this.#batch.size >= BATCH_PAGES) await this.#writeBatch();
       if (++parts % 64 === 0) await pace();
     }
     starts.fill(starts[filled] as number, filled);
+    await this.#writeBatch();
     await this.#flush();
     await target.file.sync();
     return directory;
   }
 
-  async #addEntries(entries: Bytes, first: number, end: number): Promise<void> {
-    const { keysOf, checksum } = this.#work;
+  #addEntries(entries: Bytes, first: number, end: number): void {
     const directory = this.#directory;
-    for (let [slot, at] = [first, 0]; slot < end; slot++) {
+    for (let slot = first, at = 0; slot < end; slot++) {
       const from = at;
       while (at < entries.length && directory.slotOf(entries, at) === slot) at += ENTRY_BYTES;
       directory.starts[slot + 1] = (directory.starts[slot] as number) + (at - from) / ENTRY_BYTES;
-      if (at === from) continue;
-      const ofSlot = entries.subarray(from, at);
-      directory.checksums[slot] = checksum(ofSlot);
-      await this.#add(slot, encodePage(ofSlot, await keysOf(ofSlot), checksum));
+      if (at > from) this.#batch.set(slot, entries.subarray(from, at));
     }
   }
 
@@ -100,22 +98,42 @@ export class PageWriter {
     this.#keepPages(pages.directory, depth, prefix);
     const span = this.#directory.span(depth);
     for (let slot = prefix * span; slot < (prefix + 1) * span; slot++) {
-      if (pages.count(pages.depth, slot) > 0) await this.#add(slot, await pages.storedPage(slot));
+      if (pages.count(pages.depth, slot) > 0) this.#batch.set(slot, undefined);
+      if (this.#batch.size >= BATCH_PAGES) await this.#writeBatch();
     }
   }
 
-  #add(slot: number, page: Bytes): Promise<void> | undefined {
-    this.#directory.offsets[slot] = this.#work.target.size + this.#waitingBytes;
-    this.#directory.lengths[slot] = page.length;
-    this.#waiting.push(page);
-    this.#waitingBytes += page.length;
-    return this.#waitingBytes >= WRITE_BYTES ? this.#flush() : undefined;
+  async #writeBatch(): Promise<void> {
+    const { before, keys, checksum, target, pace } = this.#work;
+    const { offsets, lengths, checksums } = this.#directory;
+    const [batch, encoder] = [this.#batch, this.#encoder];
+    this.#batch = new Map();
+    const copied = await before?.pages.readPages(
+      [...batch.keys()].filter((slot) => batch.get(slot) === undefined),
+    );
+    const addKeys = await keys(
+      [...batch.values()].filter((entries) => entries !== undefined),
+      pace,
+    );
+    let count = 0;
+    for (const [slot, entries] of batch) {
+      const start = encoder.length;
+      encoder.add(entries ?? copied?.get(slot) ?? EMPTY);
+      if (entries !== undefined) {
+        checksums[slot] = checksum(entries);
+        addKeys(entries, encoder);
+        encoder.endKeys();
+      }
+      offsets[slot] = target.size + start;
+      lengths[slot] = encoder.length - start;
+      if (++count % STEP_PAGES === 0) await pace();
+    }
+    if (encoder.length >= WRITE_BYTES) await this.#flush();
   }
 
   async #flush(): Promise<void> {
     const { target, pace } = this.#work;
-    const bytes = concat(...this.#waiting);
-    [this.#waiting, this.#waitingBytes] = [[], 0];
+    const bytes = this.#encoder.take();
     await pace();
     await target.file.write(target.size, bytes);
     target.size += bytes.length;

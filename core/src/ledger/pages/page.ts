@@ -5,48 +5,173 @@
  *
  * The directory has the checksum of the entries, so a lookup reads no key.
  */
-import { brief } from '../../base/brief.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
-import { ENTRY_BYTES } from '../trie.ts';
+import { compareAt, ENTRY_BYTES } from '../trie.ts';
 
 type Checksum = (bytes: Bytes) => number;
 
-export function encodePage(entries: Bytes, keys: readonly Bytes[], checksum: Checksum): Bytes {
-  const page = brief(keys.reduce((sum, key) => sum + 4 + key.length, entries.length + 4));
-  page.set(entries);
-  let at = entries.length;
-  let before = EMPTY;
-  for (const key of keys) {
-    let shared = 0;
-    while (shared < key.length && key[shared] === before[shared]) shared += 1;
-    const rest = key.length - shared;
-    page[at++] = shared >> 8;
-    page[at++] = shared;
-    page[at++] = rest >> 8;
-    page[at++] = rest;
-    for (let i = shared; i < key.length; i++) page[at++] = key[i] as number;
-    before = key;
+const KEY_HEADER_BYTES = 4;
+const CHECKSUM_BYTES = 4;
+/** Room for the usual key. It grows for a longer one. */
+const KEY_BYTES = 256;
+
+/** Writes pages one behind the other. A checkpoint rewrites many keys for each that has changed, so none gets an array of its own. */
+export class PageEncoder {
+  readonly #checksum: Checksum;
+  #bytes: Bytes = EMPTY;
+  #length = 0;
+  #keysAt = 0;
+  /** The last key of the current page. */
+  #key: Bytes = new Uint8Array(KEY_BYTES);
+  #keyLength = 0;
+
+  constructor(checksum: Checksum) {
+    this.#checksum = checksum;
   }
-  new DataView(page.buffer, page.byteOffset).setUint32(at, checksum(page.subarray(entries.length, at)));
-  return page.subarray(0, at + 4);
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** Begins a page with its entries, or adds one that is encoded already. */
+  add(bytes: Bytes): void {
+    this.#reserve(bytes.length).set(bytes, this.#length);
+    this.#length += bytes.length;
+    this.#keysAt = this.#length;
+    this.#keyLength = 0;
+  }
+
+  /** The first `length` bytes of `key`, of which `known` are known to be those of the last key. */
+  addKey(key: Bytes, length: number = key.length, known = 0): void {
+    this.#key = withRoom(this.#key, length);
+    const last = this.#key;
+    const common = Math.min(length, this.#keyLength);
+    let shared = Math.min(known, common);
+    while (shared < common && key[shared] === last[shared]) shared += 1;
+    const bytes = this.#reserve(KEY_HEADER_BYTES + length);
+    let at = this.#length;
+    setPair(bytes, at, shared, length - shared);
+    at += KEY_HEADER_BYTES;
+    for (let i = shared; i < length; i++) {
+      const byte = key[i] as number;
+      last[i] = byte;
+      bytes[at++] = byte;
+    }
+    this.#length = at;
+    this.#keyLength = length;
+  }
+
+  endKeys(): void {
+    const checksum = this.#checksum(this.#bytes.subarray(this.#keysAt, this.#length));
+    setPair(this.#reserve(CHECKSUM_BYTES), this.#length, checksum >>> 16, checksum);
+    this.#length += CHECKSUM_BYTES;
+  }
+
+  /** The pages so far. They are valid until the next is added. */
+  take(): Bytes {
+    const pages = this.#bytes.subarray(0, this.#length);
+    this.#length = 0;
+    return pages;
+  }
+
+  #reserve(bytes: number): Bytes {
+    this.#bytes = withRoom(this.#bytes, this.#length + bytes);
+    return this.#bytes;
+  }
 }
 
-/** The keys of a page with `count` entries; undefined when they are damaged. */
-export function keysIn(page: Bytes, count: number, checksum: Checksum): readonly Bytes[] | undefined {
-  const view = new DataView(page.buffer, page.byteOffset, page.length);
-  let at = count * ENTRY_BYTES;
-  if (page.length < at + 4 || checksum(page.subarray(at, -4)) !== view.getUint32(page.length - 4))
-    return undefined;
-  const keys: Bytes[] = [];
-  let before = EMPTY;
-  while (keys.length < count && at + 8 <= page.length) {
-    const [shared, rest] = [view.getUint16(at), view.getUint16(at + 2)];
-    const key = brief(shared + rest);
-    at += 4;
-    for (let i = 0; i < shared; i++) key[i] = before[i] as number;
-    for (let i = shared; i < key.length; i++) key[i] = page[at++] as number;
-    keys.push(key);
-    before = key;
+/** Walks through the entries of a page, with the key of each. One cursor serves many pages in turn. */
+export class PageCursor {
+  /** The current key is its first `length` bytes, of which `shared` are those of the key before. */
+  key: Bytes = new Uint8Array(KEY_BYTES);
+  length = 0;
+  shared = 0;
+  /** Number of the current entry. */
+  place = -1;
+  #page: Bytes = EMPTY;
+  #count = 0;
+  #at = 0;
+
+  /** Stands before the first entry of a page that `hasWholeKeys`. */
+  open(page: Bytes, count: number): void {
+    this.#page = page;
+    this.#count = count;
+    this.#at = count * ENTRY_BYTES;
+    this.place = -1;
   }
-  return keys.length === count ? keys : undefined;
+
+  /** False behind the last entry. */
+  next(): boolean {
+    if (this.place + 1 === this.#count) return false;
+    const page = this.#page;
+    const shared = uint16At(page, this.#at);
+    const length = shared + uint16At(page, this.#at + 2);
+    const key = withRoom(this.key, length);
+    let at = this.#at + KEY_HEADER_BYTES;
+    for (let i = shared; i < length; i++) key[i] = page[at++] as number;
+    this.key = key;
+    this.shared = shared;
+    this.length = length;
+    this.#at = at;
+    this.place += 1;
+    return true;
+  }
+
+  /** Moves forward to the entry with the key hash at `offset` of `hashes`. If there is none, it stops before the first greater one. */
+  seek(hashes: Bytes, offset = 0): boolean {
+    while (this.place + 1 < this.#count) {
+      const order = compareAt(this.#page, (this.place + 1) * ENTRY_BYTES, hashes, offset);
+      if (order > 0) return false;
+      this.next();
+      if (order === 0) return true;
+    }
+    return false;
+  }
+
+  /** Whether each further key has the key hash of its entry. */
+  keysMatch(sha256: (message: Bytes) => Bytes): boolean {
+    while (this.next()) {
+      if (compareAt(this.#page, this.place * ENTRY_BYTES, sha256(this.key.subarray(0, this.length))) !== 0)
+        return false;
+    }
+    return true;
+  }
+}
+
+/** Whether a page has `count` keys, and they match their checksum. */
+export function hasWholeKeys(page: Bytes, count: number, checksum: Checksum): boolean {
+  const end = page.length - CHECKSUM_BYTES;
+  let at = count * ENTRY_BYTES;
+  if (
+    end < at ||
+    checksum(page.subarray(at, end)) !== uint16At(page, end) * 2 ** 16 + uint16At(page, end + 2)
+  )
+    return false;
+  for (let left = count, length = 0; left > 0; left--) {
+    if (at + KEY_HEADER_BYTES > end || uint16At(page, at) > length) return false;
+    const rest = uint16At(page, at + 2);
+    length = uint16At(page, at) + rest;
+    at += KEY_HEADER_BYTES + rest;
+  }
+  return at === end;
+}
+
+/** `bytes`, or a longer copy of them. */
+export function withRoom(bytes: Bytes, length: number): Bytes {
+  if (length <= bytes.length) return bytes;
+  const grown = new Uint8Array(Math.max(length, 2 * bytes.length));
+  grown.set(bytes);
+  return grown;
+}
+
+function uint16At(bytes: Bytes, at: number): number {
+  return ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
+}
+
+/** Two numbers of 16 bits. */
+function setPair(bytes: Bytes, at: number, first: number, second: number): void {
+  bytes[at] = first >> 8;
+  bytes[at + 1] = first;
+  bytes[at + 2] = second >> 8;
+  bytes[at + 3] = second;
 }

@@ -7,17 +7,20 @@ import { briefUtf8 } from '../../base/brief.ts';
 import { type Bytes, text, toHex } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
-import { Fault } from '../../base/refusal.ts';
 import { type Key, NoRoom } from '../../storage/engine.ts';
 import type { GenerationFolder, WalPosition } from '../../storage/volume.ts';
 import { readChecked, writeChecked } from '../folder/checked-file.ts';
 import { WAL_START } from '../folder/segments.ts';
 import type { LedgerEnv } from '../journal.ts';
 import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from '../scan.ts';
-import { EMPTY_TRIE, ENTRY_BYTES, HASH_BYTES, position, storedTrie, type Trie, TrieEdit } from '../trie.ts';
+import { EMPTY_TRIE, storedTrie, type Trie, TrieEdit } from '../trie.ts';
 import { DEPTH_MAX, Directory } from './directory.ts';
-import { type KeySource, type PageFile, type PageWork, PageWriter } from './page-writer.ts';
+import { NewKeys } from './new-keys.ts';
+import type { KeySource, PageKeys } from './page-keys.ts';
+import { keptKeys, listedKeys } from './page-keys.ts';
+import { type PageFile, type PageWork, PageWriter } from './page-writer.ts';
 import { DamagedPage, Pages } from './pages.ts';
+import { CHANGES_MAX } from './schedule.ts';
 import { Marks, type SharedIndex, sharedClass } from './shared-index.ts';
 
 export type PagedClass = { readonly pages: Pages; readonly file: PageFile };
@@ -27,8 +30,6 @@ type IndexDocument = { readonly position: WalPosition } & Readonly<
   Record<ReplicatedClass, { readonly file: string; readonly size: number; readonly depth: number }>
 >;
 
-/** Each takes up to 3 kB of memory until the checkpoint, and some 50 µs of a start after a crash. */
-const CHANGES_MAX = 16_384;
 const SEGMENTS_MAX = 4;
 /** A file is rewritten when more than this, and more than half of it, is of no page. */
 const GARBAGE_BYTES_MIN: number = 16 * 1024 * 1024;
@@ -47,8 +48,8 @@ export class PagedIndex {
   /** Undefined before the first checkpoint. */
   #stored: PagedClasses | undefined;
   #position = WAL_START;
-  /** The keys that no page has, by their hash in hex. A checkpoint that begins adds a map, and one that ends drops those before. */
-  #newKeys: Map<string, Key>[] = [new Map()];
+  /** The keys that no page has. A checkpoint that begins adds a table, and one that ends drops those before. */
+  #newKeys: NewKeys[] = [new NewKeys()];
   /** Of the pages in use, where other threads may read them, and of those that are being written. */
   #marks: Marks | undefined = new Marks();
   #nextMarks: Marks | undefined;
@@ -85,6 +86,11 @@ export class PagedIndex {
     return this.#folder.position().segment - this.#position.segment >= SEGMENTS_MAX;
   }
 
+  /** The checkpoint under way has not ended, and the next is due already. */
+  get isOutrun(): boolean {
+    return this.#nextMarks !== undefined && this.#changes - this.#changesBefore >= CHANGES_MAX;
+  }
+
   get isClosed(): boolean {
     return this.#isClosed;
   }
@@ -107,10 +113,10 @@ export class PagedIndex {
     for await (const writes of changes) {
       for (const { key, value } of writes) {
         const edit = edits[key.startsWith('shared/') ? 'shared' : 'local'];
-        const keyHash = this.#sha256(briefUtf8(key));
-        this.note(keyHash, value !== undefined && edit.get(keyHash) === undefined ? key : undefined);
-        if (value === undefined) edit.delete(keyHash);
-        else edit.set(keyHash, this.#sha256(value));
+        const keyBytes = briefUtf8(key);
+        const keyHash = this.#sha256(keyBytes);
+        const was = value === undefined ? edit.delete(keyHash) : edit.set(keyHash, this.#sha256(value));
+        this.note(keyHash, value !== undefined && was === undefined ? keyBytes : undefined);
       }
       this.noteChanges(writes.length);
       await pace();
@@ -120,10 +126,10 @@ export class PagedIndex {
   }
 
   /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */
-  note(keyHash: Bytes, newKey: Key | undefined): void {
+  note(keyHash: Bytes, newKey: Bytes | undefined): void {
     this.#marks?.mark(keyHash);
     this.#nextMarks?.mark(keyHash);
-    if (newKey !== undefined) this.#newKeys.at(-1)?.set(toHex(keyHash), newKey);
+    if (newKey !== undefined) this.#newKeys.at(-1)?.add(keyHash, newKey);
   }
 
   shared(): SharedIndex | undefined {
@@ -140,8 +146,8 @@ export class PagedIndex {
 
   /** Undefined only for a key that is not in the index. */
   async keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined> {
-    const known = this.#newKey(keyHash);
-    if (known?.startsWith(keyClass)) return known;
+    const known = this.#newKey(keyHash, 0);
+    if (known !== undefined && text(known).startsWith(keyClass)) return text(known);
     const key = await this.#stored?.[keyClass].pages.keyOf(keyHash);
     return key && text(key);
   }
@@ -167,8 +173,12 @@ export class PagedIndex {
     return this.#over({ name, file, size }, directory);
   }
 
-  /** Writes a trie that has no stored parts into a new file. */
-  async build(keyClass: ReplicatedClass, trie: Trie, pace: Pace, keysOf: KeySource): Promise<PagedClass> {
+  /** Writes a trie into a new file. */
+  build(keyClass: ReplicatedClass, trie: Trie<'memory'>, pace: Pace, keysOf: KeySource): Promise<PagedClass> {
+    return this.#build(keyClass, trie, pace, listedKeys(keysOf));
+  }
+
+  async #build(keyClass: ReplicatedClass, trie: Trie, pace: Pace, keys: PageKeys): Promise<PagedClass> {
     const depth = Directory.depthFor(trie.count);
     await this.#needRoom(trie.count * PAGED_ENTRY_BYTES);
     return this.#write({
@@ -176,7 +186,7 @@ export class PagedIndex {
       depth,
       target: await this.#newFile(keyClass),
       before: undefined,
-      keysOf,
+      keys,
       pace,
     });
   }
@@ -254,18 +264,9 @@ export class PagedIndex {
     const paths: string[] = [];
     for (const keyClass of REPLICATED_CLASSES) {
       const pages = this.#stored?.[keyClass].pages;
-      for (let slot = 0; pages !== undefined && slot < pages.directory.slots; slot++) {
-        const page = await pages.page(slot).catch(unlessDamaged);
-        const fits = (key: Bytes, at: number) => page && position(page.entries, this.#sha256(key)) === at;
-        if (!page?.keys.every(fits))
-          paths.push(
-            `${keyClass}/${slot
-              .toString(16)
-              .padStart(DEPTH_MAX, '0')
-              .slice(DEPTH_MAX - pages.depth)}`,
-          );
-        await pace();
-      }
+      if (pages === undefined) continue;
+      for (const slot of await pages.damagedSlots(this.#sha256, pace))
+        paths.push(`${keyClass}/${pages.depth === 0 ? '' : slot.toString(16).padStart(pages.depth, '0')}`);
     }
     return paths;
   }
@@ -296,7 +297,7 @@ export class PagedIndex {
 
   #beginPeriod(): void {
     this.#changesBefore = this.#changes;
-    this.#newKeys.push(new Map());
+    this.#newKeys.push(new NewKeys());
     this.#nextMarks = new Marks();
   }
 
@@ -324,8 +325,8 @@ export class PagedIndex {
     pace: Pace,
   ): Promise<PagedClass> {
     const before = this.#stored?.[keyClass];
-    const keysOf = this.#keysFrom(before?.pages);
-    if (before === undefined) return this.build(keyClass, trie, pace, keysOf);
+    const keys = keptKeys(before?.pages, (hashes, offset) => this.#newKey(hashes, offset));
+    if (before === undefined) return this.#build(keyClass, trie, pace, keys);
     const { pages, file } = before;
     if (changes !== 'all' && toHex(trie.root) === toHex(pages.hashes(0, 0))) return before;
     const { lengths, slots } = pages.directory;
@@ -339,7 +340,7 @@ export class PagedIndex {
     else if (!rewrites) await this.#needRoom(liveBytes * Math.min(1, changes / slots));
     const target = rewrites ? await this.#newFile(keyClass) : file;
     const depth = rewrites ? wanted : pages.depth;
-    return this.#write({ trie, depth, target, before: { pages, isInTarget: !rewrites }, keysOf, pace });
+    return this.#write({ trie, depth, target, before: { pages, isInTarget: !rewrites }, keys, pace });
   }
 
   async #write(work: Omit<PageWork, 'sha256' | 'checksum'>): Promise<PagedClass> {
@@ -347,26 +348,12 @@ export class PagedIndex {
     return this.#over(work.target, await writer.write());
   }
 
-  /** Each key is in the old page of its entry, or new. */
-  #keysFrom(old: Pages | undefined): KeySource {
-    let page: (Awaited<ReturnType<Pages['page']>> & { readonly slot: number }) | undefined;
-    return async (entries) => {
-      const keys: Bytes[] = [];
-      for (let at = 0; at < entries.length; at += ENTRY_BYTES) {
-        const keyHash = entries.subarray(at, at + HASH_BYTES);
-        const slot = old?.directory.slotOf(keyHash) ?? 0;
-        if (old !== undefined && page?.slot !== slot) page = { slot, ...(await old.page(slot)) };
-        const key = page?.keys[position(page.entries, keyHash)] ?? this.#newKey(keyHash);
-        if (key === undefined) throw new Fault('the Merkle tree has an entry without a key');
-        keys.push(typeof key === 'string' ? briefUtf8(key) : key);
-      }
-      return keys;
-    };
-  }
-
-  #newKey(keyHash: Bytes): Key | undefined {
-    const hex = toHex(keyHash);
-    return this.#newKeys.find((keys) => keys.has(hex))?.get(hex);
+  #newKey(hashes: Bytes, offset: number): Bytes | undefined {
+    for (const keys of this.#newKeys) {
+      const key = keys.get(hashes, offset);
+      if (key !== undefined) return key;
+    }
+    return undefined;
   }
 
   #over(file: PageFile, directory: Directory): PagedClass {
@@ -389,9 +376,4 @@ export class PagedIndex {
 export function triesOf(classes: PagedClasses | undefined): Tries {
   if (classes === undefined) return { shared: EMPTY_TRIE, local: EMPTY_TRIE };
   return { shared: storedTrie(classes.shared.pages), local: storedTrie(classes.local.pages) };
-}
-
-function unlessDamaged(error: unknown): undefined {
-  if (error instanceof DamagedPage) return undefined;
-  throw error;
 }

@@ -65,7 +65,8 @@ class PagedUpkeep implements Upkeep<IndexPages> {
     // An inbox would let a Raft cluster acknowledge WAL entries from one disk.
     if (journal.membership === undefined)
       this.inbox = new FileInbox(journal, journal.index.folders, () => this.#checkpointer.repairPages());
-    this.#checkpointer = new Checkpointer(journal, this.inbox);
+    this.#checkpointer = new Checkpointer(journal);
+    journal.beforeBatch = () => this.#checkpointer.beforeBatch();
     journal.onWritten = () => this.#checkpointer.review();
     this.#checkpointer.review();
   }

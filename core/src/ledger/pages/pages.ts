@@ -5,14 +5,26 @@
  * Entries that were read stay in flat shared memory, as far as they are within its budget.
  */
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import type { Pace } from '../../base/pace.ts';
 import { DamagedData } from '../../storage/engine.ts';
 import type { VolumeFile } from '../../storage/volume.ts';
-import { ENTRY_BYTES, position, type StoredLeaves, valueHashIn } from '../trie.ts';
+import { ENTRY_BYTES, type StoredLeaves, valueHashIn } from '../trie.ts';
 import type { Directory } from './directory.ts';
-import { keysIn } from './page.ts';
+import { hasWholeKeys, PageCursor } from './page.ts';
 
 /** For each key class. It holds the index of 250,000 secrets whole. */
 const RESIDENT_BYTES_MAX: number = 32 * 1024 * 1024;
+
+/** Pages that are read together, and that are encoded or checked in one step. */
+export const BATCH_PAGES = 256;
+export const STEP_PAGES = 16;
+/** Reading so much between two pages is cheaper than another read. */
+const GAP_BYTES_MAX = 4096;
+/** The sync of a commit may have to queue behind these. */
+const PARALLEL_READS_MAX = 16;
+
+/** A part of the file, and the slots whose pages are wanted of it. */
+type Extent = { readonly offset: number; end: number; readonly slots: number[] };
 
 /** The data may be intact, and the ledger rebuilds the index from it. */
 export class DamagedPage extends DamagedData {
@@ -58,6 +70,7 @@ export class Pages implements StoredLeaves {
     return this.directory.hashes(depth, prefix, count);
   }
 
+  /** An edit or a scan reads a page once, so this keeps none in memory. */
   entries(depth: number, prefix: number): Bytes {
     if (depth === this.depth) return this.#entriesNow(prefix);
     const entries = new Uint8Array(this.count(depth, prefix) * ENTRY_BYTES);
@@ -71,50 +84,105 @@ export class Pages implements StoredLeaves {
   }
 
   lookup(keyHash: Bytes): Bytes | undefined {
-    return valueHashIn(this.#entriesNow(this.directory.slotOf(keyHash)), keyHash);
+    const slot = this.directory.slotOf(keyHash);
+    return valueHashIn(this.#kept(slot) ?? this.#keep(slot, this.#readNow(slot)), keyHash);
   }
 
   async find(keyHash: Bytes): Promise<Bytes | undefined> {
     const slot = this.directory.slotOf(keyHash);
-    const entries = this.#kept(slot) ?? this.#keep(slot, await this.#read(slot, this.#entryBytes(slot)));
+    const entries =
+      this.#kept(slot) ??
+      this.#keep(slot, await this.#read(this.directory.offsets[slot] as number, this.#entryBytes(slot)));
     return valueHashIn(entries, keyHash);
   }
 
   async keyOf(keyHash: Bytes): Promise<Bytes | undefined> {
-    const { entries, keys } = await this.page(this.directory.slotOf(keyHash));
-    return keys[position(entries, keyHash)];
+    const slot = this.directory.slotOf(keyHash);
+    const cursor = new PageCursor();
+    this.open(cursor, slot, (await this.readPages([slot])).get(slot));
+    return cursor.seek(keyHash) ? cursor.key.subarray(0, cursor.length) : undefined;
   }
 
-  /** From the file. */
-  async page(slot: number): Promise<{ readonly entries: Bytes; readonly keys: readonly Bytes[] }> {
+  /** The pages of those slots that have one, from the file and unchecked. Neighbors in the file share a read. */
+  async readPages(slots: readonly number[]): Promise<ReadonlyMap<number, Bytes>> {
+    const { offsets, lengths } = this.directory;
+    const pages = new Map<number, Bytes>();
+    const read = async (extent: Extent) => {
+      const bytes = await this.#read(extent.offset, extent.end - extent.offset);
+      for (const slot of extent.slots) {
+        const at = (offsets[slot] as number) - extent.offset;
+        pages.set(slot, bytes.subarray(at, at + (lengths[slot] as number)));
+      }
+    };
+    const extents = this.#extentsOf(slots);
+    while (extents.length > 0) await Promise.all(extents.splice(0, PARALLEL_READS_MAX).map(read));
+    return pages;
+  }
+
+  /** Checks what `readPages` gave for `slot`, and puts `cursor` before its first entry. */
+  open(cursor: PageCursor, slot: number, page: Bytes = EMPTY): void {
     const count = this.count(this.depth, slot);
-    if (count === 0) return { entries: EMPTY, keys: [] };
-    const page = await this.storedPage(slot);
-    const entries = this.#checked(slot, page.subarray(0, count * ENTRY_BYTES));
-    return { entries, keys: keysIn(page, count, this.#parts.checksum) ?? this.#damaged() };
+    if (count > 0) {
+      this.#checked(slot, page.subarray(0, count * ENTRY_BYTES));
+      if (!hasWholeKeys(page, count, this.#parts.checksum)) this.#damaged();
+    }
+    cursor.open(page, count);
   }
 
-  /** Unchecked. */
-  storedPage(slot: number): Promise<Bytes> {
-    return this.#read(slot, this.directory.lengths[slot] as number);
+  /** The slots whose pages differ from their checksums, or whose keys are not those of their entries. */
+  async damagedSlots(sha256: (message: Bytes) => Bytes, pace: Pace): Promise<readonly number[]> {
+    const cursor = new PageCursor();
+    const damaged: number[] = [];
+    const length = Math.min(BATCH_PAGES, this.directory.slots);
+    for (let first = 0; first < this.directory.slots; first += length) {
+      const slots = Array.from({ length }, (_, at) => first + at);
+      const pages = await this.readPages(slots).catch(unlessDamaged);
+      for (const slot of slots) {
+        try {
+          this.open(cursor, slot, pages?.get(slot));
+          if (!cursor.keysMatch(sha256)) damaged.push(slot);
+        } catch (error) {
+          unlessDamaged(error);
+          damaged.push(slot);
+        }
+        if (slot % STEP_PAGES === 0) await pace();
+      }
+    }
+    return damaged;
+  }
+
+  #extentsOf(slots: readonly number[]): Extent[] {
+    const { offsets, lengths } = this.directory;
+    const extents: Extent[] = [];
+    const filled = slots.filter((slot) => this.count(this.depth, slot) > 0);
+    for (const slot of filled.sort((a, b) => (offsets[a] as number) - (offsets[b] as number))) {
+      const offset = offsets[slot] as number;
+      const end = offset + (lengths[slot] as number);
+      const last = extents.at(-1);
+      if (last === undefined || offset - last.end > GAP_BYTES_MAX)
+        extents.push({ offset, end, slots: [slot] });
+      else {
+        last.end = end;
+        last.slots.push(slot);
+      }
+    }
+    return extents;
   }
 
   #entriesNow(slot: number): Bytes {
-    const kept = this.#kept(slot);
-    if (kept !== undefined) return kept;
-    let stored: Bytes;
+    return this.#kept(slot) ?? this.#checked(slot, this.#readNow(slot));
+  }
+
+  #readNow(slot: number): Bytes {
     try {
-      stored = this.#parts.file.readNow(this.directory.offsets[slot] as number, this.#entryBytes(slot));
+      return this.#parts.file.readNow(this.directory.offsets[slot] as number, this.#entryBytes(slot));
     } catch (error) {
       return this.#damaged(error);
     }
-    return this.#keep(slot, stored);
   }
 
-  #read(slot: number, length: number): Promise<Bytes> {
-    return this.#parts.file
-      .read(this.directory.offsets[slot] as number, length)
-      .catch((error: unknown) => this.#damaged(error));
+  #read(offset: number, length: number): Promise<Bytes> {
+    return this.#parts.file.read(offset, length).catch((error: unknown) => this.#damaged(error));
   }
 
   #kept(slot: number): Bytes | undefined {
@@ -154,4 +222,9 @@ export class Pages implements StoredLeaves {
     this.#parts.onDamage();
     throw new DamagedPage(cause);
   }
+}
+
+function unlessDamaged(error: unknown): undefined {
+  if (error instanceof DamagedPage) return undefined;
+  throw error;
 }

@@ -22,7 +22,7 @@ export function following({ journal, log, inbox, isFillable, sweep }: FollowingD
     inbox,
     async apply(records) {
       if (inbox !== undefined) await inbox.drain();
-      return journal.exclusive(() => applyRecords(journal, records));
+      return journal.applying(records.length, () => applyRecords(journal, records));
     },
 
     async beginRepair() {

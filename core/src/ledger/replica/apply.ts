@@ -12,8 +12,6 @@ import type { LocalStore } from './local-store.ts';
 
 /** So many bytes of commits have fewer rows than an engine takes at once. */
 const BATCH_BYTES_MAX: number = 1024 * 1024;
-/** Entries that are placed in one step. */
-const STEP_OPS = 32;
 
 /** How many of `commits`, from the first, go into one frame. A frame has WAL entries or the patches of a repair, never both. */
 export function batchLength(commits: readonly Commit[], isRepairing: boolean): number {
@@ -50,20 +48,16 @@ export async function applyBatch(local: LocalStore, batch: readonly Commit[]): P
 }
 
 function* place(draft: Draft, batch: readonly Commit[]): Steps<void> {
-  let placed = 0;
   for (const { records, entries } of batch) {
     for (const { key, value } of entries) {
       draft.write(key, value);
-      if (++placed % STEP_OPS === 0) yield;
+      if (draft.endsStep()) yield;
     }
     for (const row of records) {
       const bytes = row.subarray(0, -HASH_BYTES);
       const record = decodeRecord(bytes);
-      for (const { key, value } of record.ops) {
-        draft.write(key, value);
-        if (++placed % STEP_OPS === 0) yield;
-      }
-      draft.append(record, bytes, toHex(row.subarray(-HASH_BYTES)));
+      const encoded = { index: record.index, hash: toHex(row.subarray(-HASH_BYTES)), bytes };
+      yield* draft.place({ encoded, record, row });
     }
   }
 }

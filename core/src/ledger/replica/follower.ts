@@ -113,7 +113,8 @@ export class Follower {
   #apply(commits: readonly Commit[]): Promise<boolean> {
     const local = this.#local;
     const { journal } = local;
-    return journal.exclusive(async () => {
+    const count = commits.reduce((sum, { records }) => sum + records.length, 0);
+    return journal.applying(count, async () => {
       for (;;) {
         const at = commits.findIndex(({ previous }) => previous.sequence === local.position.sequence);
         if (at < 0 || !journal.reads) return true;

@@ -64,7 +64,7 @@ export class CountingStore {
   }
 
   checkpointIndex(): Promise<void> {
-    return new Checkpointer(this.journal, undefined).write();
+    return new Checkpointer(this.journal).write();
   }
 
   async export(): Promise<StoreCopy> {

@@ -3,7 +3,8 @@ import { assert } from '../../../base/assert.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX, SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import type { Records } from '../protocol/stream.ts';
 
-const BATCH_BYTES_MAX: number = 1.5 * SHIP_BYTES_MAX;
+/** Four full frames. On a Raft cluster each batch waits for a quorum. */
+const BATCH_BYTES_MAX: number = 3.5 * SHIP_BYTES_MAX;
 
 export class RecordBatch {
   #frames: Records[] = [];

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { utf8 } from '../../base/bytes.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
+import { Checkpointer } from '../checkpointer.ts';
+import { openFolderEngine } from '../folder/testing/store.ts';
+import { Generations } from '../generations.ts';
+import { Journal } from '../journal.ts';
+import { isIntact } from '../sum-check.ts';
+import { dice } from '../testing/world.ts';
+import { PagedLayout } from './paged-layout.ts';
+import { CHANGES_MAX, mayDefer } from './schedule.ts';
+
+async function start() {
+  const env = testEnv();
+  const disk = { held: Promise.resolve() };
+  const engine = await openFolderEngine(new VolumeDisk(), env, {
+    segmentBytes: 1e6,
+    beforeEffect: () => disk.held,
+  });
+  const fence = await engine.acquire();
+  const journal = new Journal(
+    engine,
+    fence,
+    env,
+    await new Generations(new PagedLayout(engine), fence, env).open(),
+  );
+  const write = (keys: readonly string[], value?: string) =>
+    journal.exclusive(() => {
+      const draft = journal.draft();
+      for (const key of keys) draft.write(key, value === undefined ? undefined : utf8(value));
+      return journal.write(draft);
+    });
+  return { env, disk, journal, write, pages: journal.index.pages, checkpointer: new Checkpointer(journal) };
+}
+
+test('pages keep every key through insertions, deletions and changes of their depth', async () => {
+  const { env, journal, write, pages, checkpointer } = await start();
+  const next = dice(env);
+  const depths = [];
+  let [keys, made] = [[] as string[], 0];
+  for (const [added, keptPercent] of [
+    [40, 100],
+    [20, 50],
+    [300, 90],
+    [700, 90],
+    [50, 80],
+    [0, 10],
+    [3, 5],
+  ] as const) {
+    const kept = new Set(keys.filter(() => next(100) < keptPercent));
+    await write(keys.filter((key) => !kept.has(key)));
+    const fresh = Array.from({ length: added }, () => `shared/${'ä/'.repeat(next(6) ** 3)}${made++}`);
+    keys = [...kept, ...fresh];
+    await write([...fresh, ...keys.slice(0, 5)], `${made}`);
+    for (const isWritten of [false, true]) {
+      if (isWritten) await checkpointer.write();
+      assert.deepEqual(
+        await Promise.all(keys.map((key) => pages.keyOf('shared', journal.sha256(utf8(key))))),
+        keys,
+      );
+    }
+    assert.ok(await isIntact(journal, async () => undefined));
+    depths.push(pages.stored?.shared.pages.depth);
+  }
+  assert.deepEqual(depths, [0, 0, 1, 2, 2, 1, 0]);
+});
+
+test('a backlog defers a checkpoint only within its bounds of memory and start time', () => {
+  const periods = (entries: number) =>
+    [1, 2, 3, 4, 5, 6, 7, 8].find((n) => !mayDefer(n * CHANGES_MAX, entries));
+  assert.deepEqual([100_000, 800_000, 3_000_000, 10_000_000].map(periods), [8, 3, 1, 2]);
+});
+
+test('a deferred checkpoint is written when the backlog has ended, without a further commit', async () => {
+  const { env, write, pages, checkpointer } = await start();
+  await checkpointer.beforeBatch();
+  await write(['shared/a'], '1');
+  pages.noteChanges(CHANGES_MAX);
+  checkpointer.review();
+  assert.equal(await pages.exclusively(async () => pages.changes), CHANGES_MAX + 1);
+  await env.clock.advance(1000);
+  assert.equal(await pages.exclusively(async () => pages.changes), 0);
+});
+
+test('a backlog that outruns a checkpoint waits for it, but not for ever', async () => {
+  const { env, disk, write, pages, checkpointer } = await start();
+  await write(['shared/a'], '1');
+  const slow = Promise.withResolvers<void>();
+  disk.held = slow.promise;
+  pages.noteChanges(CHANGES_MAX);
+  checkpointer.review();
+  await env.clock.advance(1);
+  await checkpointer.beforeBatch();
+  pages.noteChanges(CHANGES_MAX);
+  const begun = env.clock.monotonic();
+  const waited = checkpointer.beforeBatch().then(() => env.clock.monotonic() - begun);
+  await env.clock.advance(250);
+  assert.equal(await waited, 250);
+  const last = checkpointer.beforeBatch();
+  slow.resolve();
+  await env.clock.advance(1);
+  await last;
+  assert.equal(pages.changes, CHANGES_MAX);
+});
