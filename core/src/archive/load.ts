@@ -5,7 +5,7 @@
  * end: applied behind the entries they give the same state. The rest is patched when too many wait, or when the entries come
  * in another order, as in the files of earlier releases.
  */
-import type { EncodedRecord, Filling, Head, Ledger } from '../ledger/ledger.ts';
+import type { EncodedRecord, Filling, Following, Head, Reading } from '../ledger/ledger.ts';
 import type { Entry, Key } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import { BEGIN_NAME, type StateSink } from './archive.ts';
@@ -16,13 +16,13 @@ const PATCHED_AT_ONCE_MAX = 64;
 
 export class Load implements StateSink {
   readonly begin: string = BEGIN_NAME;
-  readonly #ledger: Ledger;
+  readonly #ledger: Reading & Following;
   #filling: Filling | undefined;
   #last: Key = '';
   readonly #waiting: (readonly EncodedRecord[])[] = [];
   #waitingBytes = 0;
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Reading & Following) {
     this.#ledger = ledger;
     this.#filling = ledger.filling();
   }

@@ -4,7 +4,8 @@ import { MalformedBinary } from '../base/binary.ts';
 import { type Bytes, fromBase64, text, toHex } from '../base/bytes.ts';
 import { badRequest, Fault } from '../base/refusal.ts';
 import { FEATURES, unsupported } from '../ledger/features.ts';
-import { Divergence, type EncodedRecord, type Head, type Ledger } from '../ledger/ledger.ts';
+import type { Following, Reading } from '../ledger/ledger.ts';
+import { Divergence, type EncodedRecord, type Head } from '../ledger/ledger.ts';
 import type { Entry } from '../storage/engine.ts';
 import {
   ARCHIVE_FORMAT,
@@ -42,7 +43,7 @@ const DAMAGED = 'the snapshot is damaged: its data does not match its metadata';
  * Refusal 400 with the cause otherwise; `staged` is then to be discarded.
  */
 export async function readState(
-  staged: Ledger,
+  staged: Reading & Following,
   sha256: (message: Bytes) => Bytes,
   state: AsyncIterable<Bytes>,
 ): Promise<StateRead> {

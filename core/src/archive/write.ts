@@ -15,7 +15,7 @@ import { inTurns, mapInTurns, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import { sumOfTries } from '../ledger/entry-sum.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
-import type { EncodedRecord, Head, Ledger } from '../ledger/ledger.ts';
+import type { EncodedRecord, Head, Reading } from '../ledger/ledger.ts';
 import { REPLICATED_CLASSES } from '../ledger/scan.ts';
 import { DamagedData, type Entry } from '../storage/engine.ts';
 import {
@@ -61,7 +61,7 @@ export type StateFacts = {
 };
 
 /** Refusal 503 while the data is being replaced by that of a primary, Fault when an entry or the log is damaged. */
-export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGenerator<Bytes> {
+export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGenerator<Bytes> {
   const watch = watchFor(ledger);
   const pace = paceOf(facts.env);
   const first = ledger.head().index;
@@ -125,7 +125,7 @@ export async function* writeState(ledger: Ledger, facts: StateFacts): AsyncGener
 
 /** The records behind the index `after` up to `head`. Throws as `writeState`. */
 export async function* writeIncrement(
-  ledger: Ledger,
+  ledger: Reading,
   after: number,
   head: Head,
   facts: StateFacts,
@@ -148,12 +148,12 @@ export async function* writeIncrement(
 }
 
 /** The number of replicated entries. */
-export function entriesIn(ledger: Ledger): number {
+export function entriesIn(ledger: Reading): number {
   return REPLICATED_CLASSES.reduce((sum, keyClass) => sum + (ledger.node(keyClass, '')?.count ?? 0), 0);
 }
 
 async function* logPages(
-  ledger: Ledger,
+  ledger: Reading,
   after: number,
   last: number,
   check: () => void,
@@ -175,7 +175,7 @@ function inBackground<T>(work: Promise<T>): Promise<T> {
 }
 
 /** Refuses to go on when data was replaced without records, or uses a feature that the first message does not name. */
-function watchFor(ledger: Ledger): { check(): void; stop(): void } {
+function watchFor(ledger: Reading): { check(): void; stop(): void } {
   let replaced = ledger.repairing();
   let isStopped = false;
   const named = ledger.features();

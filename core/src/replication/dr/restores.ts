@@ -4,7 +4,7 @@
  */
 import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
 import { EMPTY } from '../../base/bytes.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import type { Reading } from '../../ledger/ledger.ts';
 import type { EpochStart } from '../../logical/context.ts';
 import { mountsInCluster } from '../../mounts/table.ts';
 import type { Entry } from '../../storage/engine.ts';
@@ -17,7 +17,7 @@ const NOTES_MAX = 1000;
 const TIME_MAX = 10 ** 15 - 1;
 
 /** The newest comes first in the order of keys. */
-export function restoreNote(ledger: Ledger, now: number): Entry {
+export function restoreNote(ledger: Reading, now: number): Entry {
   return { key: `${OWN_NOTES}${TIME_MAX - Math.floor(now)}@${ledger.epochs().at(-1)?.id}`, value: EMPTY };
 }
 

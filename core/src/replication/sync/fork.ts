@@ -1,13 +1,13 @@
 /** Finds the index at which two logs diverge, by record hashes: each hash covers everything before it. */
 import { assert } from '../../base/assert.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import type { Reading } from '../../ledger/ledger.ts';
 import { decodeRecord } from '../../ledger/record.ts';
 import type { SyncClient } from './client.ts';
 
 const ZERO_HASH = '0'.repeat(64);
 
 /** Hash of the record at `index`; undefined when it is no longer known. */
-export async function hashAt(ledger: Ledger, index: number): Promise<string | undefined> {
+export async function hashAt(ledger: Reading, index: number): Promise<string | undefined> {
   if (index === 0) return ZERO_HASH;
   const head = ledger.head();
   if (index === head.index) return head.hash;
@@ -30,7 +30,7 @@ export async function hashAt(ledger: Ledger, index: number): Promise<string | un
  * back far enough to tell.
  */
 export async function findFork(
-  ledger: Ledger,
+  ledger: Reading,
   primary: SyncClient,
   limit: number,
 ): Promise<number | undefined> {

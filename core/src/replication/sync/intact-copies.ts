@@ -1,6 +1,6 @@
 /** Fetches intact copies of damaged entries from a peer. The ledger checks each against its hash, so the peer needs no trust. */
 import type { Env } from '../../base/env.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import type { Ledger, Reading, Repairing } from '../../ledger/ledger.ts';
 import { REPLICATED_CLASSES } from '../../ledger/scan.ts';
 import type { Entry } from '../../storage/engine.ts';
 import type { SyncClient } from './client.ts';
@@ -12,7 +12,7 @@ const KEYS_PER_REQUEST = 64;
 
 /** Returns how many entries were repaired. */
 export async function healFrom(
-  ledger: Ledger,
+  ledger: Reading & Repairing,
   peer: EntrySource,
   classes = REPLICATED_CLASSES,
 ): Promise<number> {
@@ -33,7 +33,7 @@ export async function healFrom(
 }
 
 /** A peer's view for such requests: an entry that is damaged here too is left out. */
-export function intactEntriesOf(ledger: Ledger): Pick<Ledger, 'node' | 'fetch'> {
+export function intactEntriesOf(ledger: Reading & Repairing): Pick<Ledger, 'node' | 'fetch'> {
   return {
     node: () => undefined,
     fetch: (keyClass, keyHashes) => ledger.fetch(keyClass, keyHashes, () => undefined),

@@ -1,6 +1,6 @@
 /** The primary's side of a sync. Every response is bounded, whatever was requested (R20). */
 import { FETCH_KEYS_MAX, SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../base/limits.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import type { Ledger, Reading } from '../../ledger/ledger.ts';
 import type { Entry } from '../../storage/engine.ts';
 import { pairsBelow } from './compare.ts';
 import { hashAt } from './fork.ts';
@@ -21,7 +21,7 @@ type TrieSource = Pick<Ledger, 'node' | 'fetch'>;
 /** Values are read this many at a time, so that a batch of the largest entries still fits a frame. */
 const READ_AHEAD_KEYS = 16;
 
-export async function serveSyncRequest(ledger: Ledger, request: SyncRequest, send: Send): Promise<void> {
+export async function serveSyncRequest(ledger: Reading, request: SyncRequest, send: Send): Promise<void> {
   const { id } = request;
   switch (request.kind) {
     case 'head-request':
@@ -54,7 +54,7 @@ export function serveTrieRequest(source: TrieSource, request: TrieRequest, send:
   return sendEntries(source, id, request.class, keys, send);
 }
 
-async function sendScan(ledger: Ledger, request: ScanRequest, send: Send): Promise<void> {
+async function sendScan(ledger: Reading, request: ScanRequest, send: Send): Promise<void> {
   let { after } = request;
   let left = Math.max(1, Math.min(request.bytes, SCAN_BYTES_MAX));
   for (let more = true; more; ) {

@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
 import { LOG_RETAINED_RECORDS_MAX, SHIP_BYTES_MAX } from '../../base/limits.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import type { Committing, Reading } from '../../ledger/ledger.ts';
 import { type Follower, retainFrom } from './retention.ts';
 
 /** Records at the end of the log from which the average record size is estimated. */
@@ -10,7 +10,7 @@ const SAMPLE_RECORDS = 100;
 
 export async function trimLog(
   env: Env,
-  ledger: Ledger,
+  ledger: Reading & Committing,
   followers: readonly Follower[],
   bytesMax: number,
 ): Promise<void> {

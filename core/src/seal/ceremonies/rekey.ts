@@ -15,7 +15,7 @@ import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import type { Reading } from '../../ledger/ledger.ts';
 import {
   type Caller,
   ENDED_BY_NODE,
@@ -38,7 +38,7 @@ import { putRekeyBackup } from './rekey-backup.ts';
 
 export type RekeyDeps = {
   readonly env: Env;
-  readonly ledger: Ledger;
+  readonly ledger: Reading;
   readonly seal: SealControl;
   sealed(): boolean;
   readonly rekeyGuard?: RekeyGuard;

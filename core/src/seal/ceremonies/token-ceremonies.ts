@@ -13,7 +13,7 @@ import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import type { Reading } from '../../ledger/ledger.ts';
 import {
   type Caller,
   type Ceremonies,
@@ -40,7 +40,7 @@ import {
 
 export type CeremonyDeps = {
   readonly env: Env;
-  readonly ledger: Ledger;
+  readonly ledger: Reading;
   readonly seal: SealControl;
   /** Whether the barrier is closed. */
   sealed(): boolean;

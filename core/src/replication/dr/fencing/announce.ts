@@ -12,7 +12,7 @@ import {
   RECONNECT_REFUSED_MS,
 } from '../../../base/limits.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../ledger/ledger.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import { addressesOf } from '../../link/primary-link.ts';
@@ -180,6 +180,6 @@ async function checkAnswer(deps: AnnounceDeps, { channel, welcome }: Dialled): P
   return 'fenced';
 }
 
-function historyOf(ledger: Ledger) {
+function historyOf(ledger: Reading) {
   return { epochs: ledger.epochs(), head: ledger.head() };
 }

@@ -4,12 +4,12 @@ import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import type { Store } from '../../../barrier/store.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../ledger/ledger.ts';
 import { readSealConfig, replacing, type SealConfig } from '../../../seal/seal-config.ts';
 import { putNote, SHARES_ID } from './notes.ts';
 
 /** Makes the shares in `restored` the successors of those in `present`, under a new nonce. */
-export async function noteRestoredShares(env: Env, present: Ledger, restored: Store): Promise<void> {
+export async function noteRestoredShares(env: Env, present: Reading, restored: Store): Promise<void> {
   const before = await readSealConfig(present);
   const nonce = uuid(env.entropy);
   await restored.transact(async (tx) => {
@@ -21,7 +21,7 @@ export async function noteRestoredShares(env: Env, present: Ledger, restored: St
 }
 
 /** Whether the cluster has left the strict mode since `restored`. Its clusters with a Shamir seal could not open those shares. */
-export async function hasLeftStrictMode(present: Ledger, restored: Ledger): Promise<boolean> {
+export async function hasLeftStrictMode(present: Reading, restored: Reading): Promise<boolean> {
   const [now, then] = await Promise.all([present, restored].map(readSealConfig));
   return then?.strict === true && now?.strict !== true;
 }

@@ -9,12 +9,12 @@ import type { Metrics, Signal } from '../../../base/env.ts';
 import { SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Records } from '../protocol/stream.ts';
 
 export type ShipperDeps = {
-  readonly ledger: Ledger;
+  readonly ledger: Reading;
   readonly metrics: Metrics;
   readonly send: (frame: Records) => Promise<void>;
 };

@@ -6,18 +6,18 @@
  * announcement is queued and counts once the head is durable here.
  */
 import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../ledger/ledger.ts';
 import type { Freshness } from './view.ts';
 
 /** One announcement arrives per heartbeat. When the lag outgrows the queue, it is overstated and never understated. */
 const PENDING_MAX = 100;
 
 export class AnnouncedHeads {
-  readonly #ledger: Ledger;
+  readonly #ledger: Reading;
   /** Oldest first. */
   readonly #pending: { readonly index: number; readonly fresh: Freshness }[] = [];
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Reading) {
     this.#ledger = ledger;
   }
 

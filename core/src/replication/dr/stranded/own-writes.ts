@@ -4,7 +4,7 @@
  */
 import type { BarrierControl } from '../../../barrier/barrier.ts';
 import { FETCH_KEYS_MAX } from '../../../base/limits.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../ledger/ledger.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';
@@ -14,7 +14,7 @@ import { isEmpty, type Kept, keepReplaced, keepStranded } from './stranded.ts';
 /** Undefined when the primary has all of it, and when the two have no common history. */
 export async function keepOwnWrites(options: {
   readonly barrier: BarrierControl;
-  readonly staged: Ledger;
+  readonly staged: Reading;
   readonly primary: SyncClient;
   readonly setId: string;
   readonly now: number;
@@ -39,7 +39,7 @@ export async function keepOwnWrites(options: {
 }
 
 /** Saves the local entries that differ from the staged data or are missing in it. */
-export async function keepDifferences(barrier: BarrierControl, staged: Ledger, id: string): Promise<void> {
+export async function keepDifferences(barrier: BarrierControl, staged: Reading, id: string): Promise<void> {
   const { ledger } = barrier;
   for (const keyClass of ['shared', 'local'] as const) {
     const frontier = [''];

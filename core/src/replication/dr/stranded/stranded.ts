@@ -19,7 +19,7 @@ import { type Bytes, concat, text, utf8 } from '../../../base/bytes.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import { SHIP_BYTES_MAX, STRANDED_EXPORT_BYTES_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
-import type { EncodedRecord, Epoch, Ledger, LogRecord, Position } from '../../../ledger/ledger.ts';
+import type { EncodedRecord, Epoch, LogRecord, Position, Reading } from '../../../ledger/ledger.ts';
 import { decodeRecord } from '../../../ledger/record.ts';
 import type { MountSet } from '../../../mounts/mount-set.ts';
 import type { Entry } from '../../../storage/engine.ts';
@@ -107,7 +107,7 @@ export type Kept = {
  */
 export async function keepStranded(
   store: BarrierControl,
-  ledger: Ledger,
+  ledger: Reading,
   facts: {
     readonly setId: string;
     readonly fork: number | undefined;

@@ -7,7 +7,7 @@ import { PEERS_KEY } from '../../../barrier/barrier.ts';
 import { text, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../ledger/ledger.ts';
 import { servingOf } from '../../dr/facts/serving.ts';
 import { askOver } from '../../dr/peer-rpc.ts';
 import type { Peer } from '../../dr/rows.ts';
@@ -116,7 +116,7 @@ export class PeerRegistry {
 }
 
 /** Readable while the barrier is sealed. The row is not authenticated, so a corrupt one counts as absent. */
-export async function storedPeerList(ledger: Ledger): Promise<PeerList | undefined> {
+export async function storedPeerList(ledger: Reading): Promise<PeerList | undefined> {
   try {
     const bytes = await ledger.begin().get(PEERS_KEY);
     if (bytes === undefined) return undefined;

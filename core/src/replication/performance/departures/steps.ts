@@ -7,7 +7,7 @@ import type { Env } from '../../../base/env.ts';
 import { REVOCATION_LEASES_INLINE_MAX } from '../../../base/limits.ts';
 import { namespaceId, parseBuiltinUuid } from '../../../base/namespace.ts';
 import { needsStorage, ownsAnyBelow } from '../../../leases/owned.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../ledger/ledger.ts';
 import { type MountEntry, mountPrefix, mountRequestPath, slotIn } from '../../../mounts/mount.ts';
 import { heldMounts, includesMount } from '../../../mounts/mount-set.ts';
 import { MOUNT_TABLES, ofPartInTheWay, ofPartWith } from '../../../mounts/part-search.ts';
@@ -94,7 +94,7 @@ async function retainData(tx: Tx, { env, hooks }: StepDeps, departure: Departure
 }
 
 /** Deletes the local data. When a filter took the mount and its shared data is gone too, the WAL is purged of both. */
-export async function clearStep(tx: Tx, ledger: Ledger, departure: Departure): Promise<StepResult> {
+export async function clearStep(tx: Tx, ledger: Reading, departure: Departure): Promise<StepResult> {
   if (awaitsRevocation(departure)) {
     if (departure.wasAbsent) await purgeShared(tx, ledger, departure);
     return 'next';
@@ -122,7 +122,7 @@ export async function clearStep(tx: Tx, ledger: Ledger, departure: Departure): P
 }
 
 /** A revocation may fail for ever, and the shared data of a filtered mount must not wait for it. */
-async function purgeShared(tx: Tx, ledger: Ledger, departure: Departure): Promise<void> {
+async function purgeShared(tx: Tx, ledger: Reading, departure: Departure): Promise<void> {
   if (departure.isPurged || includesMount(await heldMounts(tx), departure.uuid)) return;
   if ((await tx.scan(mountPrefix(sharedId(departure)), 1)).length > 0) return;
   if (await isFiltered(tx, departure)) requestPurge(tx, ledger.head().index);

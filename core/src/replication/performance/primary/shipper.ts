@@ -17,7 +17,7 @@ import { Mutex } from '../../../base/mutex.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { unsupportedInSet } from '../../../ledger/features.ts';
-import type { Head, Ledger, Position } from '../../../ledger/ledger.ts';
+import type { Head, Position, Reading } from '../../../ledger/ledger.ts';
 import type { Selection } from '../../../ledger/partial-index.ts';
 import { decodeRecord } from '../../../ledger/record.ts';
 import {
@@ -56,7 +56,7 @@ type Offer = {
 
 export class Shipper {
   readonly #deps: PerformanceDeps;
-  readonly #ledger: Ledger;
+  readonly #ledger: Reading;
   readonly #source: Source;
   readonly #channel: Channel;
   readonly #hello: Hello;

@@ -11,7 +11,7 @@ import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { SYNC_QUESTIONS_MAX, TRIE_NODES_MAX } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Ledger, TrieNode } from '../../../ledger/ledger.ts';
+import type { Reading, TrieNode } from '../../../ledger/ledger.ts';
 import type { IndexSnapshot } from '../../../ledger/partial-index.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { compareAt } from '../../sync/compare.ts';
@@ -23,7 +23,7 @@ const KEYS_PER_REQUEST = 1024;
 
 export type RepairParts = {
   readonly env: Env;
-  readonly ledger: Ledger;
+  readonly ledger: Reading;
   readonly mine: IndexSnapshot;
   /** Whether the primary sends this key at all. */
   readonly isOffered: (key: string) => boolean;

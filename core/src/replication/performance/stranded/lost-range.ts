@@ -8,7 +8,7 @@ import { parseJsonEntry } from '../../../barrier/json-entry.ts';
 import { isSetKey, PROGRESS_KEY } from '../../../barrier/set-keys.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
-import type { Ledger, LogRecord, Position } from '../../../ledger/ledger.ts';
+import type { LogRecord, Position, Reading } from '../../../ledger/ledger.ts';
 import { decodeRecord } from '../../../ledger/record.ts';
 import { EPOCHS_KEY, type Progress, type SetEpoch } from '../rows.ts';
 import { contains, type History, type Origin } from './history.ts';
@@ -17,7 +17,7 @@ const WINDOW_ENTRIES = 1024;
 const READ_BYTES = 256 * 1024;
 
 export type Search = {
-  readonly ledger: Ledger;
+  readonly ledger: Reading;
   readonly history: History;
   readonly progress: Progress;
   /** The epochs in which this cluster was the primary, oldest first. */
@@ -75,7 +75,7 @@ export async function findLostRange(search: Search): Promise<LostRange | undefin
 
 /** The WAL entries `from` to `to`, as far as they are retained, without damaged ones. */
 export async function* entriesBetween(
-  ledger: Ledger,
+  ledger: Reading,
   from: number,
   to: number,
   pace: Pace,
