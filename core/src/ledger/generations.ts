@@ -11,6 +11,7 @@ import {
   type FencingToken,
   type Key,
   type Need,
+  NoRoom,
   prefixEnd,
   type StorageEngine,
   type Write,
@@ -102,7 +103,10 @@ export class Generations<Index extends IndexStore = IndexStore> {
 
   /** A new generation with only its head row. `content` is what `reserve` gave. */
   async create(content: Content<'memory'> = this.reserve()): Promise<Generation<Index>> {
-    await this.#commit([headRow(content, this.#sha256)]);
+    await this.#commit([headRow(content, this.#sha256)]).catch(async (error: unknown) => {
+      if (error instanceof NoRoom) await this.#engine.folders?.drop(content.rows.generation);
+      throw error;
+    });
     return { content, index: this.layout.indexOf(content.rows, this.#env) };
   }
 

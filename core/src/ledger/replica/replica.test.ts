@@ -87,6 +87,14 @@ describe('a replica', () => {
     await assert.rejects(a.ledger.advanced(0), { name: 'FencedError' });
   });
 
+  it('keeps no folder of data that a full disk could not stage', async (t) => {
+    const { a } = await threeNodes(t);
+    const before = [...a.disk.folders];
+    a.disk.isFull = true;
+    await assert.rejects(a.ledger.stage(), NoRoom);
+    assert.deepEqual([...a.disk.folders], before);
+  });
+
   it('takes over on a full disk, and writes when there is room again', async (t) => {
     const { b, c } = await threeNodes(t);
     b.disk.isFull = true;
