@@ -7,6 +7,8 @@ import type { Invariant } from './checker.ts';
 
 /** From when on a node could take over until one has, ms: the end of a lease, some tries, a roll call. */
 const TAKEOVER_MS_MAX = 5000;
+/** With a slower database, the round trips of a takeover do not fit into that time. */
+const LATENCY_MS_MAX = 100;
 const LOOK_MS = 100;
 /** Orders after which the data of a cluster may be that of another one. */
 const ROLE_CHANGES: readonly string[] = [
@@ -93,7 +95,7 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
   while (world.busy && world.violations.length === 0) {
     await world.scheduler.sleep(LOOK_MS);
     const { database, nodes, active } = cluster;
-    if (active !== undefined || !database.serves) alone = world.now;
+    if (active !== undefined || !database.serves || database.latencyMs > LATENCY_MS_MAX) alone = world.now;
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
     for (const node of nodes.values()) {
       if (!node.isOpen || database.cut.has(node.name)) able.delete(node.id);
