@@ -7,7 +7,7 @@ import { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
 import { withPrefix } from '../../storage/etcd/api.ts';
 import { etcdLeaser } from '../../storage/etcd/leaser.ts';
 import { EtcdWorld, HEALTHY, NO_ANSWER } from '../../storage/etcd/testing/world.ts';
-import { encodeTurn, FIRST_TURN } from '../../storage/turn.ts';
+import { encodeTurn, FIRST_TURN, MalformedTurn } from '../../storage/turn.ts';
 import { WRITER_KEY } from '../log/keys.ts';
 import { leaseRecord } from './record.ts';
 import { UpgradingLeaser } from './upgrading-leaser.ts';
@@ -49,6 +49,7 @@ async function cluster() {
     a: node('a', 'b'),
     b: node('b', 'a'),
     old: etcdLeaser(client, { clock }),
+    setWriter,
     raiseFormat: () => setWriter(encodeTurn({ ...FIRST_TURN, log: { oldest: 1, last: 0 } })),
     keys: async () =>
       (await world.run(client.range(withPrefix('holdfast/')))).kvs.map(({ key }) =>
@@ -106,4 +107,21 @@ test('a node whose member still shows the old format does not lead beside the ho
     return answer(before);
   };
   assert.equal(await world.run(b.acquire(info('b'))), undefined);
+});
+
+test('overlapping renewals during the change of format keep the lease', async () => {
+  const { world, a, raiseFormat } = await cluster();
+  const lease = (await world.run(a.acquire(info('a')))) ?? assert.fail();
+  await raiseFormat();
+  assert.deepEqual(await world.run(Promise.all([lease.renew(), lease.renew()])), [true, true]);
+  assert.equal((await a.holder())?.id, 'a');
+  assert.equal(await world.run(a.acquire(info('a')).then(() => lease.renew())), false, 'the leaser knows it');
+});
+
+test('a node that reads a damaged format does not lead beside the holder', async () => {
+  const { world, a, b, raiseFormat, setWriter } = await cluster();
+  await raiseFormat();
+  assert.ok(await world.run(a.acquire(info('a'))));
+  await setWriter(Buffer.from('{"fornat":2,'));
+  await assert.rejects(world.run(b.acquire(info('b'))), MalformedTurn);
 });

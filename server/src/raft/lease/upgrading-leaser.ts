@@ -6,11 +6,13 @@
  *   -    Nobody serves under a key lease that was won after the format had changed. Version 0.2.0 refuses that format.
  *   -    The quorum's lease is claimed only after that change, and after the last key lease has ended, or by its holder.
  */
+import { Mutex } from '@holdfast/core/base/mutex';
 import type { Echo, Lease, Leaser, Member, NodeInfo } from '@holdfast/core/ha/lease';
 import type { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
 import type { KeyValue } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
+import { turnIn } from '../../storage/etcd/writer.ts';
 import { QUORUM_READ } from './record.ts';
 
 const layout = new Layout(RAFT_PREFIX);
@@ -35,8 +37,10 @@ export class UpgradingLeaser implements Leaser {
     if ((await this.#readPhase()) !== 'quorum') {
       const lease = await this.#keys.acquire(info);
       if (lease === undefined) return undefined;
-      const { kvs } = await this.#client.range({ key: layout.writer }, QUORUM_READ);
-      if (!hasNewFormat(kvs[0])) return this.#switching(lease, info);
+      const hasRows = await this.#hasRows().catch((error: unknown) =>
+        lease.release().then(() => Promise.reject(error)),
+      );
+      if (hasRows) return this.#switching(lease, info);
       await this.#retire(lease);
     }
     return this.#quorum.acquire(info);
@@ -59,6 +63,12 @@ export class UpgradingLeaser implements Leaser {
     return (this.#usesQuorum() ? this.#quorum : this.#keys).members();
   }
 
+  /** Linearizable. Rejects if the row is too damaged to tell. */
+  async #hasRows(): Promise<boolean> {
+    const [writer] = (await this.#client.range({ key: layout.writer }, QUORUM_READ)).kvs;
+    return !hasNewFormat(writer) && turnIn(writer).log === undefined;
+  }
+
   #usesQuorum(): boolean {
     return this.#phase === 'quorum' || this.lastRenewal() !== undefined;
   }
@@ -79,25 +89,28 @@ export class UpgradingLeaser implements Leaser {
 
   /** A key lease that becomes the quorum's lease in the first renewal after the format has changed. */
   #switching(byKey: Lease, info: NodeInfo): Lease {
+    const renewals = new Mutex();
     let current = byKey;
     let isReleased = false;
     const claim = async () =>
       (await this.#readPhase()) === 'switching' ? this.#quorum.acquire(info) : undefined;
+    const renew = async () => {
+      const isHeld = await current.renew();
+      if (!isHeld || current !== byKey) return isHeld;
+      const next = await claim().catch(() => undefined);
+      if (next === undefined) return this.#phase === 'keys' || byKey.renew();
+      // The key shows that no other node was active in between, and the new lease then outlasts it.
+      if (!(await byKey.renew()) || !(await next.renew()) || isReleased)
+        return next.release().then(() => false);
+      current = next;
+      // The next holder deletes keys that are left.
+      this.#retire(byKey).catch(() => undefined);
+      return true;
+    };
     return {
       until: () => current.until(),
-      renew: async () => {
-        const isHeld = await current.renew();
-        if (!isHeld || current !== byKey) return isHeld;
-        const next = await claim().catch(() => undefined);
-        if (next === undefined) return this.#phase === 'keys' || byKey.renew();
-        // The key shows that no other node was active in between, and the new lease then outlasts it.
-        if (!(await byKey.renew()) || !(await next.renew()) || isReleased)
-          return next.release().then(() => false);
-        current = next;
-        // The next holder deletes keys that are left.
-        this.#retire(byKey).catch(() => undefined);
-        return true;
-      },
+      // The quorum's leaser takes one claim at a time.
+      renew: () => renewals.run(renew),
       release: () => {
         isReleased = true;
         return current.release();

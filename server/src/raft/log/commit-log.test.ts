@@ -152,13 +152,13 @@ test('missing and malformed keys are reported as damage', async () => {
   }
 });
 
-test("only the rows' writer raises them to a log, which completes a staged commit and freezes them", async () => {
+test('several nodes at once raise the rows to a log, which completes a staged commit and freezes them', async () => {
   const world = new EtcdWorld();
   const client = world.client();
   const { staged } = new Layout(RAFT_PREFIX);
   const rows = openEtcdEngine(client, { type: 'raft', owned: false });
   assert.equal(await formatOf(client), 'none');
-  const [former, fence] = [await rows.acquire(), await rows.acquire()];
+  const fence = await rows.acquire();
   world.behavior = (call) => (world.model.range({ key: staged }).count > 0 ? REFUSED(call) : call.answer());
   await assert.rejects(rows.commit([{ key: 'a', value: LARGE }], fence), /did not apply/);
   world.behavior = HEALTHY;
@@ -168,18 +168,17 @@ test("only the rows' writer raises them to a log, which completes a staged commi
     () => etcdCommitLog(client).takeOver(),
   ])
     await assert.rejects(refused, /format of version 0.2.0/);
-  await assert.rejects(raiseToLog(client, former), FencedError);
   assert.equal(await formatOf(client), 'rows');
-  await raiseToLog(client, fence);
+  await Promise.all([raiseToLog(client), raiseToLog(world.client())]);
   assert.equal(await formatOf(client), 'log');
   assert.deepEqual(Buffer.from((await rows.get('a')) ?? []), LARGE);
   await assert.rejects(rows.acquire(), /format 2/);
 });
 
 test('founding and raising leave a log alone, and a restart empties it and fences its writer', async () => {
-  const { client, fence, append, keys } = await writing();
+  const { client, append, keys } = await writing();
   await foundLog(client);
-  await raiseToLog(client, fence);
+  await raiseToLog(client);
   await append(1, LARGE);
   await cutLog(client, { oldest: 41, last: 40 });
   await assert.rejects(append(2), FencedError);

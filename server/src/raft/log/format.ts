@@ -1,6 +1,5 @@
 /** What a cluster keeps in its etcd, and the transactions that begin a log. Each needs a quorum, and may be repeated. */
 import { Fault } from '@holdfast/core/base/refusal';
-import { FencedError, type FencingToken } from '@holdfast/core/storage/engine';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { applyStaged } from '../../storage/etcd/staging.ts';
@@ -32,19 +31,11 @@ export async function foundLog(client: EtcdClient, waiting?: Partial<Waiting>): 
   });
 }
 
-/**
- * Freezes the rows and creates an empty log, unless there is one. Rejects with FencedError unless `fence` is that of the rows'
- * writer.
- */
-export async function raiseToLog(
-  client: EtcdClient,
-  fence: FencingToken,
-  waiting?: Partial<Waiting>,
-): Promise<void> {
+/** Fences the writer of the rows and creates an empty log, unless there is one. All nodes call it at once. */
+export async function raiseToLog(client: EtcdClient, waiting?: Partial<Waiting>): Promise<void> {
   const layout = new Layout(RAFT_PREFIX);
   await takeOver(client, WRITER_KEY, completed(waiting), async (found) => {
     if (found.log !== undefined) return 'leave';
-    if (found.fence !== fence.token) throw new FencedError('another writer has taken over the storage');
     // A commit that is staged after this moves the turn on, which fails the takeover.
     await applyStaged(client, layout, completed(waiting));
     return { log: emptyBehind(0), operations: [{ delete: layout.pieces }] };

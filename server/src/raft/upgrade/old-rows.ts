@@ -7,7 +7,7 @@ import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { type OpenOptions, openEtcdEngine } from '../../storage/etcd/open.ts';
 import { hasReason } from '../../storage/etcd/problem.ts';
 import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
-import { formatOf, raiseToLog } from '../log/format.ts';
+import { raiseToLog } from '../log/format.ts';
 
 export type EtcdRows = OldRows & { readonly engine: EtcdEngine };
 
@@ -17,10 +17,7 @@ export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type
   const largeValues = [layout.large, withPrefix(`${RAFT_PREFIX}part/`)];
   return {
     engine,
-    async raise() {
-      if ((await formatOf(client)) === 'log') return;
-      await raiseToLog(client, await engine.acquire()).finally(() => engine.retreat());
-    },
+    raise: () => raiseToLog(client),
     async compact() {
       const revision = revisionOf(await client.range({ key: layout.writer }));
       // Little is in use now, so each takes a moment. The maintenance sees to a member that does not answer.
