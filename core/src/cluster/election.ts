@@ -83,9 +83,10 @@ export class Election {
     }
   }
 
-  /** Leaves the lease to other nodes for `ms`. */
+  /** Leaves the lease to other nodes for `ms`, times `performance_multiplier`. */
   abstain(ms: number): void {
-    this.#notBefore = this.#parts.env.clock.monotonic() + ms;
+    const { env, consensus } = this.#parts;
+    this.#notBefore = env.clock.monotonic() + ms * (consensus?.multiplier ?? 1);
   }
 
   /** Runs the init once this node holds the lease. */

@@ -34,6 +34,8 @@ type Term = {
 
 /** How long a node whose takeover failed leaves the lease to others, ms. */
 const FAILED_TAKEOVER_PAUSE_MS = 1000;
+/** How long a Raft node keeps the lease while it reopens its storage, times `performance_multiplier`, ms. */
+const REOPEN_MS_MAX = 5000;
 
 const SHUTTING_DOWN = 'this node is shutting down';
 const REOPENING = 'this node is reopening its storage';
@@ -200,10 +202,25 @@ export class LeaderLoop {
     const isOrderly =
       leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
     if (!isOrderly) storage.retreat();
+    const reopening = createScope(signal);
     await this.#replaceVault(signal, async () => {
-      if (leadership.status !== 'restarting') await this.#release(leadership);
+      if (leadership.status === 'restarting') this.#releaseIfLate(leadership, reopening);
+      else await this.#release(leadership);
       membership.forgetLeader();
-    });
+    }).finally(() => reopening.end());
+  }
+
+  /** Each Raft node has its own store, so another one may serve while this one cannot open its data. */
+  #releaseIfLate(leadership: Leadership, reopening: Scope): void {
+    const { env, consensus, failures } = this.#deps;
+    if (consensus === undefined) return;
+    reopening.run(
+      async (signal) => {
+        await env.timers.sleep(REOPEN_MS_MAX * (consensus.multiplier ?? 1), signal);
+        await leadership.release();
+      },
+      (error) => failures.failed(error),
+    );
   }
 
   async #replaceVault(signal: Signal, between?: () => Promise<void>): Promise<void> {

@@ -5,7 +5,7 @@ import { assertTransition, type ClusterStateKind } from './state.ts';
 
 /** A row is the state before, a column the state after, in the order of the rows. */
 const LEGAL: { readonly [from in ClusterStateKind]: string } = {
-  standby: '.x.x.',
+  standby: 'xx.x.',
   'taking-over': '..x.x',
   active: '....x',
   initializing: '....x',

@@ -28,6 +28,7 @@ export type ClusterState =
 export type ClusterStateKind = ClusterState['kind'];
 
 const TRANSITIONS: { readonly [from in ClusterStateKind]: readonly ClusterStateKind[] } = {
+  // A standby that reopens its storage gets a new vault.
   standby: ['taking-over', 'initializing', 'standby'],
   'taking-over': ['active', 'stepping-down'],
   active: ['stepping-down'],

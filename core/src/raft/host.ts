@@ -27,6 +27,7 @@ export interface OldRows {
 
 /** This node's part in the consensus. It runs while the node is sealed. */
 export interface Member extends Consensus {
+  readonly multiplier: number;
   readonly cluster: RaftCluster;
   /** Resolves when the cluster has removed this node. */
   readonly removed: Promise<void>;

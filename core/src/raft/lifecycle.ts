@@ -47,7 +47,7 @@ type Connecting = Extract<RaftState, { kind: 'connecting' }>;
 
 /** How long requests wait for a converted node to become active, ms. After that they are routed as on any standby. */
 const TAKEOVER_MS_MAX = 10_000;
-/** How long a stopping node tries to hand over before its member is stopped, ms. The lease has expired by then. */
+/** How long a stopping node tries to hand over before its member is stopped, ms. */
 const HAND_OVER_MS_MAX = 2000;
 /** How often a failure of the storage may interrupt an unseal with held keys. */
 const UNSEAL_RETRIES_MAX = 5;
@@ -211,7 +211,7 @@ export class Lifecycle {
       if (stop.rootKey !== undefined) keys.hold(stop.rootKey.slice());
       await this.#connect(member, keys);
       const isStarting = () => this.#state.kind === 'connecting' || this.vault.core.nodeState() === 'standby';
-      await this.until(() => !isStarting(), TAKEOVER_MS_MAX);
+      await this.until(() => !isStarting(), TAKEOVER_MS_MAX * member.multiplier);
       this.#log.write('info', 'this node is now the first member of a Raft cluster', { node_id: self.id });
     } catch (error) {
       await this.#stayAlone(stop.resume === undefined ? state.local : undefined, stop.rootKey, error);
@@ -323,7 +323,10 @@ export class Lifecycle {
     if ('member' in state) {
       // Without a quorum the node waits long for its storage. Closing the member ends those calls.
       const patience = createScope();
-      const timeout = this.#deps.env.timers.sleep(HAND_OVER_MS_MAX, patience.signal);
+      const timeout = this.#deps.env.timers.sleep(
+        HAND_OVER_MS_MAX * state.member.multiplier,
+        patience.signal,
+      );
       await Promise.race([closing, timeout]).catch(() => undefined);
       await patience.end();
       const closingData = closing.finally(() => state.data.close());

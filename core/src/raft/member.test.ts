@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LEASE_MS, LEASE_TRY_MS_MAX } from '../base/limits.ts';
+import { ELSEWHERE_MS_MAX, LEASE_MS, LEASE_TRY_MS_MAX, STEP_DOWN_MS } from '../base/limits.ts';
 import { NO_QUORUM } from '../ha/database-monitor.ts';
 import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
 import { MemoryDisk } from '../storage/memory.ts';
@@ -197,5 +197,24 @@ test('a read that meets damage on the active node is answered by the next one', 
     if (path.endsWith('/data')) disk.rows.set(victim.key, Uint8Array.of(0));
   assert.deepEqual((await raft.read(b, 'cubbyhole/victim')).json['data'], { value: 'kept' });
   assert.equal(raft.active()?.name, 'a');
+  await raft.close();
+});
+
+test('performance_multiplier lengthens the wait of a request for a quorum, and the pause after a step-down', async () => {
+  const raft = new RaftNodes();
+  for (const name of ['a', 'b']) raft.machine(name).multiplier = 3;
+  const { a, b: before } = await pair(raft);
+  const b = await restartWithoutQuorum(raft, before);
+  await raft.submitKeys(b);
+  const waiting = raft.call(b, 'read', 'sys/mounts');
+  await raft.pass(2 * ELSEWHERE_MS_MAX);
+  raft.machine('b').hasQuorum = true;
+  assert.equal((await raft.settle(waiting)).status, 200);
+  await raft.pass(LEASE_MS);
+  raft.machine('b').hasQuorum = false;
+  await raft.write(a, 'sys/step-down');
+  await raft.pass(2 * STEP_DOWN_MS);
+  raft.machine('b').hasQuorum = true;
+  await raft.until('the slow node has taken over', () => raft.active() === b);
   await raft.close();
 });

@@ -2,7 +2,7 @@
  * Decides whether a node claims the leader lease. A claim ends the present lease, so the node first asks the others, as in Raft's
  * pre-vote: one that alone has lost contact with the holder changes nothing.
  */
-import { LEASE_RENEW_MS, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
+import { LEASE_RENEW_MS, LEASE_TRY_MS_MIN, RAFT_LEASE_MS } from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { NodeInfo } from '../lease.ts';
 import { type Claim, decodeClaim, isMajority, meetsEveryMajority } from './claim.ts';
@@ -80,12 +80,13 @@ async function survey(
     () => isLost() || isMajority(present, (node) => answers.get(node) !== undefined),
     ms / 2,
   );
+  const multiplier = ms / RAFT_LEASE_MS;
   // The holder may have been paused together with this node, or have recorded its claim just now.
   await Promise.all([
-    contacts.until(() => isWon() || isLost(), LEASE_RENEW_MS),
+    contacts.until(() => isWon() || isLost(), LEASE_RENEW_MS * multiplier),
     contacts.until(
       () => !isAwaited(claimant) || promiser.isOver(term),
-      wasAnnounced ? LEASE_TRY_MS_MIN : 2 * LEASE_RENEW_MS,
+      (wasAnnounced ? LEASE_TRY_MS_MIN : 2 * LEASE_RENEW_MS) * multiplier,
     ),
   ]);
   return answers;

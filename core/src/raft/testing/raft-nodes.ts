@@ -64,6 +64,7 @@ export class Machine {
   seals: SealSettings | undefined;
   hasEtcd = true;
   hasRoom = true;
+  multiplier = 1;
   /** Whether its member reaches the others. */
   hasQuorum = true;
   /** Runs before each call that needs the quorum. */
@@ -303,6 +304,7 @@ export class RaftNodes extends SeveralNodes {
         },
       },
       removed: removal.promise,
+      multiplier: machine.multiplier,
       log,
       peers,
       oldRows: () => this.#rowsOf(node, consensus),

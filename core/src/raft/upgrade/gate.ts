@@ -17,7 +17,7 @@ export type Gate =
   | { readonly kind: 'majority'; readonly reason: string; readonly hasLeader: boolean }
   | { readonly kind: 'open' };
 
-export function gateOf(servers: readonly RaftServer[], members: readonly Member[], multiplier = 1): Gate {
+export function gateOf(servers: readonly RaftServer[], members: readonly Member[], multiplier: number): Gate {
   const nodes = servers.map((server) => ({
     ...server,
     echo: members.find(

@@ -85,9 +85,10 @@ export class Preparation {
 
   /**
    * Returns the generation that has all of the frozen rows. If they are damaged it is too, and the replica replaces it. Undefined
-   * when the rows are being deleted, or do not fit on the disk.
+   * when the rows are being deleted, or when they do not fit on the disk and another node has the data. A node that gives them up
+   * never reads them again.
    */
-  finish(keys: RowKeys): Promise<number | undefined> {
+  finish(keys: RowKeys, hasSource: () => boolean): Promise<number | undefined> {
     this.#isFinishing = true;
     return this.#turn.run(async () => {
       try {
@@ -98,6 +99,10 @@ export class Preparation {
       } catch (error) {
         if (!(error instanceof Divergence || error instanceof NoRoom)) throw error;
         await this.#copy?.discard();
+        if (error instanceof NoRoom && !hasSource()) {
+          await this.#deps.env.timers.sleep(RETRY_MS_MIN, this.#signal);
+          throw error;
+        }
         return undefined;
       }
     });

@@ -254,3 +254,50 @@ test('the standby nodes finish without an unseal when the active node dies after
   );
   await raft.close();
 });
+
+test('nodes without room after the freeze keep the frozen rows, and finish when there is room', async () => {
+  const raft = await OldCluster.of('a', 'b');
+  raft.machine('a').onStep = async () => {
+    if ((await currentRows(raft.env, raft.engine)).isFrozen)
+      for (const node of [...raft.nodes]) raft.kill(node);
+  };
+  raft.upgrade('b');
+  await raft.until('all have crashed', () => raft.nodes.length === 0);
+  for (const name of ['a', 'b']) {
+    Object.assign(raft.machine(name), { hasRoom: false, onStep: () => undefined });
+    await raft.start(name);
+  }
+  await raft.pass(11_000);
+  assert.equal(logOf(raft.node('b'), /could not finish the conversion.*no space left/).length, 1);
+  raft.machine('a').hasRoom = true;
+  await raft.assertConverted();
+  assert.deepEqual([copiesOf(raft, 'a'), copiesOf(raft, 'b')], [0, 1]);
+  await raft.close();
+});
+
+test('an active node that is slow to finish its conversion leaves the lease to the others', async () => {
+  const raft = await OldCluster.of('a', 'b', 'c');
+  const stall = Promise.withResolvers<void>();
+  raft.machine('a').onStep = (step) => (step === 'after beginning the log' ? stall.promise : undefined);
+  raft.upgrade('c');
+  await raft.until('another node is active', () => /b|c/.test(raft.active()?.name ?? ''));
+  assert.equal((await raft.write(raft.node('b'), 'cubbyhole/second', { value: 'kept' })).status, 204);
+  stall.resolve();
+  await raft.assertConverted();
+  await raft.close();
+});
+
+test('the removal of a dead node of 0.2.0 starts the conversion, and a node joins between its steps', async () => {
+  const raft = await OldCluster.of('a', 'b', 'c');
+  const deletion = Promise.withResolvers<void>();
+  raft.machine('a').onStep = (step) => (step === 'after deleting rows' ? deletion.promise : undefined);
+  raft.kill(raft.node('c'));
+  await raft.write(raft.node('a'), 'sys/storage/raft/remove-peer', { server_id: 'c' });
+  await raft.until('the deletion has begun', async () => (await raft.engine.get('g/1/head')) === undefined);
+  raft.machine('d').seals = raft.machine('a').seals;
+  await raft.startJoined('d', raft.node('a'));
+  deletion.resolve();
+  await raft.assertConverted();
+  assert.equal(copiesOf(raft, 'd'), 1);
+  await raft.close();
+});

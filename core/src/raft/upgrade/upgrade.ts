@@ -17,6 +17,7 @@ import { type ClusterStorage, sharedStorage } from '../../cluster/storage.ts';
 import type { Leaser } from '../../ha/lease.ts';
 import type { FollowingLedger } from '../../ledger/ledger.ts';
 import type { Replica } from '../../ledger/replica/replica.ts';
+import { isSource } from '../../ledger/replica/retention.ts';
 import type { RowKeys } from '../../ledger/rows.ts';
 import type { FencingToken, RowEngine } from '../../storage/engine.ts';
 import type { EmbeddedStore } from '../embedded-store.ts';
@@ -178,13 +179,13 @@ export class Upgrade implements ClusterStorage {
     this.#gate = gate;
     if (this.#replica !== undefined || node.forwardedBy?.() === undefined) return;
     if (gate.kind !== 'open') {
-      const isLate = now - this.#gateSince >= PATIENCE_MS;
+      const isLate = now - this.#gateSince >= PATIENCE_MS * member.multiplier;
       // Without the row counts, which would make each reason a new one.
       waiting.note(gate.reason.replaceAll(/ \(\d+ rows so far\)/g, ''), isLate ? 'warn' : 'info');
       if (gate.kind !== 'majority' || !isLate) return;
     }
     if (this.#preparation.report.state !== 'ready' || now < this.#freezeAt) return;
-    this.#freezeAt = now + FREEZE_RETRY_MS;
+    this.#freezeAt = now + FREEZE_RETRY_MS * member.multiplier;
     await this.#paused(async () => {
       this.#wantsFreeze = true;
       await orAborted(node.reopen(), this.#signal);
@@ -220,14 +221,14 @@ export class Upgrade implements ClusterStorage {
   }
 
   async #convert(keys: RowKeys): Promise<Replica> {
-    const { env, rows, store, startReplica } = this.#deps;
+    const { env, rows, store, member, startReplica } = this.#deps;
     const generation = await retried(
       env,
       'could not finish the conversion of the Raft storage; retrying',
       this.#signal,
       async () => {
         await rows.raise();
-        return this.#preparation.finish(keys);
+        return this.#preparation.finish(keys, () => member.peers.list().some(isSource));
       },
     );
     await store.keepData(generation);
@@ -250,10 +251,10 @@ export class Upgrade implements ClusterStorage {
   }
 
   async #paused(work: () => Promise<void>): Promise<void> {
-    const { env, pause } = this.#deps;
+    const { env, pause, member } = this.#deps;
     const resume = pause.begin();
     const limit = createScope(this.#signal);
-    void env.timers.sleep(PAUSE_MS_MAX, limit.signal).then(resume, resume);
+    void env.timers.sleep(PAUSE_MS_MAX * member.multiplier, limit.signal).then(resume, resume);
     await work().finally(() => limit.end());
   }
 
