@@ -12,6 +12,7 @@ import { unwrapOverHttp } from './cluster/unwrap.ts';
 import type { VaultEdges } from './compose.ts';
 import { CLUSTER_PORT, distinctSockets, parseHostPort } from './config/address.ts';
 import type { ServerConfig } from './config/server-config.ts';
+import { multiplierOf } from './config/storage-stanza.ts';
 import { NO_CLUSTERING } from './no-clustering.ts';
 import { awsOnDemand } from './outside/aws/on-demand.ts';
 import { createDatabases } from './outside/databases/lanes.ts';
@@ -49,7 +50,9 @@ export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, '
   const binds = config.listeners
     .map((listener) => parseHostPort(listener.clusterAddress, CLUSTER_PORT))
     .filter((bind) => bind !== undefined);
-  const port = config.disableClustering ? undefined : clusterPort(distinctSockets(binds), log, strangers);
+  const port = config.disableClustering
+    ? undefined
+    : clusterPort(distinctSockets(binds), log, strangers, multiplierOf(config.storage));
   return {
     clusterPort: port,
     network: port === undefined ? NO_CLUSTERING : tlsNetwork(port, requests),

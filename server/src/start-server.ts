@@ -14,6 +14,7 @@ import type { Service } from './cluster/port.ts';
 import { type OpenVault, openVault } from './compose.ts';
 import type { RegistrationConfig } from './config/registration-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
+import { multiplierOf } from './config/storage-stanza.ts';
 import { nodeCrypto, threadsOf } from './crypto/node-crypto.ts';
 import { reportDisk } from './disk-metrics.ts';
 import type { Edges } from './edges.ts';
@@ -299,6 +300,7 @@ function openFront(
     ui: config.ui ? openUi(node.handler, env) : undefined,
     requestMsMax: config.defaultMaxRequestMs,
     forwards: !config.disableClustering,
+    multiplier: multiplierOf(config.storage),
     ...(config.storage.kind === 'embedded' && { scratchFolder: config.storage.path }),
   });
 }

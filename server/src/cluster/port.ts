@@ -49,6 +49,7 @@ export function clusterPort(
   binds: readonly BindAddress[],
   log: Log,
   strangersMax: number = HANDSHAKES_MAX,
+  multiplier = 1,
 ): ClusterPort {
   const served = new Map<string, Served>();
   /** Connections that have not shown a certificate yet, the oldest first. */
@@ -72,7 +73,7 @@ export function clusterPort(
     requestCert: true,
     rejectUnauthorized: true,
     minVersion: 'TLSv1.3',
-    handshakeTimeout: CONNECT_MS_MAX,
+    handshakeTimeout: CONNECT_MS_MAX * multiplier,
   });
 
   tls.on('secureConnection', (socket) => {

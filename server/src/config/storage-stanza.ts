@@ -44,6 +44,11 @@ export type StorageStanza = {
   readonly disableClustering: Placed<boolean> | undefined;
 };
 
+/** `performance_multiplier`. */
+export function multiplierOf(storage: StorageConfig): number {
+  return ('raft' in storage ? storage.raft.performanceMultiplier : undefined) ?? 1;
+}
+
 const OURS = [
   ...['inmem', 'inmem_ha', 'inmem_transactional', 'inmem_transactional_ha'],
   ...['file', 'raft', 'postgresql', 'etcd'],

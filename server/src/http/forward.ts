@@ -58,6 +58,8 @@ export type Forwarder = {
   send(place: Place, outgoing: Outgoing): Promise<IncomingMessage | undefined>;
   /** Whether no connection to `place` came about for a while, so that its clients had better go there themselves. */
   isCutOff(place: Place): boolean;
+  /** `performance_multiplier`: a takeover takes so many times longer, and so does every wait for the active node. */
+  readonly multiplier: number;
 };
 
 /**
@@ -71,9 +73,10 @@ const CONNECT_MS_MAX = 2_000;
 /** Between two looks at whether the node that owes an answer is still the active one, ms. */
 const LOOK_MS = 1_000;
 
-export function createForwarder(log: Log): Forwarder {
+export function createForwarder(log: Log, multiplier = 1): Forwarder {
   let known: { readonly place: Place; readonly agent: Agent } | undefined;
-  const reachability = new Reachability(log);
+  const connectMsMax = CONNECT_MS_MAX * multiplier;
+  const reachability = new Reachability(log, () => performance.now() / multiplier);
   const queue = new FairQueue(CONNECTIONS_MAX);
 
   const agentFor = (place: Place): Agent => {
@@ -87,17 +90,24 @@ export function createForwarder(log: Log): Forwarder {
     for (const sockets of Object.values(known?.agent.freeSockets ?? {})) {
       for (const socket of sockets ?? []) socket.destroy();
     }
-    known = { place, agent: agentOf(place) };
+    known = { place, agent: agentOf(place, connectMsMax) };
     return known.agent;
   };
 
   return {
+    multiplier,
     send(place, outgoing) {
       const agent = agentFor(place);
       return queue.run(namedOwner(outgoing), (stepAside) =>
         outgoing.response.destroyed
           ? Promise.reject(new Refusal(503, 'the request was cancelled'))
-          : exchange(agent, place, outgoing, reachability.attempt(place.to.clusterAddress), stepAside),
+          : exchange(
+              { agent, connectMsMax },
+              place,
+              outgoing,
+              reachability.attempt(place.to.clusterAddress),
+              stepAside,
+            ),
       );
     },
     isCutOff: ({ to }) => reachability.isCutOff(to.clusterAddress),
@@ -110,14 +120,14 @@ function namedOwner({ request: { headers, url = '' }, chroot = '' }: Outgoing): 
   return ownerOfPath(chroot + (namespace === '/' ? '' : namespace) + url.slice(API_PREFIX.length));
 }
 
-function agentOf({ material, pin, to }: Place): Agent {
+function agentOf({ material, pin, to }: Place, connectMsMax: number): Agent {
   return new Agent({
     keepAlive: true,
     maxFreeSockets: CONNECTIONS_MAX,
     timeout: IDLE_MS,
     scheduling: 'lifo',
     maxCachedSessions: 0,
-    lookup: racingLookup(placeOf(new URL(to.clusterAddress)).port, { msMax: CONNECT_MS_MAX }),
+    lookup: racingLookup(placeOf(new URL(to.clusterAddress)).port, { msMax: connectMsMax }),
     // One for all connections: to read the certificates anew costs more than a handshake.
     ...clusterTls(material),
     ALPNProtocols: [ALPN_REQUESTS],
@@ -136,7 +146,7 @@ function pinOf({ raw }: PeerCertificate): string {
 }
 
 function exchange(
-  agent: Agent,
+  { agent, connectMsMax }: { readonly agent: Agent; readonly connectMsMax: number },
   place: Place,
   outgoing: Outgoing,
   connected: (reason: string | undefined) => void,
@@ -180,7 +190,7 @@ function exchange(
     };
 
     response.once('close', clientGone);
-    whenConnected(sent, () => {
+    whenConnected(sent, connectMsMax, () => {
       connected(undefined);
       isOpen = true;
       arrived = body !== undefined;
@@ -220,13 +230,13 @@ function exchange(
 }
 
 /** Calls back when bytes can reach the other side, and gives up a connection that does not come about. */
-function whenConnected(sent: ClientRequest, connected: () => void): void {
+function whenConnected(sent: ClientRequest, msMax: number, connected: () => void): void {
   sent.on('socket', (socket) => {
     if (socket instanceof TLSSocket && socket.authorized) {
       connected();
       return;
     }
-    const late = setTimeout(() => socket.destroy(new Error('timed out')), CONNECT_MS_MAX);
+    const late = setTimeout(() => socket.destroy(new Error('timed out')), msMax);
     socket.once('close', () => clearTimeout(late));
     socket.once('secureConnect', () => {
       clearTimeout(late);

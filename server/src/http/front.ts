@@ -53,6 +53,8 @@ export type FrontDeps = Start & {
   readonly requestMsMax: number;
   /** Whether a standby sends requests to the active node itself; false sends the client there. */
   readonly forwards?: boolean;
+  /** `performance_multiplier`. */
+  readonly multiplier?: number;
   /** Where a snapshot waits for its client; absent takes the system's folder for temporary files. */
   readonly scratchFolder?: string;
   readonly requestsInFlight: Budget;
@@ -82,7 +84,7 @@ export function createFront(deps: FrontDeps): Front {
     pace: deps.pace,
     requestMsMax: deps.requestMsMax,
     budget: deps.bodyBytes,
-    forwarder: measuredForwarder(createForwarder(deps.log), deps.metrics),
+    forwarder: measuredForwarder(createForwarder(deps.log, deps.multiplier), deps.metrics),
     toSuccessor: createForwarder(deps.log),
     forwards: deps.forwards ?? true,
     isOnWorker: deps.worker !== undefined,

@@ -16,7 +16,7 @@ export class Reachability {
   readonly #now: () => number;
   #outage: Outage | undefined;
 
-  constructor(log: Log, now: () => number = () => performance.now()) {
+  constructor(log: Log, now: () => number) {
     this.#log = log;
     this.#now = now;
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RequestHandler } from '@holdfast/core/kernel/answer';
-import type { Forwarder } from './forward.ts';
+import type { Forwarder, Outgoing, Place } from './forward.ts';
 import { redirect, runRequest } from './run-request.ts';
 
 test('a read that a standby node declines after a long wait still goes to the active node', async (t) => {
@@ -12,7 +12,7 @@ test('a read that a standby node declines after a long wait still goes to the ac
     declined ? { kind: 'redirect', apiAddress } : undefined;
   const answer = await runRequest({
     handler: { elsewhere } as RequestHandler,
-    forwarder: {} as Forwarder,
+    forwarder: { multiplier: 1 } as Forwarder,
     head: { method: 'GET', path: 'kv/a', noForwarding: true },
     url: '/v1/kv/a',
     here: async () => {
@@ -22,4 +22,27 @@ test('a read that a standby node declines after a long wait still goes to the ac
     outgoing: () => assert.fail('it is redirected'),
   });
   assert.deepEqual(answer, redirect(apiAddress, '/v1/kv/a'));
+});
+
+test('a request outlasts the longer lease of a dead node under a performance_multiplier', async (t) => {
+  let now = 0;
+  t.mock.method(performance, 'now', () => now);
+  const to = { apiAddress: 'https://dead.test:8200', clusterAddress: 'https://dead.test:8201' };
+  const served = { status: 200, headers: {}, body: new Uint8Array(0) };
+  const send = async () => {
+    now += 7000;
+    return undefined;
+  };
+  const answer = await runRequest({
+    handler: {
+      handle: async () => served,
+      elsewhere: async () => (now < 12_500 ? ({ kind: 'forward', to } as Place) : undefined),
+    },
+    forwarder: { multiplier: 5, send, isCutOff: () => false },
+    head: { method: 'GET', path: 'kv/a', noForwarding: false },
+    url: '/v1/kv/a',
+    here: async () => served,
+    outgoing: async () => ({}) as Outgoing,
+  });
+  assert.equal(answer, served);
 });

@@ -1,6 +1,7 @@
 /** Where a request of the API runs: on this node when it is the one that answers it, else on the active one. */
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
+import { ELSEWHERE_MS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { Elsewhere, HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
 import type { Forwarder, Outgoing } from './forward.ts';
@@ -12,8 +13,6 @@ export type Relayed = {
   readonly isLast?: boolean;
 };
 
-/** How long a request looks for the active node, ms: a node that died is replaced within two seconds. */
-const LOOK_MS_MAX = 5_000;
 /** Between two tries, ms. */
 const PAUSE_MS = 50;
 
@@ -31,7 +30,8 @@ export async function runRequest(options: {
   readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
 }): Promise<HttpAnswer | Relayed> {
   const { handler, forwarder, head } = options;
-  let until = performance.now() + LOOK_MS_MAX;
+  const lookMsMax = ELSEWHERE_MS_MAX * forwarder.multiplier;
+  let until = performance.now() + lookMsMax;
   let refused = false;
   let declined = false;
   for (;;) {
@@ -42,7 +42,7 @@ export async function runRequest(options: {
       if (!declined) {
         declined = true;
         // A standby node may have waited for its storage all this time, and the search begins only now.
-        until = performance.now() + LOOK_MS_MAX;
+        until = performance.now() + lookMsMax;
         continue;
       }
       if (performance.now() > until) return answer;

@@ -169,8 +169,9 @@ export class LogCheck {
   #group(members: readonly string[], spans: readonly ComparedSpan[]): Promise<readonly Group[]> {
     const { options, client, signal } = this.#parts;
     const endpointOf = (member: string) => this.#endpointOf(this.#nodeOf(member));
+    const catchUpMsMax = TIMEOUT_MS * (options.performanceMultiplier ?? 1);
     return groupMembers(
-      { client, endpointOf, spans, signal, timers: options.env.timers, timeoutMs: TIMEOUT_MS },
+      { client, endpointOf, spans, signal, timers: options.env.timers, timeoutMs: TIMEOUT_MS, catchUpMsMax },
       members,
     );
   }

@@ -23,8 +23,9 @@ export type Comparing = {
   readonly timers: Timers;
   endpointOf(member: string): string;
   readonly spans: readonly ComparedSpan[];
-  /** For each call, and for a member to catch up. */
+  /** For each call. The client multiplies it. */
   readonly timeoutMs: number;
+  readonly catchUpMsMax: number;
   readonly signal: Signal;
 };
 
@@ -61,7 +62,7 @@ export async function groupMembers(
   const digests = await ofEach([...second.keys()], async (name) => {
     let applied = second.get(name)?.raftAppliedIndex ?? 0;
     for (let waited = 0; applied < index; waited += POLL_MS) {
-      if (waited >= parts.timeoutMs) throw new EtcdProblem('unavailable', 'the member is catching up');
+      if (waited >= parts.catchUpMsMax) throw new EtcdProblem('unavailable', 'the member is catching up');
       await parts.timers.sleep(POLL_MS, parts.signal);
       applied = (await status(name)).raftAppliedIndex;
     }

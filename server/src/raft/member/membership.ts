@@ -117,14 +117,15 @@ export class Membership implements RaftCluster {
     options.env.log.write('info', 'removing node from the Raft configuration', { node_id: id });
     // This node has to answer the request while it is still part of the cluster.
     if (id === this.nodeId) return;
-    for (let waited = 0; waited < REMOVAL_MS_MAX && isListed(roster.registry); waited += REMOVAL_POLL_MS) {
+    const msMax = REMOVAL_MS_MAX * (options.performanceMultiplier ?? 1);
+    for (let waited = 0; waited < msMax && isListed(roster.registry); waited += REMOVAL_POLL_MS) {
       await options.env.timers.sleep(REMOVAL_POLL_MS);
     }
   }
 
   #starting(): Live {
     const { options, peers } = this.#parts;
-    const since = options.env.clock.monotonic() - STARTING_MS;
+    const since = options.env.clock.monotonic() - STARTING_MS * (options.performanceMultiplier ?? 1);
     for (const [pin, at] of this.#admittedAt)
       if (at < since || peers.hasAnswered(pin)) this.#admittedAt.delete(pin);
     return new Set(this.#admittedAt.keys());

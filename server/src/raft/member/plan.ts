@@ -38,7 +38,7 @@ export type View = {
   readonly stores?: Stores;
   /** The pin of the active node. */
   readonly active: string | undefined;
-  /** For how long this member has been the leader. */
+  /** For how long this member has been the leader, divided by `performance_multiplier`. */
   readonly ledMs: number;
 };
 

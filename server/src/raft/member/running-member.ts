@@ -232,7 +232,11 @@ export class RunningMember implements RaftMember {
 
   whyHandOver(): string | undefined {
     const shortMs = this.#options.env.clock.monotonic() - this.#hadRoomAt;
-    if (this.#disk.room === 'enough' || shortMs < HAND_OVER_AFTER_MS || this.noRoom('ordinary') !== undefined)
+    if (
+      this.#disk.room === 'enough' ||
+      shortMs < HAND_OVER_AFTER_MS * this.multiplier ||
+      this.noRoom('ordinary') !== undefined
+    )
       return undefined;
     const unsealed = this.leaser.heartbeats().filter(({ sealed }) => sealed === false);
     const hasSuccessor = this.roster.peers.some((node) => {
@@ -370,7 +374,7 @@ export class RunningMember implements RaftMember {
 
   #seen(): Omit<View, 'registry' | 'members'> {
     const self = this.roster.pin;
-    const ledMs = this.#options.env.clock.monotonic() - this.#term.since;
+    const ledMs = (this.#options.env.clock.monotonic() - this.#term.since) / this.multiplier;
     return {
       self,
       ledMs,
