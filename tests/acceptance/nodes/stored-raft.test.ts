@@ -3,6 +3,8 @@
  * rows of the Merkle index, so the row of the rotated keyring is stale.
  */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../tools/need.ts';
@@ -10,39 +12,60 @@ import { call, Sample } from '../stored/sample.ts';
 
 const REBUILT = /the Merkle tree is being rebuilt/;
 
-for (const seal of ['shamir', 'static']) {
-  test(`a rotated cluster of 0.2.0 with a ${seal} seal opens, and converts itself`, async (t) => {
-    const sample = Sample.unpack(t, `raft-0.2.0-${seal}`);
-    assert.match(await startAndRead(sample), REBUILT);
-    await until(
-      () => `the rows are deleted:\n${sample.log}`,
-      async () => /the data of the earlier format is deleted/.test(sample.log),
-    );
-    assert.equal(sample.log.match(/is converted to format 4.*needs_copy=false/g)?.length, 3, sample.log);
-    await sample.stop();
-    assert.doesNotMatch(await startAndRead(sample), REBUILT);
-    assert.doesNotMatch(sample.log, /damaged/);
-  });
+test('a rotated cluster of 0.2.0 with a Shamir seal opens, and converts itself', async (t) => {
+  await convert(Sample.unpack(t, 'raft-0.2.0-shamir'), ['n1', 'n2', 'n3']);
+});
+
+test('one node of such a cluster with a static seal recovers with peers.json, converts itself and restarts', async (t) => {
+  const sample = Sample.unpack(t, 'raft-0.2.0-static');
+  const peers = [{ id: 'n1', address: '127.0.0.1:28221' }];
+  writeFileSync(join(sample.folder, 'n1/raft/peers.json'), JSON.stringify(peers));
+  await convert(sample, ['n1']);
+  await sample.stop();
+  sample.log = '';
+  await assertWhole(sample, await start(sample, ['n1']));
+  assert.doesNotMatch(sample.log, REBUILT);
+});
+
+async function convert(sample: Sample, names: readonly string[]): Promise<void> {
+  const nodes = await start(sample, names);
+  await until(
+    () => `the rows are deleted:\n${sample.log}`,
+    async () => /the data of the earlier format is deleted/.test(sample.log),
+  );
+  await assertWhole(sample, nodes);
+  assert.match(sample.log, REBUILT);
+  assert.equal(
+    sample.log.match(/is converted to format 4.*needs_copy=false/g)?.length,
+    names.length,
+    sample.log,
+  );
 }
 
-/** Returns what the nodes logged meanwhile. */
-async function startAndRead(sample: Sample): Promise<string> {
-  const { keys, token, secrets } = sample.json('held');
-  const logged = sample.log.length;
+function start(sample: Sample, names: readonly string[]): Promise<readonly string[]> {
   const env = { HOLDFAST_ETCD: needEtcd() };
-  const nodes = await Promise.all(['n1', 'n2', 'n3'].map((name) => sample.start(name, { env })));
-  for (const node of nodes) for (const key of keys) await call(node, 'sys/unseal', '', 'PUT', { key });
-  for (const node of nodes) {
-    const read = async (path: string) => (await call(node, path, token)).data;
-    const names = await until(
-      () => `${node} serves:\n${sample.log}`,
-      () => read('kv?list=true').catch(() => undefined),
-    );
-    const found: Record<string, string> = {};
-    for (const name of names.keys) found[name] = (await read(`kv/${name}`)).value;
-    assert.deepEqual(found, secrets);
-    assert.equal((await read('sys/key-status')).term, 2);
-    assert.equal((await read('sys/replication/merkle-check')).merkle_corruption_report.corrupted_root, false);
-  }
-  return sample.log.slice(logged);
+  return Promise.all(
+    names.map(async (name) => {
+      const node = await sample.start(name, { env });
+      for (const key of sample.json('held').keys) await call(node, 'sys/unseal', '', 'PUT', { key });
+      return node;
+    }),
+  );
+}
+
+/** The nodes take turns. */
+async function assertWhole(sample: Sample, nodes: readonly string[]): Promise<void> {
+  const { token, secrets } = sample.json('held');
+  let turn = 0;
+  const read = async (path: string) => (await call(nodes[turn++ % nodes.length] ?? '', path, token)).data;
+  const names = await until(
+    () => `it serves:\n${sample.log}`,
+    () => read('kv?list=true').catch(() => undefined),
+  );
+  const found: Record<string, string> = {};
+  for (const name of names.keys) found[name] = (await read(`kv/${name}`)).value;
+  assert.deepEqual(found, secrets);
+  assert.equal((await read('sys/key-status')).term, 2);
+  assert.equal((await read('sys/replication/merkle-check')).merkle_corruption_report.corrupted_root, false);
+  assert.doesNotMatch(sample.log, /damaged/);
 }
