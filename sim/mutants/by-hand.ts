@@ -190,8 +190,8 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'cached-although-changed',
     file: 'barrier/barrier-tx.ts',
-    find: 'if (ledgerTx.unchanged(key)) cache.offer(key, value);',
-    replace: 'cache.offer(key, value);',
+    find: 'if (ledgerTx.unchanged(key)) cache.offer(key, value, reader);',
+    replace: 'cache.offer(key, value, reader);',
     breaks: 'a read caches a value that a concurrent commit has replaced',
     profile: 'read-while-written',
   },

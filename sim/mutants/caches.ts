@@ -45,7 +45,7 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     find: 'const known = byText.get(text);',
     replace: 'const known = byText.get(String(text.length >> 6));',
     also: [
-      { file: 'policy/parsed.ts', find: 'byText.set(text,', replace: 'byText.set(String(text.length >> 6),' },
+      { file: 'policy/parsed.ts', find: 'text, policy);', replace: 'String(text.length >> 6), policy);' },
     ],
     breaks: 'a policy gets the cached rules of another one',
     profile: 'tenants',

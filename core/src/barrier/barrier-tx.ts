@@ -3,6 +3,7 @@ import { assert } from '../base/assert.ts';
 import { briefUtf8 } from '../base/brief.ts';
 import { type Bytes, EMPTY } from '../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../base/limits.ts';
+import type { Namespace } from '../base/namespace.ts';
 import { LARGE_BYTES, paceOf } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { LedgerEnv } from '../ledger/journal.ts';
@@ -47,14 +48,14 @@ export class BarrierTx implements Tx {
     return this.#parts.keyring().set === undefined;
   }
 
-  async get(key: string): Promise<Bytes | undefined> {
+  async get(key: string, reader?: Namespace): Promise<Bytes | undefined> {
     this.#assertOpen(key);
     if (this.writes.has(key)) return this.writes.get(key);
     const cached = this.#cached(key);
-    return cached === undefined ? await this.#stored(key) : cached.value?.slice();
+    return cached === undefined ? await this.#stored(key, reader) : cached.value?.slice();
   }
 
-  async parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined> {
+  async parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
     this.#assertOpen(key);
     const isWritten = this.writes.has(key);
     const cached = isWritten ? undefined : this.#cached(key);
@@ -63,7 +64,7 @@ export class BarrierTx implements Tx {
     if (!isWritten && this.#missed?.key === key && this.#missed.parse === parse)
       return this.#missed.parsed as T | undefined;
     // Only a second read keeps what it parses: most entries of a large store are read once.
-    const value = isWritten ? this.writes.get(key) : await this.#stored(key);
+    const value = isWritten ? this.writes.get(key) : await this.#stored(key, reader);
     const parsed = value === undefined ? undefined : parse(value);
     if (!isWritten) this.#missed = { key, parse, parsed };
     return parsed;
@@ -80,7 +81,7 @@ export class BarrierTx implements Tx {
     return cached;
   }
 
-  async #stored(key: string): Promise<Bytes | undefined> {
+  async #stored(key: string, reader: Namespace | undefined): Promise<Bytes | undefined> {
     const { ledgerTx, cache, env } = this.#parts;
     this.reads += 1;
     const begun = env.clock.monotonic();
@@ -88,7 +89,7 @@ export class BarrierTx implements Tx {
     // The ledger has hashed it, and the caller will parse it.
     if ((stored?.length ?? 0) > LARGE_BYTES) await paceOf(env, begun)();
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);
-    if (ledgerTx.unchanged(key)) cache.offer(key, value);
+    if (ledgerTx.unchanged(key)) cache.offer(key, value, reader);
     env.metrics.increment('vault.cache.miss');
     env.metrics.sample('vault.barrier.get', env.clock.monotonic() - begun);
     return value;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type Bytes, text, utf8 } from '../base/bytes.ts';
+import type { Namespace } from '../base/namespace.ts';
 import { EntryCache } from './entry-cache.ts';
 
 it('keeps nothing while it is not enabled', () => {
@@ -141,4 +142,42 @@ it('keeps the parsed form that a writer gave, unless another commit touched the 
     const cached = cache.get('a');
     assert.equal(cached && cache.parsed('a', cached, text), expected);
   }
+});
+
+const RED = { id: 'aaaaa', path: 'red/' };
+
+/** With room for 1,000 entries. `fill` returns a function that counts how many of its entries are left. */
+function tenantCache() {
+  const cache = new EntryCache(1000 * 500);
+  cache.enable(true);
+  return (count: number, folderOf: (n: number) => string, reader?: Namespace) => {
+    const keys = Array.from({ length: count }, (_, n) => `shared/${folderOf(n)}/${n}`.padEnd(50));
+    for (const key of keys) cache.set(key, undefined, reader);
+    return () => keys.filter((key) => cache.get(key)).length;
+  };
+}
+
+it('makes a flood replace its own entries, from however many mounts and child namespaces', () => {
+  const fill = tenantCache();
+  const [mount, sibling] = [fill(200, () => 'logical/calm'), fill(100, () => 'logical/sibling', RED)];
+  const flood = fill(3000, (n) => `logical/${n}`, { id: 'bbbbb', path: 'red/child/' });
+  assert.deepEqual([mount(), sibling(), flood()], [200, 100, 700]);
+  for (let n = 0; n < 100; n++) fill(30, () => `logical/of-${n}`, { id: `${n}`, path: `red/${n}/` });
+  assert.equal(mount(), 200);
+});
+
+it('gives a lone mount all of it, a second one half, and in the end the part of an idle one', () => {
+  const fill = tenantCache();
+  const first = fill(2000, () => 'logical/first');
+  assert.equal(first(), 1000);
+  fill(2000, () => 'logical/second');
+  assert.equal(first(), 499);
+  assert.equal(fill(20_000, () => 'logical/second')(), 1000);
+});
+
+it("keeps a quarter for the system's entries against any number of tenants", () => {
+  const fill = tenantCache();
+  const system = fill(400, () => 'core/mounts');
+  fill(5000, (n) => `logical/${n}`);
+  assert.equal(system(), 250);
 });

@@ -89,11 +89,11 @@ class NamespaceTx implements Tx {
   }
 
   get(key: string): Promise<Bytes | undefined> {
-    return this.root.get(storedKey(this.namespace, key));
+    return this.root.get(storedKey(this.namespace, key), this.namespace);
   }
 
   parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined> {
-    return this.root.parsed(storedKey(this.namespace, key), parse);
+    return this.root.parsed(storedKey(this.namespace, key), parse, this.namespace);
   }
 
   put(key: string, value: Bytes, form?: ParsedForm): void {

@@ -22,12 +22,13 @@ export interface ReadTx {
   readonly isOutsideSet?: boolean | undefined;
   /** Set by `inNamespace`. */
   readonly namespace?: Namespace | undefined;
-  get(key: string): Promise<Bytes | undefined>;
+  /** `inNamespace` passes `reader`: the namespace in whose share of the cache the entry counts. */
+  get(key: string, reader?: Namespace): Promise<Bytes | undefined>;
   /**
    * What `parse` makes of the entry; undefined when there is none. The barrier keeps the result with the cached entry, and
    * gives it to every transaction that comes with the same function. So `parse` is a constant, and its result is read-only.
    */
-  parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined>;
+  parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined>;
   /**
    * Names directly below `prefix` (which ends with "/"), sorted, as Vault lists: entries by name, folders
    * once with a trailing "/". `after` and `limit` page through them.

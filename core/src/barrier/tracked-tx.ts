@@ -1,5 +1,6 @@
 /** A transaction that records which keys it reads and writes. */
 import type { Bytes } from '../base/bytes.ts';
+import type { Namespace } from '../base/namespace.ts';
 import type { Position } from '../ledger/ledger.ts';
 import type { Parse, ParsedForm, Tx } from './store.ts';
 
@@ -19,14 +20,14 @@ export class TrackedTx implements Tx {
     return this.#tx.isOutsideSet;
   }
 
-  get(key: string): Promise<Bytes | undefined> {
+  get(key: string, reader?: Namespace): Promise<Bytes | undefined> {
     this.#touched.read.push(key);
-    return this.#tx.get(key);
+    return this.#tx.get(key, reader);
   }
 
-  parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined> {
+  parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
     this.#touched.read.push(key);
-    return this.#tx.parsed(key, parse);
+    return this.#tx.parsed(key, parse, reader);
   }
 
   put(key: string, value: Bytes, form?: ParsedForm): void {

@@ -26,11 +26,6 @@ export class RecentlyUsed<V> {
     this.#weightMax = weightMax;
   }
 
-  /** Of all entries. */
-  get weight(): number {
-    return this.#weight;
-  }
-
   /** Counts as a use. */
   get(key: string): V | undefined {
     const link = this.#links.get(key);

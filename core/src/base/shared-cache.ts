@@ -34,7 +34,7 @@ export class SharedCache<V> {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
     entry.usedAt = this.#added;
-    entry.group.entries.get(key);
+    entry.group.entries.get(entry.key);
     return entry.value;
   }
 

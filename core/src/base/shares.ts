@@ -73,8 +73,8 @@ export class Shares {
   }
 
   /** By all, without an owner. */
-  held(owner: Owner = []): number {
-    return this.#levels(owner).at(-1) ?? this.#all.held;
+  held(owner?: Owner): number {
+    return (owner && this.#levels(owner).at(-1)) ?? this.#all.held;
   }
 
   room(owner: Owner, capacity = this.#capacity): number {
@@ -89,8 +89,8 @@ export class Shares {
 
   /** Takes `amount` even beyond the share. */
   add(owner: Owner, amount = 1): Release {
-    this.#change(owner, amount);
-    return () => this.#change(owner, -amount);
+    this.change(owner, amount);
+    return () => this.change(owner, -amount);
   }
 
   /** The tenant that holds most, the largest part of that, and so on. */
@@ -104,6 +104,19 @@ export class Shares {
     return owner;
   }
 
+  /** Whether `owner` holds more than `other` and than `floor`, at the first level at which the two differ. */
+  outweighs(owner: Owner, other: Owner, floor: number): boolean {
+    let { below } = this.#all;
+    for (const [level, name] of owner.entries()) {
+      const holder = below?.get(name);
+      if (holder === undefined || holder.held <= floor) return false;
+      const rival = other[level] ?? name;
+      if (rival !== name) return holder.held > (below?.get(rival)?.held ?? 0);
+      below = holder.below;
+    }
+    return false;
+  }
+
   #levels(owner: Owner): readonly number[] {
     let holder: Holder | undefined = this.#all;
     return owner.map((name) => {
@@ -112,7 +125,8 @@ export class Shares {
     });
   }
 
-  #change(owner: Owner, amount: number): void {
+  /** For a caller that remembers the amounts itself. A negative one gives back. */
+  change(owner: Owner, amount: number): void {
     let above = this.#all;
     above.held += amount;
     for (const name of owner) {
@@ -120,7 +134,7 @@ export class Shares {
       const holder = above.below.get(name) ?? { held: 0, below: undefined };
       holder.held += amount;
       if (holder.held === 0) above.below.delete(name);
-      else above.below.set(name, holder);
+      else if (holder.held === amount) above.below.set(name, holder);
       above = holder;
     }
   }

@@ -83,24 +83,29 @@ async function loadSet(tx: ReadTx, memory: Memory, wanted: PolicySet, pace: Pace
     texts.push(policy?.text ?? '');
   }
   const templated =
-    identity !== undefined && (await parsedAll(memory, texts, pace)).some((policy) => policy.templated);
+    identity !== undefined &&
+    (await parsedAll(memory, tx.namespace, texts, pace)).some((policy) => policy.templated);
   const key = (tx.namespace?.id ?? '') + prefix + JSON.stringify(templated ? [names, identity] : [names]);
   const compiledByNames = memory.of(COMPILED_BY_NAMES);
   const known = compiledByNames.get(key);
   if (known?.texts.every((text, i) => text === texts[i])) return await known.compiled;
-  const compiled = compileParts(memory, wanted, texts, pace).then((parts) => ({ parts, acl: aclOf(parts) }));
+  const compiled = compileParts(memory, tx.namespace, wanted, texts, pace).then((parts) => ({
+    parts,
+    acl: aclOf(parts),
+  }));
   compiledByNames.set(ownerOf(tx.namespace, ''), key, { texts, compiled });
   return await compiled;
 }
 
 async function parsedAll(
   memory: Memory,
+  namespace: Namespace | undefined,
   texts: readonly string[],
   pace: Pace,
 ): Promise<readonly ParsedPolicy[]> {
   const policies: ParsedPolicy[] = [];
   for (const text of texts) {
-    policies.push(await parsedPolicy(memory, text, pace));
+    policies.push(await parsedPolicy(memory, namespace, text, pace));
     if (policies.length > SHARED_POLICIES_MAX) await pace();
   }
   return policies;
@@ -108,11 +113,12 @@ async function parsedAll(
 
 async function compileParts(
   memory: Memory,
+  namespace: Namespace | undefined,
   { names, identity, prefix }: PolicySet,
   texts: readonly string[],
   pace: Pace,
 ): Promise<readonly AclPart[]> {
-  const policies = await parsedAll(memory, texts, pace);
+  const policies = await parsedAll(memory, namespace, texts, pace);
   const indexOf = (rules: readonly NamedRule[]) => inTurns(compileRules(rules, identity), pace);
   if (prefix !== '' || policies.length > SHARED_POLICIES_MAX) {
     const start = { kind: 'text', text: prefix } as const;

@@ -44,7 +44,7 @@ export async function putPolicy(
   const lower = policyName(name);
   if (lower === '') throw badRequest('policy name must be provided in the URL');
   if (IMMUTABLE_POLICIES.has(lower)) throw badRequest(`cannot update "${lower}" policy`);
-  const { warnings } = await parsedPolicy(memory, text, pace);
+  const { warnings } = await parsedPolicy(memory, tx.namespace, text, pace);
   putJson(tx, keyOf(lower), { policy: text });
   return warnings;
 }

@@ -4,8 +4,9 @@
  */
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Slot } from '../../base/memory.ts';
-import { RecentlyUsed } from '../../base/recently-used.ts';
 import { Refusal } from '../../base/refusal.ts';
+import { SharedCache } from '../../base/shared-cache.ts';
+import { ownerOf } from '../../base/shares.ts';
 import { isRead, type Request } from '../../logical/request.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import { TEXT as DR_TEXT } from '../../replication/dr/texts.ts';
@@ -26,7 +27,7 @@ const WRITERS_MAX = 10_000;
 type OwnWrites = Map<string, () => boolean>;
 
 /** By the hash of the token. Only writes that outlasted their wait are here. */
-const WRITERS: Slot<{ byToken?: RecentlyUsed<OwnWrites> }> = { create: () => ({}) };
+const WRITERS: Slot<{ byToken?: SharedCache<OwnWrites> }> = { create: () => ({}) };
 
 export function walWaitMs(core: Core): number {
   return core.config.walWaitMs ?? WAL_WAIT_MS;
@@ -34,15 +35,19 @@ export function walWaitMs(core: Core): number {
 
 export function noteOwnWrite(
   core: Core,
-  { token }: Request,
+  { token, namespace }: Request,
   mount: MountEntry,
   hasArrived: () => boolean,
 ): void {
   if (token === undefined) return;
   const writers = core.memory.of(WRITERS);
-  writers.byToken ??= new RecentlyUsed(WRITERS_MAX);
+  writers.byToken ??= new SharedCache(WRITERS_MAX);
   const key = writerKey(core, token);
-  writers.byToken.set(key, (writers.byToken.get(key) ?? new Map()).set(mount.uuid, hasArrived));
+  writers.byToken.set(
+    ownerOf(namespace, mount.uuid),
+    key,
+    (writers.byToken.get(key) ?? new Map()).set(mount.uuid, hasArrived),
+  );
 }
 
 /** Before a request is routed: waits a bounded time for data that it may need. Undefined when there is nothing to wait for. */

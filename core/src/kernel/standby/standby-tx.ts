@@ -1,6 +1,7 @@
 /** The transaction of a performance standby. It ends with NotActive at the first thing that only the active node can do. */
 import type { Parse, ReadTx, Tx } from '../../barrier/store.ts';
 import type { Bytes } from '../../base/bytes.ts';
+import type { Namespace } from '../../base/namespace.ts';
 import { NotActive } from '../../ha/state.ts';
 
 export class StandbyTx implements Tx {
@@ -16,12 +17,12 @@ export class StandbyTx implements Tx {
     if (this.#needsActiveNode) throw new NotActive();
   }
 
-  get(key: string): Promise<Bytes | undefined> {
-    return this.#tx.get(this.#replicated(key));
+  get(key: string, reader?: Namespace): Promise<Bytes | undefined> {
+    return this.#tx.get(this.#replicated(key), reader);
   }
 
-  parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined> {
-    return this.#tx.parsed(this.#replicated(key), parse);
+  parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
+    return this.#tx.parsed(this.#replicated(key), parse, reader);
   }
 
   list(prefix: string, page?: Parameters<Tx['list']>[1]): Promise<readonly string[]> {
