@@ -27,6 +27,8 @@ export type GroupAlias = {
   readonly id: string;
   readonly mountAccessor: string;
   readonly name: string;
+  /** Of a local mount, which may be that of another cluster. Storing it needs the feature `group-aliases-local`. */
+  readonly local?: true | undefined;
   /** ms since 1970. */
   readonly creationTime: number;
   readonly lastUpdateTime: number;
@@ -72,6 +74,21 @@ export async function groupByFactors(
 ): Promise<Group | undefined> {
   const id = await getJson<string>(tx, groupFactorKey(mountAccessor, name));
   return id === undefined ? undefined : getGroup(tx, id);
+}
+
+/** False when one of the names is the alias of a shared mount, such as a disabled one. */
+export async function namesLocalAliases(
+  tx: ReadTx,
+  {
+    mountAccessor,
+    groupAliases,
+  }: { readonly mountAccessor: string; readonly groupAliases: readonly string[] },
+): Promise<boolean> {
+  for (const name of groupAliases) {
+    const group = await groupByFactors(tx, mountAccessor, name);
+    if (group !== undefined && !group.alias?.local) return false;
+  }
+  return true;
 }
 
 /** The group that has the alias `aliasId`, or undefined. */

@@ -53,9 +53,7 @@ export async function entityOfLogin(call: LoginCall, login: Login, isLocal = fal
   if (found?.disabled) throw permissionDenied();
   if (found !== undefined) await refreshMetadata(call, found, login);
   const entity = found ?? (await createFor(call, login, isLocal));
-  // No group has an alias on a local mount, so the names need not leave this cluster.
-  const known =
-    groupAliases && (await keepGroups(call, entity.id, mountAccessor, isLocal ? [] : groupAliases));
+  const known = groupAliases && (await keepGroups(call, entity.id, mountAccessor, groupAliases, isLocal));
   const isNew = found === undefined || (!isLocal && call.identityChanged?.createdEntityId === entity.id);
   return { entityId: entity.id, isNew, policies: await policiesOf(tx, entity), groupAliases: known ?? [] };
 }
@@ -69,12 +67,21 @@ export async function keepGroups(
   entityId: string,
   mountAccessor: string,
   groupAliases: readonly string[],
+  isLocal = false,
 ): Promise<readonly string[]> {
   const { known, joined, left } = await externalGroupChanges(tx, entityId, mountAccessor, groupAliases);
+  // The primary creates the entity of a local alias without its groups.
+  const isWritten = identityChanged !== undefined && !(isLocal && identityChanged.createdEntityId);
   // After the primary's write, a difference comes from a later login, which wins.
-  if (joined.length + left.length === 0 || identityChanged !== undefined) return known;
+  if (joined.length + left.length === 0 || isWritten) return known;
+  // Of a local mount, only the names that a group has leave this cluster.
   if (await isSetReadOnly(tx))
-    throw new IdentityWrite({ kind: 'groups', entityId, mountAccessor, groupAliases });
+    throw new IdentityWrite({
+      kind: 'groups',
+      entityId,
+      mountAccessor,
+      groupAliases: isLocal ? known : groupAliases,
+    });
   for (const id of left) leaveExternalGroup(tx, entityId, id);
   for (const id of joined) joinExternalGroup(tx, entityId, id);
   return known;

@@ -5,7 +5,7 @@ import { type Tx, withoutWrites } from '../barrier/store.ts';
 import { Refusal } from '../base/refusal.ts';
 import { OverShare } from '../base/shares.ts';
 import { NotActive } from '../ha/state.ts';
-import { IdentityWrite } from '../identity/change.ts';
+import { EntityNeeded, IdentityWrite } from '../identity/change.ts';
 import { STALE_STORE } from '../ledger/member-view.ts';
 import { ReachFirst } from '../logical/reach.ts';
 import { isRead } from '../logical/request.ts';
@@ -74,13 +74,20 @@ async function runHandler(pass: Pass, row: Row, stepAside: StepAside): Promise<v
 }
 
 /** On a performance secondary: if `running` needs an identity change, the primary makes it, and `inside` runs once more. */
-async function withIdentity(pass: Pass, running: Promise<void>, stepAside: StepAside): Promise<void> {
+async function withIdentity(
+  pass: Pass,
+  running: Promise<void>,
+  stepAside: StepAside,
+  isFirst = true,
+): Promise<void> {
   try {
     await running;
   } catch (failure) {
     if (!(failure instanceof IdentityWrite)) throw failure;
     await changeIdentity(pass, failure, stepAside);
-    await runInside(pass, rowOf(pass).inside);
+    const again = runInside(pass, rowOf(pass).inside);
+    // The external groups of a first login at a local mount are a second change.
+    await (isFirst && failure instanceof EntityNeeded ? withIdentity(pass, again, stepAside, false) : again);
   }
 }
 

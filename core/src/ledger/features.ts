@@ -6,6 +6,7 @@
 import type { Key } from '../storage/engine.ts';
 
 export type Feature =
+  | 'group-aliases-local'
   | 'group-policy-any'
   | 'lease-count-quotas'
   | 'local-quotas'
@@ -16,6 +17,7 @@ export type Feature =
 
 /** Those that this version supports. */
 export const FEATURES: readonly Feature[] = [
+  'group-aliases-local',
   'group-policy-any',
   'lease-count-quotas',
   'local-quotas',

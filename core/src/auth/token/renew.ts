@@ -93,7 +93,7 @@ async function renewed({ call, entry, text, increment, mount }: Asked, checked?:
   const result = await renewToken(tx, depsOf(call), entry, renewal);
   const entity = groupAliases === undefined ? undefined : await entityOfToken(tx, entry.entityId);
   if (groupAliases !== undefined && entity !== undefined && mount !== undefined) {
-    await keepGroups(call, entity.id, mount.accessor, mount.local ? [] : groupAliases);
+    await keepGroups(call, entity.id, mount.accessor, groupAliases, mount.local);
   }
   const inherited = await inheritedPolicies(tx, result.entry);
   return {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinExternalGroup } from '../../identity/group.ts';
-import { mountByAccessor, storeMount } from '../../mounts/table.ts';
 import { groupIdRoute, groupIdsRoute, groupRoute } from './group.ts';
 import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
 import { lookupGroupRoute } from './lookup.ts';
@@ -71,17 +70,12 @@ test('aliases of groups that cannot be are refused', async () => {
   const internal = await made(groupRoute, { name: 'internal' });
   await made(groupAliasRoute, { name: 'taken', mount_accessor: 'up_1' });
   const other = await made(groupAliasRoute, { name: 'other', mount_accessor: 'up_1' });
-  await store.transact(async (tx) => {
-    const mount = (await mountByAccessor(tx, 'up_2')) ?? assert.fail('no mount');
-    await storeMount(tx, { ...mount, path: 'local/', uuid: 'u3', accessor: 'up_3', local: true });
-  });
   const before = store.dump();
   const x = { name: 'x', mount_accessor: 'up_1' };
   for (const [body, message] of [
     [{}, /^missing alias name$/],
     [{ name: 'x' }, /^missing mount_accessor$/],
     [{ ...x, mount_accessor: 'nope' }, /^invalid mount accessor "nope"$/],
-    [{ ...x, mount_accessor: 'up_3' }, /^mount accessor "up_3" is a local mount$/],
     [{ ...x, canonical_id: 'nope' }, /^invalid group ID given in 'canonical_id'$/],
     [{ ...x, canonical_id: internal }, /^alias can't be set on an internal group$/],
     [{ ...x, id: 'nope' }, /^invalid group alias ID$/],

@@ -5,8 +5,7 @@ import {
   identityGroupAliasId,
   identityGroupAliasIds,
 } from '@holdfast/api/endpoints/identity';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import type { Env } from '../../base/env.ts';
+import type { ReadTx } from '../../barrier/store.ts';
 import { namespaceId } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import {
@@ -22,22 +21,17 @@ import {
 import { GROUP_ALIASES } from '../../identity/keys.ts';
 import { type Context, route, withSubject } from '../../logical/context.ts';
 import { NO_CONTENT, type Response } from '../../logical/request.ts';
-import type { Subject } from '../../logical/subject.ts';
+import { SHARED_SUBJECT, type Subject, unknownMount } from '../../logical/subject.ts';
 import { mountByAccessor } from '../../mounts/table.ts';
 import { subjectOfAliases } from './alias-mounts.ts';
 import { listed } from './listed.ts';
 import { groupAliasInfo, mountsOf, shownGroupAlias } from './shown.ts';
 
-type Given = {
-  readonly name: string | undefined;
-  readonly mount_accessor: string | undefined;
-  readonly canonical_id: string | undefined;
-};
+type Call = Context<typeof identityGroupAlias>;
 
 export const groupAliasRoute = withSubject(
   route(identityGroupAlias, {
-    update: ({ tx, env, fields }) =>
-      fields.id ? changeById(tx, env, fields.id, fields) : save(tx, env, undefined, fields),
+    update: (call) => (call.fields.id ? changeById(call, call.fields.id) : save(call, undefined)),
   }),
   subject,
 );
@@ -58,10 +52,15 @@ export const groupAliasIdRoute = withSubject(
       if (group?.alias === undefined) return {};
       const shown = shownGroupAlias(await mountsOf(tx, [group.alias]), group.alias, group.id);
       return {
-        data: { ...shown, custom_metadata: null, local: false, namespace_id: namespaceId(tx.namespace) },
+        data: {
+          ...shown,
+          custom_metadata: null,
+          local: group.alias.local === true,
+          namespace_id: namespaceId(tx.namespace),
+        },
       };
     },
-    update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
+    update: (call) => changeById(call, call.fields.id),
     delete: async ({ tx, fields }) => {
       const group = await groupByAliasId(tx, fields.id);
       if (group !== undefined) await saveGroup(tx, withoutAlias(group), group);
@@ -71,10 +70,33 @@ export const groupAliasIdRoute = withSubject(
   subject,
 );
 
-async function subject({ tx, fields }: Context<typeof identityGroupAlias>): Promise<Subject> {
-  const { id, mount_accessor: mountAccessor } = fields;
-  const group = id ? await groupByAliasId(tx, id) : undefined;
-  return subjectOfAliases(tx, [group?.alias, mountAccessor ? { mountAccessor } : undefined]);
+/** An alias is part of its group, and always replicated. Only a performance secondary knows its local mounts, so it checks the mount. */
+async function subject(call: Call): Promise<Subject> {
+  const { tx, request, fields } = call;
+  const known = fields.id ? (await groupByAliasId(tx, fields.id))?.alias : undefined;
+  const given = fields.mount_accessor;
+  if (request.forwarded !== undefined) {
+    const accessors = [known?.mountAccessor, given];
+    return subjectOfAliases(
+      tx,
+      accessors.map((one) => (one ? { mountAccessor: one } : undefined)),
+    );
+  }
+  if (given && given !== known?.mountAccessor) await isLocalMount(call, given, known);
+  return SHARED_SUBJECT;
+}
+
+/** Refusal 400 for what is no auth mount of any cluster. */
+async function isLocalMount(
+  { tx, request }: Call,
+  accessor: string,
+  known: GroupAlias | undefined,
+): Promise<boolean> {
+  const mount = await mountByAccessor(tx, accessor);
+  if (mount?.table === 'auth') return mount.local;
+  const wasChecked = accessor === known?.mountAccessor ? known.local : request.forwarded !== undefined;
+  if (mount === undefined && wasChecked) return true;
+  throw await unknownMount(tx, `invalid mount accessor "${accessor}"`);
 }
 
 function withoutAlias(group: Group): Group {
@@ -82,27 +104,31 @@ function withoutAlias(group: Group): Group {
   return rest;
 }
 
-async function changeById(tx: Tx, env: Env, id: string, given: Given): Promise<Response> {
-  const owner = await groupByAliasId(tx, id);
+async function changeById(call: Call, id: string): Promise<Response> {
+  const owner = await groupByAliasId(call.tx, id);
   if (owner === undefined) throw badRequest('invalid group alias ID');
-  return save(tx, env, owner, given);
+  return save(call, owner);
 }
 
 /** Makes an alias, or changes and moves the one of `owner`. A group that gets another alias loses its own. */
-async function save(tx: Tx, env: Env, owner: Group | undefined, given: Given): Promise<Response> {
-  const { name, mount_accessor: mountAccessor, canonical_id: canonicalId } = given;
+async function save(call: Call, owner: Group | undefined): Promise<Response> {
+  const { tx, env, fields, useFeature } = call;
+  const { name, mount_accessor: mountAccessor, canonical_id: canonicalId } = fields;
   if (!name) throw badRequest('missing alias name');
   if (!mountAccessor) throw badRequest('missing mount_accessor');
   const known = owner?.alias;
   const stays = !canonicalId || canonicalId === owner?.id;
   if (stays && known?.name === name && known.mountAccessor === mountAccessor) return NO_CONTENT;
   const asked = canonicalId ? await externalGroup(tx, canonicalId) : undefined;
+  const local = (await isLocalMount(call, mountAccessor, known)) || undefined;
   await checkFactors(tx, mountAccessor, name, known);
+  // An older version would log users in without the group, whose policies may deny, or which may require MFA.
+  if (local) await useFeature('group-aliases-local');
   const now = env.clock.now();
   const alias: GroupAlias =
     known === undefined
-      ? newGroupAlias(env, mountAccessor, name)
-      : { ...known, name, mountAccessor, lastUpdateTime: now };
+      ? { ...newGroupAlias(env, mountAccessor, name), local }
+      : { ...known, name, mountAccessor, local, lastUpdateTime: now };
   if (owner !== undefined && !stays) await saveGroup(tx, withoutAlias(owner), owner);
   const before = asked ?? owner;
   const group: Group = before ?? { ...newGroup(env), type: 'external' };
@@ -135,9 +161,6 @@ async function checkFactors(
   name: string,
   known: GroupAlias | undefined,
 ): Promise<void> {
-  const mount = await mountByAccessor(tx, mountAccessor);
-  if (mount?.table !== 'auth') throw badRequest(`invalid mount accessor "${mountAccessor}"`);
-  if (mount.local) throw badRequest(`mount accessor "${mountAccessor}" is a local mount`);
   const taken = (await groupByFactors(tx, mountAccessor, name))?.alias;
   if (taken !== undefined && taken.id !== known?.id) {
     throw badRequest('combination of mount and group alias name is already in use');

@@ -166,7 +166,7 @@ export function groupAliasInfo(mounts: Mounts, alias: GroupAlias, canonicalId: s
   return {
     canonical_id: canonicalId,
     custom_metadata: null,
-    local: false,
+    local: alias.local === true,
     metadata: null,
     mount_accessor: alias.mountAccessor,
     ...mountOf(mounts, alias.mountAccessor),

@@ -2,6 +2,7 @@
  * A performance primary's side of forwarding. A call becomes a request, which passes the gate, the write guard and the audit
  * devices like any other. Its rows of the matrix create no token, lease or wrapping, and count no failed login.
  */
+
 import { isObject } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
 import { text } from '../../base/bytes.ts';
@@ -9,6 +10,7 @@ import { readJsonExact } from '../../base/json.ts';
 import { inTurns, paceOf } from '../../base/pace.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import type { IdentityChange } from '../../identity/change.ts';
+import { namesLocalAliases } from '../../identity/group.ts';
 import { applyIdentityChange } from '../../identity/login.ts';
 import type { Forwarded } from '../../logical/forwarded.ts';
 import { loginOf } from '../../logical/grant.ts';
@@ -84,9 +86,10 @@ export async function writeIdentity(pass: Pass): Promise<void> {
   if (change === undefined) return;
   if (change.kind === 'login' || change.kind === 'groups') {
     const mount = await mountByAccessor(tx, change.mountAccessor);
-    // A login at a secondary's local mount may leave external groups that have no alias, and joins none.
-    const onlyLeaves = mount === undefined && change.kind === 'groups' && change.groupAliases.length === 0;
-    if (!onlyLeaves && (mount?.table !== 'auth' || !isReplicatedIn(forwarded.mounts, mount)))
+    // A mount that the primary lacks is a local one of the secondary.
+    const isOfSecondary =
+      mount === undefined && change.kind === 'groups' && (await namesLocalAliases(tx, change));
+    if (!isOfSecondary && (mount?.table !== 'auth' || !isReplicatedIn(forwarded.mounts, mount)))
       throw badRequest(TEXT.notReplicated);
   }
   pass.identityChanged = await applyIdentityChange(tx, core.env, change);

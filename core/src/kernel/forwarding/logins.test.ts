@@ -53,7 +53,7 @@ const mayWrite = async (token: string, path: string) =>
 await a.write('sys/mounts/kv', { type: 'kv' });
 await a.write('auth/token/roles/old', { allowed_entity_aliases: '*' });
 const shared = await enableJwt(a, 'jwt', false);
-await enableJwt(a, 'home', true);
+const home = await enableJwt(a, 'home', true);
 const early = await logIn(a, 'home', 'early');
 await write(a, `${PERFORMANCE}/primary/enable`);
 await regions.join(a, b);
@@ -143,6 +143,53 @@ test('operators manage local aliases on the secondary', async () => {
     assert.equal((await b.send('delete', `identity/entity-alias/id/${id}`)).status, 204);
     assert.deepEqual(await aliasesOf(b, entity), []);
   });
+});
+
+test('logins at a local mount join and leave external groups, also concurrent first ones', async (t) => {
+  await write(b, 'sys/policies/acl/staff', { policy: rule('kv/staff') });
+  const calls = t.mock.method(b.vault.core.replication.performance, 'call');
+  for (const [site, other, path, mount_accessor] of [
+    [b, a, 'nearby', nearby],
+    [a, b, 'home', home],
+  ] as const) {
+    const group = (await write(b, 'identity/group', { type: 'external', policies: 'staff' })).text('data.id');
+    const alias = { name: 'staff', mount_accessor, canonical_id: group };
+    assert.match(
+      (await send(other, 'update', 'identity/group-alias', alias)).text('errors'),
+      /invalid mount accessor/,
+    );
+    const at = `identity/group-alias/id/${(await write(site, 'identity/group-alias', alias)).text('data.id')}`;
+    assert.equal((await site.read(at)).at('data.local'), true);
+    assert.ok(site.vault.core.barrier.ledger.features().includes('group-aliases-local'));
+    const groups = ['staff', 'private-club'];
+    const jwt = await key.sign(claimsAt(env.clock.now(), { sub: 'private-name', groups }));
+    const logins = await regions.settle(
+      Promise.all([1, 2, 3, 4].map(() => site.write(`auth/${path}/login`, { jwt }, ''))),
+    );
+    const members = (await a.read(`identity/group/id/${group}`)).at('data.member_entity_ids');
+    for (const login of logins)
+      assert.deepEqual(
+        [login.at('auth.identity_policies'), [login.at('auth.entity_id')]],
+        [['staff'], members],
+      );
+    const token = logins[0]?.text('auth.client_token');
+    const status = async () => (await send(site, 'update', 'kv/staff', { value: 1 }, token)).status;
+    await cutOff(() => write(site, `auth/${path}/login`, { jwt }, ''));
+    await write(site, 'auth/token/renew-self', {}, token);
+    assert.equal(await status(), 204);
+    await logIn(site, path, 'private-name');
+    assert.equal(await status(), 403);
+    await write(site, at, { ...alias, name: 'crew' });
+    await logIn(site, path, 'private-name', { groups: ['crew'] });
+    assert.equal(await status(), 204);
+    await send(site, 'delete', at);
+    await logIn(site, path, 'private-name', { groups: ['crew'] });
+    assert.equal(await status(), 403);
+  }
+  const sent = JSON.stringify(
+    calls.mock.calls.filter(({ arguments: [name] }) => name === 'identity').map((one) => one.arguments),
+  );
+  assert.deepEqual([sent.includes('staff'), sent.includes('private-')], [true, false]);
 });
 
 test('a first login compares its password once', async (t) => {

@@ -111,7 +111,7 @@ export async function groupPutBack(
   const changes =
     wanted.size === 0 ? [] : await lostChanges(core, kept, { wants: ({ key }) => wanted.has(key) });
   const members = new Map([...changes].map(({ key, value }) => [key, value]));
-  return { ...GROUP_PUT_BACK, plan: (at, rows) => planGroup(at, rows, members) };
+  return { ...GROUP_PUT_BACK, plan: (at, rows) => planGroup(core, at, rows, members) };
 }
 
 /** The name that a first login gives to an entity tells nobody who it is. */
@@ -268,6 +268,7 @@ async function absorb(
 }
 
 async function planGroup(
+  { replication }: Core,
   { tx, env, untouched }: Mending,
   rows: LostRows,
   members: LostRows,
@@ -281,7 +282,10 @@ async function planGroup(
     action: lost === undefined ? 'delete' : 'write',
     state: contentOf(here) === contentOf(lost) ? 'same' : untouched ? 'ready' : 'conflict',
     name: (lost ?? here)?.name,
-    apply: () => (lost ? saveGroup(tx, lost, here, pace) : here && deleteGroup(tx, here, pace)),
+    async apply() {
+      if (lost?.alias?.local) await replication.versionGate.use(tx, 'group-aliases-local');
+      await (lost ? saveGroup(tx, lost, here, pace) : here && deleteGroup(tx, here, pace));
+    },
   };
   const rival = lost && madeSince(await groupByName(tx, lost.name), lost);
   return rival === undefined ? plan : barred(plan, `the group ${rival.id}`);
