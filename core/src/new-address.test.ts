@@ -9,6 +9,7 @@ import type { Json } from './logical/request.ts';
 
 const KEYS = { access_key: 'AKIA', secret_key: 'first' };
 const NEW = 'https://new.test';
+const CA = '-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----';
 const sql = (kind: string, connection_url: string) => ({
   plugin_name: `${kind}-database-plugin`,
   connection_url,
@@ -53,6 +54,28 @@ const CASES: readonly (readonly [mount: string, path: string, first: Json, chang
   moved('postgresql', 'host=old.test', 'host=old.test password=first host=new.test'),
   moved('postgresql', 'postgres://old.test/db', 'host=new.test application_name=x@tcp(old.test)/'),
   moved('postgresql', 'postgres://new.test/db?sslmode=verify-full', 'postgres://new.test/db?sslmode=require'),
+  moved(
+    'postgresql',
+    'postgres://new.test/db?sslmode=verify-full',
+    'postgres://new.test/db?sslmode=verify-ca',
+  ),
+  ...['tls_ca', 'tls_server_name'].map((name) => {
+    const [mount, path, first, same, secret] = moved('mysql', 'u@tcp(new.test)/', 'u@tcp(new.test)/');
+    return [
+      mount,
+      path,
+      { ...first, [name]: '' },
+      { ...same, [name]: name === 'tls_ca' ? CA : 'other' },
+      secret,
+    ] as const;
+  }),
+  [
+    'ldap',
+    'config',
+    { ...CONFIG, url: 'ldaps://new.test', certificate: '' },
+    { certificate: CA },
+    { bindpass: 'second' },
+  ],
   moved('mysql', 'u:first@tcp(old.test)/', 'u:first@tcp(new.test)/'),
 ];
 
@@ -98,5 +121,8 @@ test('a backup names the endpoint that its stored key follows', () => {
   const before = { ...DEFAULTS, storage_type: 'aws-s3', aws_secret_access_key: 'first' };
   const after = { ...before, aws_s3_endpoint: NEW };
   assert.match(String(endpointWarnings(before, {}, after)), /aws_secret_access_key.*new\.test/);
+  const trusting = (aws_s3_ca_certificate: string) => ({ ...after, aws_s3_ca_certificate });
+  assert.match(String(endpointWarnings(after, {}, trusting(CA))), /new\.test with another CA/);
+  assert.deepEqual(endpointWarnings(trusting(CA), {}, trusting(`${CA}\n`)), []);
   assert.deepEqual(endpointWarnings(before, { aws_secret_access_key: 'first' }, after), []);
 });

@@ -157,8 +157,13 @@ export function warningsOf({
 
 /** For a write that changes the endpoint and keeps the access key or the session token. */
 export function endpointWarnings(before: Settings, given: GivenSettings, after: Settings): readonly string[] {
-  const destinationsOf = ({ storage_type, aws_s3_endpoint, aws_s3_disable_tls }: Settings) =>
-    httpDestinations(storage_type === 'aws-s3' ? [aws_s3_endpoint] : []).map((one) =>
+  const destinationsOf = ({
+    storage_type,
+    aws_s3_endpoint,
+    aws_s3_disable_tls,
+    aws_s3_ca_certificate,
+  }: Settings) =>
+    httpDestinations(storage_type === 'aws-s3' ? [aws_s3_endpoint] : [], aws_s3_ca_certificate).map((one) =>
       aws_s3_disable_tls ? { ...one, isVerified: false } : one,
     );
   const secrets = (['aws_secret_access_key', 'aws_session_token'] as const).map(

@@ -46,6 +46,7 @@ function destinationsOf({ settings, rotationUrl = '' }: Connection): readonly De
     (address) => ({
       address,
       isVerified: (settings.starttls || address.startsWith('ldaps:')) && !settings.insecure_tls,
+      trust: [settings.certificate],
     }),
   );
 }

@@ -13,6 +13,8 @@ export type Destination = {
   readonly shown?: string;
   /** TLS with a verified certificate. */
   readonly isVerified: boolean;
+  /** The settings that decide which certificates pass: CAs and the server name. */
+  readonly trust?: readonly (string | undefined)[];
 };
 
 export type AddressChange = {
@@ -22,24 +24,30 @@ export type AddressChange = {
   readonly after: readonly Destination[];
 };
 
-/** A known address counts as new when its certificate is no longer verified. */
+/** A known address counts as new when its certificate is no longer verified, or against other CAs or another name. */
 export function newAddressWarnings({ secrets, before, after }: AddressChange): readonly string[] {
   const kept = secrets.filter(Boolean).join(' and ');
-  const added = after.flatMap(({ address, shown = address, isVerified }) => {
+  const added = after.flatMap((destination) => {
+    const { address, shown = address, isVerified } = destination;
     const known = before.filter((old) => old.address === address);
     if (known.length === 0) return [shown];
-    return isVerified || known.some((old) => !old.isVerified) ? [] : [`${shown} without verified TLS`];
+    if (known.some((old) => !old.isVerified)) return [];
+    if (!isVerified) return [`${shown} without verified TLS`];
+    return known.some((old) => trustOf(old) === trustOf(destination))
+      ? []
+      : [`${shown} with another CA or server name`];
   });
   if (kept === '' || added.length === 0) return [];
   return [`This write makes the server use ${kept} at a new address: ${[...new Set(added)].join(', ')}.`];
 }
 
 /** Of HTTP endpoints, where https is the default. An empty one stands for the service's own, and is left out. */
-export function httpDestinations(urls: readonly string[]): readonly Destination[] {
+export function httpDestinations(urls: readonly string[], ca = ''): readonly Destination[] {
   return urls.filter(Boolean).map((url) => ({
     shown: shownUrl(url.trim()),
     address: url.trim().replace(/\/+$/, '').toLowerCase(),
     isVerified: !/^\s*http:/i.test(url),
+    trust: [ca],
   }));
 }
 
@@ -66,6 +74,10 @@ export async function tryAddress<T>(
     // Clients show only the errors of a failed request.
     throw new Refusal(error.status, [...error.errors, ...warnings]);
   });
+}
+
+function trustOf({ trust = [] }: Destination): string {
+  return trust.join().replace(/\s/g, '');
 }
 
 function logWarnings({ log }: Pick<Env, 'log'>, path: string, warnings: readonly string[]): void {

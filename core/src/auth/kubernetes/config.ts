@@ -71,8 +71,8 @@ async function store(call: Call, sendsPodToken: boolean): Promise<Response> {
   return warned([
     ...announceAddress(call, {
       secrets: [sendsPodToken && 'the service account token of its pod'],
-      before: httpDestinations(usesPodToken(before) ? [before.host] : []),
-      after: httpDestinations([config.host]),
+      before: httpDestinations(usesPodToken(before) ? [before.host] : [], before.caCert),
+      after: httpDestinations([config.host], config.caCert),
     }),
     ...(losesReviewer ? ['token_reviewer_jwt was removed: a write replaces the whole configuration.'] : []),
   ]);

@@ -7,6 +7,8 @@ import { serversOf, staticRolesOf } from './shared-users.ts';
 /** A URL and a DSN of MySQL, with nothing in them that could override their hosts. */
 const PLAIN_URL = /^\w+:\/\/(?:[^\s@/?]*@)?([\w.:,[\]-]+)(?:\/[\w.-]*)?(?:[?&](?!host|port)\w+=[\w.-]*)*$/i;
 const PLAIN_DSN = /^[^/]*@tcp\(([\w.:,[\]-]+)\)\/[^/]*$/;
+/** The mode `verify-ca` accepts every server name. */
+const TRUST_IN_URL = /sslrootcert=[^&]*|sslmode=verify-ca/g;
 
 export async function addressChange(
   view: ReadTx,
@@ -32,16 +34,21 @@ export function destinationsOf(connection: Connection): readonly Destination[] {
   const { details } = connection;
   const { connection_url: url = '', host, port } = details;
   const isVerified = verifiesTls(connection, url);
+  const trust = [
+    details.tls_ca || details.ca_cert,
+    details.tls_server_name,
+    ...(url.match(TRUST_IN_URL) ?? []),
+  ];
   const plain = dialectOf(connection).kind === 'mysql' ? PLAIN_DSN : PLAIN_URL;
   const hosts = url === '' ? `${host}:${port}` : plain.exec(url)?.[1];
   if (hosts !== undefined)
     return hosts
       .toLowerCase()
       .split(',')
-      .map((address) => ({ address, isVerified }));
+      .map((address) => ({ address, isVerified, trust }));
   const shown = redacted(url);
   const servers = serversOf({ ...connection, details: { connection_url: shown } });
-  return [{ address: url, shown: `${servers.join()} (${shown})`, isVerified }];
+  return [{ address: url, shown: `${servers.join()} (${shown})`, isVerified, trust }];
 }
 
 function verifiesTls(connection: Connection, url: string): boolean {
