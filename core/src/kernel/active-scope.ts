@@ -110,8 +110,8 @@ export async function revokeSecret(
     ? mount.namespace
     : lease.left && (await store.read((tx) => lastTenant(tx, mountUuidOf(lease))));
   const instance = mount ? mounts.of(mount) : mounts.at({ ...lease, namespace: movedTo ?? lease.namespace });
-  const asServer = movedTo && !lease.namespace && secrets.revokeAsServer?.(lease.internal);
-  if (asServer) return instance.reach(asServer, { asServer: true });
+  if (movedTo && !lease.namespace && secrets.revokeMoved)
+    return secrets.revokeMoved(lease.internal, (work, options) => instance.reach(work, options));
   await instance.reach((world) => secrets.revoke(lease.internal, world));
 }
 

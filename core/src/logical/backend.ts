@@ -8,7 +8,7 @@ import type { Context, Route } from './context.ts';
 import type { JobContext } from './instance.ts';
 import type { KeyMaterial } from './key-material.ts';
 import type { FindRevived, LostRule } from './lost-writes.ts';
-import type { World } from './reach.ts';
+import type { Reach, World } from './reach.ts';
 import type { Json } from './request.ts';
 
 /** TTLs from a renewal on. 0: the user or role sets none. Absent: as when the token was created. */
@@ -96,10 +96,10 @@ export type Backend = Plugin & {
      */
     readonly revoke: (internal: Json, world: World) => Promise<void>;
     /**
-     * For a secret that the server's own credentials created before its mount moved into a namespace: a revocation that takes
-     * its address from the lease, never from the mount. Undefined for other secrets.
+     * In place of `revoke` when the mount has moved from the root into a namespace, whose rights may not suffice. Work with
+     * `asServer` uses no address or statement that the tenant could have chosen.
      */
-    readonly revokeAsServer?: (internal: Json) => ((world: World) => Promise<void>) | undefined;
+    readonly revokeMoved?: (internal: Json, reach: Reach) => Promise<void>;
     /** Tells the external system that a secret will live until `expireTime`, ms since 1970. Throws when it may not. */
     readonly renew?: (internal: Json, expireTime: number, world: World) => Promise<void>;
     /** The serial number of the dynamic user of a lease, which the search after a failover may have given another one. */

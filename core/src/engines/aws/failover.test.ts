@@ -1,8 +1,10 @@
 /** What a cluster does about IAM users and access keys whose WAL entries never reached it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getJson, putJson } from '../../barrier/json-entry.ts';
 import { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../../testing/sites.ts';
+import { leaseKey } from '../../tokens/keys.ts';
 import { awsWorld, POLICY } from './testing/world.ts';
 
 const LEASE = { secondaries: 1, ttlMs: 4000 };
@@ -192,4 +194,30 @@ test("after a move into a namespace a secondary deletes its users as the server,
     aws.calls.filter(({ endpoint }) => endpoint !== ''),
     [],
   );
+});
+
+test("it deletes a user of version 0.2.0 as the server only at AWS's own endpoint", async () => {
+  const regions = new Regions();
+  const { aws, a, root, pass } = await awsWorld(regions);
+  aws.ambient = { region: () => undefined, keys: async () => root, forget: () => undefined };
+  await a.write('aws/config/root', { access_key: '' });
+  await a.write('sys/namespaces/team');
+  const b = await regions.add('b');
+  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  await regions.join(a, b);
+  const key = leaseKey((await regions.settle(b.read('aws/creds/reader'))).text('lease_id'));
+  await b.vault.core.store.transact(async (tx) => {
+    const lease = await getJson<{ internal: object }>(tx, key);
+    putJson(tx, key, {
+      ...lease,
+      internal: { ...lease?.internal, serverAccess: undefined, createTime: undefined },
+    });
+  });
+  await a.write('aws/config/root', { iam_endpoint: 'https://other.test' });
+  await a.write('sys/remount', { from: 'aws', to: 'team/aws' });
+  await pass(2);
+  assert.equal(aws.users.size, 3);
+  await a.write('team/aws/config/root', { iam_endpoint: '' });
+  await pass(12);
+  assert.deepEqual([...aws.users.keys()], ['engine', 'app']);
 });

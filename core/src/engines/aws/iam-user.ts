@@ -14,7 +14,7 @@ import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { AwsClient } from '../../logical/aws-client.ts';
 import type { Backend } from '../../logical/backend.ts';
 import type { Context } from '../../logical/context.ts';
-import { NothingMade, type World } from '../../logical/reach.ts';
+import { NothingMade, type Reach, type World } from '../../logical/reach.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import type { GrantedTtl } from '../../tokens/ttl.ts';
 import {
@@ -190,6 +190,18 @@ async function revokeUser(user: User, world: World, account?: Account): Promise<
   await world.write(async (view) => setUserState(view, user, undefined));
 }
 
+async function revokeMoved(user: User, reach: Reach): Promise<void> {
+  const asServer = (access: ServerAccess) =>
+    reach((world) => revokeUser(user, world, accountOfServer(access)), { asServer: true });
+  if (user.serverAccess !== undefined) return asServer(user.serverAccess);
+  await reach((world) => revokeUser(user, world)).catch(async (error: unknown) => {
+    // A lease of 0.2.0 names no endpoint. AWS's own is safe for a name that nobody else has.
+    if (user.createTime !== undefined || !user.isUnique) throw error;
+    if (serverAccessOf(await reach((world) => world.read(getAccount)))?.iamEndpoint !== '') throw error;
+    await asServer({ region: '', iamEndpoint: '' });
+  });
+}
+
 function isUser(internal: Json): internal is User {
   return 'serial' in internal;
 }
@@ -198,10 +210,8 @@ export const userLeases: NonNullable<Backend['secrets']> = {
   async revoke(user, world) {
     if (isUser(user)) await revokeUser(user, world).catch(refusedAs(failure));
   },
-  revokeAsServer(user) {
-    if (!isUser(user) || user.serverAccess === undefined) return undefined;
-    const account = accountOfServer(user.serverAccess);
-    return (world) => revokeUser(user, world, account).catch(refusedAs(failure));
+  async revokeMoved(user, reach) {
+    if (isUser(user)) await revokeMoved(user, reach).catch(refusedAs(failure));
   },
   serialOf: (user) => (isUser(user) ? user : undefined),
   async times(user, view) {

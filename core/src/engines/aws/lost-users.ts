@@ -14,7 +14,7 @@ import { sameJson } from '../../logical/lost-writes.ts';
 import type { World } from '../../logical/reach.ts';
 import type { MountEntry } from '../../mounts/mount.ts';
 import type { TtlLimits } from '../../tokens/ttl.ts';
-import { CONNECTION, getAccount } from './account.ts';
+import { CONNECTION, getAccount, serverAccessOf } from './account.ts';
 import { iamOf } from './clients.ts';
 import type { User } from './iam-user.ts';
 import { getLeaseTimes, lifeOf } from './lease-config.ts';
@@ -47,6 +47,7 @@ export async function searchLostUsers(world: World, mount: MountEntry): Promise<
     defaultTtlMs: mount.config.defaultLeaseTtlMs || stored.defaultTtlMs,
     maxTtlMs: mount.config.maxLeaseTtlMs || stored.maxTtlMs,
   };
+  const serverAccess = serverAccessOf(account);
   return searchLost(world, mount, {
     engine: 'aws',
     connection: CONNECTION,
@@ -59,7 +60,14 @@ export async function searchLostUsers(world: World, mount: MountEntry): Promise<
       return async ({ id, hash, found: { name } }) => {
         const role = await likeliestRole(env, { settings: account.settings, hash }, roles, name, pace);
         if (role === undefined) return undefined;
-        const user: User = { ...id, name, role, isUnique: true, createTime: madeBy };
+        const user: User = {
+          ...id,
+          name,
+          role,
+          isUnique: true,
+          createTime: madeBy,
+          ...(serverAccess && { serverAccess }),
+        };
         return { user, expireTime: lifeOf(times, limits, madeBy).expireTime };
       };
     },

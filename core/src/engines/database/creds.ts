@@ -21,7 +21,7 @@ import type { Session } from './dialects/dialect.ts';
 import { unpacked } from './dialects/statements.ts';
 import { keepConnection } from './kept.ts';
 import { getRole, passwordPolicyOf, type Role, templateOf } from './role.ts';
-import { unlessRefused } from './session.ts';
+import { targetDigest, unlessRefused } from './session.ts';
 import { dropUser, exists, expirationFor, forgetUser, type User } from './user.ts';
 
 type Call = Context<typeof databaseCreds>;
@@ -54,6 +54,7 @@ async function ask(call: Call) {
     role: role.name,
     revocation: role.revocation,
     maxTime: life.maxTime,
+    target: targetDigest(env, connection),
   };
   if (isUnique) setUserState(view, user, 'intended');
   await keepConnection(view, connection.name);

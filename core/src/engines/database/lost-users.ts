@@ -12,6 +12,7 @@ import { asRoot } from './account.ts';
 import { type Connection, dialectOf } from './connection.ts';
 import type { DatabaseUser } from './dialects/dialect.ts';
 import { getRole, ROLES, type Role, templateOf } from './role.ts';
+import { targetDigest } from './session.ts';
 import { endOfLost, type User } from './user.ts';
 
 type Search = {
@@ -71,7 +72,8 @@ async function identify(
   if (best === undefined) return undefined;
   const { name: role, revocation } = best.role;
   const maxTime = search.madeBy + search.limits.maxTtlMs;
-  const user: User = { ...id, name: found.name, isUnique: true, role, revocation, maxTime };
+  const target = targetDigest(search.world.env, search.connection);
+  const user: User = { ...id, name: found.name, isUnique: true, role, revocation, maxTime, target };
   return { user, expireTime: endOfLost(found, maxTime, best.life.expireTime) };
 }
 

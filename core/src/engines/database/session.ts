@@ -1,7 +1,9 @@
 /** A session with the database of a connection, under a given login. No password leaves it in an error. */
 
 import { failure } from '../../accounts/failure.ts';
+import { toBase64, utf8 } from '../../base/bytes.ts';
 import { DatabaseFailure, type DatabaseTarget, failedAs } from '../../base/databases.ts';
+import type { Env } from '../../base/env.ts';
 import { retried } from '../../base/outage.ts';
 import type { World } from '../../logical/reach.ts';
 import { type Connection, type Details, dialectOf } from './connection.ts';
@@ -81,6 +83,13 @@ export function refuseWith(what: string): (error: unknown) => never {
 export function unlessRefused(error: unknown): undefined {
   if (!failedAs(error, 'refused')) throw error;
   if (isPassing(error)) throw new DatabaseFailure('lost', error.message);
+}
+
+/** Equal while a connection leads to the same server, as the same user and with the same TLS settings. Leases store it. */
+export function targetDigest({ crypto }: Env, connection: Connection): string {
+  const login = { name: connection.details.username ?? '', password: '' };
+  const { kind, url, username, tls } = targetOf(connection, login, {});
+  return toBase64(crypto.sha256(utf8(JSON.stringify([kind, url, username, tls]))));
 }
 
 function without(message: string, secret: string): string {

@@ -7,13 +7,13 @@ import type { ReadTx } from '../../barrier/store.ts';
 import { failedAs } from '../../base/databases.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend } from '../../logical/backend.ts';
-import { type World, writesMount } from '../../logical/reach.ts';
+import { type Reach, type World, writesMount } from '../../logical/reach.ts';
 import { asRoot } from './account.ts';
-import { dialectOf, needConnection, purgeRetired } from './connection.ts';
+import { type Connection, dialectOf, needConnection, purgeRetired } from './connection.ts';
 import type { DatabaseUser, Dialect, OwnUser, Session } from './dialects/dialect.ts';
 import { getConnectionOfUsers } from './kept.ts';
 import { getRole, type Role } from './role.ts';
-import { refuseWith, unlessRefused } from './session.ts';
+import { refuseWith, targetDigest, unlessRefused } from './session.ts';
 
 export type User = UserId &
   OwnUser & {
@@ -22,6 +22,8 @@ export type User = UserId &
     readonly revocation: readonly string[];
     /** No renewal goes beyond it, ms since 1970. */
     readonly maxTime: number;
+    /** The `targetDigest` of its connection when it was created. Absent in the leases of version 0.2.0. */
+    readonly target?: string;
     /** Only in the lease that is stored ahead: the end that the client is about to be told. */
     readonly intendedEnd?: number;
   };
@@ -96,8 +98,30 @@ async function revoke(user: User, world: World): Promise<void> {
   if (connection === undefined) return state === undefined ? undefined : forgetUser(world, user);
   // A name that others may have is dropped only while the engine knows it as its own.
   if (state === undefined && !user.isUnique) return;
-  const dialect = dialectOf(connection);
   const { revocation } = role?.connection === user.connection ? role : user;
+  await revokeAt(world, connection, revocation, user);
+}
+
+/** The connection may need a socket or a TLS file of the server. It gets them while it is unchanged, for the statements of the lease. */
+function revokeMoved(user: User, reach: Reach): Promise<void> {
+  return reach((world) => revoke(user, world)).catch((error: unknown) => {
+    if (!failedAs(error, 'unreached')) throw error;
+    const unconfined = async (world: World) => {
+      const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
+      if (connection === undefined || targetDigest(world.env, connection) !== user.target) throw error;
+      await revokeAt(world, connection, user.revocation, user);
+    };
+    return reach(unconfined, { asServer: true });
+  });
+}
+
+async function revokeAt(
+  world: World,
+  connection: Connection,
+  revocation: readonly string[],
+  user: User,
+): Promise<void> {
+  const dialect = dialectOf(connection);
   const isLeft = await asRoot(world, connection, async (session) => {
     await dropUser(session, dialect, revocation, user);
     return revocation.length > 0 && user.isUnique && exists(session, dialect, user);
@@ -152,6 +176,7 @@ async function promisedUntil(user: User, expireTime: number, world: World): Prom
 /** The `internal` of each lease of this engine is a User. */
 export const userLeases: NonNullable<Backend['secrets']> = {
   revoke: (user, world) => revoke(user as User, world),
+  revokeMoved: (user, reach) => revokeMoved(user as User, reach),
   renew: (user, expireTime, world) => renew(user as User, expireTime, world),
   serialOf: (user) => user as User,
   times: (user, view) => roleToRenew(view, user as User),
