@@ -1,14 +1,17 @@
 /**
- * A local auth mount of the performance secondary, in a namespace of its own. Its users keep their entities, their MFA, their
- * quota, and the rights that a group of a sibling gives them in the mode `any`.
+ * Local auth mounts of the performance secondary, in a namespace of their own. Their users keep their entities, their MFA, their
+ * quota, their external groups, and the rights that a group of a sibling gives them in the mode `any`.
  */
 import assert from 'node:assert/strict';
+import { generateKeyPairSync, sign } from 'node:crypto';
 import type { Answer } from '../../tools/cluster/api.ts';
 import type { Deployment } from './deployment.ts';
-import type { Server } from './server.ts';
+import { eventually, type Server } from './server.ts';
 
 const MOUNT = 'branch/auth/approle';
 const USERS = ['guest', 'guarded', 'limited'];
+const JWT = 'branch/auth/jwt';
+const ISSUER = generateKeyPairSync('ed25519');
 
 /** Needs every cluster connected, for the version gate. */
 export async function setUpRegionalLogin(deployment: Deployment): Promise<void> {
@@ -43,6 +46,7 @@ export async function setUpRegionalLogin(deployment: Deployment): Promise<void> 
   await post('sys/config/group-policy-application', { group_policy_application_mode: 'any' });
   await post('library/sys/policies/acl/guest', { policy: 'path "sys/mounts" { capabilities = ["read"] }' });
   await post('library/identity/group', { member_entity_ids: guest, policies: 'guest' });
+  await setUpExternalGroup(server);
 }
 
 export async function checkRegionalLogin(deployment: Deployment): Promise<void> {
@@ -52,6 +56,44 @@ export async function checkRegionalLogin(deployment: Deployment): Promise<void> 
   assert.ok((await logIn(server, 'guarded')).json.auth?.mfa_requirement, 'a local login needs no MFA');
   const token = (await logIn(server, 'guest')).json.auth.client_token;
   await server.must('GET', 'library/sys/mounts', undefined, { token });
+  assert.deepEqual(await groupPolicies(server, 'member', ['staff']), ['staff'], 'the group alias is lost');
+  assert.deepEqual(await groupPolicies(server, 'leaver', []), [], 'a former member is back in the group');
+}
+
+async function setUpExternalGroup(server: Server): Promise<void> {
+  const post = (path: string, body: object) => server.must('POST', path, body);
+  await post('branch/sys/auth/jwt', { type: 'jwt', local: true });
+  const pem = ISSUER.publicKey.export({ type: 'spki', format: 'pem' });
+  await post(`${JWT}/config`, { jwt_validation_pubkeys: pem, jwt_supported_algs: 'EdDSA' });
+  await post(`${JWT}/role/app`, {
+    role_type: 'jwt',
+    user_claim: 'sub',
+    bound_audiences: 'app',
+    groups_claim: 'groups',
+  });
+  const { accessor } = (await server.must('GET', 'branch/sys/auth/jwt')).data;
+  const { id } = (await post('branch/identity/group', { type: 'external', policies: 'staff' })).data;
+  await post('branch/identity/group-alias', { name: 'staff', mount_accessor: accessor, canonical_id: id });
+  // On a busy machine the alias may arrive after the response.
+  await eventually(() => server.must('LIST', 'branch/identity/group-alias/id'));
+  const logins = ['member', 'member', 'leaver'].map((user) => groupPolicies(server, user, ['staff']));
+  for (const policies of await Promise.all(logins)) assert.deepEqual(policies, ['staff']);
+  assert.deepEqual(await groupPolicies(server, 'leaver', []), []);
+}
+
+/** Of a login with a JWT. */
+async function groupPolicies(
+  server: Server,
+  sub: string,
+  groups: readonly string[],
+): Promise<readonly string[]> {
+  const iat = Math.floor(Date.now() / 1000);
+  const signed = [{ alg: 'EdDSA' }, { sub, groups, aud: 'app', iat, exp: iat + 600 }]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  const jwt = `${signed}.${sign(null, Buffer.from(signed), ISSUER.privateKey).toString('base64url')}`;
+  const { auth } = await server.must('POST', `${JWT}/login`, { role: 'app', jwt }, { token: '' });
+  return auth.identity_policies ?? [];
 }
 
 async function secondaryOf({ shape, performance }: Deployment): Promise<Server | undefined> {

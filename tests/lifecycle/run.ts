@@ -7,6 +7,7 @@ import { messageOf } from '@holdfast/api/values';
 import { ROOT } from '../../tools/layers.ts';
 import { Random } from '../chaos/random.ts';
 import { World } from '../chaos/world.ts';
+import { checkChroot } from './chroot.ts';
 import type { Deployment } from './deployment.ts';
 import { finalCheck, remainingSteps } from './final-check.ts';
 import { runUnderLoad } from './load.ts';
@@ -102,6 +103,7 @@ async function checkAndWork(deployment: Deployment, random: Random): Promise<voi
   await deployment.verifyPerformance(due);
   await checkRetained(deployment);
   await checkRegionalLogin(deployment);
+  await checkChroot(deployment);
 }
 
 function unexplained(deployment: Deployment, explains: readonly RegExp[]): readonly string[] {

@@ -30,13 +30,16 @@ export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
 export class Server extends Site {
   /** Whether it runs a release. The faults of a release cannot be fixed, so its errors do not count. */
   isReleased = false;
+  /** Of its listener with `chroot_namespace`. */
+  readonly chrootAddress: string | undefined;
   readonly #agent: Agent;
   readonly #config: string;
   readonly #errors: string[] = [];
   #logBytes = 0;
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, chrootAddress?: string) {
     super(node);
+    this.chrootAddress = chrootAddress;
     this.#agent = new Agent({ ca: readFileSync(node.tls.caFile), keepAlive: true });
     this.#config = readFileSync(node.configFile, 'utf8');
   }

@@ -10,6 +10,7 @@ import { needEtcd } from '../../tools/need.ts';
 import { follow, joinPerformanceSet, staticSeal } from '../acceptance/site.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import type { World } from '../chaos/world.ts';
+import { addChrootListener, setUpChroot } from './chroot.ts';
 import { Clients } from './clients.ts';
 import { Cluster } from './cluster.ts';
 import { Deployment } from './deployment.ts';
@@ -64,7 +65,10 @@ export async function prepare(
       async create(id) {
         const node = await ClusterNode.create({ ...options, name: id, folder: join(folder, id) });
         world.after(() => node.retire());
-        return new Server(node);
+        return new Server(
+          node,
+          shape.namespaces && !shape.release ? await addChrootListener(node) : undefined,
+        );
       },
     });
   };
@@ -97,6 +101,7 @@ export async function setUp(deployment: Deployment): Promise<void> {
   if (joinsAfter === 'init') await onAll(grow);
   await clients.populate(await primary.active());
   if (joinsAfter === 'data') await onAll(grow);
+  await setUpChroot(deployment);
   await replicate(deployment);
   await setUpRegionalLogin(deployment);
   if (joinsAfter === 'replication') await onAll(grow);
