@@ -28,7 +28,7 @@ export type GroupAlias = {
   readonly mountAccessor: string;
   readonly name: string;
   /** Of a local mount, which may be that of another cluster. Storing it needs the feature `group-aliases-local`. */
-  readonly local?: true | undefined;
+  readonly local?: boolean | undefined;
   /** ms since 1970. */
   readonly creationTime: number;
   readonly lastUpdateTime: number;

@@ -4,7 +4,7 @@ import { sysImportGroup } from '@holdfast/api/endpoints/sys-import';
 import type { Tx } from '../../barrier/store.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { subjectOfAliases } from '../../engines/identity/alias-mounts.ts';
+import { subjectOfAliases, withLocalFlags } from '../../engines/identity/alias-mounts.ts';
 import { getEntity } from '../../identity/entity.ts';
 import { resolveMembers } from '../../identity/foreign-members.ts';
 import {
@@ -24,7 +24,7 @@ const MOVED_MAX = 1000;
 
 export const groupRoute = withSubject(
   systemRoute(sysImportGroup, {
-    async update({ tx, env, fields, caller }) {
+    async update({ tx, env, fields, caller, useFeature }) {
       const identity = identityOf(fields);
       const type = fields.type === 'external' ? 'external' : 'internal';
       const before = await getGroup(tx, identity.id);
@@ -40,6 +40,10 @@ export const groupRoute = withSubject(
       );
       const moved = new Set(differing.slice(0, MOVED_MAX));
       const members = [...new Set([...wanted, ...present])].filter((id) => present.has(id) !== moved.has(id));
+      const aliases =
+        type === 'external' && fields.alias?.['id'] !== undefined ? [aliasOf(fields.alias)] : [];
+      const [alias] = await withLocalFlags(tx, aliases);
+      if (alias?.local) await useFeature('group-aliases-local');
       const group: Group = {
         ...identity,
         type,
@@ -48,7 +52,7 @@ export const groupRoute = withSubject(
         ...resolved,
         memberEntityIds: type === 'internal' ? members : [],
         modifyIndex: 0,
-        ...(type === 'external' && fields.alias?.['id'] !== undefined && { alias: aliasOf(fields.alias) }),
+        ...(alias && { alias }),
       };
       await saveGroup(tx, group, before, paceOf(env));
       if (type === 'external') await moveExternal(tx, group.id, moved, present, paceOf(env));
