@@ -30,8 +30,8 @@ export type StoreStatus = {
   readonly swapped?: number | undefined;
   /** It has compacted its files since this commit. */
   readonly compacted: number;
-  /** What no Merkle root covers: 'intact' if `own/` and the retained WAL have passed a scrub, 'damaged' if `own/` has not. */
-  readonly unindexed?: 'intact' | 'damaged' | undefined;
+  /** What no Merkle root covers: whether `own/` has passed its last check, and 'intact' if the retained WAL has too. */
+  readonly unindexed?: 'own-damaged' | 'own-intact' | 'intact' | undefined;
   /** The ID of its request for a scrub of every store, and whether it was intact at the last such requests. */
   readonly checkWanted?: string | undefined;
   readonly checks?: Readonly<Record<string, boolean>> | undefined;

@@ -11,23 +11,29 @@ import type { Generation } from '../index-store.ts';
 import { Journal } from '../journal.ts';
 import type { IndexPages } from '../pages/index-pages.ts';
 import { isIntact } from '../sum-check.ts';
-import type { PendingSwap } from './commit.ts';
+import type { LogPosition, PendingSwap } from './commit.ts';
+import type { CommitLog } from './commit-log.ts';
 import type { Follower } from './follower.ts';
 import { type LocalStore, readApplied } from './local-store.ts';
-import type { Peers } from './peers.ts';
-import { isSource } from './retention.ts';
+import { isBalanced, OwnCheck } from './own-sum.ts';
+import type { Peer, Peers } from './peers.ts';
+import { isSource, isWholeSource } from './retention.ts';
+import type { Scrub } from './scrub.ts';
 
 export type CopierDeps = {
   readonly env: Env;
   readonly local: LocalStore;
   readonly follower: Follower;
+  readonly log: CommitLog;
   readonly peers: Peers;
+  readonly scrub: Scrub;
   /** A source has sent damaged data, and does not know it. */
   foundDamage(): void;
   ledger(): EngineLedger<IndexPages>;
 };
 
 const PROGRESS_LOG_MS = 5000;
+const OUTDATED = 'it is older than the data of this node, and the Raft log does not continue it';
 
 export class Copier {
   readonly #deps: CopierDeps;
@@ -60,12 +66,9 @@ export class Copier {
   /** The complete member that has failed least, and then the one that is furthest. */
   source(): string | undefined {
     const failures = (id: string) => this.#failures.get(id) ?? 0;
-    return this.#deps.peers
-      .list()
-      .filter(isSource)
-      .sort(
-        (a, b) => failures(a.id) - failures(b.id) || (b.status?.applied ?? 0) - (a.status?.applied ?? 0),
-      )[0]?.id;
+    return this.#sources().toSorted(
+      (a, b) => failures(a.id) - failures(b.id) || (b.status?.applied ?? 0) - (a.status?.applied ?? 0),
+    )[0]?.id;
   }
 
   /** The store stays as it is until the copy is verified. */
@@ -77,8 +80,12 @@ export class Copier {
       await this.#verify(source, copy, signal);
       const { journal } = local;
       const applied = await readApplied(journal, content);
+      // A source reports itself as complete until it meets the trim or the swap. This store may be the last that is past them.
+      if (await orAborted(this.#isTrimmedAway(applied.position), signal)) throw new Fault(OUTDATED);
       await journal.exclusive(async () => {
         if (!journal.reads) throw new Fault('this node has become active');
+        if (follower.isAnchored && applied.position.sequence < (local.position.swapped ?? 0))
+          throw new Fault(OUTDATED);
         await ledger().replace(copy, () => local.switchTo(content, applied));
         follower.reset();
       });
@@ -108,6 +115,22 @@ export class Copier {
     use: (copy: Generation<IndexPages>) => Promise<void>,
   ): Promise<void> {
     return this.#withCopy(source, undefined, signal, use);
+  }
+
+  /** A store that follows the log does not give up intact entries below `own/` for damaged ones. */
+  #sources(): readonly Peer[] {
+    const { peers, follower, scrub } = this.#deps;
+    const whole = peers.list().filter(isWholeSource);
+    const takesAny = whole.length === 0 && (follower.gap !== undefined || scrub.isOwnDamaged);
+    return takesAny ? peers.list().filter(isSource) : whole;
+  }
+
+  /** Whether the log lacks commits between this position and that of the store. */
+  async #isTrimmedAway({ sequence }: LogPosition): Promise<boolean> {
+    const { local, log } = this.#deps;
+    return (
+      sequence < local.position.sequence && (await log.read(sequence + 1, 1, 'latest')).oldest > sequence + 1
+    );
   }
 
   /** The generation is dropped afterwards, unless `use` has made it the current or the prepared one. */
@@ -169,8 +192,16 @@ export class Copier {
       if (signal.aborted) throw signal.reason;
       this.#note(source, 'verifying', checked, total);
     };
-    if (!(await isIntact(new Journal(local.store.engine, local.store.fence, env, copy), step)))
-      throw new DamagedData('its entries do not match its Merkle tree');
+    const journal = new Journal(local.store.engine, local.store.fence, env, copy);
+    const { own } = await readApplied(journal, copy.content);
+    const isOwnExcused = this.#sources().some((node) => node.id === source && !isWholeSource(node));
+    if (
+      own !== undefined &&
+      !isOwnExcused &&
+      !isBalanced(await new OwnCheck(own).run(journal, () => step(0, 1)))
+    )
+      throw new DamagedData('its cluster-local entries do not match their checksum');
+    if (!(await isIntact(journal, step))) throw new DamagedData('its entries do not match its Merkle tree');
   }
 
   #note(source: string, phase: CopyProgress['phase'], done: number, total: number): void {

@@ -16,7 +16,7 @@ import { PagedLayout } from '../pages/paged-layout.ts';
 import { decodeDocument, encodeDocument } from '../rows.ts';
 import { LOG_START, type LogPosition } from './commit.ts';
 import type { MemberStore } from './member-store.ts';
-import { OwnCheck, type OwnSum, ownChanges, ownSumOf, sumAfter } from './own-sum.ts';
+import { type OwnBalance, OwnCheck, type OwnSum, ownChanges, ownSumOf, sumAfter } from './own-sum.ts';
 
 /** The row `applied`. `compacted` is the `compact` commit since which the files of its generation were rewritten. */
 export type Applied = { readonly position: LogPosition; readonly compacted: number; readonly own?: OwnSum };
@@ -119,7 +119,7 @@ export class LocalStore {
   }
 
   /** The result says nothing if another generation has become the current one meanwhile. */
-  isOwnIntact(pace: () => Promise<void>): Promise<boolean> {
+  ownBalance(pace: () => Promise<void>): Promise<OwnBalance> {
     const check = new OwnCheck(this.#applied.own);
     this.#ownChecks.add(check);
     return check.run(this.#journal, pace).finally(() => this.#ownChecks.delete(check));

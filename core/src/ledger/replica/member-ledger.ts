@@ -100,14 +100,21 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     try {
       await prepareSwap(writer, offered.journal);
       await super.adopt(staged);
-    } catch (error) {
-      // If this fails, the log has the swap or gets a takeover.
-      await this.#journal.exclusive(() => writer.order({ kind: 'abort' })).catch(() => undefined);
-      throw error;
     } finally {
       stopWatching();
       this.#offered = undefined;
     }
+  }
+
+  /** Of a writer. Until the log cancels such a swap, the members keep its files or keep asking for them. */
+  get hasAbandonedSwap(): boolean {
+    return this.#offered === undefined && this.#deps.local.position.swap !== undefined;
+  }
+
+  abortSwap(): Promise<void> {
+    return this.#journal.exclusive(async () => {
+      if (this.hasAbandonedSwap) await this.#mustWrite().order({ kind: 'abort' });
+    });
   }
 
   protected override async makeCurrent(content: Content): Promise<void> {

@@ -17,6 +17,13 @@ export type OwnSum = readonly number[];
 
 export type OwnChange = { readonly row: Key; readonly difference: EntrySum };
 
+/** The sum less the stored entries, which no commit changes. Undefined if they cannot be read. */
+export type OwnBalance = EntrySum | undefined;
+
+export function isBalanced(balance: OwnBalance): boolean {
+  return balance !== undefined && isEmpty(balance);
+}
+
 /** Of a generation that nobody writes. What cannot be read is left for the first check to report. */
 export async function ownSumOf(journal: Journal, rows: RowKeys): Promise<OwnSum> {
   const [sum, pace] = [emptySum(), paceOf(journal.env)];
@@ -68,25 +75,23 @@ export class OwnCheck {
       if (compareKeys(row, this.#position) > 0) addSum(this.#balance, 1, difference);
   }
 
-  async run(journal: Journal, pace: () => Promise<void>): Promise<boolean> {
+  async run(journal: Journal, pace: () => Promise<void>): Promise<OwnBalance> {
     const { rows } = journal.content;
     const pages = pagesOf(journal.engine, rows.ownData);
-    const step = async (): Promise<boolean | undefined> => {
+    const step = async (): Promise<boolean> => {
       const page = await pages.next();
-      if (page.done) return isEmpty(this.#balance);
+      if (page.done) return false;
       for (const entry of page.value) {
         add(this.#balance, -1, entry, rows, journal);
         this.#position = entry.key;
       }
-      return undefined;
+      return true;
     };
     try {
-      for (; ; await pace()) {
-        const isIntact = await journal.exclusive(step);
-        if (isIntact !== undefined) return isIntact;
-      }
+      while (await journal.exclusive(step)) await pace();
+      return this.#balance;
     } catch (error) {
-      if (error instanceof DamagedData) return false;
+      if (error instanceof DamagedData) return undefined;
       throw error;
     }
   }

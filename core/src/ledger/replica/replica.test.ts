@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { utf8 } from '../../base/bytes.ts';
+import { Fault } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { testEnv, waitedFor } from '../../base/testing/env.ts';
 import { NoRoom } from '../../storage/engine.ts';
@@ -163,6 +164,87 @@ describe('a replica', () => {
     await write(a.ledger, { 'shared/after': '2' });
     await b.takeOver();
     assert.deepEqual(await contents(b.ledger), { 'shared/after': '2', 'shared/first': '1' });
+  });
+
+  it('cancels a refused swap once the log takes commits again', async (t) => {
+    const { env, a, b, c } = await threeNodes(t);
+    for (const { peers } of [b, c]) peers.alterCopy = () => new Uint8Array();
+    const staged = await a.ledger.stage();
+    const refused = assert.rejects(a.ledger.adopt(staged), /majority of the Raft voters/);
+    await env.clock.advance(1000);
+    a.disk.isFull = true;
+    await waitedFor(env, refused);
+    await a.ledger.discard(staged);
+    a.disk.isFull = false;
+    await env.clock.advance(5000);
+    assert.equal(a.replica.status()?.prepared, undefined);
+    assert.equal(b.replica.status()?.problem, undefined);
+  });
+
+  for (const event of ['swap', 'trim']) {
+    it(`keeps its damaged data when the only copy is from before a ${event}`, async (t) => {
+      const { env, a, b, c } = await threeNodes(t);
+      c.log.transit = () => Promise.reject(new Fault('etcd does not answer'));
+      const target = event === 'swap' ? await a.ledger.stage() : a.ledger;
+      await write(target, { 'shared/first': '2', 'shared/large': 'x'.repeat(LIMITS.bytesMax) });
+      await waitedFor(env, write(target, { 'shared/acknowledged': '3' }));
+      if (event === 'swap') await waitedFor(env, a.ledger.adopt(target));
+      await env.clock.advance(5000);
+      await a.replica.close();
+      b.ledger.integrity.report();
+      await env.clock.advance(1000);
+      assert.equal(await valueAt(b.ledger, 'shared/acknowledged'), '3');
+      assert.match(b.replica.status()?.problem ?? '', /the copy from "c" failed: it is older/);
+    });
+  }
+
+  it('counts as stale until a new copy is compared with the log', async (t) => {
+    const { env, b } = await threeNodes(t);
+    b.ledger.onReplace(() => {
+      b.log.transit = () => Promise.reject(new Fault('etcd does not answer'));
+    });
+    b.ledger.integrity.report();
+    await env.clock.advance(1000);
+    assert.equal(b.ledger.member?.isStale(), true);
+  });
+
+  it('does not replace the last intact own entries by a copy', async (t) => {
+    const { env, a, b, c } = await threeNodes(t);
+    await env.clock.advance(1000);
+    await c.replica.close();
+    a.damage('own/role');
+    b.damage('shared/first');
+    await assert.rejects(valueAt(b.ledger, 'shared/first'), DamagedEntry);
+    await a.stepDown();
+    await env.clock.advance(5000);
+    for (const { ledger } of [a, b]) {
+      assert.equal(await valueAt(ledger, 'own/role'), 'primary');
+      assert.equal(await valueAt(ledger, 'shared/first'), '1');
+    }
+  });
+
+  it('becomes whole when every member has different damage below own/', async (t) => {
+    const { env, a, b, c } = await threeNodes(t);
+    await write(a.ledger, { 'own/0': '0', 'own/1': '1', 'own/2': '2' });
+    const expected = await contents(a.ledger, 'own');
+    await waitedFor(env, a.ledger.compact());
+    for (const [at, node] of [a, b, c].entries())
+      for (const key of [at, `stray-${at}`]) node.damage(`own/${key}`);
+    await a.stepDown();
+    await env.clock.advance(20_000);
+    for (const { ledger, replica } of [a, b, c]) {
+      assert.deepEqual(await contents(ledger, 'own'), expected);
+      assert.equal(replica.status()?.state, 'complete');
+    }
+  });
+
+  it('keeps leading, and takes new members, when all have the same damage below own/', async (t) => {
+    const { env, start, a, b, c } = await threeNodes(t);
+    for (const node of [a, b, c]) node.damage('own/role');
+    await env.clock.advance(20_000);
+    const d = await start('d');
+    assert.equal(a.replica.whyNotLead(), undefined);
+    assert.deepEqual(d.ledger.head(), a.ledger.head());
   });
 
   it('lets another node finish a repair', async (t) => {

@@ -55,6 +55,7 @@ const JOBS = {
   trim: { name: 'trim the Raft log', pauseMs: 2000, retryMsMax: 5000 },
   copy: { name: 'copy the data from another Raft node', pauseMs: 0, retryMsMax: 15_000 },
   compact: { name: 'compact the storage', pauseMs: 0, retryMsMax: 60_000 },
+  abort: { name: 'cancel the replacement of the data', pauseMs: 0, retryMsMax: 2000 },
   drop: { name: 'delete staged data', pauseMs: 0, retryMsMax: 60_000 },
 } as const satisfies Record<string, Job>;
 
@@ -186,8 +187,10 @@ export class Replica implements ReplicaService {
     const follower = new Follower(local, log, ledger);
     const [nodes, whyNotLead] = [() => this.#nodes(), () => this.whyNotLead()];
     const requests = new CheckRequests(env, nodes);
-    const copier = new Copier({ env, local, follower, peers, ledger, foundDamage: () => requests.ask() });
-    const salvage = new Salvage({ env, local, peers, copier });
+    const scrub = new Scrub({ env, local, peers, requests });
+    const foundDamage = () => requests.ask();
+    const copier = new Copier({ env, local, follower, log, peers, scrub, ledger, foundDamage });
+    const salvage = new Salvage({ env, local, peers, copier, scrub });
     const view = memberView({ env, local, follower, peers, requests, salvage, status: () => this.status() });
     const closed = () => {
       if (this.#scope.signal.aborted) return;
@@ -216,7 +219,7 @@ export class Replica implements ReplicaService {
       copier,
       requests,
       salvage,
-      scrub: new Scrub({ env, local, peers, requests }),
+      scrub,
       ledger: newLedger(),
     };
     this.#parts = parts;
@@ -241,6 +244,7 @@ export class Replica implements ReplicaService {
     if (local.hasObsoletePrepared()) jobs.start(JOBS.drop, () => dropPrepared(parts));
     this.#startChecks(parts);
     if (writer !== undefined) {
+      if (ledger.hasAbandonedSwap) jobs.start(JOBS.abort, (signal) => orAborted(ledger.abortSwap(), signal));
       jobs.start(JOBS.trim, (signal) => orAborted(writer.trim(), signal));
       return;
     }

@@ -71,3 +71,8 @@ function syncedBy({ status }: Peer, { nodes, tail, end }: LogState): LogMark {
 export function isSource({ isLive, status }: Peer): boolean {
   return isLive && status?.state === 'complete';
 }
+
+/** A store with damage below `own/` is complete while no member has a better one. */
+export function isWholeSource(node: Peer): boolean {
+  return isSource(node) && node.status?.unindexed !== 'own-damaged';
+}

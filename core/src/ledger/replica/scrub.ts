@@ -2,7 +2,7 @@
  * A member's scrub of its own store, sealed or not: the entries against the Merkle index, those of `own/` against their sum, and
  * the retained WAL against its hashes (docs/decisions/0104-members-repair-themselves.md).
  *
- * Only a copy repairs the last two, and every member may have inherited the same damage from a single node. So they make the
+ * Every member may have inherited the same damage to the last two from a single node. So they make the
  * store 'damaged' only while another member can give a better copy.
  */
 import type { Env, Signal } from '../../base/env.ts';
@@ -19,6 +19,7 @@ import { isIntact } from '../sum-check.ts';
 import type { CheckRequests } from './check-requests.ts';
 import type { Job, Jobs } from './jobs.ts';
 import type { LocalStore } from './local-store.ts';
+import { isBalanced } from './own-sum.ts';
 import type { Peers } from './peers.ts';
 import { isSource } from './retention.ts';
 
@@ -34,7 +35,7 @@ type Known = {
   readonly rows: RowKeys;
   /** On the monotonic clock. */
   ownDueAt: number;
-  isOwnDamaged: boolean;
+  own: 'own-damaged' | 'own-intact' | undefined;
   /** The last damaged WAL entry; 0 for none, and undefined before a scrub. */
   hole: number | undefined;
 };
@@ -57,9 +58,16 @@ export class Scrub {
   }
 
   get unindexed(): StoreStatus['unindexed'] {
-    const { isOwnDamaged, hole } = this.#current();
-    if (isOwnDamaged) return 'damaged';
-    return hole === undefined || this.#hasHole() ? undefined : 'intact';
+    const { own, hole } = this.#current();
+    return own === 'own-intact' && hole !== undefined && !this.#hasHole() ? 'intact' : own;
+  }
+
+  get isOwnDamaged(): boolean {
+    return this.#current().own === 'own-damaged';
+  }
+
+  checkOwnSoon(): void {
+    this.#current().ownDueAt = Number.NEGATIVE_INFINITY;
   }
 
   /** Why the store should be replaced. */
@@ -74,7 +82,7 @@ export class Scrub {
         .list()
         .filter(isSource)
         .map(({ status }) => status?.unindexed);
-    if (this.#current().isOwnDamaged && others().some((other) => other !== 'damaged'))
+    if (this.isOwnDamaged && others().some((other) => other === 'own-intact' || other === 'intact'))
       return 'a cluster-local entry of this node is damaged';
     return this.#hasHole() && others().includes('intact')
       ? 'an old WAL entry of this node is damaged'
@@ -117,18 +125,18 @@ export class Scrub {
     if (asked.length > 0) await this.#checkOwn(true, signal);
     if (!integrity.isDamaged) known.hole = await lastHole(journal, step);
     this.#dueAt = env.clock.monotonic() + pace.pauseMs();
-    requests.answer(asked, this.damage() === undefined && !known.isOwnDamaged);
+    requests.answer(asked, this.damage() === undefined && !this.isOwnDamaged);
   }
 
   async #checkOwn(isAwaited: boolean, signal: Signal): Promise<void> {
     const { env, local } = this.#deps;
     const known = this.#current();
     const pace = scrubPace(env, () => isAwaited, signal);
-    const isWhole = await local.isOwnIntact(() => pace.step(0, 0));
+    const isWhole = isBalanced(await local.ownBalance(() => pace.step(0, 0)));
     if (known !== this.#current()) return;
-    if (!isWhole && !known.isOwnDamaged)
+    if (!isWhole && !this.isOwnDamaged)
       env.log.write('error', 'the cluster-local entries of this node do not match their checksum');
-    known.isOwnDamaged = !isWhole;
+    known.own = isWhole ? 'own-intact' : 'own-damaged';
     known.ownDueAt = env.clock.monotonic() + pace.pauseMs(OWN_PAUSE_MS_MIN);
   }
 
@@ -141,7 +149,7 @@ export class Scrub {
   #current(): Known {
     const { rows } = this.#deps.local.journal.content;
     if (this.#known?.rows !== rows)
-      this.#known = { rows, ownDueAt: Number.NEGATIVE_INFINITY, isOwnDamaged: false, hole: undefined };
+      this.#known = { rows, ownDueAt: Number.NEGATIVE_INFINITY, own: undefined, hole: undefined };
     return this.#known;
   }
 

@@ -24,7 +24,7 @@ export function memberView({ env, local, follower, peers, requests, salvage, sta
   return {
     status,
     awaitsCopy,
-    isStale: () => follower.gap !== undefined || follower.failure !== undefined,
+    isStale: () => !follower.isAnchored || follower.gap !== undefined || follower.failure !== undefined,
     committedIndex: () =>
       Math.max(
         local.journal.content.head.index,

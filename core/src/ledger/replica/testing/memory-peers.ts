@@ -13,6 +13,8 @@ export class MemoryMembers {
   /** The last process of each node. */
   readonly handles = new Map<string, MemoryPeers>();
   readonly isolated = new Set<string>();
+  /** A status may depend on those of the others, which are then the last known ones. */
+  isAnswering = false;
 
   /** For a new process of the node `id`. `isVoter` counts only if the configuration does not have that node yet. */
   handle(id: string, isVoter = true): MemoryPeers {
@@ -48,7 +50,7 @@ export class MemoryPeers implements Peers {
 
   list(): readonly Peer[] {
     return this.#others().map((id) => {
-      if (!this.hasStaleStatuses) this.#note(id, this.#ask(id));
+      if (!this.hasStaleStatuses && !this.#members.isAnswering) this.#note(id, this.#ask(id));
       const report = this.#reports.get(id) ?? { isLive: false, status: undefined };
       return { id, isVoter: this.#members.votes.get(id) === true, ...report };
     });
@@ -107,7 +109,10 @@ export class MemoryPeers implements Peers {
 
   #ask(id: string): { status?: StoreStatus } | undefined {
     const service = this.#reach(id);
-    return service && JSON.parse(JSON.stringify({ status: service.status() }));
+    this.#members.isAnswering = true;
+    const status = service?.status();
+    this.#members.isAnswering = false;
+    return service && JSON.parse(JSON.stringify({ status }));
   }
 
   #note(id: string, answer: { status?: StoreStatus } | undefined): void {
