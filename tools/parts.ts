@@ -67,7 +67,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   members: {
     kind: 'proof',
-    places: ['server/src/raft/member/member.test.ts', 'server/src/raft/member/copies.test.ts'],
+    places: [
+      'server/src/raft/member/member.test.ts',
+      'server/src/raft/member/copies.test.ts',
+      'server/src/raft/member/recovery.test.ts',
+    ],
     realTime: true,
     alone: 1,
   },

@@ -13,7 +13,7 @@ const UNKNOWN_MEMBER =
   'the storage directory has the files of a Raft member, but its "db" folder is not that member\'s: restore the whole directory from one backup, or empty it to join the cluster again';
 
 const MEMBER_FILES_MISSING =
-  'the storage directory has the data of a Raft member, but "raft/member.json" is missing: put the "raft" folder back. If the other nodes have a quorum, empty the whole directory instead, and join the cluster again';
+  'the storage directory has the data of a Raft member, but "raft/member.json" is missing: put the "raft" folder back. If the other nodes have a quorum, empty the whole directory instead, and join the cluster again. If this is the last copy of the data, "operator migrate" copies it into a new directory';
 
 export async function firstState(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {
   const { env, host, store, vault } = deps;

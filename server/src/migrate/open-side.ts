@@ -29,6 +29,8 @@ export async function openSide(
   // The earlier version must still open a source of its own.
   const isSourceFolder = storage.kind === 'embedded' && role === 'source';
   const unconverted = isSourceFolder ? await openUnconverted(storage.path, storage.type) : undefined;
+  // It may be that of a member whose "raft" folder is lost.
+  if (isSourceFolder && unconverted === undefined) return openMember(storage.path, env);
   // A folder is locked by its server.
   const engine =
     unconverted ?? (await openStorage(storage.kind === 'postgresql' ? await unused(storage) : storage, env));

@@ -11,7 +11,8 @@ import { storeKindOf } from '@holdfast/core/raft/embedded-store';
 import type { StorageEngine } from '@holdfast/core/storage/engine';
 import { etcdCommitLog } from '../raft/log/commit-log.ts';
 import { formatOf } from '../raft/log/format.ts';
-import { openStoppedMember } from '../raft/member/offline.ts';
+import { hasMember } from '../raft/member/directory.ts';
+import { openOrphanedLog, openStoppedMember } from '../raft/member/offline.ts';
 import { openEmbeddedStore, STORE_FOLDERS } from '../storage/embedded.ts';
 import { openEtcdEngine } from '../storage/etcd/open.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
@@ -30,24 +31,27 @@ export async function openRaftSource(
   const lock = opened.use(new AsyncDisposableStack());
   const embedded = lock.adopt(await open(path), close);
   const kind = await storeKindOf(embedded, sha256);
-  // A first join was interrupted before the data became the cluster's.
+  // Also when a first join was interrupted before the data became the cluster's.
   if (kind === 'lone') return embedded;
-  const { client } = opened.adopt(await openStoppedMember(join(path, MEMBER_FOLDER), env), close);
+  const folder = join(path, MEMBER_FOLDER);
+  const member = await ((await hasMember(folder)) ? openStoppedMember : openOrphanedLog)(folder, env);
+  if (member === undefined) {
+    if (kind !== 'member' || (await summarizeStore(embedded, sha256))?.isDamaged !== false)
+      throw noCopy(path);
+    return embedded;
+  }
+  const { client } = opened.adopt(member, close);
   const hasLog = (await formatOf(client)) === 'log';
   if (!hasLog && kind !== 'member')
     return opened.adopt(openEtcdEngine(client, { type: 'raft', log: env.log }), close);
   const log = etcdCommitLog(client);
   const store = kind === 'member' ? await summarizeStore(embedded, sha256) : undefined;
   const tail = hasLog ? await summarizeLog(log, sha256) : undefined;
-  if (store === undefined || store.isDamaged || reachOf(store, tail) < (tail?.last ?? 0)) {
-    throw new Fault(
-      `${path} has no complete and intact copy of the data: use the directory of another voter, or recover this node with peers.json first`,
-    );
-  }
+  if (store === undefined || store.isDamaged || reachOf(store, tail) < (tail?.last ?? 0)) throw noCopy(path);
   if (tail === undefined || store.applied >= tail.last) return embedded;
 
   // The cluster may yet replace the last commits of this log, so they go into a copy. An open store would change under it.
-  const copy = join(path, MEMBER_FOLDER, COPY_FOLDER);
+  const copy = join(folder, COPY_FOLDER);
   const remove = () => rm(copy, { recursive: true, force: true });
   env.log.write('info', 'applying the end of the Raft log to a copy of the data', {
     commits: tail.last - store.applied,
@@ -62,4 +66,10 @@ export async function openRaftSource(
   const engine = opened.adopt(await open(copy), close);
   await applyLog({ env, log, store: await openMemberStore(engine, await engine.acquire(), env) }, tail.last);
   return engine;
+}
+
+function noCopy(path: string): Fault {
+  return new Fault(
+    `${path} has no complete and intact copy of the data: use the directory of another voter, or recover this node with peers.json first`,
+  );
 }

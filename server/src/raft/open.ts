@@ -71,7 +71,10 @@ export async function openRaftNode(
 }
 
 /** A member opens despite damaged data, so this damage is in its root, which it can rebuild. */
-async function openStore(path: string, options: EmbeddedOptions): ReturnType<typeof openEmbeddedStore> {
+export async function openStore(
+  path: string,
+  options: EmbeddedOptions,
+): ReturnType<typeof openEmbeddedStore> {
   try {
     return await openEmbeddedStore(path, options);
   } catch (error) {

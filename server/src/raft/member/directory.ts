@@ -99,7 +99,7 @@ export async function readState(folder: string): Promise<MemberState> {
     return parseState(await readFile(path, 'utf8'));
   } catch (error) {
     throw new Fault(
-      `cannot read ${path}: ${messageOf(error)}. If the other nodes have a quorum, empty this node's storage directory and join it again`,
+      `cannot read ${path}: ${messageOf(error)}. If the other nodes have a quorum, empty this node's storage directory and join it again. If this is the last copy of the data, move the file away and use "operator migrate"`,
     );
   }
 }

@@ -10,7 +10,7 @@ import { EtcdRunner, endLeftover, type Run, untilLeading } from './etcd-process.
 import { type EtcdProgram, findEtcd } from './find-etcd.ts';
 import { votes } from './registry.ts';
 import { connectTo, createSocketFolder, SOCKETS } from './sockets.ts';
-import { commitLog } from './wal.ts';
+import { commitLog, logOwner } from './wal.ts';
 
 const COPY_FOLDER = 'etcd.offline';
 
@@ -40,6 +40,22 @@ export async function openStoppedMember(
     );
   }
   return startOnCopy(folder, data.memberId, env, etcd);
+}
+
+/** The same for a folder that has lost `member.json`. Undefined if it has lost the log too. */
+export async function openOrphanedLog(
+  folder: string,
+  env: Pick<Env, 'log' | 'clock' | 'timers'>,
+): Promise<StoppedMember | undefined> {
+  const memberId = await logOwner(dataFolder(folder));
+  env.log.write(
+    'warn',
+    `the source is a Raft node without its membership; it lacks any writes that it had not ${memberId === undefined ? 'applied' : 'received'} when it stopped`,
+    { path: folder },
+  );
+  if (memberId === undefined) return undefined;
+  await endLeftover(folder);
+  return startOnCopy(folder, memberId, env, await findEtcd());
 }
 
 /**

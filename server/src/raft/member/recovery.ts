@@ -128,6 +128,7 @@ export class Recovery {
   /** Reading the log starts an etcd, so that waits until the log is needed. */
   #holdings: Offer['holdings'];
   #isDone: boolean;
+  #isPrepared = false;
 
   constructor(parts: Parts, request: RecoveryRequest) {
     const { options, roster } = parts;
@@ -154,8 +155,18 @@ export class Recovery {
     return this.#isDone ? undefined : this.#offer();
   }
 
+  /** Until the log is fitted to the chosen store, that store may seem to be of another history. No copy must replace it then. */
+  get withholdsCopies(): boolean {
+    return !this.#isPrepared;
+  }
+
   /** Resolves when the listed nodes can have a quorum. Until then etcd must not be started otherwise. */
   async prepare(signal: Signal): Promise<void> {
+    await this.#prepare(signal);
+    this.#isPrepared = true;
+  }
+
+  async #prepare(signal: Signal): Promise<void> {
     const { options, roster, dialler } = this.#parts;
     const { log, timers } = options.env;
     await roster.setRecovery({ listed: this.#ids, generation: this.#generation });

@@ -163,7 +163,8 @@ export class RunningMember implements RaftMember {
         (channel) => this.local.open(channel),
         (socket, caller) => this.peers.accept(socket, caller),
         {
-          copy: (socket, caller) => this.replicaPeers.accept(socket, caller),
+          copy: (socket, caller) =>
+            this.#recovery?.withholdsCopies ? socket.destroy() : this.replicaPeers.accept(socket, caller),
           lease: (socket, { pin }) => serveLease(socket, (question) => this.leaser.answer(pin, question)),
         },
       ),

@@ -17,7 +17,8 @@ import { decode, encode } from '../../storage/etcd/protobuf.ts';
 import { walFiles } from './directory.ts';
 
 const RECORD = { type: [1, 'int'], crc: [2, 'int'], data: [3, 'bytes'] } as const;
-const TYPES = { entry: 2, state: 3, crc: 4, snapshot: 5 } as const;
+const TYPES = { metadata: 1, entry: 2, state: 3, crc: 4, snapshot: 5 } as const;
+const METADATA = { nodeId: [1, 'id'] } as const;
 const ENTRY = { type: [1, 'int'], term: [2, 'int'], index: [3, 'int'], data: [4, 'bytes'] } as const;
 const STATE = { term: [1, 'int'], vote: [2, 'id'], commit: [3, 'int'] } as const;
 const SNAPSHOT = { index: [1, 'int'], term: [2, 'int'] } as const;
@@ -33,6 +34,7 @@ const castagnoli = crcOf(0x82f63b78);
 export type LogEnd = { readonly term: number; readonly index: number };
 
 type Tail = {
+  memberId?: string;
   end: LogEnd;
   state: { readonly term: number; readonly vote: string };
   /** The checksum runs through all records. */
@@ -44,6 +46,11 @@ type Tail = {
 /** Zero without a log. Rejects with Fault if it is damaged. */
 export async function logEnd(data: string): Promise<LogEnd> {
   return (await readTail(await walFiles(data))).end;
+}
+
+/** The member that wrote the log. Undefined without one. */
+export async function logOwner(data: string): Promise<string | undefined> {
+  return (await readTail(await walFiles(data))).memberId;
 }
 
 export async function commitLog(data: string, memberId: string): Promise<void> {
@@ -94,6 +101,7 @@ function take(tail: Tail, bytes: Buffer): boolean {
     const data = Buffer.from(record.data.buffer, record.data.byteOffset, record.data.length);
     if (record.type !== TYPES.crc && record.crc !== castagnoli(data, tail.crc)) return false;
     tail.crc = record.crc;
+    if (record.type === TYPES.metadata) tail.memberId = decode(METADATA, data).nodeId;
     if (record.type === TYPES.state) tail.state = decode(STATE, data);
     if (record.type === TYPES.entry) {
       const { term, index } = decode(ENTRY, data);

@@ -25,6 +25,7 @@ export class TestNode {
   seeds: readonly string[] = [];
   /** Its `cluster_addr`, where that is not the address at which it listens. */
   advertised: string | undefined;
+  embedded: MemberOptions['embedded'];
   #member: RaftMember | undefined;
 
   constructor(id: string, folder: string, etcd: EtcdProgram, port: number) {
@@ -62,8 +63,13 @@ export class TestNode {
     this.#member = await resumeMember(this.#options());
   }
 
-  async recover(listed: readonly TestNode[]): Promise<void> {
-    const entries = listed.map(({ id, address }) => ({ id, address, non_voter: false }));
+  async recover(listed: readonly TestNode[], acceptLossAfter?: number): Promise<void> {
+    const entries = listed.map(({ id, address }) => ({
+      id,
+      address,
+      non_voter: false,
+      accept_loss_after: acceptLossAfter,
+    }));
     writeFileSync(join(this.folder, 'peers.json'), JSON.stringify(entries));
     await this.resume();
   }
@@ -122,7 +128,7 @@ export class TestNode {
     const { env, folder, etcd, id, address } = this;
     const self = { id, address, nonVoter: false, version: '0.2.0', upgradeVersion: '', zone: '' };
     const port = clusterPort([{ host: this.host, port: this.port }], env.log);
-    return { env, folder, etcd, self, port, seeds: async () => this.seeds };
+    return { env, folder, etcd, self, port, embedded: this.embedded, seeds: async () => this.seeds };
   }
 }
 

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { openLedger } from '@holdfast/core/ledger/open';
+import { contents } from '@holdfast/core/ledger/testing/world';
+import { needBundledEtcd } from '../../../tools/need.ts';
+import { etcdCommitLog } from '../raft/log/commit-log.ts';
+import { cutLog, foundLog } from '../raft/log/format.ts';
+import { findEtcd } from '../raft/member/find-etcd.ts';
+import { testNodes } from '../raft/member/testing/nodes.ts';
+import { BEHIND, CURRENT, writeStores } from '../raft/member/testing/stores.ts';
+import { openLoneStore, STORE_FOLDERS } from '../storage/embedded.ts';
+import { migrate } from './migrate.ts';
+
+test('a Raft member as the source of a migration', async (t) => {
+  process.env['HOLDFAST_ETCD'] = needBundledEtcd();
+  const create = testNodes(t, await findEtcd());
+  const [node, trimmed] = [await create('n', 'behind/raft'), await create('n', 'trimmed/raft')];
+  const { env, folder } = node;
+  const behind = dirname(folder);
+  const root = dirname(behind);
+  await node.found();
+  await foundLog(node.member.client);
+  await writeStores(env, etcdCommitLog(node.member.client), { behind, current: join(root, 'current') });
+  await node.stop();
+
+  async function migrated(source: string) {
+    const [configPath, path] = [join(root, 'migrate.hcl'), mkdtempSync(join(root, 'lone-'))];
+    const block = (side: string, at: string) => `storage_${side} "raft" {\n  path = "${at}"\n}\n`;
+    writeFileSync(configPath, block('source', source) + block('destination', path));
+    await migrate({
+      configPath,
+      start: '',
+      reset: false,
+      maxParallel: 1,
+      logLevel: 'error',
+      environment: {},
+    });
+    const engine = await openLoneStore(path, { type: 'raft', log: env.log });
+    const ledger = await openLedger(engine, await engine.acquire(), env);
+    return contents(ledger).finally(() => ledger.close().then(() => engine.close()));
+  }
+
+  await t.test('gives the commits that only its log has', async () => {
+    assert.deepEqual(await migrated(behind), CURRENT);
+  });
+
+  await t.test('is refused when its log does not continue its store', async () => {
+    const path = dirname(trimmed.folder);
+    for (const name of STORE_FOLDERS) cpSync(join(behind, name), join(path, name), { recursive: true });
+    await trimmed.found();
+    await cutLog(trimmed.member.client, { oldest: 5, last: 4 });
+    await trimmed.stop();
+    await assert.rejects(migrated(path), /no complete and intact copy/);
+  });
+
+  await t.test('needs no member.json', async () => {
+    rmSync(join(folder, 'member.json'));
+    assert.deepEqual(await migrated(behind), CURRENT);
+  });
+
+  await t.test('gives its store, unchanged by the earlier runs, when the log is lost too', async () => {
+    rmSync(folder, { recursive: true });
+    assert.deepEqual(await migrated(behind), BEHIND);
+  });
+});

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { utf8 } from '@holdfast/core/base/bytes';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { MemoryLog } from '@holdfast/core/ledger/replica/testing/memory-log';
+import { CURRENT_ROW, RowKeys } from '@holdfast/core/ledger/rows';
+import { DamagedData } from '@holdfast/core/storage/engine';
+import { systemClock, systemTimers } from '../process/world.ts';
+import { writeStores } from './member/testing/stores.ts';
+import { openStore } from './open.ts';
+
+test('only a member sets a damaged root aside, once, and its data stays', async (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-open-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  const env = { ...testEnv(), clock: systemClock(), timers: systemTimers() };
+  const path = join(root, 'current');
+  await writeStores(env, new MemoryLog().handle(), { behind: join(root, 'behind'), current: path });
+  const openDamaged = () => {
+    writeFileSync(join(path, 'db/CURRENT'), 'damaged');
+    return openStore(path, { type: 'raft', log: env.log });
+  };
+  await assert.rejects(openDamaged(), DamagedData);
+  assert.equal(existsSync(join(path, 'db.damaged')), false);
+
+  mkdirSync(join(path, 'raft'));
+  writeFileSync(join(path, 'raft/member.json'), '{}');
+  const engine = await openDamaged();
+  const [pointer, value] = [
+    await engine.get(CURRENT_ROW),
+    await engine.get(new RowKeys(1).dataRow('shared/late')),
+  ];
+  await engine.close();
+  assert.equal(pointer, undefined);
+  assert.deepEqual(Uint8Array.from(value ?? []), utf8('2'));
+  await assert.rejects(openDamaged(), /damaged again: check the disk, delete .*db\.damaged/);
+});
