@@ -8,7 +8,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: 'leasedNetwork(deps.vault.network, ha)',
     replace: 'deps.vault.network',
     breaks: 'a paused node whose lease expired still acts as primary toward a secondary',
-    profile: 'nodes-dr',
+    profile: 'paused-primary-node',
   },
   {
     name: 'an-unanswered-commit-is-sent-on',

@@ -1062,6 +1062,25 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     scenario: { ...NODES, clusters: 2, nodes: 2 },
     story: troublePair,
   },
+  'paused-primary-node': {
+    about: "a primary's active node is paused, and resumes after its successor has demoted the cluster",
+    scenario: { ...NODES, clusters: 2, nodes: 2, clients: 1 },
+    worlds: FEW_WORLDS,
+    async story(world, random) {
+      const [a, b] = two(world);
+      await world.scheduler.sleep(random.between(500, 1500));
+      const paused = a.process;
+      paused?.pause();
+      await until(world, 10_000, () => a.process !== undefined && a.process !== paused);
+      // A request that enters at the paused node gets no answer.
+      for (let tries = 0; tries < 10 && modeOf(a) === 'primary'; tries++) await demote(world, a);
+      await world.scheduler.sleep(100);
+      paused?.resume();
+      await world.scheduler.sleep(500);
+      await promote(world, b);
+      await rejoin(world, b, a);
+    },
+  },
   'standby-reads': {
     about:
       'the standby nodes of a cluster serve reads, while nodes die, stand still and are cut off from the database',

@@ -7,8 +7,8 @@ import type { Invariant } from './checker.ts';
 
 /** From when on a node could take over until one has, ms: the end of a lease, some tries, a roll call. */
 const TAKEOVER_MS_MAX = 5000;
-/** With a slower database, the round trips of a takeover do not fit into that time. */
-const LATENCY_MS_MAX = 100;
+/** It also takes so many round trips to the database in a row: measured on a DR secondary over PostgreSQL. */
+const TAKEOVER_ROUND_TRIPS = 50;
 const LOOK_MS = 100;
 /** Orders after which the data of a cluster may be that of another one. */
 const ROLE_CHANGES: readonly string[] = [
@@ -91,23 +91,26 @@ async function askEveryNode(world: World, cluster: SeveralNodes): Promise<void> 
 async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void> {
   /** Since when each node could, and since when none is active. */
   const able = new Map<string, number>();
-  let alone = world.now;
+  let alone = 0;
+  /** The time without the share that those round trips take at each moment's latency. */
+  let now = 0;
   while (world.busy && world.violations.length === 0) {
     await world.scheduler.sleep(LOOK_MS);
     const { database, nodes, active } = cluster;
-    if (active !== undefined || !database.serves || database.latencyMs > LATENCY_MS_MAX) alone = world.now;
+    now += (LOOK_MS * TAKEOVER_MS_MAX) / (TAKEOVER_MS_MAX + 2 * TAKEOVER_ROUND_TRIPS * database.latencyMs);
+    if (active !== undefined || !database.serves) alone = now;
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
     for (const node of nodes.values()) {
       if (!node.isOpen || database.cut.has(node.name)) able.delete(node.id);
-      else if (!able.has(node.id)) able.set(node.id, world.now);
+      else if (!able.has(node.id)) able.set(node.id, now);
     }
     const since = Math.max(alone, Math.min(...able.values()));
-    if (world.now - since > TAKEOVER_MS_MAX) {
+    if (now - since > TAKEOVER_MS_MAX) {
       const states = [...nodes.values()].map(({ id, vault }) => `${id} ${vault?.core.nodeState()}`);
       const holder = database.holder()?.id ?? 'nobody';
       world.violate(
         'R32',
-        `${cluster.name} has had no active node for ${(world.now - since).toFixed(0)} ms (${states.join(', ')}; ${holder} has the lease)`,
+        `${cluster.name} has had no active node for ${(now - since).toFixed(0)} ms beside its round trips (${states.join(', ')}; ${holder} has the lease)`,
       );
     }
   }
