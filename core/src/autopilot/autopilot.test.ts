@@ -21,6 +21,7 @@ async function cluster(
   voters: readonly RaftCandidate[],
   settings: Partial<Settings> = {},
   intervals: AutopilotIntervals = {},
+  multiplier = 1,
 ) {
   const node = await systemNode();
   await node.open();
@@ -44,7 +45,7 @@ async function cluster(
       lastEchoAgoMs: monotonic() - (stoppedAt.get(id) ?? monotonic()),
     }));
   const lead = (id: string): Autopilot => {
-    const ha = { members, confirmLease: () => undefined };
+    const ha = { members, multiplier, confirmLease: () => undefined };
     const started = new Autopilot({
       env,
       store,
@@ -101,6 +102,17 @@ test('the first three voters are promoted at once, and later ones when they are 
   assert.equal(raft.voters().length, 3);
   await seconds(4);
   assert.equal(raft.voters().length, 4);
+});
+
+test('a performance multiplier gives an unhealthy voter longer before a spare takes its place', async (t) => {
+  const { raft, seconds, sealed } = await cluster(t, ['a1', 'b1', 'c1'].map(zoned), {}, {}, 5);
+  raft.add(zoned('c2'));
+  await seconds(15);
+  sealed.add('c1');
+  await seconds(12);
+  assert.deepEqual(raft.voters(), ['a1', 'b1', 'c1']);
+  await seconds(12);
+  assert.deepEqual(raft.voters(), ['a1', 'b1', 'c2']);
 });
 
 test('a stabilization time that was set applies to every node, and starts again after a failure', async (t) => {

@@ -26,7 +26,7 @@ export type AutopilotDeps = {
   readonly env: Env;
   readonly store: Store;
   readonly raft: RaftCluster;
-  readonly ha: Pick<HaState, 'members' | 'confirmLease'>;
+  readonly ha: Pick<HaState, 'members' | 'confirmLease' | 'multiplier'>;
   readonly stepDown: () => Promise<void>;
 };
 
@@ -156,7 +156,7 @@ export class Autopilot {
     const previous = this.#latest?.servers ?? [];
     const elapsedMs = time - (this.#latest?.time ?? time);
     const seen = { leaderId: raft.nodeId, servers, heartbeats, elapsedMs, now: env.clock.now() };
-    const health = assessHealth(previous, seen, settings);
+    const health = assessHealth(previous, { ...seen, multiplier: ha.multiplier ?? 1 }, settings);
     logHealthChanges(this.#log, previous, health);
     withdrawRemoved(env.metrics, previous, health);
     this.#latest = {

@@ -31,6 +31,8 @@ export type ServerHealth = RaftServer & {
   readonly stableMs: number;
   /** When that began, ms since 1970. For display only. */
   readonly stableSince: number;
+  /** It has been unhealthy for longer than an election takes. */
+  readonly hasLastingProblem: boolean;
 };
 
 export type Observation = {
@@ -40,12 +42,16 @@ export type Observation = {
   /** Since the previous observation, on the monotonic clock. */
   readonly elapsedMs: number;
   readonly now: number;
+  /** `performance_multiplier`. */
+  readonly multiplier: number;
 };
 
 /** A longer gap between two observations is a pause or an outage of the observer. */
 const STEP_MS_MAX = 3000;
 /** A heartbeat of this age shows that its node is running. */
 const FRESH_MS: number = 3 * NODE_ECHO_MS;
+/** A voter that is unhealthy for less keeps its place: terms differ for a moment in every election. */
+const FAILED_MS = 3000;
 
 export function assessHealth(
   previous: readonly ServerHealth[],
@@ -60,7 +66,8 @@ export function assessHealth(
     const heartbeat = heartbeatOf(server, seen.heartbeats);
     const lastContactMs = leader ? 0 : (heartbeat?.lastEchoAgoMs ?? (before?.lastContactMs ?? 0) + stepMs);
     const answers = server.raft !== undefined;
-    const isRunning = leader || answers || (heartbeat !== undefined && lastContactMs <= FRESH_MS);
+    const isRunning =
+      leader || answers || (heartbeat !== undefined && lastContactMs <= FRESH_MS * seen.multiplier);
     const facts = {
       ...server,
       leader,
@@ -76,9 +83,12 @@ export function assessHealth(
       (leader ? undefined : heartbeatProblem(heartbeat, settings)) ??
       raftProblem(facts, reference?.raft, settings) ??
       facts.storeProblem;
-    return before !== undefined && isHealthy(before) === (problem === undefined)
-      ? { ...facts, problem, stableMs: before.stableMs + stepMs, stableSince: before.stableSince }
-      : { ...facts, problem, stableMs: 0, stableSince: seen.now };
+    const stable =
+      before !== undefined && isHealthy(before) === (problem === undefined)
+        ? { stableMs: before.stableMs + stepMs, stableSince: before.stableSince }
+        : { stableMs: 0, stableSince: seen.now };
+    const hasLastingProblem = problem !== undefined && stable.stableMs >= FAILED_MS * seen.multiplier;
+    return { ...facts, ...stable, problem, hasLastingProblem };
   });
 }
 

@@ -12,8 +12,6 @@ export type Change = { readonly kind: 'promote' | 'demote' | 'remove' | 'step-do
 
 /** The smallest number of voters that survives a failure. */
 const VOTERS_MIN = 3;
-/** A voter that is unhealthy for less keeps its place: terms differ for a moment in every election. */
-const FAILED_MS = 3000;
 
 export function planChanges(
   servers: readonly ServerHealth[],
@@ -81,7 +79,7 @@ function votersNeeded(servers: readonly ServerHealth[], upgrade: Upgrade): numbe
 
 /** A server that is being promoted may take long to catch up, which is no failure. */
 function hasFailed(server: ServerHealth): boolean {
-  if (isHealthy(server) || server.stableMs < FAILED_MS) return false;
+  if (!server.hasLastingProblem) return false;
   return server.voter || server.problem === 'no-contact' || server.problem === 'sealed';
 }
 

@@ -74,9 +74,9 @@ export class MemberData {
       env,
       host,
       store,
-      member: { log, peers },
+      member: { log, peers, multiplier },
     } = this.#deps;
-    this.#replica = await host.startReplica({ env, store: await store.forReplica(), log, peers });
+    this.#replica = await host.startReplica({ env, store: await store.forReplica(), log, peers, multiplier });
     return this.#replica;
   }
 }

@@ -19,7 +19,7 @@ const NEVER = createScope().signal;
 const LIMITS = { bytesMax: 64 * 1024, copyBytesMax: 128 * 1024 };
 
 /** The node "a" has had data as a single node, and is active. */
-async function threeNodes(t: TestContext) {
+async function threeNodes(t: TestContext, multiplier = 1) {
   const [env, log, members] = [testEnv(), new MemoryLog(), new MemoryMembers()];
   async function start(id: string, disk = new VolumeDisk()) {
     const engine = await openFolderEngine(disk, env);
@@ -35,7 +35,7 @@ async function threeNodes(t: TestContext) {
       peers: members.handle(id),
       store: await openMemberStore(engine, fence, env),
     };
-    const replica = Replica.start({ ...parts, env, limits: LIMITS });
+    const replica = Replica.start({ ...parts, env, limits: LIMITS, multiplier });
     t.after(() => replica.close());
     const node = {
       ...parts,
@@ -73,8 +73,11 @@ describe('a replica', () => {
 
   it('learns an unknown outcome from the log', async (t) => {
     const { a } = await threeNodes(t);
-    a.log.appendFaults.push('answer-lost');
+    a.log.transit = (call, leg) => {
+      if (call === 'append' && leg === 'answer') throw new Fault('the outcome is unknown');
+    };
     await assert.rejects(write(a.ledger, { 'shared/unsure': '1' }), /unknown/);
+    a.log.transit = () => undefined;
     await a.stepDown();
     await a.takeOver();
     assert.equal(await valueAt(a.ledger, 'shared/unsure'), '1');
@@ -164,6 +167,18 @@ describe('a replica', () => {
     await write(a.ledger, { 'shared/after': '2' });
     await b.takeOver();
     assert.deepEqual(await contents(b.ledger), { 'shared/after': '2', 'shared/first': '1' });
+  });
+
+  it('waits longer for a majority with a performance multiplier', async (t) => {
+    const { env, members, a } = await threeNodes(t, 10);
+    members.isolated.add('a');
+    await write(a.ledger, { 'shared/large': 'x'.repeat(LIMITS.bytesMax) });
+    const swap = a.ledger.adopt(await a.ledger.stage());
+    await env.clock.advance(500);
+    const both = Promise.all([swap, write(a.ledger, { 'shared/held': '1' })]);
+    await env.clock.advance(50_000);
+    members.isolated.clear();
+    await assert.doesNotReject(waitedFor(env, both));
   });
 
   it('cancels a refused swap once the log takes commits again', async (t) => {

@@ -30,6 +30,8 @@ export type ReplicaDeps = {
   readonly log: CommitLog;
   readonly peers: Peers;
   readonly limits?: LogLimits | undefined;
+  /** `performance_multiplier`. */
+  readonly multiplier?: number | undefined;
 };
 
 type Parts = {
@@ -176,7 +178,7 @@ export class Replica implements ReplicaService {
   }
 
   async #open(): Promise<Parts> {
-    const { env, store, log, peers, limits = LOG_LIMITS } = this.#deps;
+    const { env, store, log, peers, limits = LOG_LIMITS, multiplier = 1 } = this.#deps;
     const local = await LocalStore.open(store, env, {
       fence: store.fence,
       commit: (writes, content, need) =>
@@ -204,6 +206,7 @@ export class Replica implements ReplicaService {
         log,
         peers,
         limits,
+        multiplier,
         follower,
         nodes,
         view,

@@ -63,7 +63,7 @@ export function notPrepared(writer: Writer): Refusal {
 }
 
 async function awaitMajority(writer: Writer, swap: PendingSwap): Promise<void> {
-  const { env, nodes } = writer.deps;
+  const { env, nodes, multiplier } = writer.deps;
   const furthest = new Map<string, number>();
   let [movedAt, lackedAt] = [env.clock.monotonic(), env.clock.monotonic()];
   for (; ; await writer.poll(POLL_MS)) {
@@ -81,7 +81,7 @@ async function awaitMajority(writer: Writer, swap: PendingSwap): Promise<void> {
       furthest.set(key, percent);
       movedAt = now;
     }
-    if (now - movedAt >= STALLED_MS) throw notPrepared(writer);
+    if (now - movedAt >= STALLED_MS * multiplier) throw notPrepared(writer);
   }
 }
 

@@ -30,6 +30,7 @@ export type WriterDeps = {
   readonly log: CommitLog;
   readonly peers: Peers;
   readonly limits: LogLimits;
+  readonly multiplier: number;
   /** The peers and this node. */
   nodes(): readonly Peer[];
 };
@@ -172,8 +173,8 @@ export class Writer {
   }
 
   async #awaitStores(): Promise<void> {
-    const { env, limits } = this.deps;
-    const deadline = env.clock.monotonic() + FULL_LOG_MS_MAX;
+    const { env, limits, multiplier } = this.deps;
+    const deadline = env.clock.monotonic() + FULL_LOG_MS_MAX * multiplier;
     while (isLogFull(this.#state(), limits)) {
       if (env.clock.monotonic() >= deadline)
         throw new NoRoom('the Raft log is full', 'a majority of the voters has applied it');

@@ -4,21 +4,15 @@ import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
-import { FencedError, type FencingToken, type Need, NoRoom } from '../../../storage/engine.ts';
-import type { CommitLog, LogConsistency, LogPage } from '../commit-log.ts';
+import { FencedError, type FencingToken } from '../../../storage/engine.ts';
+import type { CommitLog, LogPage } from '../commit-log.ts';
 
 export type LogState = { readonly oldest: number; readonly commits: readonly Bytes[] };
 
-/** After each of these the writer cannot know the outcome. A 'late' append waits for `deliverLate`. */
-export type AppendFault = 'request-lost' | 'answer-lost' | 'late';
-
 export class MemoryLog {
-  /** Never changed in place, so a node can keep an earlier one. */
+  /** Never changed in place, so a test can keep an earlier one. */
   state: LogState = { oldest: 1, commits: [] };
   writer = 0;
-  /** It refuses ordinary commits. */
-  isFull = false;
-  readonly late: (() => void)[] = [];
 
   get last(): number {
     return lastOf(this.state);
@@ -27,23 +21,12 @@ export class MemoryLog {
   handle(): MemoryLogHandle {
     return new MemoryLogHandle(this);
   }
-
-  /** The late appends arrive. They take effect unless there is a new writer. */
-  deliverLate(): void {
-    for (const deliver of this.late.splice(0)) deliver();
-  }
 }
 
 export class MemoryLogHandle implements CommitLog {
-  /** One for each of the next appends. */
-  readonly appendFaults: AppendFault[] = [];
-  readonly damageReports: string[] = [];
-  /** What local reads show, if not the current state. */
-  localState: LogState | undefined;
-  /** Awaited before each call takes effect, and again before it answers. */
+  /** Awaited before each call takes effect, and again before it answers. It may throw Fault. */
   transit: (call: keyof CommitLog, leg: 'request' | 'answer') => Promise<void> | void = () => undefined;
   readonly #log: MemoryLog;
-  #hasQuorum = true;
   #writing = createScope();
   #token: number | undefined;
 
@@ -51,45 +34,30 @@ export class MemoryLogHandle implements CommitLog {
     this.#log = log;
   }
 
-  /** Without a quorum only local reads succeed, and they show the state of now. */
-  setQuorum(hasQuorum: boolean): void {
-    this.#hasQuorum = hasQuorum;
-    this.localState = hasQuorum ? undefined : (this.localState ?? this.#log.state);
-  }
-
   async takeOver(): Promise<FencingToken> {
     this.#token = await this.#write('takeOver', () => ++this.#log.writer);
     return { token: this.#token };
   }
 
-  async append(sequence: number, commit: Bytes, { token }: FencingToken, need: Need): Promise<void> {
+  async append(sequence: number, commit: Bytes, { token }: FencingToken): Promise<void> {
     if (token !== this.#token) throw new FencedError('the fence is spent');
     const log = this.#log;
     const kept = Uint8Array.from(commit);
-    const store = () => {
-      if (token !== log.writer) return;
-      assert(sequence === log.last + 1, `commit ${sequence} does not follow ${log.last}`);
-      log.state = { ...log.state, commits: [...log.state.commits, kept] };
-    };
     try {
       await this.#write('append', () => {
         this.#checkWriter(token);
-        if (log.isFull && need === 'ordinary') throw new NoRoom('the Raft log is full');
-        const fault = this.appendFaults.shift();
-        if (fault === 'late') log.late.push(store);
-        else if (fault !== 'request-lost') store();
-        if (fault !== undefined) throw new Fault('the outcome of the commit is unknown');
+        assert(sequence === log.last + 1, `commit ${sequence} does not follow ${log.last}`);
+        log.state = { ...log.state, commits: [...log.state.commits, kept] };
       });
     } catch (error) {
-      if (!(error instanceof NoRoom) && this.#token === token) this.#token = undefined;
+      if (this.#token === token) this.#token = undefined;
       throw error;
     }
   }
 
-  async read(from: number, bytesMax: number, consistency: LogConsistency): Promise<LogPage> {
+  async read(from: number, bytesMax: number): Promise<LogPage> {
     await this.transit('read', 'request');
-    if (consistency === 'latest') this.#checkQuorum();
-    const state = (consistency === 'local' ? this.localState : undefined) ?? this.#log.state;
+    const { state } = this.#log;
     const commits: Bytes[] = [];
     let bytes = 0;
     for (const commit of from < state.oldest ? [] : state.commits.slice(from - state.oldest)) {
@@ -118,11 +86,11 @@ export class MemoryLogHandle implements CommitLog {
   }
 
   async compact(): Promise<boolean> {
-    return this.#hasQuorum;
+    return true;
   }
 
   reportDamage(reason: string): void {
-    this.damageReports.push(reason);
+    assert(false, `a log in memory is never damaged: ${reason}`);
   }
 
   /** A request that is under way still takes effect after `retreat`. */
@@ -130,7 +98,6 @@ export class MemoryLogHandle implements CommitLog {
     const { signal } = this.#writing;
     const send = async () => {
       await this.transit(call, 'request');
-      this.#checkQuorum();
       const result = effect();
       await this.transit(call, 'answer');
       return result;
@@ -140,10 +107,6 @@ export class MemoryLogHandle implements CommitLog {
     } catch (error) {
       throw error === signal.reason ? new Fault('this node has given up writing') : error;
     }
-  }
-
-  #checkQuorum(): void {
-    if (!this.#hasQuorum) throw new Fault('the Raft cluster has no quorum');
   }
 
   #checkWriter(token: number): void {
