@@ -1,6 +1,7 @@
 /** What etcd writes to stderr, as lines of our log. The member reports elections and lost peers itself, by node ID. */
 import { isObject } from '@holdfast/api/values';
 import type { LogLevel } from '@holdfast/core/base/env';
+import type { Room } from './disk-room.ts';
 
 export type EtcdLine = {
   readonly level: LogLevel;
@@ -33,9 +34,9 @@ export function readLine(text: string): EtcdLine {
   return { level: !fatal && WORTH_A_WARNING.test(message) ? 'warn' : 'debug', message, fatal };
 }
 
-/** Whether etcd's last words blame its files. */
-export function suggestsDamage(fatalMessage: string): boolean {
-  return !NOT_THE_DATA.test(fatalMessage) && !fatalMessage.startsWith('flag provided');
+/** Whether etcd's last words blame its files. They also do when it has no room to repair the torn end of its WAL. */
+export function suggestsDamage(fatalMessage: string, room: Room): boolean {
+  return room === 'enough' && !NOT_THE_DATA.test(fatalMessage) && !fatalMessage.startsWith('flag provided');
 }
 
 function parsed(text: string): Readonly<Record<string, unknown>> | undefined {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noRoomAmong, roomOf } from './disk-room.ts';
+import { noRoomAmong, roomOf, UNKNOWN_DISK } from './disk-room.ts';
 import { readLine, suggestsDamage } from './etcd-log.ts';
 import { dutyOf } from './local-member.ts';
 import { nodeWithId } from './registry.ts';
+import { canTakeWrites, type Report } from './status.ts';
 import { votersOf } from './testing/registries.ts';
 
 const voter = nodeWithId(votersOf('a'), 'a');
@@ -30,8 +31,9 @@ test('a full disk is not taken for damage', () => {
   const last = (error: string) =>
     readLine(JSON.stringify({ level: 'fatal', msg: 'failed to read WAL', error }));
   assert.ok(last('').fatal);
-  assert.ok(suggestsDamage(last('walpb: crc mismatch').message));
-  assert.ok(!suggestsDamage(last('no space left on device').message));
+  assert.ok(suggestsDamage(last('walpb: crc mismatch').message, 'enough'));
+  assert.ok(!suggestsDamage(last('no space left on device').message, 'enough'));
+  assert.ok(!suggestsDamage('failed to repair WAL: unexpected EOF', 'none'));
 });
 
 test("of etcd's warnings only those that need an operator are warnings, without the request", () => {
@@ -54,4 +56,12 @@ test('writes are refused when the voters with disk space are not a quorum', () =
   assert.equal(noRoomAmong(rooms(0, 100, 500), 'urgent'), undefined);
   assert.match(noRoomAmong(rooms(100, undefined, 500), 'ordinary') ?? '', /"n0"/);
   assert.equal(noRoomAmong(rooms(500, undefined, undefined), 'ordinary'), undefined);
+});
+
+test('a node with a full disk does not hand over while etcd has no leader', () => {
+  const report = { disk: UNKNOWN_DISK, store: { state: 'complete' } as Report['store'] };
+  assert.deepEqual(
+    [true, false].map((hasLeader) => canTakeWrites({ ...report, hasLeader })),
+    [true, false],
+  );
 });

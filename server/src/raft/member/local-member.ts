@@ -7,6 +7,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { dataFolder, hasDataAside, type MemberState, setDataAside, walFiles } from './directory.ts';
+import type { Room } from './disk-room.ts';
 import { etcdFlags, type Launch } from './etcd-flags.ts';
 import { suggestsDamage } from './etcd-log.ts';
 import { type EtcdRunner, type Exit, type Run, untilLeading } from './etcd-process.ts';
@@ -52,6 +53,7 @@ type Parts = {
   readonly sockets: string;
   readonly client: EtcdClient;
   readonly store: RegistryStore;
+  room(): Room;
 };
 
 type Running = { readonly run: Run; readonly since: number };
@@ -182,7 +184,8 @@ export class LocalMember {
     const { clock, log, metrics } = options.env;
     this.#running = undefined;
     if (clock.monotonic() - since > STABLE_MS) [this.#exits, this.#fatalExits] = [0, 0];
-    this.#fatalExits = fatal !== undefined && suggestsDamage(fatal) ? this.#fatalExits + 1 : 0;
+    this.#fatalExits =
+      fatal !== undefined && suggestsDamage(fatal, this.#parts.room()) ? this.#fatalExits + 1 : 0;
     const pauseMs = Math.min(RESTART_MS_MAX, RESTART_MS_MIN * 2 ** this.#exits++);
     this.#startAt = clock.monotonic() + pauseMs;
     // etcd ends when its member is removed, and a new member when the membership changed while it started.

@@ -29,7 +29,7 @@ import { keepsVote, type Stores, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { touchSockets } from './sockets.ts';
-import { type Report, within } from './status.ts';
+import { canTakeWrites, type Report, within } from './status.ts';
 import { BUSY_MS, CALM_MS, IDLE_MS, Tasks } from './tasks.ts';
 import { Tunnels } from './tunnels.ts';
 
@@ -118,7 +118,8 @@ export class RunningMember implements RaftMember {
       isActive: () => this.#active,
     });
     this.peers = new Peers({ options, roster, dialler, tunnels: this.tunnels, report });
-    this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store });
+    const room = () => this.#disk.room;
+    this.local = new LocalMember({ options, roster, runner: this.#runner, sockets, client, store, room });
     const logCheck = new LogCheck({
       options,
       roster,
@@ -240,11 +241,12 @@ export class RunningMember implements RaftMember {
     )
       return undefined;
     const unsealed = this.leaser.heartbeats().filter(({ sealed }) => sealed === false);
-    const hasSuccessor = this.roster.peers.some((node) => {
-      const { disk, store } = this.peers.reportOf(node.pin) ?? {};
-      const canWrite = disk?.room === 'enough' && store?.state === 'complete' && store.problem === undefined;
-      return canWrite && keepsVote(node) && unsealed.some(({ id }) => id === node.id);
-    });
+    const hasSuccessor = this.roster.peers.some(
+      (node) =>
+        canTakeWrites(this.peers.reportOf(node.pin)) &&
+        keepsVote(node) &&
+        unsealed.some(({ id }) => id === node.id),
+    );
     return hasSuccessor ? 'the disk of this node is full, and another node can take writes' : undefined;
   }
 

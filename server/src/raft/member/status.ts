@@ -88,3 +88,13 @@ export function within<T>(promise: Promise<T>, ms: number): Promise<T | 'late'> 
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
+
+/** A takeover needs etcd's leader. Without one, handing over would only end the reads. */
+export function canTakeWrites({ disk, store, hasLeader }: Partial<Report> = {}): boolean {
+  return (
+    hasLeader === true &&
+    disk?.room === 'enough' &&
+    store?.state === 'complete' &&
+    store.problem === undefined
+  );
+}
