@@ -26,6 +26,8 @@ export class Sample {
   }
 
   pack(name: string): void {
+    // etcd preallocates 128 MB of zeros, which tar leaves out only if they are holes.
+    execFileSync('find', [this.folder, '-size', '+10M', '-exec', 'fallocate', '--dig-holes', '{}', ';']);
     execFileSync('tar', ['czSf', archiveOf(name), '--exclude=LOG*', '-C', this.folder, '.']);
   }
 
