@@ -28,7 +28,7 @@ export type StoreStatus = {
   readonly prepared?: string | undefined;
   /** The last swap that it has applied. */
   readonly swapped?: number | undefined;
-  /** It has compacted its files since this commit. */
+  /** It has compacted its files since this commit; 0 while it has another generation on disk. */
   readonly compacted: number;
   /** What no Merkle root covers: whether `own/` has passed its last check, and 'intact' if the retained WAL has too. */
   readonly unindexed?: 'own-damaged' | 'own-intact' | 'intact' | undefined;

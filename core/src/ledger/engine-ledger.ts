@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../base/assert.ts';
+import { Mutex } from '../base/mutex.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Content } from './content.ts';
 import type { Generations, Loaded } from './generations.ts';
@@ -31,6 +32,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   /** Every ledger that it has staged, and those that are neither adopted nor discarded. */
   readonly #staged = new WeakMap<Ledger, EngineLedger<Index>>();
   readonly #pending = new Set<Ledger>();
+  readonly #sweeps = new Mutex();
   /** Whatever reads the stored index waits for it. */
   #indexRepair: Promise<void> | undefined;
   /** Its generation is another ledger's now. */
@@ -68,7 +70,9 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   /** The only writer has nobody to follow. */
   async follow(): Promise<void> {}
 
-  compact(): Promise<boolean> {
+  /** What a replaced or discarded generation has left is deleted first. */
+  async compact(): Promise<boolean> {
+    await this.#sweepAll();
     return this.#upkeep.compact();
   }
 
@@ -178,7 +182,10 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
 
   async #sweepAll(): Promise<void> {
     const journal = this.#journal;
-    for (const step of [() => journal.exclusive(() => sweepLog(journal)), () => this.#upkeep.sweep()]) {
+    for (const step of [
+      () => journal.exclusive(() => sweepLog(journal)),
+      () => this.#sweeps.run(() => this.#upkeep.sweep()),
+    ]) {
       for (let more = true; more && !this.#background.isClosed; ) more = await step();
     }
   }

@@ -49,6 +49,8 @@ export class Generations<Index extends IndexStore = IndexStore> {
   readonly #env: LedgerEnv;
   readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
   readonly #live = new Set<number>();
+  /** Their deletion has begun, and has not succeeded. */
+  readonly #dropping = new Set<number>();
   #last = 0;
 
   constructor(layout: Layout<Index>, fence: FencingToken | undefined, env: LedgerEnv) {
@@ -120,11 +122,18 @@ export class Generations<Index extends IndexStore = IndexStore> {
     this.#live.delete(generation);
   }
 
+  /** Whether the disk has a staged, prepared or obsolete generation beside the current one. */
+  hasOtherFolders(): boolean {
+    return this.#dropping.size > 0 || (this.#engine.folders?.list().length ?? 0) > 1;
+  }
+
   /** Deletes a folder, or one batch of rows, of no live generation. Returns whether there may be more. */
   async sweep(): Promise<boolean> {
     for (const [row, generation] of await this.#others()) {
       if (this.#live.has(generation) || this.isPinned(generation)) continue;
+      this.#dropping.add(generation);
       await this.layout.drop(new RowKeys(generation), row, (writes) => this.#commit(writes, 'urgent'));
+      this.#dropping.delete(generation);
       return true;
     }
     return false;

@@ -371,6 +371,15 @@ describe('a replica', () => {
     assert.deepEqual(await contents(ledger), { 'shared/first': '1' });
   });
 
+  it('ends a purge only when no other generation is on disk', async (t) => {
+    const { env, a } = await threeNodes(t);
+    const staged = await a.ledger.stage();
+    const purge = a.ledger.compact();
+    assert.equal(await Promise.race([purge, env.clock.advance(10_000)]), undefined);
+    await a.ledger.discard(staged);
+    assert.equal(await waitedFor(env, purge), true);
+  });
+
   it('ends a purge only when every node has compacted', async (t) => {
     const { env, log, start, a, c } = await threeNodes(t);
     await write(a.ledger, { 'shared/first': undefined });

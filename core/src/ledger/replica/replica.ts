@@ -142,7 +142,8 @@ export class Replica implements ReplicaService {
       logStart: this.#parts.ledger.writer?.logStart,
       swapped: local.position.swapped,
       prepared: local.store.prepared()?.id,
-      compacted: local.compacted,
+      // Another generation may still have what was purged from this one.
+      compacted: local.generations.hasOtherFolders() ? 0 : local.compacted,
       copy: copier.progress,
       unindexed: scrub.unindexed,
       checkWanted: requests.wanted,

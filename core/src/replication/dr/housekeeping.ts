@@ -4,7 +4,7 @@ import { LOG_RETAINED_BYTES_MAX } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { repeat } from '../../base/repeat.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
-import { purgeWhenDue } from '../sync/purge.ts';
+import { eraseDiscarded, purgeWhenDue } from '../sync/purge.ts';
 import type { Follower } from '../sync/retention.ts';
 import { trimLog } from '../sync/trim-log.ts';
 import { saveLastQuorum } from './keys/last-quorum.ts';
@@ -25,10 +25,15 @@ export function runHousekeeping(
     if (hadAny) await stranded.recount();
     return hadAny;
   };
+  const purgeAll = async (readers: readonly Follower[]) => {
+    const result = await eraseDiscarded(barrier);
+    if (result !== undefined) log.write('info', 'purged the data of an unfinished initial sync', { result });
+    return purgeWhenDue(barrier, readers, deleteCopies);
+  };
   // Beside the other work, which must not wait for a compaction.
   const purge = (readers: readonly Follower[]) => {
     isPurging = true;
-    const purged = purgeWhenDue(barrier, readers, deleteCopies).finally(() => {
+    const purged = purgeAll(readers).finally(() => {
       isPurging = false;
     });
     scope.run(

@@ -15,12 +15,33 @@ type Purged = Purge & { readonly result?: Exclude<FilterPurge, 'pending'> };
 export const PURGE_KEY = 'local/core/wal-purge';
 /** The last request that this cluster has carried out. */
 const PURGED_KEY = 'own/core/wal-purged';
+/** Counts the attempts at an initial sync. The data that replaces this cluster's does not inherit it. */
+const STAGED_KEY = 'own/replication/staged-rows';
 /** A follower that is silent for longer does not delay a purge, and catches up by a Merkle sync, ms. */
 const SILENT_MS_MAX = 30_000;
 
 /** Asks for a purge of the WAL entries up to `index`. */
 export function requestPurge(tx: Tx, index: number): void {
   putJson(tx, PURGE_KEY, { through: index } satisfies Purge);
+}
+
+/** Before rows are staged in a storage whose files keep deleted ones. Whether earlier ones wait for `eraseDiscarded`. */
+export async function noteStagedRows(tx: Tx): Promise<boolean> {
+  const before = (await getJson<number>(tx, STAGED_KEY)) ?? 0;
+  putJson(tx, STAGED_KEY, before + 1);
+  return before > 0;
+}
+
+/** Once no initial sync runs, removes the rows of those that did not finish from the files, and gives the result. */
+export async function eraseDiscarded(barrier: BarrierControl): Promise<Purged['result']> {
+  if (barrier.ledger.frozen()) return undefined;
+  const attempts = await barrier.read((tx) => getJson<number>(tx, STAGED_KEY));
+  if (attempts === undefined) return undefined;
+  const isErased = await barrier.ledger.compact();
+  await barrier.transact(async (tx) => {
+    if ((await getJson<number>(tx, STAGED_KEY)) === attempts) tx.delete(STAGED_KEY);
+  });
+  return isErased ? 'erased' : 'deleted';
 }
 
 /** Of the last request; undefined when there was none. */

@@ -22,7 +22,7 @@ import { dialAddress } from '../../link/enroll/address.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
 import { openBox } from '../../link/enroll/sealed-box.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
-import { requestPurge } from '../../sync/purge.ts';
+import { noteStagedRows, requestPurge } from '../../sync/purge.ts';
 import { NotConverging } from '../../sync/run.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import { type BootstrapRow, storeDisabled, storeRole } from '../rows.ts';
@@ -106,6 +106,9 @@ export class Bootstrap {
   async #attempt(signal: Signal): Promise<void> {
     const { barrier, seal } = this.#deps;
     const { rootKey } = await fetchRootKey(this.#deps, this.row, signal);
+    // The embedded store stages a folder, which is deleted whole.
+    const hasDiscarded =
+      barrier.ledger.fileCopies() === undefined && (await barrier.transact(noteStagedRows));
     const staged = await barrier.ledger.stage();
     const beside = barrier.over(staged);
     const release = async (isAdopted: boolean) => {
@@ -115,6 +118,7 @@ export class Bootstrap {
     };
     try {
       await this.#copy(beside, rootKey, signal);
+      if (hasDiscarded) await beside.transact(noteStagedRows);
       // The key service is called before the role change, which holds all requests.
       await putOwn(staged, await sealRowsFor(seal, rootKey, signal));
     } catch (error) {
