@@ -155,7 +155,7 @@ groups:
         for: 1m
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} withholds mounts by a paths filter that it had lost: write or delete that filter"
+          summary: "{{ $labels.instance }} withholds data from a secondary, because it may have lost a paths filter: write or delete that filter"
       - alert: HoldfastPerformancePurgePending
         expr: vault_replication_performance_purge_pending > 0
         for: 1h

@@ -6,7 +6,12 @@ export type ShownFilter = {
   readonly mode: string;
   readonly paths: readonly string[];
   /** Present while it includes a lost filter, and no operator has written it since. `previous` is what the primary had. */
-  readonly undecided?: { readonly since: string; readonly previous: ShownFilter };
+  readonly undecided?: {
+    readonly since: string;
+    readonly previous: ShownFilter;
+    /** A filter may be lost that no cluster has seen, so the secondary gets no data. */
+    readonly paused?: true;
+  };
 };
 
 export type FilteredMount = {

@@ -72,6 +72,8 @@ type Member = {
   readonly retained?: readonly RetainedData[];
   /** The IDs of the secondaries whose lost paths filter stays in effect until an operator decides. Absent when there is none. */
   readonly undecided_filters?: readonly string[];
+  /** Those of them whose secondaries get no data until the decision. */
+  readonly paused_secondaries?: readonly string[];
   /** Absent where no filter has removed a mount, and during a resync. */
   readonly filter_purge?: FilterPurge;
 };

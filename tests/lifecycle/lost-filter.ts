@@ -1,13 +1,34 @@
-/** A paths filter that the performance secondary has applied, and a failover loses. */
+/** A paths filter that a failover loses, with or without the performance secondary having applied it. */
+
 import assert from 'node:assert/strict';
-import { type Deployment, PERFORMANCE } from './deployment.ts';
+import type { Cluster } from './cluster.ts';
+import { type Deployment, DR, PERFORMANCE } from './deployment.ts';
 import { eventually } from './server.ts';
 
 const FILTER = `${PERFORMANCE}/primary/paths-filter/us`;
 const MOUNT = 'regional';
 
+/** Kills the performance secondary, and waits until the DR secondary knows that. Whether `loseFilter` will bring it back. */
+export async function loseWitness({ primary, other, performance, withheld }: Deployment): Promise<boolean> {
+  if (performance === undefined || withheld.includes(MOUNT)) return false;
+  const statusOf = async (cluster: Cluster, kind: string) =>
+    (await (await cluster.active()).must('GET', `${kind}/status`, undefined, { token: '' })).data;
+  await performance.stop('SIGKILL');
+  await eventually(async () =>
+    assert.equal((await statusOf(primary, PERFORMANCE)).secondaries[0].connection_status, 'disconnected'),
+  );
+  // This write follows the WAL entry of the absence.
+  await primary.operate('POST', FILTER, (await primary.operate('GET', FILTER)).data);
+  const { last_wal } = await statusOf(primary, DR);
+  await eventually(async () => assert.ok((await statusOf(other, DR)).last_remote_wal >= last_wal));
+  return true;
+}
+
 /** Withholds one more mount while the DR secondary is down. Gives the check and the decision for after the failover. */
-export async function loseFilter(deployment: Deployment): Promise<(() => Promise<void>) | undefined> {
+export async function loseFilter(
+  deployment: Deployment,
+  isUnseen: boolean,
+): Promise<(() => Promise<void>) | undefined> {
   const { performance, withheld } = deployment;
   if (performance === undefined || withheld.includes(MOUNT)) return undefined;
   const { paths } = (await deployment.primary.operate('GET', FILTER)).data;
@@ -16,15 +37,19 @@ export async function loseFilter(deployment: Deployment): Promise<(() => Promise
     assert.equal((await performance.operate('GET', 'sys/mounts')).data[`${MOUNT}/`], undefined);
   await deployment.primary.operate('POST', FILTER, rule);
   deployment.withheld = [...withheld, MOUNT];
-  await eventually(isWithheld);
+  if (!isUnseen) await eventually(isWithheld);
   return async () => {
     const undecided = async () =>
       (await deployment.primary.operate('GET', `${PERFORMANCE}/status`)).data.undecided_filters;
+    if (isUnseen) await performance.resume();
     await eventually(async () =>
-      assert.deepEqual((await deployment.primary.operate('GET', FILTER)).data.paths, rule.paths),
+      isUnseen
+        ? assert.match((await performance.operate('GET', `${PERFORMANCE}/status`)).data.problem, /has paused/)
+        : assert.deepEqual((await deployment.primary.operate('GET', FILTER)).data.paths, rule.paths),
     );
     assert.deepEqual(await undecided(), ['us']);
     await deployment.primary.operate('POST', FILTER, rule);
     assert.equal(await undecided(), undefined);
+    await eventually(isWithheld);
   };
 }

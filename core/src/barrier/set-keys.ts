@@ -21,6 +21,9 @@ export const PROGRESS_KEY = 'local/replication/performance/progress';
 /** The set's clusters, for the topology on a DR secondary. */
 export const MEMBERS_KEY = 'local/replication/performance/members';
 
+/** The secondaries that a performance primary has no connection to. */
+export const ABSENCES_KEY = 'local/replication/performance/absences';
+
 /** Below `shared/` for the formats' sake, but each cluster has its own. A trailing slash makes a prefix. */
 const OF_EACH_CLUSTER: readonly string[] = [
   EPOCHS_KEY,
@@ -50,9 +53,12 @@ export async function isSetReadOnly(tx: ReadTx): Promise<boolean> {
   return !tx.isOutsideSet && (await tx.get(READ_ONLY_KEY)) !== undefined;
 }
 
-/** Whether a WAL entry holds what other clusters of the set have sent, and so no write of this one. They send it again. */
+/** Whether a WAL entry holds only what this cluster has learned from or about the others of its set. Its successor learns that again. */
 export function isReplicatedEntry({ ops }: LogRecord): boolean {
-  return ops.some(({ key, value }) => key === MEMBERS_KEY || (key === PROGRESS_KEY && value !== undefined));
+  return ops.some(
+    ({ key, value }) =>
+      key === MEMBERS_KEY || key === ABSENCES_KEY || (key === PROGRESS_KEY && value !== undefined),
+  );
 }
 
 /** A transaction on a performance secondary wrote an entry of the set. Nothing of it was stored. */

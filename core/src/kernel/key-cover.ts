@@ -1,4 +1,4 @@
-/** Holds an answer back while it rests on key material that the secondaries have not confirmed (R34). */
+/** Holds an answer back while it rests on key material that the secondaries have not confirmed (R34), or on such a paths filter. */
 
 import { KEYRING_KEY } from '../barrier/barrier.ts';
 import { inNamespace } from '../barrier/namespace-view.ts';
@@ -6,6 +6,7 @@ import { type ReadTx, withoutWrites } from '../barrier/store.ts';
 import { type Touched, TrackedTx } from '../barrier/tracked-tx.ts';
 import type { World } from '../logical/reach.ts';
 import { backendAt } from '../mounts/catalog.ts';
+import { revisedIn } from '../mounts/filter-revisions.ts';
 
 import { KEY_TEXT } from '../replication/dr/keys/texts.ts';
 import { demandOfMount } from './demand.ts';
@@ -14,7 +15,13 @@ import type { Pass } from './pass.ts';
 
 export function awaitKeys(pass: Pass): Promise<void> | undefined {
   const { touched, core } = pass;
-  return touched === undefined || core.replication.keys.isIdle ? undefined : cover(pass, touched);
+  if (touched === undefined) return undefined;
+  if (pass.target.mount.type === 'system') {
+    const filters = revisedIn(touched.written);
+    if (filters.length > 0)
+      return core.replication.performance.confirmFilters(filters).then(() => cover(pass, touched));
+  }
+  return core.replication.keys.isIdle ? undefined : cover(pass, touched);
 }
 
 /** The world of a handler: in the namespace of its request, and with its keys tracked between its transactions too. */

@@ -91,7 +91,7 @@ export type Pass = {
   /** The durability demands under which the write guard admitted it, and the durability reached. */
   admitted: readonly Demand[] | undefined;
   durability: string | undefined;
-  /** The entries that its transactions have used; undefined unless this cluster is a DR primary. */
+  /** The entries that its transactions have used; undefined unless this cluster is a DR primary, or it may change a paths filter. */
   readonly touched: Touched | undefined;
   response: Response | undefined;
   auth: AuthBlock | undefined;
@@ -141,7 +141,11 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     intended: false,
     admitted: undefined,
     durability: undefined,
-    touched: core.replication.drMode() === 'primary' ? { read: [], written: [] } : undefined,
+    touched:
+      core.replication.drMode() === 'primary' ||
+      (target.mount.type === 'system' && core.replication.performance.mode() === 'primary')
+        ? { read: [], written: [] }
+        : undefined,
     response: undefined,
     auth: undefined,
     leaseId: '',

@@ -4,7 +4,7 @@
  */
 import { getFrozenJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
-import { toHex, utf8 } from '../base/bytes.ts';
+import { EMPTY, fromHex, text, toHex, utf8 } from '../base/bytes.ts';
 import { crcOf } from '../base/crc.ts';
 
 export const REVISIONS_PREFIX = 'shared/core/performance/filter-revisions/';
@@ -36,6 +36,12 @@ export async function addRevision(tx: Tx, id: string, revision: string): Promise
   if (known.includes(revision)) return false;
   putJson(tx, keyOf(id), [...known, revision].slice(-REVISIONS_MAX));
   return true;
+}
+
+/** The IDs of the filters to which a transaction that wrote `keys` has given a revision. */
+export function revisedIn(keys: readonly string[]): readonly string[] {
+  const revised = new Set(keys.filter((key) => key.startsWith(REVISIONS_PREFIX)));
+  return [...revised].map((key) => text(fromHex(key.slice(REVISIONS_PREFIX.length)) ?? EMPTY));
 }
 
 async function revisionsOf(tx: ReadTx, id: string): Promise<readonly string[]> {

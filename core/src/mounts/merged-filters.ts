@@ -21,11 +21,16 @@ import {
   PATHS_MAX,
   type PathsFilter,
   pathsOver,
+  type Undecided,
 } from './paths-filter.ts';
 
 /** What a secondary without a filter gets. */
 export function openFilter(id: string): PathsFilter {
   return { id, mode: 'deny', paths: [], mounts: ALL_MOUNTS, disabled: [] };
+}
+
+export function isOpen({ mode, paths, disabled }: PathsFilter): boolean {
+  return mode === 'deny' && paths.length === 0 && disabled.length === 0;
 }
 
 /**
@@ -40,10 +45,7 @@ export function withNewMounts(lost: PathsFilter): PathsFilter {
 }
 
 /** The mark of a filter that is narrowed at `since` without an operator. */
-export function undecidedFrom(
-  { mode, paths, undecided }: PathsFilter,
-  since: number,
-): PathsFilter['undecided'] {
+export function undecidedFrom({ mode, paths, undecided }: PathsFilter, since: number): Undecided {
   return undecided ?? { since, previous: { mode, paths } };
 }
 

@@ -39,6 +39,11 @@ export type FilterRule = {
   readonly paths: readonly string[];
 };
 
+/** The secondary gets no data. One whose position is beyond `fork`, in that epoch of the WAL, needs no decision. */
+export type Pause = { readonly fork?: { readonly epochId: string; readonly index: number } };
+
+export type Undecided = { readonly since: number; readonly previous: FilterRule; readonly pause?: Pause };
+
 export type PathsFilter = FilterRule & {
   readonly id: string;
   /** The mounts that pass. */
@@ -49,8 +54,8 @@ export type PathsFilter = FilterRule & {
   readonly movedOut?: readonly string[] | undefined;
   /** Absent in a filter that version 0.2.0 wrote. */
   readonly revision?: string | undefined;
-  /** It was narrowed by a lost filter or a restore at `since`, Unix time in ms, and no operator has written it since. */
-  readonly undecided?: { readonly since: number; readonly previous: FilterRule } | undefined;
+  /** It was narrowed or paused without an operator at `since`, Unix time in ms, and no operator has written it since. */
+  readonly undecided?: Undecided | undefined;
 };
 
 export const FILTERS_PREFIX = 'shared/core/performance/filters/';

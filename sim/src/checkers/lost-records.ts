@@ -1,7 +1,7 @@
 /** Which WAL entries count as lost when a cluster gives up a part of its history. */
 import type { Head } from '@holdfast/core/ledger/ledger';
 import type { Fact } from '../world/history.ts';
-import { MEMBERS_KEY, PROGRESS_KEY } from '../world/performance-set.ts';
+import { ABSENCES_KEY, MEMBERS_KEY, PROGRESS_KEY } from '../world/performance-set.ts';
 import type { World } from '../world/world.ts';
 
 const OF_CLIENTS = /^local\/(token|lease|cubbyhole|logical|auth)\//;
@@ -17,7 +17,9 @@ export function ownRecords(world: World, head: Head, from: number): readonly Fac
 
 function isCopy({ record: { ops } }: Fact): boolean {
   return (
-    ops.some(({ key, value }) => key === MEMBERS_KEY || (key === PROGRESS_KEY && value !== undefined)) &&
-    !ops.some(({ key }) => OF_CLIENTS.test(key))
+    ops.some(
+      ({ key, value }) =>
+        key === MEMBERS_KEY || key === ABSENCES_KEY || (key === PROGRESS_KEY && value !== undefined),
+    ) && !ops.some(({ key }) => OF_CLIENTS.test(key))
   );
 }

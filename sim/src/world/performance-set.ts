@@ -18,6 +18,7 @@ import { World } from './world.ts';
 
 /** docs/formats/performance-replication.md */
 export const ROLE_KEY = 'local/replication/performance/role';
+export const ABSENCES_KEY = 'local/replication/performance/absences';
 export const MEMBERS_KEY = 'local/replication/performance/members';
 export const PROGRESS_KEY = 'local/replication/performance/progress';
 const ENROLLED_PREFIXES = ['secondaries/', 'former-secondaries/'].map(

@@ -1,4 +1,5 @@
 /** What the paths filter of a secondary (`mounts/paths-filter.ts`) means for its data, and the commands that change it. */
+
 import {
   type DynamicFilter,
   type FilterDryRun,
@@ -27,6 +28,7 @@ import {
 } from '../../mounts/paths-filter.ts';
 import { prefixEnd } from '../../storage/engine.ts';
 import type { PerformanceDeps } from './deps.ts';
+import { noteCopy } from './paused-links.ts';
 
 type FilterDeps = Pick<PerformanceDeps, 'env' | 'barrier'>;
 
@@ -49,6 +51,7 @@ export async function changeFilter(
     const data = await preview(deps, tx, await mountsFor(tx, id), filter?.mounts ?? ALL_MOUNTS);
     return { data, warnings: removalWarnings(data.removed) };
   }
+  await noteCopy(tx, id);
   if (filter === undefined) tx.delete(filterKey(id));
   else await reviseFilter(tx, filter);
   return NO_CONTENT;

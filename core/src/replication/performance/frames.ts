@@ -155,6 +155,8 @@ export type Pong = {
   /** Those of them that belong to its DR secondaries. */
   readonly successors: readonly string[];
   readonly verified?: Verified | undefined;
+  /** It sends no data until an operator has decided on the paths filter. */
+  readonly isPaused: boolean;
 };
 
 /** The secondary has the changes up to `index` durably. */
@@ -335,9 +337,10 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
   },
   pong: {
     number: 11,
-    write: (to, { sent, time, lastShared, addresses, successors, verified }) => {
+    write: (to, { sent, time, lastShared, addresses, successors, verified, isPaused }) => {
       writeAddresses(writeAddresses(to.number(sent).number(time).number(lastShared), addresses), successors);
       writeVerified(to, verified);
+      to.flag(isPaused);
     },
     read: (from) => ({
       kind: 'pong',
@@ -347,6 +350,7 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
       addresses: readAddresses(from),
       successors: readAddresses(from),
       ...readVerified(from),
+      isPaused: from.more && from.flag(),
     }),
   },
   ack: {

@@ -1,14 +1,16 @@
 /** No failover, promotion, restore or put-back sends a secondary what its filter withheld. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putJson } from '../../barrier/json-entry.ts';
 import { UNPACED } from '../../base/pace.ts';
+import type { Json } from '../../logical/request.ts';
 import { filterKey, resolveFilter } from '../../mounts/paths-filter.ts';
 import type { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 import { snapshotOf } from '../dr/commands/testing/snapshot.ts';
 import { data, FILTER, isOnDisk, mount, mounted, SECRET, withFilter } from './testing/filters.ts';
-import { addDrSecondary, restore, statusOf } from './testing/steps.ts';
+import { addDrSecondary, reopen, restore, statusOf } from './testing/steps.ts';
 
 const LATER = 'name-of-a-later-secret';
 const deny = (...paths: string[]) => ({ mode: 'deny', paths });
@@ -30,6 +32,25 @@ async function failOver(regions: Regions, from: Site, to: Site, secondary: Site)
   const promoted = await regions.settle(to.operate('promote', { force: true }));
   await regions.inStep(to, secondary);
   return promoted.text('warnings');
+}
+
+/** For a change that no other cluster can confirm. */
+async function unconfirmed(regions: Regions, site: Site, path: string, body: Json): Promise<void> {
+  const answer = await regions.settle(site.send('update', path, body));
+  assert.equal(answer.status, 504);
+  assert.match(answer.text('errors'), /a failover could lose its paths filter/);
+}
+
+/** The performance secondary goes away, and then the DR secondary. */
+async function bothAway() {
+  const set = await withFilter();
+  const { regions, a, b, clock } = set;
+  const spare = await addDrSecondary(regions, a, 'spare');
+  await clock.advance(2000);
+  regions.network.cut(a.address, b.address);
+  await clock.advance(1);
+  await regions.part(a, spare);
+  return { ...set, spare };
 }
 
 async function putBack(regions: Regions, site: Site, body: { all: true } | { paths: string[] }) {
@@ -59,6 +80,85 @@ test('a filter that a DR failover has lost stays in effect until an operator dec
   regions.network.heal(spare.address, b.address);
   await regions.inStep(spare, b);
   assert.deepEqual([await mounted(b), await undecided(spare)], [['eu/', 'kv/'], undefined]);
+});
+
+test('a failover pauses the link to a secondary that was away, which keeps its data until the decision', async () => {
+  const { regions, a, b, spare, clock, wasSent } = await bothAway();
+  await a.write(`${FILTER}/b`, deny('eu/'));
+  await regions.settle(spare.operate('promote'));
+  for (const path of ['eu', 'kv']) await spare.write(`${path}/${path}-${LATER}`, { value: path });
+  await reopen(regions, spare, a.keys.unseal);
+  await regions.until('b is told', async () => /has paused/.test(String(await statusOf(b, 'problem'))));
+  await clock.advance(3000);
+  assert.deepEqual(
+    [wasSent(LATER), await mounted(b), await statusOf(b, 'state')],
+    [false, ['eu/', 'kv/'], 'idle'],
+  );
+  assert.deepEqual([await undecided(spare), await statusOf(spare, 'paused_secondaries')], [['b'], ['b']]);
+  assert.match((await b.send('update', 'kv/x', { value: 'x' })).text('errors'), /has paused/);
+
+  await regions.settle(spare.write(`${FILTER}/b`, deny('eu/')));
+  await regions.inStep(spare, b);
+  assert.deepEqual(
+    [wasSent(`eu-${LATER}`), wasSent(`kv-${LATER}`), await undecided(spare)],
+    [false, true, undefined],
+  );
+});
+
+test('a secondary that came back before the failover needs no decision', async () => {
+  const { regions, a, b, spare } = await bothAway();
+  regions.network.heal(a.address, b.address);
+  await regions.inStep(a, b);
+  await failOver(regions, a, spare, b);
+  assert.equal(await undecided(spare), undefined);
+});
+
+test('a recorded absence confirms no filter once the secondary has been back', async () => {
+  const { regions, a, b } = await bothAway();
+  regions.network.heal(a.address, b.address);
+  await regions.inStep(a, b);
+  regions.network.cut(a.address, b.address);
+  await unconfirmed(regions, a, `${FILTER}/b`, deny('eu/'));
+  await regions.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'spare' }));
+  await a.write(`${FILTER}/b`, deny('eu/'));
+});
+
+test('a switchover pauses no link', async () => {
+  const { regions, a, b, spare } = await bothAway();
+  regions.network.heal(a.address, spare.address);
+  await regions.inSync(a, spare);
+  await regions.settle(a.write(`${DR}/primary/demote`));
+  await regions.settle(spare.operate('promote'));
+  await regions.inStep(spare, b);
+});
+
+test('a failover pauses the link of an activation token that was unused', async () => {
+  const { regions, a, b } = await withFilter();
+  await regions.activationToken(a, 'new');
+  const spare = await cutOffSpare(regions, a);
+  await a.write(`${FILTER}/new`, deny('eu/'));
+  await failOver(regions, a, spare, b);
+  assert.deepEqual(await statusOf(spare, 'paused_secondaries'), ['new']);
+});
+
+test('a primary that is restored onto a new server pauses the link to a former secondary', async () => {
+  const { regions, a, b, clock, wasSent } = await withFilter();
+  const snapshot = await snapshotOf(a.vault.core);
+  regions.network.cut(a.address, b.address);
+  await a.write(`${FILTER}/b`, deny('eu/'));
+  const copy = await regions.add('copy');
+  await restore(regions, copy, snapshot, true);
+  copy.keys = a.keys;
+  await reopen(regions, copy, a.keys.unseal);
+  await regions.settle(copy.write(`${PERFORMANCE}/secondary/promote`));
+  await copy.write(`eu/${LATER}`, { value: 'eu' });
+  const token = await regions.activationToken(copy, 'b');
+  await regions.settle(b.write(`${PERFORMANCE}/secondary/update-primary`, { token }));
+  await clock.advance(3000);
+  assert.deepEqual([wasSent(LATER), await statusOf(copy, 'paused_secondaries')], [false, ['b']]);
+  await copy.send('delete', `${FILTER}/b`);
+  await regions.inStep(copy, b);
+  assert.equal(wasSent(LATER), true);
 });
 
 for (const [rule, to, kept] of [
@@ -106,7 +206,7 @@ test('a former primary brings the filter of another secondary, which keeps it un
   const c = await regions.add('c');
   await regions.join(a, c);
   for (const site of [b, c]) regions.network.cut(a.address, site.address);
-  await a.write(`${FILTER}/b`, allow('kv/'));
+  await unconfirmed(regions, a, `${FILTER}/b`, allow('kv/'));
   const promoted = await regions.settle(c.write(`${PERFORMANCE}/secondary/promote`));
   assert.match(promoted.text('warnings'), /paths filters/);
   await regions.settle(a.write(`${PERFORMANCE}/primary/demote`));
@@ -125,7 +225,8 @@ test('a put-back withholds what the lost filter did before it writes a secret, a
   const { regions, a, b, wasSent } = await withFilter(deny('eu/'));
   const spare = await cutOffSpare(regions, a);
   regions.network.cut(a.address, b.address);
-  await a.write(`${FILTER}/b`, deny('kv/'));
+  await unconfirmed(regions, a, `${FILTER}/b`, deny('kv/'));
+  assert.deepEqual(await pathsOn(a), ['kv/']);
   await a.write(`kv/${LATER}`, { value: 'eu' });
   await failOver(regions, a, spare, b);
   await regions.rejoin(spare, a);
@@ -145,7 +246,7 @@ test('a put-back withholds a mount that was moved off an allow list, and none th
   await a.write(`${FILTER}/b`, allow('open/'));
   const spare = await cutOffSpare(regions, a);
   regions.network.cut(a.address, b.address);
-  await regions.settle(a.write('sys/remount', { from: 'open/app', to: 'app' }));
+  await unconfirmed(regions, a, 'sys/remount', { from: 'open/app', to: 'app' });
   await a.write(`app/${LATER}`, { value: 'eu' });
   await failOver(regions, a, spare, b);
   await spare.write('open/sys/mounts/new', { type: 'kv' });

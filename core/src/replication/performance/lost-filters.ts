@@ -81,9 +81,9 @@ export async function noteLostFilter(tx: Tx, lost: PathsFilter): Promise<void> {
   await addRevision(tx, lost.id, markOf(lost));
 }
 
-/** The IDs of the filters that await an operator's decision. */
-export async function undecidedFilters(tx: ReadTx): Promise<readonly string[]> {
-  return (await allFilters(tx)).filter(({ undecided }) => undecided).map(({ id }) => id);
+/** The filters that await an operator's decision. */
+export async function undecidedFilters(tx: ReadTx): Promise<readonly PathsFilter[]> {
+  return (await allFilters(tx)).filter(({ undecided }) => undecided);
 }
 
 function keepAppliedFilter(deps: Deps, applied: PathsFilter): Promise<void> {

@@ -19,6 +19,7 @@ import { Conflicts } from './conflicts.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Hello } from './frames.ts';
 import { undecidedFilters } from './lost-filters.ts';
+import { awaitFilterCover } from './primary/filter-cover.ts';
 import { RoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
@@ -53,7 +54,8 @@ export class Performance {
   /** Whether this is a secondary that hears from its primary. */
   isConnected(): boolean {
     const role = this.roles.running();
-    return role?.kind === 'secondary' && role.follower?.session?.isSilent === false;
+    const session = role?.kind === 'secondary' ? role.follower?.session : undefined;
+    return session !== undefined && !session.isSilent && !session.isPaused;
   }
 
   /** As `SecondaryRole.call`. */
@@ -109,17 +111,26 @@ export class Performance {
     return role?.kind === 'primary' ? role.followers() : [];
   }
 
+  /** As `awaitFilterCover`. */
+  async confirmFilters(ids: readonly string[]): Promise<void> {
+    const role = this.roles.latest();
+    if (role?.kind === 'primary')
+      await Promise.all(ids.map((id) => awaitFilterCover(this.roles.deps, role, id)));
+  }
+
   async status(): Promise<PerformanceStatus> {
     const status = await statusOf(this.roles);
     if (status.mode === 'disabled' || status.mode === 'bootstrapping' || this.isPartial()) return status;
     const conflicts = await this.#conflicts.list();
     const { barrier } = this.roles.deps;
     const undecided = await barrier.read(undecidedFilters);
+    const paused = undecided.filter((filter) => filter.undecided?.pause);
     const purge = await barrier.read(filterPurge);
     return {
       ...status,
       ...conflicts,
-      ...(undecided.length > 0 && { undecided_filters: undecided }),
+      ...(undecided.length > 0 && { undecided_filters: undecided.map(({ id }) => id) }),
+      ...(paused.length > 0 && { paused_secondaries: paused.map(({ id }) => id) }),
       ...(purge && { filter_purge: purge }),
     };
   }

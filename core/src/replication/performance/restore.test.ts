@@ -137,6 +137,7 @@ test('a copy of either cluster serves, and takes no part in the set until an ope
   await regions.settle(primary.write(`${PERFORMANCE}/secondary/promote`));
   await put(primary, 'app', 'later');
   for (const site of [b, secondary]) {
+    await primary.send('delete', `${PERFORMANCE}/primary/paths-filter/${site.name}`);
     await regions.follow(primary, site);
     assert.deepEqual([await get(site, 'app'), await statusOf(site, 'problem')], ['later', null]);
   }

@@ -116,6 +116,8 @@ export type StoredEpoch = SetEpoch & {
   readonly time: number;
   /** The last position in the former primary's WAL that this primary had at its promotion. */
   readonly from?: Position | undefined;
+  /** This primary was a copy, such as a restored snapshot, so it may lack filters that no secondary has. */
+  readonly isOfCopy?: true | undefined;
 };
 
 export const NO_EPOCH: SetEpoch = { counter: 0, id: '' };
@@ -176,7 +178,7 @@ export function openEpoch(
   tx: Tx,
   env: Env,
   before: readonly StoredEpoch[],
-  facts: Pick<StoredEpoch, 'memberId' | 'from'>,
+  facts: Pick<StoredEpoch, 'memberId' | 'from' | 'isOfCopy'>,
   above = 0,
 ): void {
   const counter = Math.max(before.at(-1)?.counter ?? 0, above) + 1;

@@ -114,7 +114,7 @@ async function secondaryStatus(
 
 function problemOf(role: SecondaryRole): string | null {
   if (role.row.isCopy) return PERFORMANCE_TEXT.copy;
-  if (role.follower?.session !== undefined) return null;
+  if (role.follower?.session !== undefined) return role.follower.problem ?? null;
   return role.replacedText() ?? role.follower?.problem ?? null;
 }
 
@@ -172,7 +172,7 @@ function linkStatus(follower: Follower | undefined, lagMs: number | undefined) {
   const syncing = sync?.phase === 'sync' ? 'merkle-sync' : 'merkle-diff';
   const unconnected = problem === undefined ? 'connecting' : 'transient_failure';
   return {
-    state: session === undefined ? 'idle' : session.isVerified ? 'stream-wals' : syncing,
+    state: session === undefined || session.isPaused ? 'idle' : session.isVerified ? 'stream-wals' : syncing,
     connection_state: session === undefined ? unconnected : 'ready',
     primary_cluster_addr: shownAddress(link.primaryAddress),
     known_primary_cluster_addrs: primaryAddresses(link).map(shownAddress),

@@ -23,10 +23,18 @@ export const PERFORMANCE_TEXT = {
     `the parameter ${name} would be ignored: a paths filter takes mode, paths and dry_run, in the body of a write`,
   filterUndecided: (id: string) =>
     `The secondary "${id}" had a stricter paths filter than the primary knew of, which stays in effect until an operator decides.`,
+  linkPaused: (id: string) =>
+    `Replication to the secondary "${id}" is paused until an operator decides: a failover or restore may have lost a stricter paths filter.`,
+  pausedByPrimary:
+    'the performance primary has paused replication to this secondary until an operator writes or deletes its paths filter there',
+  copyPausesLinks:
+    'This copy may lack the latest paths filters. Replication to each former secondary is paused until you write or delete its filter here.',
+  filterUnconfirmed:
+    'the change is in effect on this cluster, but a failover could lose its paths filter, which too few other clusters have confirmed. Reconnect the filtered secondary, or reconnect or revoke the other disconnected DR and performance secondaries, then write the filter again',
   decideFilter:
     'Read the filter on the primary, then write it to keep or change it, or delete it to replicate every mount.',
   filtersMayBeLost:
-    'The latest changes of paths filters may be lost. A filter that a performance secondary has received stays in effect, and is listed in "undecided_filters" of the performance status when that secondary connects. Check all filters and "known_secondaries" now.',
+    'The latest changes of paths filters may be lost. A filter that a performance secondary has received stays in effect, and is listed in "undecided_filters" of the performance status when that secondary connects. Replication to those in "paused_secondaries" waits for your decision. Check all filters and "known_secondaries" now.',
   filterMayBeOutdated:
     'Until this performance secondary reaches its primary, it may serve mounts that the latest changes of paths filters have removed.',
   notOnDrSecondary:

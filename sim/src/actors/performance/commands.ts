@@ -71,6 +71,18 @@ export function filter(set: PerformanceSet, primary: Machine, mode: 'allow' | 'd
   return command(set, primary, `primary/paths-filter/${set.filtered.name}`, { mode, paths });
 }
 
+/** Writes the filter of each paused secondary again, as it is. */
+export async function resumePaused(set: PerformanceSet, primary: Machine): Promise<void> {
+  const paused = dataOf(await primary.call('read', `${PERFORMANCE}/status`))['paused_secondaries'];
+  for (const id of Array.isArray(paused) ? paused : []) {
+    const path = `primary/paths-filter/${id}`;
+    const shownFilter = await primary.call('read', `${PERFORMANCE}/${path}`, {
+      token: primary.rootTokens[0],
+    });
+    if (succeeded(shownFilter)) await command(set, primary, path, dataOf(shownFilter));
+  }
+}
+
 /** Takes the first cluster of `region` as far into the set as it gets now. Whether it is a secondary with a root token. */
 export async function enableSecondary(set: PerformanceSet, primary: Machine, region: Region) {
   const machine = region.world.machine(region.name);

@@ -1,6 +1,7 @@
 /**
  * The liveness phase of a performance replication set (R44). First each region gets one DR primary. Unless the performance roles
- * were changed, the links must then resume without an operator, except at an address that a secondary no longer has.
+ * were changed, the links must then resume without an operator, except at an address that a secondary no longer has, or where
+ * the primary reports a pause.
  */
 import { toHex } from '@holdfast/core/base/bytes';
 import { loadCertificate } from '@holdfast/core/replication/link/enroll/credentials';
@@ -10,7 +11,7 @@ import type { Machine } from '../../world/machine.ts';
 import { type PerformanceSet, type Region, ROLE_KEY } from '../../world/performance-set.ts';
 import { heal } from '../faults.ts';
 import { settle } from '../settle.ts';
-import { command, primaryOf, rejoin, stateToward } from './commands.ts';
+import { command, primaryOf, rejoin, resumePaused, stateToward } from './commands.ts';
 import { secondaries } from './operator.ts';
 import { hasDr, join } from './story.ts';
 
@@ -54,6 +55,7 @@ export async function regionsApart(set: PerformanceSet, primary: Machine | undef
 async function help(set: PerformanceSet, primary: Machine | undefined): Promise<void> {
   const { promotions } = set.environment.scenario;
   if (primary === undefined) return promotions ? promoteNewest(set) : undefined;
+  await resumePaused(set, primary);
   for (const region of set.regions) if (!region.isJoined) await finishJoining(set, primary, region);
   if (!promotions) return restoreAddress(set, primary);
   checkFenced(set, primary);

@@ -37,8 +37,10 @@ export default function Details() {
           )}
           {status.undecided_filters?.map((id) => (
             <Notice key={id} tone="warning" title={`The mount filter of ${id} needs a decision.`}>
-              That secondary had a stricter filter than the primary knew of, and it stays in effect. On the
-              primary, edit the filter under Secondaries and save it.
+              {status.paused_secondaries?.includes(id)
+                ? 'A stricter filter may have been lost, so replication to that secondary is paused.'
+                : 'That secondary had a stricter filter than the primary knew of, and it stays in effect.'}{' '}
+              On the primary, edit the filter under Secondaries and save it.
             </Notice>
           ))}
           {status.conflicts?.map(({ kind, path, local_path }) => (

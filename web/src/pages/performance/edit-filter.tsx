@@ -51,7 +51,11 @@ function FilterForm({ id, stored }: { readonly id: string; readonly stored: Show
     >
       {stored.undecided && (
         <Notice tone="warning" title="This filter needs your decision.">
-          <p>It includes a stricter filter that this primary lacked. Save it to keep it, or change it.</p>
+          <p>
+            {stored.undecided.paused
+              ? 'A stricter filter may have been lost. Replication to this secondary is paused until you save this one.'
+              : 'It includes a stricter filter that this primary lacked. Save it to keep it, or change it.'}
+          </p>
           <p>Before: {filterText(stored.undecided.previous)}</p>
         </Notice>
       )}

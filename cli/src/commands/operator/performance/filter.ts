@@ -143,12 +143,15 @@ function pathOf(id: string): string {
 function filtersTable(filters: Readonly<Record<string, ShownFilter>>): string {
   const rows = Object.entries(filters).map(([id, { mode, paths }]) => [id, mode, paths.join(', ')]);
   const notes = Object.entries(filters).flatMap(([id, { undecided }]) =>
-    undecided ? undecidedText(id, undecided.previous) : [],
+    undecided ? undecidedText(id, undecided) : [],
   );
   return [table([['Secondary', 'Mode', 'Paths'], ...rows]), ...notes].join('\n\n');
 }
 
-function undecidedText(id: string, { mode, paths }: ShownFilter): string {
+function undecidedText(id: string, { previous, paused }: NonNullable<ShownFilter['undecided']>): string {
+  if (paused)
+    return `Replication to ${id} is paused, because a stricter filter may have been lost. Run "filter set" or "filter delete" to resume it.`;
+  const { mode, paths } = previous;
   return `The filter of ${id} includes a stricter one that this primary lacked. Before, it was: ${mode} ${paths.join(', ') || 'nothing'}. Run "filter set" to keep or change it, or "filter delete" to lift it.`;
 }
 

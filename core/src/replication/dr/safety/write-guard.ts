@@ -130,6 +130,11 @@ export class WriteGuard {
     await this.#waiters.until(() => holding(sessions(), index).length >= required, leftMs);
   }
 
+  /** Resolves when `holds` does, which is checked at each `wake`, or after `ms`. */
+  until(holds: () => boolean, ms: number): Promise<void> {
+    return this.#waiters.until(holds, ms);
+  }
+
   async #await(wanted: number): Promise<string> {
     const { env, barrier, sessions, settings } = this.#deps;
     if (wanted === 0) return durabilityText(0);

@@ -85,8 +85,8 @@ export function incompleteText({ id, cause }: StrandedSet): string {
   return `The stranded set ${id} is incomplete: the log did not reach back to ${moment}. For writes older than the retained WAL, the set contains at most the latest value of each key, and no deletions. Most of these values show as conflicts: put each back with its cas. For anything that is still missing, ${remedy}.`;
 }
 
-export function logStranded(log: Log, { id, records, from, to }: StrandedSet): void {
-  const fields = { set: id, records, from, to };
+export function logStranded(log: Log, { id, records, from, to, complete }: StrandedSet): void {
+  const fields = { set: id, records, from, to, complete };
   log.write('warn', 'the primary lacks some writes of this cluster; they are kept as a stranded set', fields);
 }
 

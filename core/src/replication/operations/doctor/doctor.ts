@@ -13,6 +13,7 @@ import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import type { Performance } from '../../performance/performance.ts';
 import { ENROLMENT } from '../../performance/rows.ts';
+import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { snapshotOf } from '../facts/snapshot.ts';
 import { ownSealCheck, peerSealChecks } from '../readiness/seal-checks.ts';
 import { type ApiResult, visitApi } from './api-port.ts';
@@ -86,7 +87,11 @@ export async function doctor(
     address === ''
       ? withoutAddress(api)
       : await visitCluster({ prober, now: env.clock.now(), address, alpn: MODES[mode].alpn, ...expected });
-  const apiRows = rowsOf('api', apiAddress, { ...api.findings, ...joinObstacle(parts, mode, api.findings) });
+  const apiRows = rowsOf('api', apiAddress, {
+    ...api.findings,
+    ...joinObstacle(parts, mode, api.findings),
+    ...pausedLink(parts, mode, api.findings),
+  });
   return {
     data: reportOf(
       [
@@ -151,6 +156,15 @@ function joinObstacle({ dr, performance }: DoctorParts, mode: ReplicationMode, {
       'This cluster takes part in DR replication, so it cannot join.',
       'Disable DR replication here, join, then enable DR again.',
     ),
+  };
+}
+
+function pausedLink({ performance }: DoctorParts, mode: ReplicationMode, { role }: Findings): Findings {
+  const own = performance.roles.running();
+  const isPaused = mode === 'performance' && own?.kind !== 'primary' && own?.follower?.session?.isPaused;
+  if (!isPaused || role?.state === 'stop') return {};
+  return {
+    role: warn('The primary has paused replication to this secondary.', PERFORMANCE_TEXT.decideFilter),
   };
 }
 

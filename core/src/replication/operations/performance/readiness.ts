@@ -124,6 +124,8 @@ function secondaryChecks(status: PerformanceSecondaryStatus, facts: ReadinessFac
 function linkCheck({ primaries: [primary], problem }: PerformanceSecondaryStatus): PerformanceCheck {
   if (primary === undefined) return warn('link', '', 'This cluster follows no primary.', UPDATE_PRIMARY);
   const name = primary.cluster_name || 'the primary';
+  if (problem === PERFORMANCE_TEXT.pausedByPrimary)
+    return warn('link', '', `Connected to ${name}, but ${problem}.`, PERFORMANCE_TEXT.decideFilter);
   if (!isDisconnected(primary)) return go('link', '', `Connected to ${name}.`);
   const reason = `Not connected to ${name}, so shared writes are refused.${problem === null ? '' : ` Last error: ${problem}.`}`;
   return warn(
@@ -229,7 +231,14 @@ function hostChecks(
         : go('audit', path, 'The audit device works.'),
     ),
     ...(status.undecided_filters ?? []).map((id) =>
-      warn('filter', id, PERFORMANCE_TEXT.filterUndecided(id), PERFORMANCE_TEXT.decideFilter),
+      warn(
+        'filter',
+        id,
+        status.paused_secondaries?.includes(id)
+          ? PERFORMANCE_TEXT.linkPaused(id)
+          : PERFORMANCE_TEXT.filterUndecided(id),
+        PERFORMANCE_TEXT.decideFilter,
+      ),
     ),
     ...(audit.length === 0 ? [go('audit', '', 'No audit device is enabled.')] : []),
     ...(conflicts.length === 0 ? [go('mounts', '', 'No local mount hides a shared one.')] : conflicts),

@@ -13,6 +13,7 @@ import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/i
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
+import { isPaused } from '../paused-links.ts';
 import { unreplicatedWarning } from '../primary/dr-cover.ts';
 import type { PrimaryRole } from '../primary/primary-role.ts';
 import type { RoleMachine } from '../role-machine.ts';
@@ -91,6 +92,11 @@ export async function secondaryToken(
     },
     options,
   );
+  if (await isPaused(tx, options.id))
+    return {
+      ...response,
+      warnings: [PERFORMANCE_TEXT.linkPaused(options.id), PERFORMANCE_TEXT.decideFilter],
+    };
   const unused = (await findFilter(tx, options.id)) === undefined ? await unusedFilters(tx) : [];
   if (unused.length === 0) return response;
   return { ...response, warnings: [PERFORMANCE_TEXT.unfilteredToken(options.id, unused)] };

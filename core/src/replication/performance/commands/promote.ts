@@ -29,7 +29,7 @@ export function promote(
   const { env, barrier } = roles.deps;
   return roles.command(async () => {
     const secondary = secondaryOf(roles);
-    const { former, forgotten, formerly } = secondary.row;
+    const { former, forgotten, formerly, isCopy: isOfCopy } = secondary.row;
     // A former primary keeps its certificates, so that a cluster that replaced it still reaches it and is fenced.
     const row = { ...(await primaryRow(roles.deps, secondary.row, primaryClusterAddr)), ...former };
     await roles.change('promoted to performance primary', async (tx) => {
@@ -45,7 +45,7 @@ export function promote(
       const epochs = await loadEpochs(tx);
       const { epoch, index, hash } = position ?? barrier.ledger.head();
       const above = (newer?.epoch ?? (await followedEpoch(tx))).counter;
-      openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash } }, above);
+      openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash }, isOfCopy }, above);
       storeProgress(tx, undefined);
       storeNewerPrimary(tx, undefined);
       storePromotion(tx, {
@@ -64,6 +64,7 @@ export function promote(
       WARNING.promote,
       promotion && lossText(promotion.loss),
       promotion?.loss.kind === 'nothing' ? undefined : PERFORMANCE_TEXT.filtersMayBeLost,
+      isOfCopy && PERFORMANCE_TEXT.copyPausesLinks,
     );
   });
 }

@@ -94,8 +94,7 @@ export function secondaryOf(roles: RoleMachine): SecondaryRole {
 }
 
 function withLink({ row, follower }: SecondaryRole, link: PrimaryLink | undefined): SecondaryRow {
-  if (link === undefined)
-    return { ...row, link, isCopy: undefined, forgotten: follower?.link ?? row.forgotten };
+  if (link === undefined) return { ...row, link, forgotten: follower?.link ?? row.forgotten };
   const { mode, setId, memberId, formerly } = row;
   return {
     mode,

@@ -38,7 +38,9 @@ import {
 import { greetingOf } from '../greeting.ts';
 import { keepReportedFilters } from '../lost-filters.ts';
 import { ownMember, remembered, type SetMember } from '../members.ts';
+import { reviewPause } from '../paused-links.ts';
 import { currentEpoch, NO_PROGRESS, type PrimaryRow, SECONDARIES, storeProgress } from '../rows.ts';
+import { Absences } from './absences.ts';
 import { admit, obstacleTo } from './admission.ts';
 import { DrAddresses } from './dr-addresses.ts';
 import { lagMsOf, Session, type SessionView } from './session.ts';
@@ -57,6 +59,7 @@ export type PrimaryParts = {
 export class PrimaryRole {
   readonly kind = 'primary';
   readonly row: PrimaryRow;
+  readonly absences: Absences;
   readonly #deps: PerformanceDeps;
   readonly #log: Log;
   readonly #scope: Scope = createScope();
@@ -79,6 +82,7 @@ export class PrimaryRole {
     this.#log = deps.env.log.named('replication');
     this.#source = new Source(deps.env, deps.barrier.ledger);
     this.#drAddresses = new DrAddresses(deps);
+    this.absences = new Absences(deps, (id) => this.session(id)?.connected);
     this.#port = new ClusterPort(deps, row, this.#scope, (...peer) => this.#greet(...peer));
     this.#check = new EpochCheck(deps.env, this.#scope.signal);
     this.#started = deps.env.clock.monotonic();
@@ -93,12 +97,14 @@ export class PrimaryRole {
       enrolled.filter(({ usedBy }) => usedBy !== undefined).map(({ id }) => id),
     );
     await this.#drAddresses.load();
+    await this.#recordAbsences();
     await this.#port.open();
     if (this.row.formerly !== undefined) this.#announce(this.row.formerly, promotion?.formerMemberId);
     const failed = this.#failed('a task of the performance primary failed; retrying');
     repeat(this.#scope, env.timers, INDEX_IDLE_MS, { run: async () => this.#source.sweep(), failed });
     repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: async () => this.settled(), failed });
     repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#drAddresses.store(), failed });
+    repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#recordAbsences(), failed });
     await checked;
   }
 
@@ -261,6 +267,18 @@ export class PrimaryRole {
     this.#awaitedMemberId = undefined;
   }
 
+  /** A role that stops closes its own connections, and that is no absence. */
+  async #recordAbsences(): Promise<void> {
+    if (this.#scope.signal.aborted) return;
+    await this.absences
+      .record()
+      .catch((error: unknown) =>
+        this.#log.write('warn', 'could not record the disconnected secondaries; retrying', {
+          error: messageOf(error),
+        }),
+      );
+  }
+
   #failed(message: string): (error: unknown) => void {
     return (error) => this.#log.write('error', message, { error: messageOf(error) });
   }
@@ -294,6 +312,10 @@ export class PrimaryRole {
       addresses: () => this.addresses(),
       successors: () => this.#drAddresses.list(),
       members: () => this.members(),
+      connected: async () => {
+        await this.absences.record();
+        await deps.barrier.transact((tx) => reviewPause(deps, tx, hello, follow));
+      },
       pinged: (ping: Ping) => this.#pinged(hello, ping),
     };
     const session = new Session(parts, channel, hello, signal);
@@ -301,7 +323,7 @@ export class PrimaryRole {
     this.#sessions.set(id, session);
     // A revocation that committed since the admission found no session to close.
     if ((await deps.barrier.read((tx) => SECONDARIES.find(tx, id)))?.pin !== pin) session.close();
-    await session.run(follow);
+    await session.run(follow).finally(() => this.#recordAbsences());
   }
 
   async #welcome({ wantsRootKey, packageKey }: Hello): Promise<Welcome> {

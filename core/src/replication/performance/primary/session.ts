@@ -22,6 +22,7 @@ import type { LinkedCluster, PerformanceDeps } from '../deps.ts';
 import { mountsFor } from '../filters.ts';
 import type { Call, Channel, EpochReport, Follow, Frame, Hello, Ping } from '../frames.ts';
 import { MemberExchange, type SetMember } from '../members.ts';
+import { isPaused } from '../paused-links.ts';
 import { RisingIndex } from '../rising-index.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { Shipper } from './shipper.ts';
@@ -30,12 +31,16 @@ import type { Source } from './source.ts';
 /** Repair requests and check requests that may wait. A secondary sends no more. */
 const QUEUED_REQUESTS_MAX = 2 * SYNC_QUESTIONS_MAX;
 
+const PAUSE_POLL_MS = 250;
+
 export type SessionParts = {
   readonly deps: PerformanceDeps;
   readonly source: Source;
   readonly addresses: () => readonly string[];
   readonly successors: () => readonly string[];
   readonly members: () => readonly SetMember[];
+  /** Ends before the session sends anything. */
+  readonly connected: () => Promise<void>;
   readonly pinged: (ping: Ping) => Promise<void>;
 };
 
@@ -65,6 +70,7 @@ export class Session {
   readonly #requests = new Mutex();
   #queued = 0;
   #calls = 0;
+  #isPaused = true;
   #heartbeat: SessionView['heartbeat'];
   #lastHeard: number;
   #failure: unknown;
@@ -88,7 +94,13 @@ export class Session {
   /** Ends with the connection, and throws what ended it. */
   async run({ position, keyring }: Follow): Promise<void> {
     try {
+      await this.#parts.connected();
+      await this.#readPause();
       this.#queue(async () => {
+        while (this.#isPaused) {
+          await this.#parts.deps.env.timers.sleep(PAUSE_POLL_MS, this.signal);
+          await this.#readPause();
+        }
         await this.#keepKeys(keyring);
         await this.#shipper.begin(position);
         this.#spawn((signal) => this.#shipper.stream(signal));
@@ -144,6 +156,7 @@ export class Session {
           addresses: addresses(),
           successors: successors(),
           verified: this.#verification.answer(frame.verifyRequest),
+          isPaused: this.#isPaused,
         };
         await this.#send({ kind: 'pong', sent: frame.sent, ...facts });
         await this.#members.offer(members(), (changed) => this.#send(changed));
@@ -154,7 +167,9 @@ export class Session {
       case 'stranded-answer':
         return this.stranded.deliver(frame.rows);
       case 'ack':
-        return this.applied.raise(Math.min(frame.index, deps.barrier.ledger.head().index));
+        this.applied.raise(Math.min(frame.index, deps.barrier.ledger.head().index));
+        // The writer of a filter waits there for secondaries of both kinds.
+        return deps.dr.guard.wake();
       case 'part':
         return this.#bodies.takePart(frame);
       case 'call':
@@ -169,6 +184,11 @@ export class Session {
       default:
         throw new MalformedFrame(`unexpected ${frame.kind}`);
     }
+  }
+
+  /** A pause never begins during a session. */
+  async #readPause(): Promise<void> {
+    this.#isPaused = await this.#parts.deps.barrier.read((tx) => isPaused(tx, this.hello.secondaryId));
   }
 
   /** The secondary is about to take this cluster's set keyring, and keeps its data of the mounts that this cluster lacks. */
@@ -205,6 +225,7 @@ export class Session {
     const { barrier, env, performanceHooks } = this.#parts.deps;
     const { secondaryId } = this.hello;
     try {
+      if (this.#isPaused) throw new Refusal(503, PERFORMANCE_TEXT.pausedByPrimary);
       if (this.#calls > HTTP_REQUESTS_IN_FLIGHT_MAX) throw new Refusal(503, PERFORMANCE_TEXT.tooManyCalls);
       if (performanceHooks === undefined) throw new Refusal(501, 'this primary serves no calls');
       const mounts = await barrier.read(async (tx) =>

@@ -43,9 +43,11 @@ test("an initial sync continues after a seal and a restart, which need the clust
   await reopen(regions, b, a.keys.unseal);
 });
 
-test('an initial sync continues after a DR failover of the primary', async () => {
+test('an initial sync continues after a DR failover of the primary, once its filter is decided', async () => {
   const { regions, b, c } = await interrupted();
   await regions.settle(c.operate('promote'));
+  assert.deepEqual(await statusOf(c, 'paused_secondaries'), ['b']);
+  await c.send('delete', `${FILTER}/b`);
   await regions.inStep(c, b);
   assert.equal(await statusOf(b, 'primaries.0.api_address'), 'https://c.test:8200');
   assert.equal(await statusOf(b, 'filter_purge'), undefined);
@@ -75,6 +77,29 @@ test('a mount that a filter removes during the initial sync is purged', async ()
   await env.clock.advance(15_000);
   assert.equal(isOnDisk(b, SECRET), false);
   assert.match(String(await statusOf(b, 'filter_purge')), /erased|deleted/);
+});
+
+test('the rows of a cancelled initial sync are purged once, also after a restart', async () => {
+  const regions = new Regions();
+  regions.layouts = ['rows'];
+  const { network, env } = regions;
+  const [a, b] = [await regions.add('a'), await regions.add('b')];
+  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  await mount(a, 'eu');
+  await a.write(`eu/${SECRET}`, { value: 'eu' });
+  const token = await regions.activationToken(a, 'b');
+  network.onFrame = () => {
+    if (isOnDisk(b, SECRET)) network.cut(a.address, b.address);
+  };
+  const enabled = b.write(`${PERFORMANCE}/secondary/enable`, { token });
+  await env.clock.advance(11_000);
+  await regions.settle(enabled);
+  const purges = () => env.log.lines.filter(({ message }) => /unfinished initial sync/.test(message)).length;
+  assert.deepEqual([isOnDisk(b, SECRET), purges()], [true, 0]);
+  await regions.settle(b.write(`${PERFORMANCE}/secondary/disable`));
+  await reopen(regions, b, b.keys.unseal);
+  await env.clock.advance(11_000);
+  assert.deepEqual([isOnDisk(b, SECRET), purges()], [false, 1]);
 });
 
 test('a cluster that gives up its initial sync has its own data, in the format that it had', async () => {

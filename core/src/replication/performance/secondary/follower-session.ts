@@ -95,6 +95,7 @@ export class FollowerSession {
   /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
   #unordered = mountSet('only', []);
   #hasMark = false;
+  #isPaused = false;
   #failure: unknown;
 
   constructor(parts: SessionParts, connected: Connected, parent: Signal) {
@@ -126,6 +127,11 @@ export class FollowerSession {
   get isSilent(): boolean {
     const now = this.#parts.deps.env.clock.monotonic();
     return now - (this.#waitingSince ?? now) > SILENT_MS;
+  }
+
+  /** As the primary has last said. */
+  get isPaused(): boolean {
+    return this.#isPaused && this.#offer === undefined;
   }
 
   /** Whether the last check matched. */
@@ -308,7 +314,16 @@ export class FollowerSession {
     });
   }
 
-  async #takePong({ sent, time, lastShared, addresses, successors, verified }: Pong): Promise<void> {
+  async #takePong({
+    sent,
+    time,
+    lastShared,
+    addresses,
+    successors,
+    verified,
+    isPaused,
+  }: Pong): Promise<void> {
+    this.#isPaused = isPaused;
     if (verified !== undefined)
       this.#spawn(async (signal) => this.#stranded.quarantine?.verified(verified, signal));
     this.#successors = successors.flatMap((address) => dialAddress(address) ?? []);

@@ -10,6 +10,7 @@ import type { PrimaryLink } from '../../link/primary-link.ts';
 import { NotConverging } from '../../sync/run.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { EpochReport } from '../frames.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { Applier } from './applier.ts';
 import {
   type Connected,
@@ -69,7 +70,7 @@ export class Follower {
   }
 
   get problem(): string | undefined {
-    return this.#problem;
+    return this.session?.isPaused ? PERFORMANCE_TEXT.pausedByPrimary : this.#problem;
   }
 
   /** Until `signal` is aborted, or until it gives up and throws the reason. */

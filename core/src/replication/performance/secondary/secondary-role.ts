@@ -1,4 +1,5 @@
 /** A performance secondary: it follows its primary, if it has one, and takes calls to it. A former primary is one without. */
+
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { PartialIndex } from '../../../ledger/partial-index.ts';
 import type { Json } from '../../../logical/request.ts';
@@ -21,6 +22,7 @@ import {
   type WalPoint,
 } from '../rows.ts';
 import { selectionOf } from '../selection.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { Applier } from './applier.ts';
 import { NoPrimary, refusalIn } from './calls.ts';
 import { Follower } from './follower.ts';
@@ -151,6 +153,7 @@ export class SecondaryRole {
     const session = this.follower?.session;
     if (session === undefined || session.isSilent)
       throw new NoPrimary(stalenessOf(this.applier.progress, clock.now()), this.replacedText());
+    if (session.isPaused) throw new NoPrimary(this.lagMs(), PERFORMANCE_TEXT.pausedByPrimary);
     const reply = await session.call(name, body);
     const { index } = reply;
     const answered = clock.now();

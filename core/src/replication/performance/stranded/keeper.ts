@@ -22,6 +22,7 @@ import { Batch } from '../../dr/stranded/batch.ts';
 import { Quarantine } from '../../dr/stranded/quarantine.ts';
 import {
   findStranded,
+  incompleteText,
   keepReplaced,
   listStranded,
   logStranded,
@@ -149,7 +150,7 @@ export class StrandedKeeper {
     recordEvent(
       'stranded',
       'warn',
-      `Shared writes that the primary lacks were saved as the stranded set ${id}.`,
+      `Shared writes that the primary lacks were saved as the stranded set ${id}.${isComplete ? '' : ` ${incompleteText(set)}`}`,
     );
   }
 

@@ -32,7 +32,8 @@ export function filterHandlers(
     async read({ core, tx, fields }) {
       checkFilterRequest(core, fields.id);
       const filter = (await findFilter(tx, fields.id)) ?? openFilter(fields.id);
-      const warnings = [`${PERFORMANCE_TEXT.filterUndecided(fields.id)} ${PERFORMANCE_TEXT.decideFilter}`];
+      const why = filter.undecided?.pause ? PERFORMANCE_TEXT.linkPaused : PERFORMANCE_TEXT.filterUndecided;
+      const warnings = [`${why(fields.id)} ${PERFORMANCE_TEXT.decideFilter}`];
       return { data: shown(filter, names), topLevel: true, ...(filter.undecided && { warnings }) };
     },
     async update(call) {
@@ -71,7 +72,11 @@ function shown(
   if (undecided === undefined) return rule;
   return {
     ...rule,
-    undecided: { since: rfc3339(undecided.since), previous: shown(undecided.previous, names) },
+    undecided: {
+      since: rfc3339(undecided.since),
+      previous: shown(undecided.previous, names),
+      ...(undecided.pause && { paused: true }),
+    },
   };
 }
 

@@ -30,7 +30,7 @@ export const PATHS_FILTERS: PutBack = {
     const isReady = isInEffect || (!widens && (untouched || !isKnown));
     return {
       action: isDeletion ? 'delete' : 'write',
-      state: isInEffect && !here.undecided ? 'same' : isReady ? 'ready' : 'conflict',
+      state: isInEffect && !isNarrowed(here) ? 'same' : isReady ? 'ready' : 'conflict',
       ...(widens && { danger: WIDENS }),
       async apply() {
         if (isDeletion) return tx.delete(filterKey(lost.id));
@@ -40,7 +40,7 @@ export const PATHS_FILTERS: PutBack = {
   },
   async restrictions(at, rows) {
     const { here, lost, merged, isKnown } = await compared(at, rows);
-    const isWithheld = here.undecided !== undefined && isKnown;
+    const isWithheld = isNarrowed(here) && isKnown;
     if (!isWithheld && sameRule(merged, here)) return [];
     const apply = async () => {
       await noteLostFilter(at.tx, lost);
@@ -63,6 +63,12 @@ async function compared({ tx, env }: Mending, rows: LostRows) {
   const here = (await findFilter(tx, id)) ?? openFilter(id);
   const merged = await mergeFilters(tx, here, lost, paceOf(env));
   return { here, lost, merged, isKnown: await isKnownFilter(tx, lost) };
+}
+
+/** A pause alone is not ended by a stranded set, which may be older than the failover. */
+function isNarrowed(filter: PathsFilter): boolean {
+  const { undecided } = filter;
+  return undecided !== undefined && !(undecided.pause && sameRule(filter, undecided.previous));
 }
 
 function idOf(key: string): string {

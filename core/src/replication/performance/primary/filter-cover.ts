@@ -1,0 +1,42 @@
+/**
+ * A change of a paths filter takes effect with its commit, and is acknowledged only when no failover or promotion can lift it:
+ *
+ *   its own secondary has it, and will report it to the next primary (`../lost-filters.ts`), or
+ *   every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`)
+ */
+import { Refusal } from '../../../base/refusal.ts';
+import { isOpen } from '../../../mounts/merged-filters.ts';
+import { findFilter } from '../../../mounts/paths-filter.ts';
+import { holding } from '../../dr/safety/quorum.ts';
+import { versionOf } from '../../link/program.ts';
+import type { PerformanceDeps } from '../deps.ts';
+import { SECONDARIES } from '../rows.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
+import type { PrimaryRole } from './primary-role.ts';
+
+/** Longer than a secondary needs to reconnect after a change of the active node. */
+const WAIT_MS_MAX = 5000;
+
+/** After the commit that changed the filter of `id`. Refusal 504 when the time is up. */
+export async function awaitFilterCover(deps: PerformanceDeps, role: PrimaryRole, id: string): Promise<void> {
+  const { barrier, dr } = deps;
+  const index = role.lastShared();
+  const filter = await barrier.read((tx) => findFilter(tx, id));
+  const enrolled = await barrier.read((tx) => SECONDARIES.list(tx));
+  const activated = enrolled.filter(({ usedBy }) => usedBy !== undefined).map((one) => one.id);
+  if (filter === undefined || isOpen(filter) || !activated.includes(id)) return;
+  const drSecondaries = (await dr.keys.members()).filter(({ isSecondary }) => isSecondary);
+  const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
+  const isCovered = () => {
+    const sessions = dr.state.sessions();
+    const pausing = sessions.filter(({ software }) => versionOf(software) !== '0.2.0');
+    const safe = [...holding(sessions, index), ...holding(pausing, role.absences.recordedAt(id) ?? index)];
+    return (
+      activated.every((other) => other === id || hasIt(other)) &&
+      drSecondaries.every(({ clusterId }) => safe.some((one) => one.clusterId === clusterId))
+    );
+  };
+  const isSafe = () => hasIt(id) || isCovered();
+  await dr.guard.until(isSafe, WAIT_MS_MAX);
+  if (!isSafe()) throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed);
+}
