@@ -40,6 +40,13 @@ const CASES: readonly (readonly [mount: string, path: string, first: Json, chang
     { starttls: false },
     { bindpass: 'second' },
   ],
+  [
+    'ldap',
+    'config',
+    { ...CONFIG, url: 'ldap://new.test', starttls: true, insecure_tls: true },
+    { starttls: false },
+    { bindpass: 'second' },
+  ],
   ['aws', 'config/root', { ...KEYS, iam_endpoint: '' }, { iam_endpoint: NEW }, KEYS],
   ['auth/aws', 'config/client', { ...KEYS, endpoint: '' }, { endpoint: NEW }, KEYS],
   [
@@ -95,6 +102,37 @@ test('the response and the log name a new address, unless the write brings the s
     await write(first);
     assert.doesNotMatch(await write({ ...change, ...secret }), /new address/, mount);
   }
+});
+
+test('the TLS settings of a database count as its driver reads them', async () => {
+  const { must } = await worldWith('', {});
+  await must('update', 'sys/mounts/db', { type: 'database' });
+  const [url, dsn] = ['postgres://new.test/db', 'u@tcp(new.test)/'];
+  const full = `${url}?sslmode=verify-full`;
+  const cases: readonly (readonly [from: string, to: string, fields?: Json])[] = [
+    [full, `${url}?sslmode=require`, { tls_ca: CA }],
+    [full, 'postgres://u:sslmode=verify-full@new.test/db'],
+    [full, `${url}?pool_sslmode=verify-full`],
+    [full, `${url}&sslmode=verify-full`],
+    [full, `${full}&sslmode=`],
+    [`${url}?sslrootcert=system`, url],
+    [`${url}?sslmode=require`, `${url}?sslmode=disable`],
+    [`${dsn}?tls=true`, `${dsn}?tls=false&tls=true`],
+    [`${dsn}?tls=true`, 'u:&tls=true@tcp(new.test)/'],
+    [`${dsn}?tls=true`, `${dsn}?tls=skip%2Dverify`, { tls_ca: CA }],
+    [`${dsn}?tls=skip-verify`, dsn],
+  ];
+  const missed: string[] = [];
+  for (const [at, [from, to, fields]] of cases.entries()) {
+    const warns = async (text: string, more?: Json) => {
+      const body = { ...sql(from.startsWith(url) ? 'postgresql' : 'mysql', text), ...more };
+      return /new address/.test(String((await must('update', `db/config/c${at}`, body))['warnings']));
+    };
+    await warns(from, { ...fields, username: 'u', password: 'first' });
+    assert.equal(await warns(`${from}&connect_timeout=5`), false, from);
+    if (!(await warns(to))) missed.push(to);
+  }
+  assert.deepEqual(missed, []);
 });
 
 test('a failed check of a database warns too, and so do the passwords of static roles', async () => {

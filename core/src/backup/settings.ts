@@ -164,7 +164,7 @@ export function endpointWarnings(before: Settings, given: GivenSettings, after: 
     aws_s3_ca_certificate,
   }: Settings) =>
     httpDestinations(storage_type === 'aws-s3' ? [aws_s3_endpoint] : [], aws_s3_ca_certificate).map((one) =>
-      aws_s3_disable_tls ? { ...one, isVerified: false } : one,
+      aws_s3_disable_tls ? { ...one, tls: 'optional' as const } : one,
     );
   const secrets = (['aws_secret_access_key', 'aws_session_token'] as const).map(
     (name) => given[name] === undefined && after[name] !== '' && `the stored ${name}`,

@@ -42,10 +42,11 @@ export async function connectionWarnings(
 }
 
 function destinationsOf({ settings, rotationUrl = '' }: Connection): readonly Destination[] {
+  const encrypted = settings.insecure_tls ? 'unverified' : 'verified';
   return [...urlsIn('url', settings.url), ...urlsIn('rotation_url', rotationUrl.toLowerCase())].map(
     (address) => ({
       address,
-      isVerified: (settings.starttls || address.startsWith('ldaps:')) && !settings.insecure_tls,
+      tls: settings.starttls || address.startsWith('ldaps:') ? encrypted : 'optional',
       trust: [settings.certificate],
     }),
   );

@@ -11,8 +11,8 @@ export type Destination = {
   readonly address: string;
   /** In place of an address that may hold credentials. */
   readonly shown?: string;
-  /** TLS with a verified certificate. */
-  readonly isVerified: boolean;
+  /** `optional` includes no TLS at all. */
+  readonly tls: 'optional' | 'unverified' | 'verified';
   /** The settings that decide which certificates pass: CAs and the server name. */
   readonly trust?: readonly (string | undefined)[];
 };
@@ -24,15 +24,16 @@ export type AddressChange = {
   readonly after: readonly Destination[];
 };
 
-/** A known address counts as new when its certificate is no longer verified, or against other CAs or another name. */
+/** A known address counts as new when it loses TLS or its verification, or is verified against other CAs or another name. */
 export function newAddressWarnings({ secrets, before, after }: AddressChange): readonly string[] {
   const kept = secrets.filter(Boolean).join(' and ');
   const added = after.flatMap((destination) => {
-    const { address, shown = address, isVerified } = destination;
+    const { address, shown = address, tls } = destination;
     const known = before.filter((old) => old.address === address);
     if (known.length === 0) return [shown];
-    if (known.some((old) => !old.isVerified)) return [];
-    if (!isVerified) return [`${shown} without verified TLS`];
+    if (known.some((old) => old.tls === 'optional' || (old.tls === 'unverified' && tls !== 'optional')))
+      return [];
+    if (tls !== 'verified') return [`${shown} without verified TLS`];
     return known.some((old) => trustOf(old) === trustOf(destination))
       ? []
       : [`${shown} with another CA or server name`];
@@ -46,7 +47,7 @@ export function httpDestinations(urls: readonly string[], ca = ''): readonly Des
   return urls.filter(Boolean).map((url) => ({
     shown: shownUrl(url.trim()),
     address: url.trim().replace(/\/+$/, '').toLowerCase(),
-    isVerified: !/^\s*http:/i.test(url),
+    tls: /^\s*http:/i.test(url) ? 'optional' : 'verified',
     trust: [ca],
   }));
 }

@@ -1,14 +1,17 @@
 /** Where a write to a connection makes its stored passwords go. */
 import type { ReadTx } from '../../barrier/store.ts';
 import { type AddressChange, type Destination, newAddressWarnings } from '../../logical/new-address.ts';
-import { type Connection, dialectOf, redacted } from './connection.ts';
+import { type Connection, type Details, dialectOf, redacted } from './connection.ts';
 import { serversOf, staticRolesOf } from './shared-users.ts';
 
-/** A URL and a DSN of MySQL, with nothing in them that could override their hosts. */
+/** A URL and a DSN of MySQL, with nothing in them that could override their hosts or encode a parameter. */
 const PLAIN_URL = /^\w+:\/\/(?:[^\s@/?]*@)?([\w.:,[\]-]+)(?:\/[\w.-]*)?(?:[?&](?!host|port)\w+=[\w.-]*)*$/i;
-const PLAIN_DSN = /^[^/]*@tcp\(([\w.:,[\]-]+)\)\/[^/]*$/;
-/** The mode `verify-ca` accepts every server name. */
-const TRUST_IN_URL = /sslrootcert=[^&]*|sslmode=verify-ca/g;
+const PLAIN_DSN = /^[^/]*@tcp\(([\w.:,[\]-]+)\)\/[^/%]*$/;
+/** A setting of PostgreSQL: in the query of a URL, or as a keyword. */
+const IN_QUERY = /(?:^|&)(\w+)=([^&]*)/g;
+const KEYWORD = /(\w+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s\\]|\\.)*))/gs;
+
+type Protection = Pick<Destination, 'tls' | 'trust'>;
 
 export async function addressChange(
   view: ReadTx,
@@ -33,35 +36,49 @@ export async function addressChange(
 export function destinationsOf(connection: Connection): readonly Destination[] {
   const { details } = connection;
   const { connection_url: url = '', host, port } = details;
-  const isVerified = verifiesTls(connection, url);
-  const trust = [
-    details.tls_ca || details.ca_cert,
-    details.tls_server_name,
-    ...(url.match(TRUST_IN_URL) ?? []),
-  ];
-  const plain = dialectOf(connection).kind === 'mysql' ? PLAIN_DSN : PLAIN_URL;
+  const { kind } = dialectOf(connection);
+  const protection =
+    kind === 'postgresql' ? ofPostgresql(details, url) : ofOthers(details, url, kind === 'mysql');
+  const plain = kind === 'mysql' ? PLAIN_DSN : PLAIN_URL;
   const hosts = url === '' ? `${host}:${port}` : plain.exec(url)?.[1];
   if (hosts !== undefined)
     return hosts
       .toLowerCase()
       .split(',')
-      .map((address) => ({ address, isVerified, trust }));
+      .map((address) => ({ address, ...protection }));
   const shown = redacted(url);
   const servers = serversOf({ ...connection, details: { connection_url: shown } });
-  return [{ address: url, shown: `${servers.join()} (${shown})`, isVerified, trust }];
+  return [{ address: url, shown: `${servers.join()} (${shown})`, ...protection }];
 }
 
-function verifiesTls(connection: Connection, url: string): boolean {
-  const { tls, tls_ca, ca_cert, tls_server_name, insecure_tls, tls_skip_verify } = connection.details;
-  const { kind } = dialectOf(connection);
-  const namesTrust = Boolean(tls_ca || ca_cert || tls_server_name);
-  if (kind === 'postgresql') {
-    const modes = url.match(/(?<=sslmode ?= ?'?)[\w-]+/g) ?? ['prefer'];
-    return modes.every((mode) => mode.startsWith('verify-') || (namesTrust && (tls || mode !== 'disable')));
-  }
-  if (insecure_tls || tls_skip_verify || /tls=skip-verify/i.test(url)) return false;
-  return (
-    tls ||
-    (kind === 'mysql' ? namesTrust || /[?&]tls=(?:true|1)/i.test(url) : /^(?:redis|valkey)s:/.test(url))
-  );
+/** As in the driver, the last value of a setting counts, and a CA alone accepts every server name. */
+function ofPostgresql({ tls, tls_ca, ca_cert, tls_server_name }: Details, url: string): Protection {
+  const query = /^\s*\w+:\/\/[^?]*\??(.*)/s.exec(url)?.[1];
+  const found = query === undefined ? url.matchAll(KEYWORD) : query.matchAll(IN_QUERY);
+  const settings = new Map([...found].map(([, name, value, bare]) => [name, value ?? bare]));
+  const [mode, file, ca] = [settings.get('sslmode'), settings.get('sslrootcert'), tls_ca || ca_cert];
+  if (mode === 'disable' && !tls) return { tls: 'optional' };
+  const isRequired = tls || mode === 'require';
+  const checksName =
+    mode === 'verify-full' ||
+    tls_server_name ||
+    (file === 'system' && mode !== 'verify-ca' && mode !== 'disable');
+  if (checksName || mode === 'verify-ca' || ca || (isRequired && file && file !== 'system'))
+    return { tls: 'verified', trust: [ca, file, tls_server_name, checksName ? '' : 'any name'] };
+  return { tls: isRequired ? 'unverified' : 'optional' };
+}
+
+/** In a DSN of MySQL the first value counts. */
+function ofOthers(details: Details, url: string, isMysql: boolean): Protection {
+  const { tls, tls_ca, ca_cert, tls_server_name, tls_certificate, tls_certificate_key } = details;
+  const trust = [tls_ca || ca_cert, tls_server_name];
+  const query = isMysql ? url.slice(url.lastIndexOf('/')).split('?')[1] : undefined;
+  const mode = /(?:^|&)tls(?:=([^&]*)|&|$)/.exec(query ?? '')?.[1]?.toLowerCase() ?? '';
+  const skips = details.insecure_tls || details.tls_skip_verify || mode === 'skip-verify';
+  const hasFields = [...trust, tls_certificate, tls_certificate_key].some(Boolean);
+  const isAsked = isMysql
+    ? /^(?:true|1|skip-verify)$/.test(mode) || (hasFields && !(skips && mode === 'preferred'))
+    : /^(?:redis|valkey)s:/i.test(url);
+  if (!tls && !isAsked) return { tls: 'optional' };
+  return { tls: skips ? 'unverified' : 'verified', trust };
 }
