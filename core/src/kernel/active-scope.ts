@@ -7,19 +7,15 @@ import { messageOf } from '@holdfast/api/values';
 import { endLocks } from '../auth/lockout/locks.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
 import type { Store } from '../barrier/store.ts';
-import { AssertionError } from '../base/assert.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { createScope } from '../base/scope.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../leases/expiry.ts';
-import { mountOfLease, mountUuidOf, type SecretLease } from '../leases/lease.ts';
 import { gaugeMounts } from '../leases/mount-usage.ts';
-import { lastTenant, needsStorage } from '../leases/owned.ts';
+import { needsStorage } from '../leases/owned.ts';
 import { createPostdatedExpiry } from '../leases/postdated.ts';
 import { createSecretRevoker } from '../leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../leases/usage.ts';
 import type { Backend } from '../logical/backend.ts';
-import type { Mounts } from '../logical/instance.ts';
-import { engineNamed } from '../mounts/catalog.ts';
 import { deleteRemovedMounts } from '../mounts/deletions.ts';
 import type { MountDeps } from '../mounts/lifecycle.ts';
 import { expireTombstones } from '../mounts/tombstones.ts';
@@ -30,6 +26,7 @@ import type { MountInstances } from './mount-instances.ts';
 import { DORMANT_MS, type JobCluster, runRound } from './mount-jobs.ts';
 import { deleteNamespaces } from './namespaces/deletion.ts';
 import type { OutsideDeps } from './namespaces/outside.ts';
+import { promisedUntil, revokeSecret } from './secret-reach.ts';
 
 export type ActiveDeps = OutsideDeps & {
   readonly env: Env;
@@ -96,30 +93,6 @@ async function runJob(
   }
 }
 
-/** Has the engine of a lease revoke its secret in the external system. */
-export async function revokeSecret(
-  { backends, mounts, store }: Pick<ActiveDeps, 'backends' | 'store'> & { readonly mounts: Mounts },
-  lease: SecretLease,
-): Promise<void> {
-  const secrets = engineNamed(backends, lease.mountType)?.secrets;
-  if (secrets === undefined)
-    throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
-  // A performance secondary revokes after the move. The configuration is a tenant's by then, and gets only the tenant's rights.
-  const mount = lease.left && (await store.read((tx) => mountOfLease(tx, lease)));
-  const movedTo = mount
-    ? mount.namespace
-    : lease.left && (await store.read((tx) => lastTenant(tx, mountUuidOf(lease))));
-  const instance = mount ? mounts.of(mount) : mounts.at({ ...lease, namespace: movedTo ?? lease.namespace });
-  if (movedTo && !lease.namespace && secrets.revokeMoved)
-    return secrets.revokeMoved(lease.internal, (work, options) => instance.reach(work, options));
-  await instance.reach((world) => secrets.revoke(lease.internal, world));
-}
-
-async function promisedUntil(backends: readonly Backend[], mounts: Mounts, lease: SecretLease) {
-  const ask = engineNamed(backends, lease.mountType)?.secrets?.promisedUntil;
-  return ask && mounts.at(lease).reach((world) => ask(lease.internal, lease.expireTime, world));
-}
-
 export function enterActive(deps: ActiveDeps): ActiveScope {
   const { env, store, barrier, mounts, tokens, backends } = deps;
   const scope = createScope();
@@ -135,7 +108,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
     env,
     store,
     revokeSecret: (lease) => revokeSecret(deps, lease),
-    promisedUntil: (lease) => promisedUntil(backends, mounts, lease),
+    promisedUntil: (lease) => promisedUntil(deps, lease),
     run: (task) =>
       scope.run(
         (signal) => task(() => signal.aborted || !deps.mayWrite()),

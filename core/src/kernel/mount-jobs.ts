@@ -144,7 +144,7 @@ function runTask<T>(
         ...facts,
         instance,
         env,
-        outside: outsideOf(deps, mount.namespace),
+        outside: outsideOf(deps, mount.namespace === undefined),
         signal,
         activeSince,
         reach,

@@ -14,7 +14,8 @@ import type { MountInstance } from '../logical/instance.ts';
 import type { Reach, World } from '../logical/reach.ts';
 import { Uncovered } from '../replication/dr/safety/write-guard.ts';
 import { envOf } from './mount-env.ts';
-import { type OutsideDeps, outsideOf } from './namespaces/outside.ts';
+import { mayBeOfTenant, type OutsideDeps, outsideOf } from './namespaces/outside.ts';
+import { SYSTEM_MOUNT } from './system-mount.ts';
 
 /** The deadline unless `max_request_duration` allows more. A shorter setting ends the client's wait, and lets the work finish. */
 export const REACH_MS_MAX = 30_000;
@@ -29,6 +30,8 @@ const tooLate = (ms: number) =>
   `the request took longer than ${Math.floor(ms / 1000)} s: a server outside of this cluster is slow, or this one is busy`;
 
 const NO_LEASE = 'the write lease of this primary has lapsed: it sends no statement to a database';
+
+const MOVED = 'the mount has moved into a namespace, or this cluster is resynchronizing; try again';
 
 export type ReachDeps = OutsideDeps & {
   readonly env: Env;
@@ -52,15 +55,22 @@ export function reachFrom(
   const { env, epochs, mayWrite } = deps;
   return async (work, { onlyLooks, asServer, requestMsMax = deps.requestMsMax ?? 0 } = {}) => {
     if (owner.aborted) throw roleLeft();
-    const whole = outsideOf(deps, asServer ? undefined : instance.namespace);
+    const whole = outsideOf(deps, asServer ?? instance.namespace === undefined);
     const outside = onlyLooks
       ? whole
       : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), whole);
     const store = storeInNamespace(deps.reachStore(deps.store), instance.namespace);
     const scope = createScope(owner);
     const { signal } = scope;
-    const read: World['read'] = (reading) => store.read(async (tx) => reading(await instance.view(tx)));
-    const readAll: World['readAll'] = (reading) => store.read(reading);
+    // The work keeps the rights that it began with, so it must not see what a tenant has configured since.
+    const isOfRoot = asServer === undefined && !instance.namespace && instance.uuid !== SYSTEM_MOUNT.uuid;
+    const readAll: World['readAll'] = (reading) =>
+      store.read(async (tx) => {
+        const result = await reading(tx);
+        if (isOfRoot && (await mayBeOfTenant(tx, instance.prefix))) throw new Refusal(503, MOVED);
+        return result;
+      });
+    const read: World['read'] = (reading) => readAll(async (tx) => reading(await instance.view(tx)));
     const writeAll: World['writeAll'] = (writing) => store.transact(writing);
     const write: World['write'] = (writing) => store.transact(async (tx) => writing(await instance.view(tx)));
     const msMax = Math.max(REACH_MS_MAX, requestMsMax - ANSWER_MS);

@@ -49,7 +49,10 @@ export type World = {
 export type Reach = <T>(work: (world: World) => Promise<T>, options?: ReachOptions) => Promise<T>;
 
 export type ReachOptions = {
-  /** With the server's own credentials in any namespace. The work must use nothing that a tenant has configured. */
+  /**
+   * Whether it has the server's own credentials; by default only in the root namespace. With `true` the work must use nothing
+   * that a tenant has configured.
+   */
   readonly asServer?: boolean;
   /** The work changes nothing outside, so it needs no write lease. */
   readonly onlyLooks?: boolean | undefined;

@@ -2,8 +2,12 @@
  * What a mount in a namespace may use of the outside world. Its administrator chooses the hosts that it calls, so it must not
  * send them the server's own credentials.
  */
-import type { Namespace } from '../../base/namespace.ts';
+import type { ReadTx } from '../../barrier/store.ts';
 import type { Outside } from '../../base/outside.ts';
+import { lastTenant } from '../../leases/owned.ts';
+import { parseMountPrefix } from '../../mounts/mount.ts';
+import { ofPartWith } from '../../mounts/part-search.ts';
+import { loadProgress } from '../../replication/performance/rows.ts';
 
 export type OutsideDeps = {
   readonly outside: Outside;
@@ -11,11 +15,19 @@ export type OutsideDeps = {
   readonly sharesCredentials?: boolean | undefined;
 };
 
-export function outsideOf(
-  { outside, sharesCredentials }: OutsideDeps,
-  namespace: Namespace | undefined,
-): Outside {
-  if (namespace === undefined || sharesCredentials) return outside;
+/**
+ * Whether a tenant may have configured the mount with this storage prefix, also a hidden or disabled one. A Merkle sync may
+ * bring a tenant's configuration before the move that made it the tenant's.
+ */
+export async function mayBeOfTenant(tx: ReadTx, storage: string): Promise<boolean> {
+  const id = parseMountPrefix(storage);
+  if (!id.local && !tx.isOutsideSet && (await loadProgress(tx)).partial) return true;
+  const mount = await ofPartWith(tx, id, 'uuid', id.uuid);
+  return (mount ? mount.namespace : await lastTenant(tx, id.uuid)) !== undefined;
+}
+
+export function outsideOf({ outside, sharesCredentials }: OutsideDeps, asServer: boolean): Outside {
+  if (asServer || sharesCredentials) return outside;
   const { aws, databases } = outside;
   return {
     ...outside,

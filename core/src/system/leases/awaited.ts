@@ -1,8 +1,8 @@
 /** Revocations that a caller waits for. The expiry job takes the secrets that are left. */
 import type { ReadTx } from '../../barrier/store.ts';
 import { createScope, orAborted } from '../../base/scope.ts';
-import { revokeSecret } from '../../kernel/active-scope.ts';
 import type { Core } from '../../kernel/core.ts';
+import { revokeSecret } from '../../kernel/secret-reach.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import type { SecretLease } from '../../leases/lease.ts';
 import { secretsBelow, secretsLeftBy } from '../../leases/owned.ts';

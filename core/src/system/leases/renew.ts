@@ -6,6 +6,7 @@ import { relativeTo } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/pass.ts';
+import { reachOfLease } from '../../kernel/secret-reach.ts';
 import { tokenDeps } from '../../kernel/steps.ts';
 import { storedLeaseId } from '../../leases/given.ts';
 import { getLease, isRetained, mountOfLease } from '../../leases/lease.ts';
@@ -58,7 +59,7 @@ async function reach(
   const renew = engineNamed(core.backends, lease.mountType)?.secrets?.renew;
   if (renew === undefined) return undefined;
   await writeAll((tx) => intendRenewal(tx, tokenDeps(core), lease));
-  await core.mounts.at(lease).reach((world) => renew(lease.internal, lease.expireTime, world));
+  await (await reachOfLease(core, lease)).reach((world) => renew(lease.internal, lease.expireTime, world));
   return lease.expireTime;
 }
 
