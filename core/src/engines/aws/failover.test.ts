@@ -196,7 +196,7 @@ test("after a move into a namespace a secondary deletes its users as the server,
   );
 });
 
-test("it deletes a user of version 0.2.0 as the server only at AWS's own endpoint", async () => {
+test('it keeps the lease of a user of version 0.2.0 until the moved mount has credentials', async () => {
   const regions = new Regions();
   const { aws, a, root, pass } = await awsWorld(regions);
   aws.ambient = { region: () => undefined, keys: async () => root, forget: () => undefined };
@@ -213,11 +213,10 @@ test("it deletes a user of version 0.2.0 as the server only at AWS's own endpoin
       internal: { ...lease?.internal, serverAccess: undefined, createTime: undefined },
     });
   });
-  await a.write('aws/config/root', { iam_endpoint: 'https://other.test' });
   await a.write('sys/remount', { from: 'aws', to: 'team/aws' });
   await pass(2);
   assert.equal(aws.users.size, 3);
-  await a.write('team/aws/config/root', { iam_endpoint: '' });
+  await a.write('team/aws/config/root', { access_key: root.accessKeyId, secret_key: root.secretAccessKey });
   await pass(12);
   assert.deepEqual([...aws.users.keys()], ['engine', 'app']);
 });

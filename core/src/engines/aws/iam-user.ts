@@ -190,16 +190,11 @@ async function revokeUser(user: User, world: World, account?: Account): Promise<
   await world.write(async (view) => setUserState(view, user, undefined));
 }
 
-async function revokeMoved(user: User, reach: Reach): Promise<void> {
-  const asServer = (access: ServerAccess) =>
-    reach((world) => revokeUser(user, world, accountOfServer(access)), { asServer: true });
-  if (user.serverAccess !== undefined) return asServer(user.serverAccess);
-  await reach((world) => revokeUser(user, world)).catch(async (error: unknown) => {
-    // A lease of 0.2.0 names no endpoint. AWS's own is safe for a name that nobody else has.
-    if (user.createTime !== undefined || !user.isUnique) throw error;
-    if (serverAccessOf(await reach((world) => world.read(getAccount)))?.iamEndpoint !== '') throw error;
-    await asServer({ region: '', iamEndpoint: '' });
-  });
+/** A lease of 0.2.0 does not say whose account made it. The server's is not tried, where "not found" would count as revoked. */
+function revokeMoved(user: User, reach: Reach): Promise<void> {
+  if (user.serverAccess === undefined) return reach((world) => revokeUser(user, world));
+  const account = accountOfServer(user.serverAccess);
+  return reach((world) => revokeUser(user, world, account), { asServer: true });
 }
 
 function isUser(internal: Json): internal is User {
