@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { putJson } from '../../barrier/json-entry.ts';
 import type { MemoryDisk } from '../../storage/memory.ts';
 import { CONTACT_KEY, type Contact } from '../dr/rows.ts';
+import { isSaveDue, newSecondaryView, type SecondaryState } from '../dr/secondary/view.ts';
 import { engineWithCommit } from '../testing/engine-with-commit.ts';
 import { inPlaceOf } from '../testing/false-primary.ts';
 import { pairInSync } from '../testing/pair.ts';
@@ -104,5 +105,20 @@ test('under constant writes the lag is the age of what is on its way, not of the
     assert.ok(Number(lag) < 4, `${lag} s after ${step * 50} ms`);
   }
   commitTime = () => Promise.resolve();
+  await world.close();
+});
+
+test('only the contact with an idle primary that still answers may wait to be stored', async () => {
+  const { world, a } = await pairInSync({ keys: 1 });
+  const saved: Contact = { time: 1000, complete: 1000, head: a.ledger.head(), sealed: false };
+  const isDue = (contact: Contact, state: SecondaryState = 'stream-wals') =>
+    isSaveDue({ ...newSecondaryView(), contact, state }, saved, MINUTE_MS);
+  await a.write('since', 'x');
+  assert.equal(isDue({ ...saved, time: 2000 }), false);
+  assert.equal(isDue(saved, 'idle'), false);
+  assert.ok(isDue({ ...saved, time: 2000 }, 'idle'));
+  assert.ok(isDue({ ...saved, time: 2000, head: a.ledger.head() }));
+  assert.ok(isDue({ ...saved, time: 1000 + MINUTE_MS }));
+  assert.ok(isDue({ ...saved, time: 0 }), 'the clock was set back');
   await world.close();
 });

@@ -7,7 +7,7 @@
  */
 
 import { putJson } from '../../../barrier/json-entry.ts';
-import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
+import { IDLE_SAVE_MS, RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
@@ -20,11 +20,11 @@ import { checkSharesOver } from '../keys/lost-rekey.ts';
 import { sealReportOf } from '../own-seal.ts';
 import type { DrParts } from '../parts.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
-import { CONTACT_KEY, type Link, type SecondaryRow } from '../rows.ts';
+import { CONTACT_KEY, type Contact, type Link, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { Follower } from './follower.ts';
 import { SecondaryTracker } from './tracker.ts';
-import type { SecondaryView } from './view.ts';
+import { isSaveDue, type SecondaryView } from './view.ts';
 
 /** Between two routine writes of the contact row. */
 const CONTACT_SAVE_MS = 30_000;
@@ -36,6 +36,7 @@ export class SecondaryRole {
   readonly #tracker: SecondaryTracker;
   /** Undefined without a primary. */
   readonly #follower: Follower | undefined;
+  #saved: Contact | undefined;
 
   /** `known` is what this cluster knew of its primary before this start. Errors of that time are dropped. */
   constructor(parts: DrParts, row: SecondaryRow, known: Readonly<SecondaryView>) {
@@ -64,7 +65,10 @@ export class SecondaryRole {
       this.#logs('error', 'stopped asking whether another secondary was promoted'),
     );
     repeat(this.#scope, timers, CONTACT_SAVE_MS, {
-      run: () => this.saveContact(),
+      run: async () => {
+        if (isSaveDue(this.view(), this.#saved, deps.barrier.ledger.member === undefined ? 0 : IDLE_SAVE_MS))
+          await this.saveContact();
+      },
       failed: this.#logs('error', 'could not save the progress of replication; retrying'),
     });
   }
@@ -88,6 +92,7 @@ export class SecondaryRole {
     const { contact } = this.view();
     if (this.#follower === undefined || contact === undefined) return;
     await this.#parts.deps.barrier.transact(async (tx) => putJson(tx, CONTACT_KEY, contact));
+    this.#saved = contact;
   }
 
   /** One bounded round of calls to the other secondaries of this one's primary. */

@@ -95,3 +95,18 @@ export function carriedView(last: LastView | undefined, row: RoleRow): Secondary
     primarySeal: undefined,
   };
 }
+
+/**
+ * Whether the contact has to replace the `saved` one. While an idle primary answers, only its times change, and they may wait
+ * for `idleMs`. After a crash the data then looks so much older than it is, and never newer.
+ */
+export function isSaveDue(
+  { contact, state }: SecondaryView,
+  saved: Contact | undefined,
+  idleMs: number,
+): boolean {
+  if (contact === undefined || contact === saved) return false;
+  if (state !== 'stream-wals' || saved?.complete === undefined || contact.head.hash !== saved.head.hash)
+    return true;
+  return contact.time < saved.time || contact.time - saved.complete >= idleMs;
+}

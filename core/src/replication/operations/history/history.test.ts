@@ -74,3 +74,16 @@ test('the history is bounded: the newest events stay, and an hour takes the row 
   ]);
   await world.close();
 });
+
+test('an idle primary stores its minutes five at once, and shows those that wait too', async () => {
+  const { world, a } = await pairInSync({ keys: 1 });
+  await world.env.clock.advance(70_000);
+  let commits = 0;
+  a.ledger.onChange((keys) => {
+    if (keys.some((key) => key.includes('/lag/'))) commits += 1;
+  });
+  await world.env.clock.advance(7 * MINUTE_MS);
+  assert.equal(commits, 1);
+  assert.ok((await lastHour(a)).length >= 9);
+  await world.close();
+});

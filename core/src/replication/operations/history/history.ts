@@ -6,7 +6,7 @@
 import type { ReadTx, Store } from '../../../barrier/store.ts';
 import { viewOf } from '../../../barrier/view.ts';
 import type { Env, Signal } from '../../../base/env.ts';
-import { HEARTBEAT_MS } from '../../../base/limits.ts';
+import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Tasks } from '../tasks.ts';
 import {
@@ -42,6 +42,8 @@ export type Observed<Observation> = {
 };
 
 const SAVE_INTERVAL_MS = 5000;
+/** A secondary that lacks nothing learns so with each heartbeat, and shows the time since as its lag. */
+const IDLE_LAG_SECONDS_MAX = (2 * HEARTBEAT_MS) / 1000;
 /** One hour of this many secondaries is a row of 200 KB. */
 const SECONDARIES_SAMPLED_MAX = 32;
 /** While the storage accepts no writes, the oldest points are dropped. */
@@ -74,7 +76,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     });
     this.#tasks.every(SAVE_INTERVAL_MS, {
       failure: ['error', 'could not store the replication history; retrying'],
-      run: () => this.#save(),
+      run: async () => this.#isSaveDue() && this.#save(),
     });
   }
 
@@ -133,6 +135,14 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
       text: text.slice(0, EVENT_CHARACTERS_MAX),
     };
     this.#unsavedEvents = [...this.#unsavedEvents, event].slice(-EVENTS_MAX);
+  }
+
+  /** Minutes without lag are stored several at once. */
+  #isSaveDue(): boolean {
+    const oldest = this.#env.clock.now() - IDLE_SAVE_MS;
+    const mayWait = ({ time, connected, records, seconds }: LagPoint) =>
+      time > oldest && connected && (records ?? 0) === 0 && (seconds ?? 0) <= IDLE_LAG_SECONDS_MAX;
+    return this.#unsavedEvents.length > 0 || !this.#unsavedPoints.every(mayWait);
   }
 
   /** Stores the events and every completed minute. After a failure they wait for the next call. */

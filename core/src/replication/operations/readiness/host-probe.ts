@@ -7,7 +7,7 @@ import { listAuditEntries } from '../../../audit/table.ts';
 import { putJson } from '../../../barrier/json-entry.ts';
 import { wipe } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
-import { HEARTBEAT_MS } from '../../../base/limits.ts';
+import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { ReplicationDeps } from '../../dr/deps.ts';
@@ -38,6 +38,8 @@ export class HostProbe {
   readonly #tasks: Tasks;
   #period: Period = { mode: 'disabled' };
   #portHolders = 0;
+  /** When the next routine test write is due, monotonic ms. */
+  #testWriteAt = 0;
 
   constructor(dr: Source, host: OperationsDeps) {
     this.#host = host;
@@ -68,7 +70,7 @@ export class HostProbe {
     return this.#probe(this.#currentPeriod(), false);
   }
 
-  /** Resolves when the results are of the current role and at most a minute old. Callers share one probe. */
+  /** Resolves when the results are of the current role and at most a minute old, the test write of a Raft cluster five. Callers share one probe. */
   async refresh(): Promise<void> {
     const { deps, state } = this.#dr;
     const role = state.role();
@@ -78,9 +80,9 @@ export class HostProbe {
     const previous = period.last?.role === role ? period.last : undefined;
     const isCurrent = previous !== undefined && now - previous.startedMonotonic < PROBE_INTERVAL_MS;
     // The first probe of a role makes no test write: the role change has just committed.
-    period.last = isCurrent
-      ? previous
-      : { role, startedMonotonic: now, done: this.#probe(period, previous !== undefined) };
+    const writes = !isCurrent && previous !== undefined && now >= this.#testWriteAt;
+    if (writes && deps.barrier.ledger.member !== undefined) this.#testWriteAt = now + IDLE_SAVE_MS;
+    period.last = isCurrent ? previous : { role, startedMonotonic: now, done: this.#probe(period, writes) };
     await period.last.done;
   }
 
