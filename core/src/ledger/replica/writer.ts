@@ -39,6 +39,8 @@ export type WriterDeps = {
 const FULL_LOG_MS_MAX = 10_000;
 const FULL_LOG_POLL_MS = 100;
 const COMPACTION_POLL_MS = 1000;
+/** Of the log's limit. A trim is a synced write on every member, which would double the cost of an occasional commit. */
+const TRIM_PART_MIN = 1 / 256;
 
 export class Writer {
   readonly deps: WriterDeps;
@@ -109,8 +111,11 @@ export class Writer {
   }
 
   async trim(): Promise<void> {
-    const point = trimPoint(this.#state(), this.deps.limits);
+    const { local, limits } = this.deps;
+    const point = trimPoint(this.#state(), limits);
     if (point.sequence <= this.#tail.sequence) return;
+    const isErasing = this.#tail.sequence < local.position.compact;
+    if (!isErasing && bytesBetween(this.#tail, point) < TRIM_PART_MIN * limits.bytesMax) return;
     this.#logStart = Math.max(this.#logStart, point.sequence);
     await this.deps.log.trim(point.sequence, this.#fence).catch(async (error: unknown) => {
       // An idle writer would learn of a spent fence only by failing the next client's write.

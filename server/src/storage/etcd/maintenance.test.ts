@@ -151,3 +151,8 @@ test('a commit log is defragmented when the writes have stopped', async () => {
   assert.deepEqual(await defragmented(true), []);
   assert.deepEqual(await defragmented(false), ['defragment a', 'defragment b', 'defragment c']);
 });
+
+test('a small commit log is compacted only every five minutes', async () => {
+  const { done } = await maintain({ size: 1, used: 1, ticking: true, forMs: 400_000 }, { engine: undefined });
+  assert.deepEqual(done, ['compact']);
+});

@@ -30,6 +30,8 @@ const COMPACTION_PAUSES = {
 } as const;
 /** Growth that is worth an earlier compaction, and free space that is worth a defragmentation, bytes. */
 const WORTHWHILE_BYTES = 64 * MIB;
+/** A smaller commit log has too little to free for a compaction after each occasional write. */
+const SMALL_LOG_BYTES = 4 * MIB;
 /** A commit log under load reuses its free pages. Only so many bytes of them are worth the pause of a member. */
 const BUSY_LOG_FREE_BYTES = 1024 * MIB;
 /** A database of this size is defragmented within the leader lease, so that no other member has to serve meanwhile. */
@@ -234,7 +236,7 @@ class Maintainer {
     const room = quota * WRITABLE_PART - last.inUse;
     const hasGrown = inUse - last.inUse > Math.min(Math.max(WORTHWHILE_BYTES, last.inUse / 2), room / 2);
     const isDue = hasGrown || inUse > quota * PRESSING_PART;
-    const usual = this.#keepsLog ? 'trimmed' : 'routine';
+    const usual = this.#keepsLog && inUse > SMALL_LOG_BYTES ? 'trimmed' : 'routine';
     const { ms, factor } = COMPACTION_PAUSES[alarmed ? 'alarmed' : isDue ? 'soon' : usual];
     return revision > last.revision && this.#client.time.now() - last.at > Math.max(ms, factor * last.tookMs);
   }
