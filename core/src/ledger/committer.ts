@@ -9,6 +9,7 @@ import { LARGE_BYTES, paceOf, type Steps } from '../base/pace.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { Draft } from './content.ts';
 import { EPOCHS_KEY, encodeEpochs, nextEpoch } from './epochs.ts';
+import { Gathering } from './gathering.ts';
 import type { Journal } from './journal.ts';
 import { type CommitResult, Conflict, type Epoch, type Inbox, type Op } from './ledger.ts';
 import { DamagedPage } from './pages/pages.ts';
@@ -18,6 +19,8 @@ import type { Transaction } from './transaction.ts';
 
 /** Entries of a large record that are placed before others may have a turn: some 3 ms. */
 const STEP_OPS = 64;
+/** A Raft member holds several copies of a group until the log has it, and the log takes it in small parts anyway. */
+const MEMBER_GROUP_BYTES_MAX: number = 2 * 1024 * 1024;
 
 type Waiting = {
   readonly transaction: Transaction;
@@ -31,6 +34,7 @@ export class Committer {
   onFreeze: (() => void) | undefined;
   readonly #journal: Journal;
   readonly #inbox: Inbox | undefined;
+  readonly #gathering: Gathering | undefined;
   #queue: Waiting[] = [];
   #draining = false;
   #frozen: Error | undefined;
@@ -38,12 +42,14 @@ export class Committer {
   constructor(journal: Journal, inbox: Inbox | undefined) {
     this.#inbox = inbox;
     this.#journal = journal;
+    this.#gathering = journal.membership && new Gathering(journal.env);
   }
 
   commit(transaction: Transaction, epoch?: Epoch): Promise<CommitResult> {
     assert(transaction.journal === this.#journal, 'commit: the transaction is of another ledger');
     return new Promise((resolve, reject) => {
       this.#queue.push({ transaction, epoch, resolve, reject });
+      this.#gathering?.arrived(this.#queue.length);
       if (!this.#draining) void this.#drain();
     });
   }
@@ -77,10 +83,14 @@ export class Committer {
   }
 
   async #commitGroup(): Promise<void> {
+    const gathered = this.#gathering?.wait(this.#queue.length);
+    if (gathered !== undefined) await gathered;
+    const { clock } = this.#journal.env;
+    const begun = clock.monotonic();
     const draft = this.#journal.draft();
     const placed: { readonly waiting: Waiting; readonly result: CommitResult }[] = [];
     const refused: { readonly waiting: Waiting; readonly error: unknown }[] = [];
-    const pace = paceOf(this.#journal.env);
+    const pace = paceOf(this.#journal.env, begun);
     let taken = 0;
     while (taken < this.#queue.length && placed.length < GROUP_COMMIT_TRANSACTIONS_MAX) {
       const waiting = this.#queue[taken] as Waiting;
@@ -101,8 +111,11 @@ export class Committer {
       }
     }
     this.#queue = this.#queue.slice(taken);
+    // A larger group would not fit, or would only have more conflicts.
+    const mayGrow = this.#queue.length === 0 && refused.length === 0;
     try {
       if (placed.length > 0 && draft.entries.size > 0) await this.#journal.write(draft, 'noted');
+      if (mayGrow) this.#gathering?.committed(taken + this.#queue.length, clock.monotonic() - begun);
       for (const { waiting, result } of placed) waiting.resolve(result);
     } catch (error) {
       for (const { waiting } of placed) waiting.reject(error);
@@ -184,7 +197,8 @@ export class Committer {
     const { rows, bytes } = draft.size;
     // An op takes a data row, an index row and its part of the record; values are in the engine twice.
     const more = 4 * (bytesMaxOf([...transaction.writes]) + 512);
-    return bytes + more <= batchBytesMax && rows + 2 * transaction.writes.size + 8 <= batchWritesMax;
+    const bytesMax = this.#journal.membership === undefined ? batchBytesMax : MEMBER_GROUP_BYTES_MAX;
+    return bytes + more <= bytesMax && rows + 2 * transaction.writes.size + 8 <= batchWritesMax;
   }
 
   #rejectAll(error: unknown): void {
