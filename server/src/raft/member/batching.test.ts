@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
-import { Writable } from 'node:stream';
+import { PassThrough, Writable } from 'node:stream';
 import { test } from 'node:test';
 import { EtcdWorld } from '../../storage/etcd/testing/world.ts';
 import { pause } from '../../storage/etcd/time.ts';
-import { Batching, PERIOD_MS } from './batching.ts';
+import { Batching, NOTICE_MS, PERIOD_MS } from './batching.ts';
 
 const COMMITS = 1500;
 const NEVER = Number.POSITIVE_INFINITY;
+
+function writerOf(batching: Batching, stream: string, pin: string, socket: Writable) {
+  return (
+    batching.writerFor(Buffer.from(`GET /raft/stream/${stream}/1 HTTP/1.1`), pin, socket) ?? assert.fail()
+  );
+}
 
 /** A leader commits one entry after another, with followers that answer after these times. */
 async function commit(roundTripsMs: readonly number[], { pauseMs = 0, isActive = true } = {}) {
@@ -29,7 +35,7 @@ async function commit(roundTripsMs: readonly number[], { pauseMs = 0, isActive =
         done();
       },
     });
-    return { packets, write: batching.writerTo(String(i), socket) };
+    return { packets, write: writerOf(batching, 'msgapp', String(i), socket) };
   });
   const sent: Buffer[] = [];
   const send = (chunk: Buffer) => {
@@ -49,7 +55,7 @@ async function commit(roundTripsMs: readonly number[], { pauseMs = 0, isActive =
     send(Buffer.alloc(23));
     if (pauseMs > 0) await world.run(pause(world, pauseMs));
   }
-  await world.pass(PERIOD_MS);
+  await world.pass(NOTICE_MS);
   for (const { packets } of followers) assert.deepEqual(packets.flat(), sent);
   return {
     packets: followers.map(({ packets }) => Math.round(packets.length / COMMITS)),
@@ -71,6 +77,28 @@ test('a follower that has stopped answering delays few commits, by one period at
 });
 
 test('nothing waits when commits are rare, or when another node writes', async () => {
-  for (const options of [{ pauseMs: PERIOD_MS }, { isActive: false }])
+  for (const options of [{ pauseMs: NOTICE_MS }, { isActive: false }])
     assert.deepEqual(await commit([1, 3], options), { packets: [2, 2], meanMs: 1, longestMs: 1 });
+});
+
+test('with one commit in a period, only the notices wait', async () => {
+  assert.deepEqual(await commit([1, 3], { pauseMs: PERIOD_MS }), {
+    packets: [1, 1],
+    meanMs: 1,
+    longestMs: 1,
+  });
+});
+
+test('a follower that is given a read index gets its notices at once', () => {
+  const batching = new Batching({ time: new EtcdWorld(), isActive: () => true, isQuorum: () => true });
+  const socket = new PassThrough();
+  const append = writerOf(batching, 'msgapp', 'a', socket);
+  const tell = writerOf(batching, 'message', 'a', new PassThrough());
+  const notice = Buffer.alloc(23);
+  const [heartbeat, readIndex] = [Buffer.from('08081001', 'hex'), Buffer.from('08101001', 'hex')];
+  const delivered = [notice, notice, heartbeat, readIndex, notice].map((chunk) => {
+    (chunk === notice ? append : tell)(chunk);
+    return socket.readableLength / notice.length;
+  });
+  assert.deepEqual(delivered, [1, 1, 1, 2, 3]);
 });

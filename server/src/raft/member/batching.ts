@@ -1,17 +1,20 @@
 /**
  * Batches what etcd's leader sends to its followers. For each commit it sends every follower the entry and then a commit notice,
  * and each is answered. Every message wakes two servers and an etcd, which costs more than the commit itself. So while commits
- * follow each other closely, a notice waits for the next entry, and the followers that the quorum does not need get one batch in
- * each period. Now and then one of them changes places with another, and the choice with more commits stays.
+ * follow each other, a notice waits for the next entry. With several in a period, the followers that the quorum does not need get
+ * one batch in each. Now and then one of them changes places with another, and the choice with more commits stays.
  *
  * Invariants
- *   -    Bytes are only delayed, by one period at most. Raft is safe under any delay.
+ *   -    Bytes are only delayed: entries by one period at most. Raft is safe under any delay.
+ *   -    Nothing waits on its way to a follower that serves a linearizable read.
  *   -    Heartbeats, votes and read indexes have another connection, and are never delayed.
  */
 import type { Writable } from 'node:stream';
 import type { EtcdTime } from '../../storage/etcd/time.ts';
 
 export const PERIOD_MS = 15;
+/** How long a notice waits, if the one before it is no older. A standby node looks at its log less often. */
+export const NOTICE_MS = 100;
 /** With fewer commits in a period, nothing is batched in the next. */
 const COMMITS_MIN = 2;
 /** One period in so many tries another follower. */
@@ -20,8 +23,12 @@ const TRIAL_PERIODS = 32;
 const MEAN_WEIGHT = 0.25;
 /** A message without entries has 23 bytes, with its HTTP chunk (etcd, `msgappv2_codec.go`). */
 const NOTICE_BYTES = 23;
-/** How a follower asks for the stream of entries. */
-const ENTRY_STREAM = Buffer.from('GET /raft/stream/msgapp/');
+/** How a follower asks for the stream of entries, and for that of all other messages. */
+const ENTRY_STREAM = 'GET /raft/stream/msgapp/';
+const MESSAGE_STREAM = 'GET /raft/stream/message/';
+/** How a `MsgReadIndexResp` begins (`raft.proto`). Other bytes that look the same only end a wait. */
+const READ_INDEX = Buffer.of(0x08, 16, 0x10);
+const NEVER = Number.NEGATIVE_INFINITY;
 
 type Stream = {
   readonly pin: string;
@@ -29,6 +36,10 @@ type Stream = {
   isBatched: boolean;
   /** In this period. */
   notices: number;
+  noticeAt: number;
+  readAt: number;
+  /** Defined while bytes wait. */
+  stopTimer?: (() => void) | undefined;
 };
 
 type Parts = {
@@ -39,15 +50,11 @@ type Parts = {
   isQuorum(pins: readonly string[]): boolean;
 };
 
-export function asksForEntries(request: Buffer): boolean {
-  return ENTRY_STREAM.equals(request.subarray(0, ENTRY_STREAM.length));
-}
-
 export class Batching {
   readonly #parts: Parts;
   /** The first are batched. */
   #streams: readonly Stream[] = [];
-  #state: 'idle' | 'counting' | 'batching' = 'idle';
+  #isCounting = false;
   #period = 0;
   #meanCommits = 0;
   #swaps = 0;
@@ -61,9 +68,17 @@ export class Batching {
     this.#parts = parts;
   }
 
-  /** Returns what takes the place of `socket.write` for the stream of entries to the node `pin`. */
-  writerTo(pin: string, socket: Writable): (chunk: Buffer) => boolean {
-    const stream = { pin, socket, isBatched: false, notices: 0 };
+  /** Returns what takes the place of `socket.write` for the answer to `request` of the node `pin`, if anything does. */
+  writerFor(request: Buffer, pin: string, socket: Writable): ((chunk: Buffer) => boolean) | undefined {
+    const start = request.toString('latin1', 0, MESSAGE_STREAM.length);
+    if (start === MESSAGE_STREAM) {
+      return (chunk) => {
+        if (chunk.includes(READ_INDEX)) this.#noteRead(pin);
+        return socket.write(chunk);
+      };
+    }
+    if (!start.startsWith(ENTRY_STREAM)) return undefined;
+    const stream = { pin, socket, isBatched: false, notices: 0, noticeAt: NEVER, readAt: NEVER };
     this.#streams = [stream, ...this.#streams];
     socket.once('close', () => {
       this.#streams = this.#streams.filter((other) => other !== stream);
@@ -72,19 +87,36 @@ export class Batching {
   }
 
   #write(stream: Stream, chunk: Buffer): boolean {
+    const { time, isActive } = this.#parts;
     const { socket } = stream;
     const isNotice = chunk.length === NOTICE_BYTES;
-    if (isNotice) stream.notices += 1;
-    if (isNotice && this.#state === 'idle' && this.#parts.isActive()) this.#begin('counting');
-    const waits = this.#state === 'batching' && (isNotice || stream.isBatched);
-    if (waits && socket.writableCorked === 0) socket.cork();
+    const now = time.now();
+    const awaitsEntry = isNotice && isActive() && now - stream.noticeAt < NOTICE_MS;
+    if (isNotice) {
+      stream.notices += 1;
+      stream.noticeAt = now;
+      if (!this.#isCounting && isActive()) this.#begin();
+    }
+    const waits = (awaitsEntry || stream.isBatched) && now - stream.readAt >= NOTICE_MS;
+    if (waits && stream.stopTimer === undefined) {
+      socket.cork();
+      stream.stopTimer = time.after(NOTICE_MS, () => flush(stream));
+    }
     const hasRoom = socket.write(chunk);
-    if (!waits || !hasRoom) socket.uncork();
+    if (!waits || !hasRoom) flush(stream);
     return hasRoom;
   }
 
-  #begin(state: 'counting' | 'batching'): void {
-    this.#state = state;
+  /** The notice that the read needs may also be written a moment later. */
+  #noteRead(pin: string): void {
+    for (const stream of this.#streams.filter((each) => each.pin === pin)) {
+      stream.readAt = this.#parts.time.now();
+      flush(stream);
+    }
+  }
+
+  #begin(): void {
+    this.#isCounting = true;
     this.#parts.time.after(PERIOD_MS, () => this.#end());
   }
 
@@ -93,18 +125,18 @@ export class Batching {
     if (this.#streams.some(({ isBatched }) => isBatched)) this.#review(commits);
     const live = this.#streams.filter(({ notices }) => notices > 0);
     for (const stream of this.#streams) {
-      stream.socket.uncork();
+      if (stream.isBatched) flush(stream);
       stream.isBatched = false;
       stream.notices = 0;
     }
-    this.#state = 'idle';
+    this.#isCounting = false;
     if (commits < COMMITS_MIN || !this.#parts.isActive()) return;
     this.#period += 1;
     for (const stream of this.#period < this.#resumeAt ? [] : live) {
       const prompt = live.filter((other) => other !== stream && !other.isBatched);
       stream.isBatched = this.#parts.isQuorum(prompt.map(({ pin }) => pin));
     }
-    this.#begin('batching');
+    this.#begin();
   }
 
   /** Judges the choice of the period that has ended. */
@@ -136,4 +168,10 @@ export class Batching {
     const open = this.#streams.filter((stream) => pair.includes(stream));
     this.#streams = this.#streams.map((stream) => (pair.includes(stream) && open.pop()) || stream);
   }
+}
+
+function flush(stream: Stream): void {
+  stream.stopTimer?.();
+  stream.stopTimer = undefined;
+  stream.socket.uncork();
 }

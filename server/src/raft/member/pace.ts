@@ -1,36 +1,40 @@
-/** Tells when a cluster is idle, so that its nodes ask etcd and each other less often. */
+/** Tells when a cluster has nothing to settle, so that its nodes ask etcd and each other less often. */
 import type { Clock } from '@holdfast/core/base/env';
 import type { Report } from './status.ts';
 
+/** In a cluster that is 'writing', only the positions in the log change. */
+export type Activity = 'changing' | 'writing' | 'idle';
+
 /** Longer than the wait before etcd's leadership follows the active node, ms. */
-const IDLE_AFTER_MS = 5000;
+const UNCHANGED_MS_MIN = 5000;
 
 export class Pace {
   readonly #clock: Clock;
-  #last = { summary: '', since: 0 };
+  readonly #last = { states: { summary: '', since: 0 }, positions: { summary: '', since: 0 } };
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Whether nothing has changed for a while: neither the reports of the nodes, this one first, nor `more`. */
-  isIdle(reports: readonly Report[], more: string): boolean {
+  /** What has changed lately: in the reports of the nodes, this one first, or in `more`. */
+  activityOf(reports: readonly Report[], more: string): Activity {
+    const isStable = this.#isUnchanged('states', reports.map(stateOf).join() + more);
+    const isIdle = this.#isUnchanged('positions', reports.map(positionOf).join());
+    if (!isStable || !reports.some(({ hasLeader }) => hasLeader)) return 'changing';
+    return isIdle ? 'idle' : 'writing';
+  }
+
+  #isUnchanged(part: 'states' | 'positions', summary: string): boolean {
     const now = this.#clock.monotonic();
-    const summary = reports.map(summaryOf).join() + more;
-    if (summary !== this.#last.summary) this.#last = { summary, since: now };
-    return now - this.#last.since >= IDLE_AFTER_MS && reports.some(({ hasLeader }) => hasLeader);
+    if (summary !== this.#last[part].summary) this.#last[part] = { summary, since: now };
+    return now - this.#last[part].since >= UNCHANGED_MS_MIN;
   }
 }
 
-function summaryOf({ active, disk, raft, hasLeader, store }: Report): string {
-  return [
-    active,
-    disk.room,
-    hasLeader,
-    raft?.term,
-    raft?.appliedIndex,
-    store?.state,
-    store?.applied,
-    store?.copy?.percent,
-  ].join();
+function stateOf({ active, disk, raft, hasLeader, store }: Report): string {
+  return [active, disk.room, hasLeader, raft?.term, store?.state, store?.copy?.percent].join();
+}
+
+function positionOf({ raft, store }: Report): string {
+  return `${raft?.appliedIndex} ${store?.applied}`;
 }

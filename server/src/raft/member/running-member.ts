@@ -17,7 +17,7 @@ import { LocalMember } from './local-member.ts';
 import { LogCheck } from './log-check.ts';
 import { Membership } from './membership.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
-import { Pace } from './pace.ts';
+import { type Activity, Pace } from './pace.ts';
 import { Padding } from './padding.ts';
 import { Participation } from './participation.ts';
 import { Peers } from './peers.ts';
@@ -33,6 +33,8 @@ import { canTakeWrites, type Report, within } from './status.ts';
 import { BUSY_MS, CALM_MS, IDLE_MS, Tasks } from './tasks.ts';
 import { Tunnels } from './tunnels.ts';
 
+/** Of the tasks, ms. Under writes, the reports tell how far the log may be trimmed, and whether the disks have room. */
+const PAUSES_MS: Readonly<Record<Activity, number>> = { changing: CALM_MS, writing: 1000, idle: IDLE_MS };
 const SEARCH_MS = 5000;
 /** Sightings are also saved when a node goes silent, and at a stop. This is for a crash of all nodes, ms. */
 const SIGHTINGS_MS = 10_000;
@@ -73,7 +75,7 @@ export class RunningMember implements RaftMember {
   #closing: Promise<void> | undefined;
   #status: EtcdStatus | undefined;
   #statusAt = Number.NEGATIVE_INFINITY;
-  #wasIdle = false;
+  #lastActivity: Activity = 'changing';
   /** The newest Raft term, and when this node first saw it. */
   #term = { number: 0, since: 0 };
   #disk = UNKNOWN_DISK;
@@ -111,6 +113,7 @@ export class RunningMember implements RaftMember {
     this.removed = this.#removal.promise;
     this.tunnels = new Tunnels({
       crypto: env.crypto,
+      clock: env.clock,
       roster,
       dialler,
       sockets,
@@ -343,7 +346,7 @@ export class RunningMember implements RaftMember {
 
   async #report(): Promise<Report> {
     const isRecent = this.#options.env.clock.monotonic() - this.#statusAt < IDLE_MS;
-    if (!isRecent || !this.#isIdle()) await within(this.#askStatus(), REPORT_MS_MAX);
+    if (!isRecent || this.#activity() !== 'idle') await within(this.#askStatus(), REPORT_MS_MAX);
     return this.#lastReport();
   }
 
@@ -422,18 +425,19 @@ export class RunningMember implements RaftMember {
     const isStarting =
       this.roster.self?.member !== undefined && this.#status === undefined && this.local.isStarting;
     if (isStarting || !isSettled(this.roster.registry, this.peers.live)) return BUSY_MS;
-    return this.#isIdle() ? IDLE_MS : CALM_MS;
+    return PAUSES_MS[this.#activity()];
   }
 
-  /** The end of an idle time also ends the long pauses of the tasks. */
-  #isIdle(): boolean {
+  /** More activity ends the longer pauses of the tasks. */
+  #activity(): Activity {
     const { roster, peers, leaser } = this;
     const reports = [this.#lastReport(), ...peers.reports.values()];
     const more = `${roster.registry.version} ${leaser.lastRenewal()?.holder.id}`;
-    const isIdle = this.#pace.isIdle(reports, more) && reports.length > roster.peers.length;
-    if (this.#wasIdle && !isIdle) this.#tasks.wake();
-    this.#wasIdle = isIdle;
-    return isIdle;
+    const reported = this.#pace.activityOf(reports, more);
+    const activity = reports.length > roster.peers.length ? reported : 'changing';
+    if (PAUSES_MS[activity] < PAUSES_MS[this.#lastActivity]) this.#tasks.wake();
+    this.#lastActivity = activity;
+    return activity;
   }
 }
 

@@ -10,12 +10,14 @@ import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import type { Crypto } from '@holdfast/core/base/crypto';
+import type { Clock } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Service } from '../../cluster/port.ts';
 import { REAL_TIME } from '../../storage/etcd/time.ts';
-import { asksForEntries, Batching } from './batching.ts';
+import { Batching } from './batching.ts';
 import { ALPN, type Channel, type Dialler, serverName } from './dialler.ts';
 import { type Remote, remoteOf } from './identity.ts';
+import { isProbe, Probes } from './probes.ts';
 import { memberName, quorumOf, votes } from './registry.ts';
 import type { Roster } from './roster.ts';
 import { listenAt, type SOCKETS } from './sockets.ts';
@@ -27,6 +29,7 @@ type Write = (chunk: Buffer) => boolean;
 
 type Parts = {
   readonly crypto: Crypto;
+  readonly clock: Clock;
   readonly roster: Roster;
   readonly dialler: Dialler;
   readonly sockets: string;
@@ -82,7 +85,7 @@ export class Tunnels {
           splice(
             socket,
             admitted.then(() => openLocal(channel)),
-            (request) => (asksForEntries(request) ? this.#batching.writerTo(caller.pin, socket) : undefined),
+            (request) => this.#batching.writerFor(request, caller.pin, socket),
           );
       },
     }));
@@ -147,7 +150,8 @@ export class Tunnels {
     }
     for (const [name, pin] of wanted) {
       if (this.#entrances.has(name)) continue;
-      const accept = (socket: Socket) => splice(socket, this.open(pin, 'peer'));
+      const probes = new Probes(this.#parts.clock);
+      const accept = (socket: Socket) => this.#enter(socket, pin, probes);
       this.#entrances.set(name, await listenAt(join(this.#parts.sockets, name), accept));
     }
   }
@@ -155,6 +159,19 @@ export class Tunnels {
   close(): void {
     for (const server of this.#entrances.values()) server.close();
     for (const socket of this.#open.keys()) socket.destroy();
+  }
+
+  /** Takes a connection of the local etcd to the node `pin`. */
+  #enter(socket: Socket, pin: string, probes: Probes): void {
+    socket.on('error', () => socket.destroy());
+    socket.once('data', (request: Buffer) => {
+      const answer = isProbe(request) ? probes.answer() : undefined;
+      if (answer !== undefined) return void socket.end(answer);
+      socket.pause().unshift(request);
+      const opening = this.open(pin, 'peer');
+      const noting = (far: Socket) => far.once('data', (response: Buffer) => probes.note(response));
+      splice(socket, isProbe(request) ? opening.then(noting) : opening);
+    });
   }
 
   /** Rejects with Fault, and closes the socket, if the process is not trusted. An unknown one may be the node after a restart. */
