@@ -65,6 +65,11 @@ export class WorkerPool implements RequestWorkers {
     return 'node' in this.#state ? this.#state.node.core.barrier.ledger.head().index : 0;
   }
 
+  /** How many rows the workers have asked of the embedded store since the last call. */
+  takeFetches(): number {
+    return [...this.#links].reduce((sum, link) => sum + link.takeFetches(), 0);
+  }
+
   serve(node: WriterNode): void {
     this.#serveWhileOpen(node).catch((failure: unknown) => {
       this.#env.log.named('core').write('error', 'the request workers stopped after an error', {

@@ -32,6 +32,7 @@ export class WorkerLink {
   #ended = 0;
   #idle: PromiseWithResolvers<void> | undefined;
   #mayHoldKeys = false;
+  #fetches = 0;
 
   constructor(deps: WorkerLinkDeps) {
     const { state, ring } = deps.memory;
@@ -40,6 +41,7 @@ export class WorkerLink {
       const calls = deps.calls();
       if (calls === undefined) return Promise.reject(new NeedsWriter());
       this.#mayHoldKeys ||= name === 'open';
+      if (name === 'getUnchecked') this.#fetches += 1;
       this.#begun += 1;
       const result = invoke(calls, name, input);
       result.then(this.#callEnded, this.#callEnded);
@@ -47,6 +49,12 @@ export class WorkerLink {
     });
     // It fails only when the worker has ended.
     this.#channel.call('attach', state.buffer, ring.buffer, this.#inFlight.buffer).catch(() => undefined);
+  }
+
+  takeFetches(): number {
+    const fetches = this.#fetches;
+    this.#fetches = 0;
+    return fetches;
   }
 
   countInFlight(): number {

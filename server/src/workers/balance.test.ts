@@ -67,3 +67,11 @@ test('with more cores the workers also serve the writes', () => {
   assert.equal(placeOf(FOUR_CORES, { main: 0, workers: [9, 8], writeShare: 1 }), 1);
   assert.equal(workersFor(FOUR_CORES, { main: 32, workers: [], writeShare: 1 }), 4);
 });
+
+test('on two cores the worker takes most connections when reads miss its cache', () => {
+  const moved = (fetches: number, writeShare = 0) =>
+    movesOf(TWO_CORES, { main: 16, workers: [16], fetches, writeShare }).main;
+  assert.deepEqual([moved(0.05), moved(1), moved(9), moved(2, 0.1)], [0, 12, 12, 0]);
+  assert.deepEqual(movesOf(TWO_CORES, { main: 4, workers: [28], fetches: 0 }).workers, [12]);
+  assert.equal(workersFor(TWO_CORES, { main: 4, workers: [], fetches: 2 }), 0);
+});

@@ -3,13 +3,21 @@ import type { Plan } from './plan.ts';
 
 export type PerThread = { readonly main: number; readonly workers: readonly number[] };
 
-/** `writeShare` is the part of the recent requests that committed something, from 0 to 1. */
-export type Loads = PerThread & { readonly writeShare?: number };
+export type Loads = PerThread & {
+  /** The part of the recent requests that committed something, from 0 to 1. */
+  readonly writeShare?: number;
+  /** Rows that the main thread has read for each recent request of a worker. */
+  readonly fetches?: number;
+};
 
 /** With fewer connections, the messages between threads cost more than another core gains. */
 export const CONNECTIONS_PER_THREAD_MIN = 4;
 /** From this share on, a worker's few connections are not worth their messages. */
 const WRITE_SHARE_MAX = 0.75;
+/** What a worker's weight gains from one fetch for each request, or more. Both threads are then about equally busy. */
+const FETCH_WEIGHT = 6;
+/** The gain ends at this share of writes. */
+const FETCH_WRITE_SHARE_MAX = 0.1;
 
 /** The index of the worker for a new connection; undefined keeps it on the main thread. */
 export function placeOf(plan: Plan, loads: Loads): number | undefined {
@@ -40,18 +48,23 @@ export function movesOf(plan: Plan, loads: Loads): PerThread {
 
 /** How many workers are worth running for this many connections in use. */
 export function workersFor(plan: Plan, loads: Loads): number {
-  const connections = (loads.main + sum(loads.workers)) * weightsOf(plan, loads).worker;
+  const connections = (loads.main + sum(loads.workers)) * Math.min(1, weightsOf(plan, loads).worker);
   const threads = Math.floor(connections / CONNECTIONS_PER_THREAD_MIN);
   return threads < 2 ? 0 : Math.min(plan.workersMax, plan.mainServes ? threads - 1 : threads);
 }
 
 /**
  * The proportion of the main thread's connections to those of one worker. A write costs a third more CPU by way of a worker. On two
- * cores that is more than the worker gains, so it gives its connections up as the share of writes grows.
+ * cores that is more than the worker gains, so it gives its connections up as the share of writes grows. A read that misses
+ * the worker's cache is work for the main thread too, and waits behind its requests, so the worker then takes most connections.
  */
-function weightsOf({ mainServes }: Plan, { writeShare = 0 }: Loads): { main: number; worker: number } {
+function weightsOf(
+  { mainServes }: Plan,
+  { writeShare = 0, fetches = 0 }: Loads,
+): { main: number; worker: number } {
   if (!mainServes) return { main: 0, worker: 1 };
-  return { main: 1, worker: writeShare >= WRITE_SHARE_MAX ? 0 : (1 - writeShare) ** 2 };
+  const gain = FETCH_WEIGHT * Math.min(1, fetches) * Math.max(0, 1 - writeShare / FETCH_WRITE_SHARE_MAX);
+  return { main: 1, worker: writeShare >= WRITE_SHARE_MAX ? 0 : (1 - writeShare) ** 2 + gain };
 }
 
 function sum(values: readonly number[]): number {

@@ -73,6 +73,7 @@ export class RequestWorkers {
   #saturatedTicks = 0;
   #mainLoad = 0;
   #writes = { headIndex: 0, share: 0 };
+  #fetches = 0;
   #restart = { atMs: 0, pauseMs: 0 };
 
   constructor(plan: Plan, deps: RequestWorkersDeps) {
@@ -170,7 +171,12 @@ export class RequestWorkers {
 
   #loadsOf(workers: readonly WorkerThread[]): Loads {
     const main = Math.min(this.#mainLoad, this.#deps.pool.size());
-    return { main, workers: workers.map((worker) => worker.load()), writeShare: this.#writes.share };
+    return {
+      main,
+      workers: workers.map((worker) => worker.load()),
+      writeShare: this.#writes.share,
+      fetches: this.#fetches,
+    };
   }
 
   #watch(): void {
@@ -189,7 +195,9 @@ export class RequestWorkers {
       return;
     }
     const available = this.#available();
-    this.#noteWrites(available.reduce((sum, worker) => sum + worker.report().answered, own.answered));
+    const answered = available.reduce((sum, worker) => sum + worker.report().answered, 0);
+    this.#noteWrites(answered + own.answered);
+    this.#noteFetches(answered);
     const loads = this.#loadsOf(available);
     const moves = this.#areUseful() ? movesOf(this.#plan, loads) : { main: 0, workers: loads.workers };
     const hasRoom = this.connections() < WORKERS_PART * this.#deps.connectionsMax;
@@ -213,6 +221,12 @@ export class RequestWorkers {
     const written = Math.max(0, headIndex - this.#writes.headIndex);
     const share = answered < ANSWERED_MIN ? this.#writes.share : Math.min(1, written / answered);
     this.#writes = { headIndex, share };
+  }
+
+  /** A mean of the last ticks, because the workers' reports are one tick late. */
+  #noteFetches(answered: number): void {
+    const fetches = this.writer.takeFetches();
+    if (answered >= ANSWERED_MIN) this.#fetches = (this.#fetches + fetches / answered) / 2;
   }
 
   /** Starts workers until there are `count`, or as many as were wanted before. Never rejects. */
@@ -260,6 +274,7 @@ export class RequestWorkers {
       {
         env,
         writer: this.writer,
+        mainServes: this.#plan.mainServes,
         serve(request, response, { listener, way }) {
           const rules = listeners[listener]?.settings().config;
           assert(rules !== undefined, 'a request of an unknown listener');

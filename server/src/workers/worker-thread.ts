@@ -29,6 +29,7 @@ import {
 export type WorkerThreadDeps = {
   readonly env: Pick<Env, 'log' | 'metrics'>;
   readonly writer: WorkerPool;
+  readonly mainServes: boolean;
   readonly serve: ServeHanded;
   /** Called before the worker gets its first connection. */
   readonly onReady: (worker: WorkerThread) => void;
@@ -67,7 +68,11 @@ export class WorkerThread {
     this.thread = given.thread;
     this.#deps = deps;
     const { port1, port2 } = new MessageChannel();
-    this.#core = new CorePort(port1, (task) => void setImmediate(task));
+    // An immediate gathers more replies, but would wait for a whole cohort of the main thread's own requests.
+    this.#core = new CorePort(
+      port1,
+      (task) => void (deps.mainServes ? process.nextTick(task) : setImmediate(task)),
+    );
     this.#metrics = new MetricsReader(deps.env.metrics);
     const start: WorkerStart = {
       ...given,
