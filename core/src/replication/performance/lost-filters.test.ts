@@ -123,6 +123,15 @@ test('a recorded absence confirms no filter once the secondary has been back', a
   await a.write(`${FILTER}/b`, deny('eu/'));
 });
 
+test('a paused secondary stays paused under a new ID', async () => {
+  const { regions, b, spare, clock } = await bothAway();
+  await regions.settle(spare.operate('promote'));
+  const token = await regions.activationToken(spare, 'renamed');
+  await regions.settle(b.write(`${PERFORMANCE}/secondary/update-primary`, { token }));
+  await clock.advance(1000);
+  assert.deepEqual(await statusOf(spare, 'paused_secondaries'), ['b', 'renamed']);
+});
+
 test('a switchover pauses no link', async () => {
   const { regions, a, b, spare } = await bothAway();
   regions.network.heal(a.address, spare.address);

@@ -8,7 +8,7 @@ import { isOpen, openFilter, sameRule, undecidedFrom } from '../../mounts/merged
 import { filterKey, findFilter, type Pause, reviseFilter, storeFilter } from '../../mounts/paths-filter.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Follow, Hello } from './frames.ts';
-import { loadEpochs } from './rows.ts';
+import { loadEpochs, SECONDARIES } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
 type Deps = Pick<PerformanceDeps, 'env' | 'recordEvent'>;
@@ -34,14 +34,29 @@ export async function pauseLink({ env, recordEvent }: Deps, tx: Tx, id: string, 
 }
 
 /** When a secondary connects, after its reported filters are merged. */
-export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, { position }: Follow): Promise<void> {
+export async function reviewPause(
+  deps: Deps,
+  tx: Tx,
+  hello: Hello,
+  { position, applied }: Follow,
+): Promise<void> {
   const id = hello.secondaryId;
   const epochs = await loadEpochs(tx);
   const copied = epochs.findLastIndex(({ isOfCopy }) => isOfCopy);
-  const isNewer = hello.epoch.counter === 0 || epochs.findIndex((one) => one.id === hello.epoch.id) >= copied;
+  const filter = await findFilter(tx, id);
+  const isNewer =
+    (hello.epoch.counter === 0 && filter === undefined) ||
+    epochs.findIndex((one) => one.id === hello.epoch.id) >= copied;
   if (!isNewer && (await noteCopy(tx, id))) return pauseLink(deps, tx, id, {});
 
-  const filter = await findFilter(tx, id);
+  // An activation token with another ID is no decision.
+  const enrolled = (await SECONDARIES.list(tx)).filter(({ usedBy }) => usedBy === hello.memberId);
+  for (const former of applied ? [applied, ...enrolled] : enrolled) {
+    const undecided = former.id === id ? undefined : (await findFilter(tx, former.id))?.undecided;
+    if (undecided?.pause && (await addRevision(tx, id, revisionFrom([former.id, undecided.since]))))
+      return pauseLink(deps, tx, id, {});
+  }
+
   if (filter?.undecided === undefined || position === undefined) return;
   const { pause, ...undecided } = filter.undecided;
   if (pause?.fork?.epochId !== position.epoch.id || position.index <= pause.fork.index) return;

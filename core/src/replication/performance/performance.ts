@@ -2,6 +2,7 @@
 
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import type { Tx } from '../../barrier/store.ts';
+import { Refusal } from '../../base/refusal.ts';
 import type { Json, Response } from '../../logical/request.ts';
 import type { SecondaryTokenOptions } from '../link/enroll/issue.ts';
 import type { ConnectOptions } from '../link/enroll/unwrap.ts';
@@ -25,6 +26,7 @@ import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
 import type { CallResult } from './secondary/secondary-role.ts';
 import { healthOf, statusOf } from './status.ts';
+import { PERFORMANCE_TEXT } from './texts.ts';
 import { filterPurge } from './withheld.ts';
 
 export class Performance {
@@ -114,6 +116,8 @@ export class Performance {
   /** As `awaitFilterCover`. */
   async confirmFilters(ids: readonly string[]): Promise<void> {
     const role = this.roles.latest();
+    if (role?.kind === 'secondary' && role.row.former !== undefined)
+      throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed);
     if (role?.kind === 'primary')
       await Promise.all(ids.map((id) => awaitFilterCover(this.roles.deps, role, id)));
   }

@@ -29,14 +29,19 @@ export async function awaitFilterCover(deps: PerformanceDeps, role: PrimaryRole,
   const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
   const isCovered = () => {
     const sessions = dr.state.sessions();
-    const pausing = sessions.filter(({ software }) => versionOf(software) !== '0.2.0');
+    const pausing = sessions.filter(({ software }) => guardsFilters(software));
     const safe = [...holding(sessions, index), ...holding(pausing, role.absences.recordedAt(id) ?? index)];
     return (
       activated.every((other) => other === id || hasIt(other)) &&
       drSecondaries.every(({ clusterId }) => safe.some((one) => one.clusterId === clusterId))
     );
   };
-  const isSafe = () => hasIt(id) || isCovered();
+  const isSafe = () => (hasIt(id) && guardsFilters(role.session(id)?.hello.software ?? '')) || isCovered();
   await dr.guard.until(isSafe, WAIT_MS_MAX);
   if (!isSafe()) throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed);
+}
+
+/** Version 0.2.0 neither reports filters nor pauses links. */
+function guardsFilters(software: string): boolean {
+  return versionOf(software) !== '0.2.0';
 }
