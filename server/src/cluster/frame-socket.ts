@@ -94,12 +94,13 @@ export class FrameSocket implements Connection {
   async receive(): Promise<Bytes | undefined> {
     for (;;) {
       const frame = this.#frames.take();
+      // The next frames arrive while the caller works on this one.
+      if (this.#frames.waitingBytes <= READ_AHEAD_BYTES && this.#socket.isPaused()) this.#socket.resume();
       if (frame !== undefined) return frame;
       if (this.#ended) {
         if (this.#failure !== undefined) throw this.#failure;
         return undefined;
       }
-      if (this.#socket.isPaused()) this.#socket.resume();
       await this.#change();
     }
   }
