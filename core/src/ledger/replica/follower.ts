@@ -11,10 +11,13 @@ import type { IndexPages } from '../pages/index-pages.ts';
 import { sweepLog } from '../repair.ts';
 import { applyBatch, batchLength } from './apply.ts';
 import { type Commit, decodeCommit, positionAfter } from './commit.ts';
-import type { CommitLog, LogConsistency } from './commit-log.ts';
+import type { CommitLog, LogConsistency, LogPage } from './commit-log.ts';
 import type { LocalStore } from './local-store.ts';
 
 const READ_BYTES: number = 1024 * 1024;
+
+/** A page that is read while the one before it is applied. Undefined after a failure, which the next read reports. */
+type Ahead = { readonly from: number; readonly page: Promise<LogPage | undefined> };
 
 const GAPS = {
   empty: 'this node has no data yet',
@@ -65,14 +68,17 @@ export class Follower {
   follow(consistency: LogConsistency): Promise<boolean> {
     return this.#reads[consistency].run(async () => {
       const local = this.#local;
+      let ahead: Ahead | undefined;
       for (let end: number | undefined; local.journal.reads && !local.isEmpty; ) {
         if (!this.#isAnchored && (consistency === 'local' || !(await this.#anchor()))) return false;
         const { position } = local;
         if (end !== undefined && position.sequence >= end) return true;
-        const page = await this.#log.read(position.sequence + 1, READ_BYTES, consistency);
+        const page = await this.#read(position.sequence + 1, consistency, ahead);
         end ??= page.last;
         if (page.commits.length > 0) {
-          if (!(await this.#apply(await this.#decoded(page.commits, position.sequence + 1)))) return false;
+          const commits = await this.#decoded(page.commits, position.sequence + 1);
+          ahead = this.#readAhead(position.sequence + 1 + commits.length, end, consistency);
+          if (!(await this.#apply(commits))) return false;
         } else if (position === local.position) {
           if (page.oldest > position.sequence + 1) return this.#stop(GAPS.trimmed);
           if (consistency === 'local') return this.#gap === undefined;
@@ -83,6 +89,16 @@ export class Follower {
       }
       return false;
     });
+  }
+
+  #read(from: number, consistency: LogConsistency, ahead: Ahead | undefined): Promise<LogPage> {
+    const read = () => this.#log.read(from, READ_BYTES, consistency);
+    return ahead?.from === from ? ahead.page.then((page) => (page?.commits.length ? page : read())) : read();
+  }
+
+  #readAhead(from: number, end: number, consistency: LogConsistency): Ahead | undefined {
+    if (from > end) return undefined;
+    return { from, page: this.#log.read(from, READ_BYTES, consistency).catch(() => undefined) };
   }
 
   /** A recovery from a lost quorum may have given the number of the store's last commit to another. */
@@ -101,7 +117,8 @@ export class Follower {
   #decoded(commits: readonly Bytes[], first: number): Promise<readonly Commit[]> {
     const { env, sha256 } = this.#local.journal;
     return mapInTurns(commits, paceOf(env), (bytes, at) => {
-      const commit = decodeCommit(bytes, sha256);
+      // The log may give a Buffer. Its views are slow, and its `slice` would hand the store's own bytes to a reader.
+      const commit = decodeCommit(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), sha256);
       if (commit?.previous.sequence === first + at - 1) return commit;
       this.#failure = `commit ${first + at} of the Raft log is damaged`;
       this.#log.reportDamage(this.#failure);

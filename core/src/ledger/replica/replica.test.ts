@@ -71,6 +71,32 @@ describe('a replica', () => {
     await assert.rejects(write(a.ledger, { 'shared/late': '3' }), { name: 'FencedError' });
   });
 
+  for (const failing of [0, 2]) {
+    it(`reads the next page of a backlog before it has applied the last${failing ? ', and again if that fails' : ''}`, async (t) => {
+      const { a, b } = await threeNodes(t);
+      const before = b.ledger.head().index;
+      for (let n = 0; n < 3; n++) await write(a.ledger, { [`shared/${n}`]: 'x' });
+      const read = b.log.read.bind(b.log);
+      const applied: number[] = [];
+      b.log.read = async (from) => {
+        if (applied.push(b.ledger.head().index - before) === failing) throw new Error('no answer');
+        return read(from, 1);
+      };
+      await b.ledger.follow();
+      assert.deepEqual(applied, failing ? [0, 0, 1, 1] : [0, 0, 1]);
+      assert.deepEqual(b.ledger.head(), a.ledger.head());
+    });
+  }
+
+  it('gives a reader its own copy of a value that came in a Buffer', async (t) => {
+    const { log, a, b } = await threeNodes(t);
+    await write(a.ledger, { 'own/link': 'key' });
+    log.state = { ...log.state, commits: log.state.commits.map((commit) => Buffer.from(commit)) };
+    const [value] = await b.ledger.catchUp(['own/link']);
+    value?.fill(0);
+    assert.equal(await valueAt(b.ledger, 'own/link'), 'key');
+  });
+
   it('learns an unknown outcome from the log', async (t) => {
     const { a } = await threeNodes(t);
     a.log.transit = (call, leg) => {
