@@ -8,6 +8,7 @@ import { LARGE_BYTES } from '../base/pace.ts';
 import type { Key, Write } from '../storage/engine.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { type Features, featuresAfter } from './features.ts';
+import { IndexChanges } from './index-changes.ts';
 import type { IndexStore } from './index-store.ts';
 import type { EncodedRecord, Epoch, Head, LogRecord, Position } from './ledger.ts';
 import { encodeDocument, encodeLogRow, keyClassOf, RowKeys } from './rows.ts';
@@ -103,6 +104,7 @@ export class Draft<B extends Backing = Backing> {
   readonly entries: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   /** What is written below own/: no record tells of it. */
   readonly own: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
+  readonly indexChanges: IndexChanges = new IndexChanges();
   /** Its records were acknowledged, so it may take the reserve of a disk that is nearly full. */
   isUrgent = false;
   readonly #base: Content<B>;
@@ -167,6 +169,8 @@ export class Draft<B extends Backing = Backing> {
     const trie = this.#tries[keyClass];
     const valueHash = value && this.#sha256(value);
     const was = valueHash === undefined ? trie.delete(keyHash) : trie.set(keyHash, valueHash);
+    if (was !== undefined) this.indexChanges.add(key, -1, keyHash, was);
+    if (valueHash !== undefined) this.indexChanges.add(key, 1, keyHash, valueHash);
     this.#growth += value !== undefined ? 1 : was === undefined ? 0 : -1;
     this.#index.note(keyHash, was === undefined && value !== undefined ? keyBytes : undefined);
     const indexRow = this.#index.rowOf(keyClass, keyBytes, keyHash, valueHash);

@@ -15,6 +15,7 @@ import { NotActive } from '../ha/state.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../storage/engine.ts';
 import { FencedError, NoRoom } from '../storage/engine.ts';
 import { type Content, Draft } from './content.ts';
+import type { IndexChange } from './index-changes.ts';
 import type { BackingOf, Generation, IndexStore } from './index-store.ts';
 import { Integrity } from './integrity.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
@@ -39,6 +40,8 @@ const HASHED_AT_ONCE_MAX = 256;
 
 /** So many of another ledger's WAL entries at once are a batch of a backlog. */
 const BACKLOG_RECORDS_MIN = 128;
+
+type IndexListener = (changes: Iterable<IndexChange>) => void;
 
 type Waiter = {
   readonly index: number;
@@ -73,6 +76,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
   readonly #turn = new Mutex();
   readonly #waiters = new Set<Waiter>();
   readonly #changeListeners = new Set<ChangeListener>();
+  readonly #indexListeners = new Set<IndexListener>();
   readonly #replaceListeners = new Set<(head: Head) => void>();
   /** Undefined while another node writes: then this ledger only reads. */
   #fence: FencingToken | undefined;
@@ -217,6 +221,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
     const keys = [...draft.entries.keys()];
     this.integrity.written(keys);
     for (const record of draft.records) this.tail.push(record);
+    for (const listener of this.#indexListeners) this.#call(() => listener(draft.indexChanges));
     this.#tell(keys, draft.records);
   }
 
@@ -280,6 +285,11 @@ export class Journal<Index extends IndexStore = IndexStore> {
   onChange(listener: ChangeListener): () => void {
     this.#changeListeners.add(listener);
     return () => this.#changeListeners.delete(listener);
+  }
+
+  onIndexChange(listener: IndexListener): () => void {
+    this.#indexListeners.add(listener);
+    return () => this.#indexListeners.delete(listener);
   }
 
   onReplace(listener: (head: Head) => void): () => void {

@@ -30,6 +30,20 @@ test('intact data passes, while keys before and behind the scan are written, add
   assert.ok((seen[0] ?? 0) < 1500 && (seen.at(-1) ?? 0) >= 1500);
 });
 
+test('a running check adds no hashing to the commits, and follows a key that one commit writes twice', async (t) => {
+  const { ledger, env } = await filled();
+  const { mock } = t.mock.method(env.crypto, 'sha256');
+  const counts: number[] = [];
+  const writeThrice = async () => {
+    mock.resetCalls();
+    await Promise.all(['a', 'b', 'c'].map((value) => write(ledger, { 'local/k9': value + counts.length })));
+    counts.push(mock.callCount());
+  };
+  await writeThrice();
+  assert.equal(await ledger.isIntact(async () => (counts.length < 2 ? writeThrice() : undefined)), true);
+  assert.equal(counts[1], counts[0]);
+});
+
 for (const [damage, key, value] of [
   ['changed', 'shared/k7', utf8('rotten')],
   ['missing', 'local/k9', undefined],

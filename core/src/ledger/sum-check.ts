@@ -13,6 +13,7 @@ import { Fault } from '../base/refusal.ts';
 import { DamagedData, type Entry, type Key, prefixEnd } from '../storage/engine.ts';
 import { compareKeys } from '../storage/key-order.ts';
 import { addEntries, addEntry, emptySum, isEmpty } from './entry-sum.ts';
+import type { IndexChange } from './index-changes.ts';
 import type { CountedPace } from './index-store.ts';
 import type { Journal } from './journal.ts';
 import type { CheckStep } from './ledger.ts';
@@ -79,26 +80,22 @@ class SumCheck {
   readonly #journal: Journal;
   readonly #rows: Rows;
   readonly #balance = emptySum();
-  /** The index that the balance is up to date with. */
-  #trie: Trie;
   /** The last row that was subtracted. */
   #position: Key = '';
   /** The key hashes of later rows that were written since the current page was requested. */
   #written: Map<Key, Bytes> | undefined;
-  #failure: unknown;
 
   constructor(journal: Journal, rows: Rows) {
     this.#journal = journal;
     this.#rows = rows;
-    this.#trie = journal.content[rows.keyClass];
   }
 
   async run(pace: CountedPace): Promise<boolean> {
     const journal = this.#journal;
-    const { prefix } = this.#rows;
-    const stop = journal.onChange((keys) => this.#follow(keys));
+    const { keyClass, prefix } = this.#rows;
+    const stop = journal.onIndexChange((changes) => this.#follow(changes));
     try {
-      if (!(await this.#addIndex(this.#trie, pace))) return false;
+      if (!(await this.#addIndex(journal.content[keyClass], pace))) return false;
       this.#written = new Map();
       for await (const page of pagesOf(journal.engine, prefix)) {
         await this.#subtract(page, page.at(-1)?.key ?? prefix);
@@ -112,22 +109,13 @@ class SumCheck {
     }
   }
 
-  #follow(keys: readonly Key[]): void {
-    const { keyClass } = this.#rows;
-    const before = this.#trie;
-    this.#trie = this.#journal.content[keyClass];
-    try {
-      for (const key of keys) {
-        if (keyClassOf(key) !== keyClass) continue;
-        const keyHash = this.#journal.sha256(briefUtf8(key));
-        const row = this.#rows.rowOf(key, keyHash);
-        if (compareKeys(row, this.#position) <= 0) continue;
-        this.#add(-1, before, keyHash);
-        this.#add(1, this.#trie, keyHash);
-        this.#written?.set(row, keyHash);
-      }
-    } catch (error) {
-      this.#failure = error;
+  #follow(changes: Iterable<IndexChange>): void {
+    for (const { key, sign, keyHash, valueHash } of changes) {
+      if (keyClassOf(key) !== this.#rows.keyClass) continue;
+      const row = this.#rows.rowOf(key, keyHash);
+      if (compareKeys(row, this.#position) <= 0) continue;
+      addEntry(this.#balance, sign, keyHash, valueHash);
+      this.#written?.set(row, keyHash);
     }
   }
 
@@ -135,19 +123,18 @@ class SumCheck {
   async #subtract(page: readonly Entry[], last: Key): Promise<void> {
     // The page may show a commit that has not yet been announced.
     await this.#journal.settled();
-    if (this.#failure !== undefined) throw this.#failure;
     for (const row of page)
       if (!this.#written?.size || !this.#written.has(row.key))
         addEntry(this.#balance, -1, ...this.#rows.hashesOf(row));
     for (const [row, keyHash] of this.#written ?? [])
-      if (compareKeys(row, last) <= 0) this.#add(-1, this.#trie, keyHash);
+      if (compareKeys(row, last) <= 0) this.#subtractIndexed(keyHash);
     this.#written?.clear();
     this.#position = last;
   }
 
-  #add(sign: 1 | -1, trie: Trie, keyHash: Bytes): void {
-    const valueHash = lookup(trie, keyHash);
-    if (valueHash !== undefined) addEntry(this.#balance, sign, keyHash, valueHash);
+  #subtractIndexed(keyHash: Bytes): void {
+    const valueHash = lookup(this.#journal.content[this.#rows.keyClass], keyHash);
+    if (valueHash !== undefined) addEntry(this.#balance, -1, keyHash, valueHash);
   }
 
   /** False when entries do not have the hash that their parent has for them. */
