@@ -233,21 +233,28 @@ export function* partsOf(
 
 /** The same trie, in which all that `pages` have too is `Stored`. It refers to no other pages. */
 export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps<Trie> {
-  function* rest(top: TrieTop, hash: Bytes, depth: number, prefix: number): Steps<TrieTop> {
-    if (depth <= pages.depth && equal(hash, pages.hashes(depth, prefix)))
-      return new Stored(pages, depth, prefix);
+  /** Of a node that differs from the pages. Most of its children do not, and cost only a comparison. */
+  function* rest(top: TrieTop, depth: number, prefix: number): Steps<TrieTop> {
     const node = loaded(top, sha256);
     if (!(node instanceof Inner)) return node;
-    const children: (TrieTop | undefined)[] = [];
-    for (const [digit, child] of node.children.entries())
-      children.push(
-        child && (yield* rest(child, childHash(node, digit), depth + 1, BRANCHES * prefix + digit)),
-      );
+    assert(node.stale === 0, 'trie: reads a hash that is not computed yet');
+    const first = BRANCHES * prefix;
+    const stored = depth < pages.depth ? pages.hashes(depth + 1, first, BRANCHES) : undefined;
+    const children = node.children.slice();
+    for (let digit = 0; digit < BRANCHES; digit++) {
+      const child = children[digit];
+      if (child === undefined) continue;
+      const at = digit * HASH_BYTES;
+      if (stored !== undefined && compareAt(node.hashes, at, stored, at) === 0)
+        children[digit] = new Stored(pages, depth + 1, first + digit);
+      else children[digit] = yield* rest(child, depth + 1, first + digit);
+    }
     yield;
     return new Inner(depth, children, node.hashes.slice(), node.count, 0, NOBODY);
   }
   if (trie.count === 0) return EMPTY_TRIE;
-  return { ...trie, backing: 'pages', top: yield* rest(trie.top, trie.root, 0, 0) };
+  if (equal(trie.root, pages.hashes(0, 0))) return storedTrie(pages);
+  return { ...trie, backing: 'pages', top: yield* rest(trie.top, 0, 0) };
 }
 
 /** Changes to a trie. The trie it started from stays as it is; `finish` gives the new one. */
