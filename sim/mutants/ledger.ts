@@ -162,10 +162,8 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     also: [
       {
         file: 'ledger/follow.ts',
-        find: 'if (!sameHash(op, draft.write(op.key, op.value))) {',
-        replace: `draft.write(op.key, op.value);
-    if (false as boolean) {
-      void sameHash;`,
+        find: 'yield* draft.place(opened, misfits);',
+        replace: 'void misfits;\n    yield* draft.place(opened);',
       },
       {
         file: 'replication/dr/primary/session.ts',
