@@ -9,6 +9,7 @@ export type Feature =
   | 'group-aliases-local'
   | 'group-policy-any'
   | 'lease-count-quotas'
+  | 'local-paused-links'
   | 'local-quotas'
   | 'login-mfa'
   | 'namespaces'
@@ -20,6 +21,7 @@ export const FEATURES: readonly Feature[] = [
   'group-aliases-local',
   'group-policy-any',
   'lease-count-quotas',
+  'local-paused-links',
   'local-quotas',
   'login-mfa',
   'namespaces',

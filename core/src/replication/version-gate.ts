@@ -27,6 +27,21 @@ export type FirstUse = { readonly time: number; readonly software: string };
 /** A node or cluster that reads this cluster's data. `features` is undefined when its version is unknown. */
 type Reader = { readonly name: string; readonly features: Features | undefined };
 
+/** Without the gate, this is only for a restriction that cannot wait: older nodes and secondaries then stop. */
+export function storeFirstUse(
+  { env, config }: Pick<DrContext['deps'], 'env' | 'config'>,
+  tx: Tx,
+  feature: Feature,
+): void {
+  const firstUse: FirstUse = { time: env.clock.now(), software: buildOf(config) };
+  putJson(tx, featureKey(feature), firstUse);
+  tx.afterCommit(() =>
+    env.log
+      .named('core')
+      .write('info', 'a feature is now in use; older versions refuse this data', { feature }),
+  );
+}
+
 export class VersionGate {
   readonly #deps: VersionGateDeps;
 
@@ -69,14 +84,7 @@ export class VersionGate {
   async use(tx: Tx, feature: Feature): Promise<void> {
     if ((await this.firstUse(tx, feature)) !== undefined) return;
     await this.check(tx, feature);
-    const { env, config } = this.#deps.dr.deps;
-    const firstUse: FirstUse = { time: env.clock.now(), software: buildOf(config) };
-    putJson(tx, featureKey(feature), firstUse);
-    tx.afterCommit(() =>
-      env.log
-        .named('core')
-        .write('info', 'a feature is now in use; older versions refuse this data', { feature }),
-    );
+    storeFirstUse(this.#deps.dr.deps, tx, feature);
   }
 
   /** A Raft cluster knows its members. With other storage, a node is known while its heartbeat is listed. */

@@ -28,7 +28,7 @@ import {
 } from '../../mounts/paths-filter.ts';
 import { prefixEnd } from '../../storage/engine.ts';
 import type { PerformanceDeps } from './deps.ts';
-import { noteCopy } from './paused-links.ts';
+import { noteCopy, releasePauseFeature } from './paused-links.ts';
 
 type FilterDeps = Pick<PerformanceDeps, 'env' | 'barrier'>;
 
@@ -54,6 +54,7 @@ export async function changeFilter(
   await noteCopy(tx, id);
   if (filter === undefined) tx.delete(filterKey(id));
   else await reviseFilter(tx, filter);
+  await releasePauseFeature(tx);
   return NO_CONTENT;
 }
 
