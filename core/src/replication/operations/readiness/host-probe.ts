@@ -17,6 +17,7 @@ import type { RoleRow } from '../../dr/rows.ts';
 import type { HostFacts, OperationsDeps } from '../deps.ts';
 import { Tasks } from '../tasks.ts';
 import type { AuditProbe, ProbeResults } from './host-checks.ts';
+import { COMMIT_MS_MAX } from './readiness.ts';
 
 /** The time that this cluster spends in one mode. Results of one mode say nothing about the next. */
 type Period = {
@@ -70,7 +71,7 @@ export class HostProbe {
     return this.#probe(this.#currentPeriod(), false);
   }
 
-  /** Resolves when the results are of the current role and at most a minute old, the test write of a Raft cluster five. Callers share one probe. */
+  /** Resolves when the results are of the current role and at most a minute old, a Raft cluster's passed test write five. Callers share one probe. */
   async refresh(): Promise<void> {
     const { deps, state } = this.#dr;
     const role = state.role();
@@ -79,8 +80,10 @@ export class HostProbe {
     const now = deps.env.clock.monotonic();
     const previous = period.last?.role === role ? period.last : undefined;
     const isCurrent = previous !== undefined && now - previous.startedMonotonic < PROBE_INTERVAL_MS;
+    const { commit } = period.results ?? {};
+    const wasSlow = typeof commit === 'number' && commit > COMMIT_MS_MAX;
     // The first probe of a role makes no test write: the role change has just committed.
-    const writes = !isCurrent && previous !== undefined && now >= this.#testWriteAt;
+    const writes = !isCurrent && previous !== undefined && (wasSlow || now >= this.#testWriteAt);
     if (writes && deps.barrier.ledger.member !== undefined) this.#testWriteAt = now + IDLE_SAVE_MS;
     period.last = isCurrent ? previous : { role, startedMonotonic: now, done: this.#probe(period, writes) };
     await period.last.done;

@@ -46,7 +46,7 @@ export type ReadinessFacts = {
 
 /** One drill every quarter. */
 const DRILL_DAYS_MAX = 92;
-const COMMIT_MS_MAX = 1000;
+export const COMMIT_MS_MAX = 1000;
 const UNKNOWN = {
   complete_until: null,
   records_behind: null,
