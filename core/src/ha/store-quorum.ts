@@ -18,6 +18,18 @@ export function isCurrent(store: Known, all: readonly Known[]): boolean {
   );
 }
 
+/**
+ * Whether the node of a damaged store has to become a voter all the same. A recovery can leave only voters without data. They take
+ * no copy of a damaged store, and only a voter becomes active, where an operator can repair it.
+ */
+export function isLastResort(store: Known, voters: readonly Known[], all: readonly Known[]): boolean {
+  return (
+    store?.state === 'damaged' &&
+    voters.every((voter) => voter?.state === 'incomplete') &&
+    !all.some((other) => other?.state === 'complete')
+  );
+}
+
 /** Undefined if the stores of the voters that would remain are enough. */
 export function whyNoStoreMajority(remaining: readonly Known[], all: readonly Known[]): string | undefined {
   const holders = remaining.filter((store) => store !== undefined && holdsData(store, all)).length;

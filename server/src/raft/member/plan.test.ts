@@ -150,6 +150,21 @@ test('a promotion waits for the copy, and a removal for a majority of complete s
   assert.equal(cluster.settle(), 'remove b');
 });
 
+test('a damaged store gets a vote only when no voter has data, and no node can give a copy', () => {
+  const cluster = new Cluster('a', '3.6.0');
+  const stores = new Map([['b', storeAt(9, { state: 'damaged' })]]);
+  cluster.stores = stores;
+  cluster.admit('b', true);
+  cluster.admit('c', false);
+  assert.equal(cluster.settle(), 'add b, add c');
+  stores.set('a', storeAt(9, { state: 'damaged' }));
+  assert.equal(cluster.settle(), '');
+  stores.set('a', storeAt(3, { state: 'incomplete' })).set('c', storeAt(9));
+  assert.equal(cluster.settle(), '');
+  stores.set('c', storeAt(3, { state: 'incomplete' }));
+  assert.equal(cluster.settle(), 'promote b');
+});
+
 test('leadership follows the active node once that has caught up, and not right after an election', () => {
   const cluster = new Cluster('abc');
   cluster.active = 'c';

@@ -3,7 +3,7 @@
  * write, and follows from the state alone, so the reconciler may crash or move to another node between any two.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isCurrent, whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
+import { isCurrent, isLastResort, whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
 import type { EtcdMember } from '../../storage/etcd/api.ts';
 import {
   hasDamagedMember,
@@ -140,7 +140,7 @@ function promotion(view: View): Step | undefined {
     if (member === undefined || member.voter || member.serial !== node.serial || !node.wantsVote) continue;
     if (
       hasCaughtUp(view, node) &&
-      hasCurrentStore(view, node) &&
+      hasStoreToVote(view, node) &&
       hasQuorum(view, [...voterIds(view), member.id])
     ) {
       return { kind: 'promote', node, memberId: member.id };
@@ -185,8 +185,11 @@ function hasCaughtUp({ applied, self }: View, { pin }: NodeRecord): boolean {
   return index !== undefined && (applied.get(self) ?? 0) - index <= TRAILING_ENTRIES_MAX;
 }
 
-function hasCurrentStore({ stores }: View, { pin }: NodeRecord): boolean {
-  return stores === undefined || isCurrent(stores.get(pin), [...stores.values()]);
+function hasStoreToVote({ registry, stores }: View, { pin }: NodeRecord): boolean {
+  if (stores === undefined) return true;
+  const [store, all] = [stores.get(pin), [...stores.values()]];
+  const voters = registry.nodes.filter(votes).map((voter) => stores.get(voter.pin));
+  return isCurrent(store, all) || isLastResort(store, voters, all);
 }
 
 function hasStoreMajority({ registry, stores }: View, voters: readonly string[]): boolean {
