@@ -7,7 +7,7 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     file: 'barrier/entry-cache.ts',
     find: 'if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);',
     replace: `if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);
-        if (!key.includes('/core/')) Object.assign(this.get(key) ?? {}, writing.wanted, { value });`,
+        if (!key.includes('/core/')) Object.assign(this.get(key) ?? {}, { parse: writing.wanted.parse, parsed: writing.wanted.parsed });`,
     also: [
       {
         file: 'barrier/entry-cache.ts',

@@ -1,3 +1,4 @@
+import { isWorthTrimming } from '@holdfast/core/ledger/replica/retention';
 import type { SeveralNodes } from '../world/several-nodes.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
@@ -35,7 +36,14 @@ async function obstacleOf({ raft, active }: SeveralNodes, last: number): Promise
     if (folders.length > 1) return `${name} keeps ${folders}`;
   }
   if (active === undefined) return 'no node is active';
-  if (raft.oldest < last) return `the log begins at commit ${raft.oldest} of ${last}`;
+  const erases = raft.log.states
+    .slice(raft.oldest + 1, last + 1)
+    .some(({ kind }) => kind === 'swap' || kind === 'compact');
+  if (
+    erases ||
+    isWorthTrimming({ sequence: raft.oldest, bytes: 0 }, { sequence: last, bytes: 0 }, raft.limits)
+  )
+    return `the log begins at commit ${raft.oldest} of ${last}`;
   for (const [name, { content }] of raft.disks) {
     const { fault } = await examine(raft, content.crashed());
     // The running store may not need the segment any more.

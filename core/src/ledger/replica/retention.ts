@@ -15,6 +15,9 @@ const MIB = 1024 * 1024;
 /** etcd keeps some 300 bytes of memory for each commit, however small. */
 const COMMIT_BYTES_MIN = 4096;
 
+/** Of the log's limit. A trim is a synced write on every member, which would double the cost of an occasional commit. */
+const TRIM_PART_MIN = 1 / 256;
+
 export const LOG_LIMITS: LogLimits = { bytesMax: 256 * MIB, copyBytesMax: 2048 * MIB };
 
 export type LogState = {
@@ -37,6 +40,10 @@ export function trimPoint(state: LogState, limits: LogLimits): LogMark {
     .map((node) => syncedBy(node, state))
     .filter((mark) => bytesBetween(mark, state.end) <= bytesMax)
     .reduce((least, mark) => (mark.sequence < least.sequence ? mark : least), syncedByMajority(state));
+}
+
+export function isWorthTrimming(tail: LogMark, point: LogMark, limits: LogLimits): boolean {
+  return bytesBetween(tail, point) >= TRIM_PART_MIN * limits.bytesMax;
 }
 
 export function isLogFull(state: LogState, limits: LogLimits): boolean {

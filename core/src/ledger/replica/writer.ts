@@ -22,7 +22,14 @@ import {
 import type { CommitLog } from './commit-log.ts';
 import type { LocalStore } from './local-store.ts';
 import type { Peer, Peers } from './peers.ts';
-import { bytesBetween, isLogFull, type LogLimits, type LogState, trimPoint } from './retention.ts';
+import {
+  bytesBetween,
+  isLogFull,
+  isWorthTrimming,
+  type LogLimits,
+  type LogState,
+  trimPoint,
+} from './retention.ts';
 
 export type WriterDeps = {
   readonly env: Env;
@@ -39,8 +46,6 @@ export type WriterDeps = {
 const FULL_LOG_MS_MAX = 10_000;
 const FULL_LOG_POLL_MS = 100;
 const COMPACTION_POLL_MS = 1000;
-/** Of the log's limit. A trim is a synced write on every member, which would double the cost of an occasional commit. */
-const TRIM_PART_MIN = 1 / 256;
 
 export class Writer {
   readonly deps: WriterDeps;
@@ -114,8 +119,8 @@ export class Writer {
     const { local, limits } = this.deps;
     const point = trimPoint(this.#state(), limits);
     if (point.sequence <= this.#tail.sequence) return;
-    const isErasing = this.#tail.sequence < local.position.compact;
-    if (!isErasing && bytesBetween(this.#tail, point) < TRIM_PART_MIN * limits.bytesMax) return;
+    const isErasing = this.#tail.sequence < Math.max(local.position.compact, local.position.swapped ?? 0);
+    if (!isErasing && !isWorthTrimming(this.#tail, point, limits)) return;
     this.#logStart = Math.max(this.#logStart, point.sequence);
     await this.deps.log.trim(point.sequence, this.#fence).catch(async (error: unknown) => {
       // An idle writer would learn of a spent fence only by failing the next client's write.
