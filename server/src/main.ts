@@ -37,6 +37,8 @@ import { type RunningServer, startServer } from './start-server.ts';
 
 /** Time after the end of the work until the process ends, whatever still holds it, ms. */
 const EXIT_MS_MAX = 1000;
+/** For closing the storage after the last request, ms. A Raft node without a quorum first waits for its calls to etcd to fail. */
+const CLOSE_MS_MAX = 15_000;
 
 /**
  * Runs a server until SIGINT or SIGTERM; gives the exit code: 0 after an orderly end, 1 when it could not
@@ -136,7 +138,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
     supervisor.stopping();
     server.openLog();
     // Something that neither ends nor fails must not keep the process from ending.
-    setTimeout(() => process.exit(1), SHUTDOWN_MS_MAX + EXIT_MS_MAX).unref();
+    setTimeout(() => process.exit(1), SHUTDOWN_MS_MAX + CLOSE_MS_MAX).unref();
     await server.stop().catch((error: unknown) => {
       code = 1;
       log.write('error', 'could not stop cleanly', { error: String(error) });
