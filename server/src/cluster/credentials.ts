@@ -51,6 +51,10 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['EAI_AGAIN', 'the name cannot be resolved at the moment'],
   ['ABORT_ERR', 'cancelled'],
   ['ETIMEDOUT', 'timed out'],
+  [
+    'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL',
+    'the node does not serve this protocol now: it may be sealed, or not the active node',
+  ],
 ]);
 
 /** What happened in words that name no file and no secret. */
