@@ -270,13 +270,11 @@ export class PrimaryRole {
   /** A role that stops closes its own connections, and that is no absence. */
   async #recordAbsences(): Promise<void> {
     if (this.#scope.signal.aborted) return;
-    await this.absences
-      .record()
-      .catch((error: unknown) =>
-        this.#log.write('warn', 'could not record the disconnected secondaries; retrying', {
-          error: messageOf(error),
-        }),
-      );
+    await this.absences.record().catch((error: unknown) =>
+      this.#log.write('warn', 'could not record the disconnected secondaries; retrying', {
+        error: messageOf(error),
+      }),
+    );
   }
 
   #failed(message: string): (error: unknown) => void {
