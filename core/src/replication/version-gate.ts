@@ -2,14 +2,14 @@
  * A cluster starts to use a feature (`ledger/features.ts`) only when all its nodes and secondaries support it. Afterwards the
  * storage refuses older nodes, and the handshakes refuse older secondaries (docs/decisions/0069-version-gate.md).
  */
-import { getJson, putJson } from '../barrier/json-entry.ts';
+import { getJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { badRequest } from '../base/refusal.ts';
 import type { RaftCluster } from '../ha/raft.ts';
 import { type Feature, type Features, featureKey, isLocalFeature } from '../ledger/features.ts';
 import type { DrContext } from './dr/context.ts';
 import { listSecondaries } from './dr/known-secondaries.ts';
-import { buildOf } from './link/program.ts';
+import { type FirstUse, storeFirstUse } from './link/first-use.ts';
 import type { Hello } from './performance/frames.ts';
 import { SECONDARIES } from './performance/rows.ts';
 
@@ -21,26 +21,8 @@ export type VersionGateDeps = {
   readonly performanceHello: (id: string) => Hello | undefined;
 };
 
-/** The entry of a feature. `time` is Unix time in ms. */
-export type FirstUse = { readonly time: number; readonly software: string };
-
 /** A node or cluster that reads this cluster's data. `features` is undefined when its version is unknown. */
 type Reader = { readonly name: string; readonly features: Features | undefined };
-
-/** Without the gate, this is only for a restriction that cannot wait: older nodes and secondaries then stop. */
-export function storeFirstUse(
-  { env, config }: Pick<DrContext['deps'], 'env' | 'config'>,
-  tx: Tx,
-  feature: Feature,
-): void {
-  const firstUse: FirstUse = { time: env.clock.now(), software: buildOf(config) };
-  putJson(tx, featureKey(feature), firstUse);
-  tx.afterCommit(() =>
-    env.log
-      .named('core')
-      .write('info', 'a feature is now in use; older versions refuse this data', { feature }),
-  );
-}
 
 export class VersionGate {
   readonly #deps: VersionGateDeps;

@@ -14,7 +14,7 @@ import {
   reviseFilter,
   storeFilter,
 } from '../../mounts/paths-filter.ts';
-import { storeFirstUse } from '../version-gate.ts';
+import { storeFirstUse } from '../link/first-use.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Follow, Hello } from './frames.ts';
 import { loadEpochs, SECONDARIES } from './rows.ts';

@@ -1,0 +1,24 @@
+/** Records that a feature (`ledger/features.ts`) is in use, and which program began it. */
+import { putJson } from '../../barrier/json-entry.ts';
+import type { Tx } from '../../barrier/store.ts';
+import type { Env } from '../../base/env.ts';
+import { type Feature, featureKey } from '../../ledger/features.ts';
+import { buildOf } from './program.ts';
+
+/** The entry of a feature. `time` is Unix time in ms. */
+export type FirstUse = { readonly time: number; readonly software: string };
+
+/** Without the version gate, this is only for a restriction that cannot wait: older nodes and secondaries then stop. */
+export function storeFirstUse(
+  { env, config }: { readonly env: Env; readonly config: Parameters<typeof buildOf>[0] },
+  tx: Tx,
+  feature: Feature,
+): void {
+  const firstUse: FirstUse = { time: env.clock.now(), software: buildOf(config) };
+  putJson(tx, featureKey(feature), firstUse);
+  tx.afterCommit(() =>
+    env.log
+      .named('core')
+      .write('info', 'a feature is now in use; older versions refuse this data', { feature }),
+  );
+}
