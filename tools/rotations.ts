@@ -24,11 +24,29 @@ export const ROTATIONS: readonly Rotation[] = [
   { files: testsIn('tests/acceptance/ldap', 'samba import'), days: 2 },
   // Tours of replication and failover in the browser. screens.test.ts opens their pages in every run.
   { files: testsIn('web/e2e', 'disaster failover guide mount-filter'), days: 4 },
+  // Pages of single engines, auth methods and tasks. screens.test.ts opens them, and daily.test.ts runs their shared forms.
+  {
+    files: testsIn(
+      'web/e2e',
+      'access aws aws-auth database filter haste ldap leaving mfa namespaces oidc-provider one-time operations pgp pki quotas raft replication stranded summaries tasks token-roles transit',
+    ),
+    days: 4,
+  },
+  // Single engines and auth methods on real servers. Each has unit tests, which also replicate every one of its writes.
+  {
+    files: testsIn(
+      'tests/acceptance',
+      'applications approle aws cert databases/failover github hosts/acme hosts/aws-auth hosts/pki-lint hosts/ssh identity jwt mfa oidc-provider one-time pki quotas transit',
+    ),
+    days: 3,
+  },
+  // The same operations as switchover.test.ts, import.test.ts, and the tests of backups and safety, beside other programs.
+  { files: testsIn('tests/acceptance/hosts', 'balancer bucket safety switchover vault-import'), days: 3 },
   // Long stories on several nodes. The life-cycle campaign, raft.test.ts and the tests of members run every day.
   {
     files: testsIn(
       'tests/acceptance/nodes',
-      'disasters failover guide raft-copy replication stored-raft workflows',
+      'disasters failover guide raft-copy replication stored-raft workflows alerts',
     ),
     days: 4,
   },
