@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NODE_ECHO_MS, STEP_DOWN_MS } from '../base/limits.ts';
 import type { Node } from '../testing/several-nodes.ts';
 import { SeveralNodes } from '../testing/several-nodes.ts';
 
@@ -109,6 +110,45 @@ test('a step-down and a shutdown both hand over at once', async () => {
   nodes.nodes.splice(nodes.nodes.indexOf(next), 1);
   assert.ok((await nodes.until('a third is active', () => nodes.active() !== undefined)) <= 500);
   assert.equal(await get(active, 'k'), '1');
+  await nodes.close();
+});
+
+test('repeated step-downs make the nodes active in turn', async () => {
+  const { nodes } = await cluster(4);
+  const order: string[] = [];
+  for (let i = 0; i < 8; i++) {
+    await nodes.settle(nodes.env.timers.sleep(STEP_DOWN_MS));
+    const active = nodes.active() as Node;
+    order.push(active.name);
+    await nodes.settle(nodes.call(active, 'update', 'sys/step-down'));
+  }
+  assert.equal(new Set(order).size, 4);
+  assert.deepEqual(order.slice(4), order.slice(0, 4));
+  await nodes.close();
+});
+
+test('a node that has stepped down takes over when the next in turn does not', async () => {
+  const { nodes, active, others } = await cluster();
+  await nodes.settle(nodes.env.timers.sleep(NODE_ECHO_MS));
+  nodes.leases.cut.add(others[1].name);
+  for (const node of [active, others[0]]) {
+    await nodes.settle(nodes.call(node, 'update', 'sys/step-down'));
+    await nodes.settle(nodes.env.timers.sleep(STEP_DOWN_MS));
+  }
+  assert.equal(nodes.active()?.name, active.name);
+  await nodes.close();
+});
+
+test('a standby node reports its unseal before its next heartbeat is due', async () => {
+  const { nodes, active, others } = await cluster(2);
+  const [standby] = others;
+  const reportsSealed = async () =>
+    (await nodes.leases.of(active.name).members()).some(({ sealed }) => sealed);
+  await nodes.settle(nodes.call(standby, 'update', 'sys/seal'));
+  while (!(await reportsSealed())) await nodes.settle(nodes.env.timers.sleep(10));
+  await nodes.unseal(standby);
+  await nodes.settle(nodes.env.timers.sleep(10));
+  assert.equal(await reportsSealed(), false);
   await nodes.close();
 });
 

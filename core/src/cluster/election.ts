@@ -1,6 +1,6 @@
 /** What a standby does: it follows the WAL of the active node and polls for the leader lease until it wins it. */
 import type { Env, Signal } from '../base/env.ts';
-import { NODE_ECHO_MS } from '../base/limits.ts';
+import { NODE_ECHO_MS, STEP_DOWN_MS } from '../base/limits.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { orAborted } from '../base/scope.ts';
 import type { Consensus } from '../ha/consensus.ts';
@@ -15,6 +15,7 @@ import type { Membership } from './membership.ts';
 import type { PollTimer } from './poll-timer.ts';
 import type { Instance } from './state.ts';
 import type { ClusterStorage } from './storage.ts';
+import { Succession } from './succession.ts';
 
 /** The parts of a cluster node that outlive its vaults. */
 export type ClusterParts = {
@@ -38,13 +39,15 @@ const ALREADY_INITIALIZED = 'Vault is already initialized';
 
 export class Election {
   readonly #parts: ClusterParts;
+  readonly #succession: Succession;
   /** On the monotonic clock. */
   #notBefore = 0;
   #init: InitRequest | undefined;
 
   constructor(parts: ClusterParts) {
-    const { leaser, membership, database, timer } = parts;
+    const { env, leaser, membership, database, consensus, timer } = parts;
     this.#parts = parts;
+    this.#succession = new Succession(env.clock, membership, consensus?.multiplier);
     // Forwarding must not depend on the poll, which may be waiting for a stalled storage.
     leaser.watch?.(() => {
       const holder = leaser.lastRenewal?.()?.holder;
@@ -57,16 +60,20 @@ export class Election {
     const { env, storage, membership, consensus, failures, timer } = this.#parts;
     const { node } = instance.vault;
     const precedence = new Precedence(env.clock);
-    for (let refreshed = Number.NEGATIVE_INFINITY; ; await timer.wait(signal, this.#quietMs())) {
+    let wasSealed = isSealed(node);
+    // Autopilot counts a node as failed until its heartbeat reports the unseal.
+    const hasNews = () => isSealed(node) !== wasSealed;
+    const pause = () => timer.wait(signal, hasNews() ? 0 : this.#quietMs());
+    for (let refreshed = Number.NEGATIVE_INFINITY; ; await pause()) {
       try {
         const now = env.clock.monotonic();
-        const isDue = now - refreshed >= NODE_ECHO_MS;
+        const isDue = now - refreshed >= NODE_ECHO_MS || hasNews();
         if (isDue) {
-          refreshed = now;
+          [refreshed, wasSealed] = [now, isSealed(node)];
           // Without a quorum these calls wait long, and a shutdown must not.
           const isServing = node.standbyReads()?.isServing();
           const reads = isServing === undefined ? undefined : ({ kind: 'asking', isServing } as const);
-          await orAborted(membership.heartbeat(isSealed(node), reads), signal);
+          await orAborted(membership.heartbeat(wasSealed, reads), signal);
           await orAborted(node.refresh(), signal);
         }
         // A database may lose its last commits, which only a standby that has seen them can put back. Raft loses none.
@@ -87,6 +94,13 @@ export class Election {
   abstain(ms: number): void {
     const { env, consensus } = this.#parts;
     this.#notBefore = env.clock.monotonic() + ms * (consensus?.multiplier ?? 1);
+  }
+
+  /** For `sys/step-down`. */
+  stepDown(): void {
+    if (!this.#parts.membership.hasOthers()) return;
+    this.abstain(STEP_DOWN_MS);
+    this.#succession.steppedDown();
   }
 
   /** Runs the init once this node holds the lease. */
@@ -112,6 +126,7 @@ export class Election {
     await membership.readLeader();
     if (consensus === undefined) database.answered();
     const leader = membership.otherLeader();
+    if (leader !== undefined) this.#succession.sawActive(leader.id);
     const mayTry =
       consensus === undefined
         ? precedence.polled(leader !== undefined)
@@ -121,7 +136,10 @@ export class Election {
     else if (leader !== undefined && node.reportedState() === 'standby') membership.logLeader(leader);
 
     const init = await this.#pendingInit(node);
-    const isCandidate = node.reportedState() === 'standby' && env.clock.monotonic() >= this.#notBefore;
+    const isCandidate =
+      node.reportedState() === 'standby' &&
+      env.clock.monotonic() >= this.#notBefore &&
+      !this.#succession.yields();
     if (init === undefined && !(isCandidate && mayTry)) return undefined;
     if (whyNotLead(this.#parts) !== undefined) return undefined;
     const lease = await leaser.acquire(membership.self);

@@ -1,6 +1,5 @@
 /** The HA state as one vault of a cluster node sees it. A vault that has been replaced is never active again. */
 import type { Store } from '../barrier/store.ts';
-import { STEP_DOWN_MS } from '../base/limits.ts';
 import type { Member, NodeInfo } from '../ha/lease.ts';
 import { NotActive } from '../ha/state.ts';
 import type { FollowingLedger } from '../ledger/ledger.ts';
@@ -109,7 +108,7 @@ export class ClusterMode implements HaMode {
   async stepDown(): Promise<void> {
     const state = this.#state();
     if (state === undefined || state.kind === 'standby') throw new NotActive();
-    if (this.#parts.membership.hasOthers()) this.#election.abstain(STEP_DOWN_MS);
+    this.#election.stepDown();
     state.leadership.end('resigning', 'step-down');
     await state.leadership.finished;
   }
