@@ -4,6 +4,7 @@ import { Refusal } from '@holdfast/core/base/refusal';
 import type { CoreConfig } from '@holdfast/core/kernel/core';
 import type { Handlers } from '@holdfast/core/kernel/handler-table';
 import { openLedger } from '@holdfast/core/ledger/open';
+import type { RaftNode } from '@holdfast/core/raft/raft-node';
 import { createVault, type Vault, type VaultDeps } from '@holdfast/core/vault';
 import { loadRegex } from './audit/regex.ts';
 import type { ServerConfig } from './config/server-config.ts';
@@ -34,7 +35,7 @@ export type VaultEdges = Pick<
 >;
 
 export type OpenVault = {
-  readonly vault: Vault;
+  readonly vault: Vault & Partial<Pick<RaftNode, 'quorumLost'>>;
   /** Whether this is a copy of a Raft node, which clients must not be sent to. */
   isIsolated?(): boolean;
   /** Seals, then closes ledger and engine. */

@@ -16,6 +16,7 @@ import { loadConfig } from './config/load.ts';
 import { ConfigError } from './config/place.ts';
 import { sealFacts } from './config/seal-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
+import { multiplierOf } from './config/storage-stanza.ts';
 import { nodeCrypto } from './crypto/node-crypto.ts';
 import { type DevCertificates, makeDevCertificates } from './dev/dev-certificates.ts';
 import { writeDevCluster } from './dev/dev-cluster-json.ts';
@@ -37,7 +38,7 @@ import { type RunningServer, startServer } from './start-server.ts';
 
 /** Time after the end of the work until the process ends, whatever still holds it, ms. */
 const EXIT_MS_MAX = 1000;
-/** For closing the storage after the last request, ms. A Raft node without a quorum first waits for its calls to etcd to fail. */
+/** For closing the storage after the last request, times `performance_multiplier`, ms. */
 const CLOSE_MS_MAX = 15_000;
 
 /**
@@ -138,7 +139,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
     supervisor.stopping();
     server.openLog();
     // Something that neither ends nor fails must not keep the process from ending.
-    setTimeout(() => process.exit(1), SHUTDOWN_MS_MAX + CLOSE_MS_MAX).unref();
+    setTimeout(() => process.exit(1), SHUTDOWN_MS_MAX + CLOSE_MS_MAX * multiplierOf(config.storage)).unref();
     await server.stop().catch((error: unknown) => {
       code = 1;
       log.write('error', 'could not stop cleanly', { error: String(error) });

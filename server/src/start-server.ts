@@ -153,11 +153,14 @@ export async function startServer(options: {
     start.resolve();
     const deregistered = registration?.stop();
     front.closeConnections();
-    await Promise.all([
+    const drained = Promise.all([
       ...listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)),
       workers?.drain(SHUTDOWN_MS_MAX),
     ]);
+    // Without a quorum the requests in flight can only time out. Closing the vault answers them at once.
+    await Promise.race([drained, open?.vault.quorumLost?.() ?? drained]);
     await open?.close();
+    await drained;
     await versions.close();
     await workers?.close();
     seals.close();

@@ -37,6 +37,8 @@ export interface Member extends Consensus {
   readonly peers: Peers;
   /** Undefined if the cluster never had them, or has deleted them. Needs a quorum. */
   oldRows(): Promise<OldRows | undefined>;
+  /** For a node that is stopping. Resolves when too few voters respond, which is long before a call would time out. */
+  quorumLost(): Promise<void>;
   /** Also closes the storage. */
   close(): Promise<void>;
 }

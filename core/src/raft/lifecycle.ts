@@ -327,7 +327,7 @@ export class Lifecycle {
         HAND_OVER_MS_MAX * state.member.multiplier,
         patience.signal,
       );
-      await Promise.race([closing, timeout]).catch(() => undefined);
+      await Promise.race([closing, timeout, state.member.quorumLost()]).catch(() => undefined);
       await patience.end();
       const closingData = closing.finally(() => state.data.close());
       closingData.catch(() => undefined);

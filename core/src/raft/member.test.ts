@@ -218,3 +218,16 @@ test('performance_multiplier lengthens the wait of a request for a quorum, and t
   await raft.until('the slow node has taken over', () => raft.active() === b);
   await raft.close();
 });
+
+test('a node without a quorum stops at once, and fails the write that waits for one', async () => {
+  const { raft, a } = await pair();
+  Object.assign(raft.machine('a'), { hasQuorum: false, logStalls: true });
+  const write = raft.ask(a, 'update', 'cubbyhole/late', { value: 'unknown' });
+  await raft.pass(LEASE_TRY_MS_MAX);
+  const begun = raft.env.clock.monotonic();
+  await raft.settle(a.vault.close());
+  assert.ok(raft.env.clock.monotonic() - begun < LEASE_TRY_MS_MAX);
+  assert.ok((await write).status >= 500);
+  raft.kill(a);
+  await raft.close();
+});

@@ -33,6 +33,8 @@ export type RaftNodeDeps = {
 export interface RaftNode extends Vault {
   /** Whether its etcd member runs, and so holds the cluster port. */
   isMember(): boolean;
+  /** See `Member.quorumLost`. Undefined without a member. */
+  quorumLost(): Promise<void> | undefined;
 }
 
 export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
@@ -66,6 +68,7 @@ function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
   const elsewhere = (head: RequestHead) => findDestination(life, head);
   return {
     isMember: () => life.state.kind !== 'lone',
+    quorumLost: () => ('member' in life.state ? life.state.member.quorumLost() : undefined),
     get core() {
       return life.vault.core;
     },

@@ -85,6 +85,7 @@ export function withStorage(
     isVoter: () => member.isVoter(),
     setActive: (active) => member.setActive(active),
     confirmQuorum: () => member.leaser.confirmQuorum(),
+    quorumLost: () => member.quorumLost(),
     async close() {
       try {
         maintenance.close();

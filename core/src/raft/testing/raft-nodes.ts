@@ -67,6 +67,8 @@ export class Machine {
   multiplier = 1;
   /** Whether its member reaches the others. */
   hasQuorum = true;
+  /** Without a quorum, the calls to its log fail only when the member is closed. */
+  logStalls = false;
   /** Runs before each call that needs the quorum. */
   onMemberCall: () => void = () => undefined;
   /** Runs at each call of a copy that it takes. */
@@ -281,8 +283,10 @@ export class RaftNodes extends SeveralNodes {
     const machine = this.machine(node.name);
     const { leases, raft, members } = consensus;
     const log = consensus.log.handle();
+    const closed = Promise.withResolvers<void>();
     log.transit = node.through(async (_call, leg) => {
       assert.notEqual(consensus.rows?.isRaised, false, 'the cluster has no commit log');
+      if (!machine.hasQuorum && machine.logStalls) await closed.promise;
       if (leg === 'request') withQuorum(machine, undefined);
     });
     const peers = members.handle(id, raft.voters().includes(id));
@@ -317,7 +321,8 @@ export class RaftNodes extends SeveralNodes {
       confirmQuorum: async () => withQuorum(machine, undefined),
       isVoter: () => raft.voters().includes(id),
       setActive: () => undefined,
-      close: async () => undefined,
+      quorumLost: () => (machine.hasQuorum ? closed.promise : Promise.resolve()),
+      close: async () => closed.resolve(),
     };
   }
 

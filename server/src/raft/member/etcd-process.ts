@@ -43,7 +43,11 @@ export type Exit = {
   readonly fatal: string | undefined;
 };
 
-export type Run = { readonly exited: Promise<Exit>; stop(): Promise<void> };
+export type Run = {
+  readonly exited: Promise<Exit>;
+  /** `kill` ends the wait for an orderly exit early. */
+  stop(kill?: Promise<void>): Promise<void>;
+};
 
 export class EtcdRunner {
   readonly #env: Pick<Env, 'log' | 'clock'>;
@@ -82,9 +86,10 @@ export class EtcdRunner {
     const exited = this.#watch(child, child.stderr);
     return {
       exited,
-      async stop() {
+      async stop(kill) {
         child.kill('SIGTERM');
         const timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS_MAX);
+        void kill?.then(() => child.kill('SIGKILL'));
         await exited;
         clearTimeout(timer);
       },

@@ -147,10 +147,11 @@ export class LocalMember {
     return run;
   }
 
-  async stop(): Promise<void> {
+  /** As `Run.stop`. */
+  async stop(kill?: Promise<void>): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
-    await running?.run.stop();
+    await running?.run.stop(kill);
   }
 
   async #files(): Promise<'usable' | 'absent' | 'damaged'> {

@@ -100,8 +100,20 @@ describe('Raft members', { concurrency: 2 }, () => {
         assert.doesNotMatch(readFileSync(join(c.folder, 'member.json'), 'utf8'), /"generation":1/);
       });
 
+      await t.test('a stopping node gives the quorum up when two of three voters are gone', async () => {
+        let isLost = false;
+        void a.member.quorumLost().then(() => {
+          isLost = true;
+        });
+        await c.stop();
+        await b.put('with two voters');
+        assert.equal(isLost, false);
+        await b.stop();
+        await eventually(() => isLost);
+      });
+
       await t.test('all nodes move to other addresses at once', async () => {
-        await Promise.all([a.stop(), b.stop(), c.stop()]);
+        await a.stop();
         for (const [at, one] of [a, b, c].entries())
           [one.host, one.seeds] = [`127.0.0.${at + 2}`, ['127.0.0.2']];
         await Promise.all([a.resume(), b.resume(), c.resume()]);

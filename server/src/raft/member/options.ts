@@ -47,6 +47,8 @@ export interface RaftMember {
   hasDiskRoom(nodeId: string, bytes: number): boolean;
   /** Resolves when this node has been removed from the cluster, also after every later start. */
   readonly removed: Promise<void>;
+  /** As that of `Member`. It asks the other nodes often, from the first call until the member is closed. */
+  quorumLost(): Promise<void>;
   /** Hands etcd's leadership over, then stops etcd and closes the client. */
   close(): Promise<void>;
 }

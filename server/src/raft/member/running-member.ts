@@ -25,7 +25,7 @@ import { isSettled, progressOf, successor, type View } from './plan.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
 import { Recovery, type RecoveryRequest } from './recovery.ts';
-import { keepsVote, type Stores, votes } from './registry.ts';
+import { keepsVote, quorumOf, type Stores, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { touchSockets } from './sockets.ts';
@@ -48,6 +48,8 @@ const IDLE_TEND_MS = 1000;
 const REPORT_MS_MAX = 600;
 /** Time for the other nodes to report that their disks have filled up too, ms. */
 const HAND_OVER_AFTER_MS = 3000;
+/** Status exchanges in a row after which a stopping node gives the quorum up. The first may fail on an old connection. */
+const QUORUM_MISSES_MAX = 2;
 
 export class RunningMember implements RaftMember {
   readonly client: EtcdClient;
@@ -73,6 +75,8 @@ export class RunningMember implements RaftMember {
   readonly #pace: Pace;
   #listener: Listener | undefined;
   #closing: Promise<void> | undefined;
+  #quorumLost: Promise<void> | undefined;
+  #isStopped = false;
   #status: EtcdStatus | undefined;
   #statusAt = Number.NEGATIVE_INFINITY;
   #lastActivity: Activity = 'changing';
@@ -257,6 +261,11 @@ export class RunningMember implements RaftMember {
     return this.roster.registry.nodes.some(({ id, pin }) => id === nodeId && fits(bytes, this.#diskOf(pin)));
   }
 
+  quorumLost(): Promise<void> {
+    this.#quorumLost ??= this.#watchVoters();
+    return this.#quorumLost;
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -267,9 +276,12 @@ export class RunningMember implements RaftMember {
     this.leaser.close();
     await this.#scope.end();
     // An election takes the place of a hand-over that fails.
-    await this.#handOver().catch(() => undefined);
+    await Promise.race([this.#handOver(), this.quorumLost()]).catch(() => undefined);
+    // A leader that is told to stop attempts a hand-over of its own.
+    const kill = leads(this.#status) ? this.quorumLost() : undefined;
     this.client.close();
-    await this.local.stop();
+    await this.local.stop(kill);
+    this.#isStopped = true;
     this.roster.trustOnly([]);
     this.roster.keepSightings();
     this.peers.dropUntrusted();
@@ -278,6 +290,16 @@ export class RunningMember implements RaftMember {
     await this.#runner.close();
     // The other nodes pass the registry on again if the disk is full.
     await this.roster.save().catch(() => undefined);
+  }
+
+  async #watchVoters(): Promise<void> {
+    const { roster, peers } = this;
+    for (let misses = 0; misses < QUORUM_MISSES_MAX && !this.#isStopped; ) {
+      await Promise.all([peers.refresh(), this.#options.env.timers.sleep(BUSY_MS)]);
+      const voters = roster.registry.nodes.filter(votes);
+      const live = voters.filter(({ pin }) => peers.live.has(pin));
+      misses = live.length < quorumOf(voters.length) ? misses + 1 : 0;
+    }
   }
 
   async #handOver(): Promise<void> {
