@@ -40,6 +40,8 @@ export type RaftServer = RaftCandidate & {
 export interface RaftCluster {
   /** The `node_id` of this node. */
   readonly nodeId: string;
+  /** Rises with each recovery by fewer nodes than a quorum, which may lose commits; 0 before the first. */
+  lastForcedRecovery(): number;
   servers(): Promise<readonly RaftServer[]>;
   /**
    * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent

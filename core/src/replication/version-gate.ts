@@ -64,9 +64,8 @@ export class VersionGate {
 
   /** Call it in the transaction that first stores data of `feature`. Refuses as `check`. */
   async use(tx: Tx, feature: Feature): Promise<void> {
-    if ((await this.firstUse(tx, feature)) !== undefined) return;
     await this.check(tx, feature);
-    storeFirstUse(this.#deps.dr.deps, tx, feature);
+    await storeFirstUse(this.#deps.dr.deps, tx, feature);
   }
 
   /** A Raft cluster knows its members. With other storage, a node is known while its heartbeat is listed. */

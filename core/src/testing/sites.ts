@@ -8,6 +8,7 @@ import { text } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
 import { accountServer, accountsBackend } from '../engines/testing/accounts.ts';
+import type { RaftCluster } from '../ha/raft.ts';
 import { handlersOf } from '../handlers.ts';
 import type { CoreConfig } from '../kernel/core.ts';
 import { DURABILITY_HEADER } from '../kernel/cover.ts';
@@ -53,6 +54,7 @@ export class Sites extends World {
   openAuditDevice: OpenDevice = () => Promise.reject(new Fault('there is no audit device'));
   /** For the sites that start from now on. */
   prober: Prober | undefined;
+  raft: RaftCluster | undefined;
   /** For the sites that are added from now on. */
   workers: WorkersOptions | undefined;
   /** Sites take these in turn, in the order in which they are added. */
@@ -76,8 +78,9 @@ export class Sites extends World {
     const config = { ...configOf(name), safety: { ...SAFETY_DEFAULTS, ...safety } };
     const workers = this.workers && new SimulatedWorkers(this.env, this.workers);
     let engine: StorageEngine | undefined;
-    const start = async () => {
+    const start = async (image?: VolumeDisk) => {
       await engine?.close();
+      Object.assign(volume, image);
       engine = await openStore(layout, this.env, volume);
       return this.#start(name, config, engine, seal, workers);
     };
@@ -112,6 +115,7 @@ export class Sites extends World {
       workers: workers?.pool,
       outside: this.outside,
       ...(this.prober && { prober: this.prober }),
+      ...(this.raft && { raft: this.raft }),
       handlers: handlersOf([...BACKENDS, accountsBackend]),
       network: this.network.at(`${name}.test:8201`),
       unwrapAtPrimary: async ({ apiAddress, token }) => {
@@ -167,9 +171,9 @@ export class Site {
   vault: Vault;
   keys = { unseal: '', root: '' };
   workers: SimulatedWorkers | undefined;
-  readonly #start: () => Promise<Vault>;
+  readonly #start: (image?: VolumeDisk) => Promise<Vault>;
 
-  constructor(name: string, vault: Vault, start: () => Promise<Vault>, volume: VolumeDisk) {
+  constructor(name: string, vault: Vault, start: (image?: VolumeDisk) => Promise<Vault>, volume: VolumeDisk) {
     this.volume = volume;
     this.name = name;
     this.address = `${name}.test:8201`;
@@ -182,11 +186,11 @@ export class Site {
     return this.volume.root;
   }
 
-  /** A new process over the same disk. Nobody submits a key. */
-  async restart(): Promise<void> {
+  /** A new process over the same disk, or over an earlier `image` of it. Nobody submits a key. */
+  async restart(image?: VolumeDisk): Promise<void> {
     await this.vault.close();
     await this.vault.core.barrier.ledger.close();
-    this.vault = await this.#start();
+    this.vault = await this.#start(image);
   }
 
   /** The clock stands still meanwhile: a call that waits for a time needs `Sites.settle`. */

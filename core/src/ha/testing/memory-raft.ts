@@ -61,6 +61,7 @@ export class MemoryRaft {
   of(nodeId: string): RaftCluster {
     return {
       nodeId,
+      lastForcedRecovery: () => 0,
       servers: async () =>
         [...this.#servers.values()].map((server) =>
           this.down.has(server.id) ? { ...server, raft: undefined } : server,

@@ -66,6 +66,7 @@ export type FormerPrimary = {
   /** The successor as it introduced itself; absent when it never did. */
   readonly successorPeer?: Successor | undefined;
   readonly copied?: boolean | undefined;
+  readonly wasFenced?: true;
 };
 
 /** A primary writes without its secondaries until they have caught up. A promotion suspends synchronous mode alone. */
@@ -189,6 +190,8 @@ export type Promotion = {
   /** Records that the old primary had announced and that are not here. */
   readonly knownLost: number;
   readonly forced: boolean;
+  /** This cluster had been fenced, or knew of a promoted one that it did not follow. */
+  readonly wasOutdated?: true;
   /** The old primary ran release 0.1.0, which rejoins past a lost rekey. */
   readonly formerIgnoresRekeys?: true;
   /** The old primary came back with its log. One that was wiped or set back cannot tell what it had. */

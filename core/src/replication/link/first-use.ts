@@ -8,12 +8,16 @@ import { buildOf } from './program.ts';
 /** The entry of a feature. `time` is Unix time in ms. */
 export type FirstUse = { readonly time: number; readonly software: string };
 
-/** Without the version gate, this is only for a restriction that cannot wait: older nodes and secondaries then stop. */
-export function storeFirstUse(
+/**
+ * Does nothing for a feature that is in use. Without the version gate, this is only for a restriction that cannot wait: older nodes
+ * and secondaries then stop.
+ */
+export async function storeFirstUse(
   { env, config }: { readonly env: Env; readonly config: Parameters<typeof buildOf>[0] },
   tx: Tx,
   feature: Feature,
-): void {
+): Promise<void> {
+  if ((await tx.get(featureKey(feature))) !== undefined) return;
   const firstUse: FirstUse = { time: env.clock.now(), software: buildOf(config) };
   putJson(tx, featureKey(feature), firstUse);
   tx.afterCommit(() =>

@@ -1,6 +1,8 @@
 /** What performance replication needs from the node and from DR. */
+
 import type { TreeStatus } from '@holdfast/api/dr-status';
 import type { ReadTx, Tx } from '../../barrier/store.ts';
+import type { RaftCluster } from '../../ha/raft.ts';
 import type { Feature } from '../../ledger/features.ts';
 import type { Json } from '../../logical/request.ts';
 import type { MountId } from '../../mounts/mount.ts';
@@ -38,7 +40,10 @@ export type ChangeRole = (reason: string, isDue: () => boolean, commit: () => Pr
 export type NodeDeps = Pick<
   DrDeps,
   'env' | 'barrier' | 'network' | 'unwrapAtPrimary' | 'config' | 'seal' | 'changeRole'
-> & { readonly performanceHooks?: PerformanceHooks };
+> & {
+  readonly performanceHooks?: PerformanceHooks;
+  readonly raft?: Pick<RaftCluster, 'lastForcedRecovery'> | undefined;
+};
 
 /** A cluster, and the link to its primary. Null is unknown. */
 export type LinkedCluster = {

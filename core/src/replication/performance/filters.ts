@@ -28,9 +28,10 @@ import {
 } from '../../mounts/paths-filter.ts';
 import { prefixEnd } from '../../storage/engine.ts';
 import type { PerformanceDeps } from './deps.ts';
-import { noteCopy, releasePauseFeature } from './paused-links.ts';
+import { settleId } from './gap.ts';
+import { updatePauseFeature } from './paused-links.ts';
 
-type FilterDeps = Pick<PerformanceDeps, 'env' | 'barrier'>;
+type FilterDeps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config'>;
 
 /** Entries that a dry run counts for one mount, and in all. */
 const COUNTED_OF_MOUNT_MAX = 10_000;
@@ -51,10 +52,10 @@ export async function changeFilter(
     const data = await preview(deps, tx, await mountsFor(tx, id), filter?.mounts ?? ALL_MOUNTS);
     return { data, warnings: removalWarnings(data.removed) };
   }
-  await noteCopy(tx, id);
+  await settleId(tx, id);
   if (filter === undefined) tx.delete(filterKey(id));
   else await reviseFilter(tx, filter);
-  await releasePauseFeature(tx);
+  await updatePauseFeature(deps, tx);
   return NO_CONTENT;
 }
 

@@ -102,6 +102,8 @@ export type Follow = {
   /** The paths filter that it was last told, and those in its shared data. */
   readonly applied: PathsFilter | undefined;
   readonly filters: readonly PathsFilter[];
+  /** As in `gap.ts`. */
+  readonly mayLackFilter: boolean;
 };
 
 /** The primary's WAL does not continue the secondary's position. Changes follow from the next `check` on. */
@@ -260,10 +262,11 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
   },
   follow: {
     number: 4,
-    write: (to, { keyring, position, applied, filters }) => {
+    write: (to, { keyring, position, applied, filters, mayLackFilter }) => {
       writeOptional(to.bytes(keyring), position, (known) => writePosition(to, known));
       writeOptional(to, applied, (filter) => writeFilter(to, filter));
       to.list(filters, (filter) => writeFilter(to, filter));
+      to.flag(mayLackFilter);
     },
     read: (from) => ({
       kind: 'follow',
@@ -271,6 +274,7 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
       position: from.flag() ? readPosition(from) : undefined,
       applied: from.more && from.flag() ? readFilter(from) : undefined,
       filters: from.more ? from.list(FILTERS_MAX, () => readFilter(from)) : [],
+      mayLackFilter: from.more && from.flag(),
     }),
   },
   restart: {

@@ -10,21 +10,13 @@ import type { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 import { snapshotOf } from '../dr/commands/testing/snapshot.ts';
 import { data, FILTER, isOnDisk, mount, mounted, SECRET, withFilter } from './testing/filters.ts';
-import { addDrSecondary, reopen, restore, statusOf } from './testing/steps.ts';
+import { addDrSecondary, cutOffSpare, reopen, restore, statusOf } from './testing/steps.ts';
 
 const LATER = 'name-of-a-later-secret';
 const deny = (...paths: string[]) => ({ mode: 'deny', paths });
 const allow = (...paths: string[]) => ({ mode: 'allow', paths });
 const undecided = (site: Site) => statusOf(site, 'undecided_filters');
 const pathsOn = async (site: Site) => (await site.read(`${FILTER}/b`)).at('data.paths');
-
-/** A DR secondary of `primary` that gets no further write. */
-async function cutOffSpare(regions: Regions, primary: Site): Promise<Site> {
-  const spare = await addDrSecondary(regions, primary, 'spare');
-  await regions.env.clock.advance(2000);
-  await regions.part(primary, spare);
-  return spare;
-}
 
 async function failOver(regions: Regions, from: Site, to: Site, secondary: Site): Promise<string> {
   regions.network.cut(from.address, secondary.address);
@@ -361,5 +353,6 @@ test('a revocation that a DR failover has lost is repeated when the secondary kn
   const revived = await regions.settle(spare.write(`${DR}/revived/revoke`, { all: true }));
   assert.deepEqual(revived.rows('data.results', 'kind', 'name'), ['performance-secondary c']);
   assert.deepEqual(await statusOf(spare, 'known_secondaries'), []);
+  await spare.send('delete', `${FILTER}/b`);
   await regions.follow(spare, b);
 });

@@ -58,10 +58,11 @@ export async function keepReportedFilters(deps: Deps, hello: Hello, follow: Foll
     await (isOwn ? keepAppliedFilter : keepLostFilter)(deps, filter);
   }
   if (applied === undefined || applied.id === hello.secondaryId) return;
-  // The secondary has an activation token with another ID, and takes its filter along.
+  // The secondary has an activation token with another ID, and takes its filter along: to an initial sync, only an undecided one.
   const former = await barrier.read((tx) => findFilter(tx, applied.id));
   const revision = revisionFrom([applied.id, revisionOf(applied)]);
-  if (former !== undefined) await keepAppliedFilter(deps, { ...former, id: hello.secondaryId, revision });
+  if (former !== undefined && (hello.epoch.counter > 0 || former.undecided))
+    await keepAppliedFilter(deps, { ...former, id: hello.secondaryId, revision });
 }
 
 /** Narrows this primary's filter by `lost`, from a stranded set or another secondary, once for each revision. */

@@ -2,8 +2,10 @@
  * Links that carry no data, because a filter may be lost that no remaining cluster has seen (docs/decisions/0093-lost-filters.md).
  * The pause is part of the filter's `undecided`, so any write or deletion of the filter ends it.
  */
+
 import type { ReadTx, Tx } from '../../barrier/store.ts';
-import { type Feature, featureKey } from '../../ledger/features.ts';
+import { type Feature, type Features, featureKey } from '../../ledger/features.ts';
+import type { Position, Reading } from '../../ledger/ledger.ts';
 import { addRevision, revisionFrom } from '../../mounts/filter-revisions.ts';
 import { isOpen, openFilter, sameRule, undecidedFrom } from '../../mounts/merged-filters.ts';
 import {
@@ -15,12 +17,14 @@ import {
   storeFilter,
 } from '../../mounts/paths-filter.ts';
 import { storeFirstUse } from '../link/first-use.ts';
+import { hashAt } from '../sync/fork.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Follow, Hello } from './frames.ts';
+import { addMember, type Gap, isWitness, loadGap, memberOf, openGap, settleId } from './gap.ts';
 import { loadEpochs, SECONDARIES } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
-type Deps = Pick<PerformanceDeps, 'env' | 'config' | 'recordEvent'>;
+type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config' | 'recordEvent'>;
 
 /** In use during a pause, which version 0.2.0 would ignore. */
 const FEATURE: Feature = 'local-paused-links';
@@ -43,7 +47,8 @@ export async function pauseLink(
   const undecided = { ...undecidedFrom(filter, env.clock.now()), pause };
   // A new revision of an allow list would order the removal of the mounts whose creation was lost.
   await (stored ? storeFilter : reviseFilter)(tx, { ...filter, undecided });
-  storeFirstUse({ env, config }, tx, FEATURE);
+  await storeFirstUse({ env, config }, tx, FEATURE);
+  if (pause.fork === undefined) await settleId(tx, id);
   tx.afterCommit(() => {
     const text = `${PERFORMANCE_TEXT.linkPaused(id)} ${PERFORMANCE_TEXT.decideFilter}`;
     env.log.named('replication').write('warn', text);
@@ -51,21 +56,45 @@ export async function pauseLink(
   });
 }
 
-/** When a secondary connects, after its reported filters are merged. */
-export async function reviewPause(
+/** This cluster has lost writes, and cannot tell which secondaries were connected meanwhile. `memberId` is its own. */
+export async function pauseAll(deps: Deps, tx: Tx, memberId: string): Promise<void> {
+  const known = (await SECONDARIES.list(tx)).map(({ id }) => id);
+  await openGap(tx, memberId, { cause: 'rollback', known, witnesses: [] });
+  for (const id of known) await pauseLink(deps, tx, id, {});
+}
+
+/** Pauses every link if a secondary has WAL entries that this cluster wrote and no longer has, as on an old disk. */
+export async function detectRollback(
   deps: Deps,
-  tx: Tx,
+  memberId: string,
   hello: Hello,
-  { position, applied }: Follow,
+  { position }: Follow,
 ): Promise<void> {
+  if (position === undefined || !(await hasLost(deps.barrier.ledger, position))) return;
+  await deps.barrier.transact(async (tx) => {
+    const gap = await loadGap(tx);
+    const served = gap && memberOf(gap, hello.memberId);
+    // Each secondary shows the same rollback until it has followed this cluster again.
+    const isKnown = gap?.cause === 'rollback' && (served === undefined || served.from === position.hash);
+    if (!isKnown) await pauseAll(deps, tx, memberId);
+  });
+}
+
+/** When a secondary connects, after its reported filters are merged. */
+export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Follow): Promise<void> {
+  const { position, applied, mayLackFilter } = follow;
   const id = hello.secondaryId;
-  const epochs = await loadEpochs(tx);
-  const copied = epochs.findLastIndex(({ isOfCopy }) => isOfCopy);
   const filter = await findFilter(tx, id);
-  const isNewer =
-    (hello.epoch.counter === 0 && filter === undefined) ||
-    epochs.findIndex((one) => one.id === hello.epoch.id) >= copied;
-  if (!isNewer && (await noteCopy(tx, id))) return pauseLink(deps, tx, id, {});
+  const fork = filter?.undecided?.pause?.fork;
+  // It came back to the former primary, which sent it the filter before this position.
+  const wasBack =
+    fork !== undefined &&
+    !mayLackFilter &&
+    position?.epoch.id === fork.epochId &&
+    position.index > fork.index;
+  const gap = await loadGap(tx);
+  if (gap !== undefined && !wasBack && !(await isCleared(deps, tx, gap, hello, follow)))
+    return pauseLink(deps, tx, id, {});
 
   // An activation token with another ID is no decision.
   const enrolled = (await SECONDARIES.list(tx)).filter(({ usedBy }) => usedBy === hello.memberId);
@@ -75,24 +104,65 @@ export async function reviewPause(
       return pauseLink(deps, tx, id, {});
   }
 
-  if (filter?.undecided === undefined || position === undefined) return;
-  const { pause, ...undecided } = filter.undecided;
-  if (pause?.fork?.epochId !== position.epoch.id || position.index <= pause.fork.index) return;
-  // It came back to the former primary, which sent it the filter before this position.
+  if (filter?.undecided === undefined || !wasBack) return;
+  const { pause: _pause, ...undecided } = filter.undecided;
   const remaining = sameRule(filter, undecided.previous) ? undefined : undecided;
   if (isOpen(filter)) tx.delete(filterKey(id));
   else await storeFilter(tx, { ...filter, undecided: remaining });
-  await releasePauseFeature(tx);
 }
 
-/** After the last pause has ended, older versions may read the data again. */
-export async function releasePauseFeature(tx: Tx): Promise<void> {
-  if ((await tx.get(featureKey(FEATURE))) === undefined) return;
-  if (!(await allFilters(tx)).some(({ undecided }) => undecided?.pause)) tx.delete(featureKey(FEATURE));
+/** Before a session sends data. False while its link is paused. */
+export async function openLink(deps: Deps, hello: Hello, { position }: Follow): Promise<boolean> {
+  return deps.barrier.transact(async (tx) => {
+    if (await isPaused(tx, hello.secondaryId)) return false;
+    await settleId(tx, hello.secondaryId);
+    await addMember(tx, { memberId: hello.memberId, from: position?.hash });
+    await updatePauseFeature(deps, tx);
+    return true;
+  });
 }
 
-/** The promotion of a copy pauses each link once, unless its filter was written first. Whether `id` was still due. */
-export async function noteCopy(tx: Tx, id: string): Promise<boolean> {
-  const epoch = (await loadEpochs(tx)).findLast(({ isOfCopy }) => isOfCopy);
-  return epoch !== undefined && addRevision(tx, id, revisionFrom(epoch.id));
+/** For the response with an activation token. */
+export async function pauseWarnings(tx: ReadTx, id: string): Promise<readonly string[]> {
+  if (await isPaused(tx, id)) return [PERFORMANCE_TEXT.linkPaused(id), PERFORMANCE_TEXT.decideFilter];
+  const gap = await loadGap(tx);
+  if (gap === undefined || gap.settled.includes(id)) return [];
+  return [gap.known.includes(id) ? PERFORMANCE_TEXT.tokenMayPause(id) : PERFORMANCE_TEXT.tokenAfterLoss(id)];
+}
+
+/** Older versions may read the data exactly while no link is paused. */
+export async function updatePauseFeature(deps: Pick<Deps, 'env' | 'config'>, tx: Tx): Promise<void> {
+  if ((await allFilters(tx)).some(({ undecided }) => undecided?.pause))
+    await storeFirstUse(deps, tx, FEATURE);
+  else if ((await tx.get(featureKey(FEATURE))) !== undefined) tx.delete(featureKey(FEATURE));
+}
+
+/** Whether a cluster with these features reports filters and pauses links. */
+export function guardsFilters(features: Features): boolean {
+  return features.includes(FEATURE);
+}
+
+/** Whether the filter here, merged with the secondary's report, is the latest that was acknowledged for it. */
+async function isCleared(
+  { barrier }: Deps,
+  tx: ReadTx,
+  gap: Gap,
+  { secondaryId, memberId, epoch }: Hello,
+  { position, mayLackFilter }: Follow,
+): Promise<boolean> {
+  if (gap.settled.includes(secondaryId)) return true;
+  // It knows nothing of this ID's past. For a new ID the operator has decided, with the activation token.
+  if (epoch.counter === 0 || memberOf(gap, memberId) !== undefined) return !gap.known.includes(secondaryId);
+  if (mayLackFilter || !isWitness(gap, memberId)) return false;
+  if (position === undefined) return true;
+  // A primary that this cluster never followed has acknowledged filters without regard to it.
+  return gap.cause === 'failover'
+    ? barrier.ledger.epochs().some(({ id }) => id === position.epoch.id)
+    : (await loadEpochs(tx)).some(({ id }) => id === epoch.id);
+}
+
+async function hasLost(ledger: Reading, { epoch, index, hash }: Position): Promise<boolean> {
+  const head = ledger.head();
+  if (epoch.id !== head.epoch.id) return false;
+  return index > head.index || ((await hashAt(ledger, index)) ?? hash) !== hash;
 }

@@ -29,7 +29,9 @@ import { PURGE_KEY } from '../sync/purge.ts';
 import { departuresBy } from './departures/detect.ts';
 import { addDeparture } from './departures/rows.ts';
 import type { PerformanceDeps } from './deps.ts';
+import { GAP_KEY } from './gap.ts';
 import {
+  breakTimeline,
   EPOCHS_KEY,
   FORMER_SECONDARIES_PREFIX,
   loadProgress,
@@ -71,6 +73,7 @@ export async function detachCopy({ barrier, env }: PerformanceDeps): Promise<voi
     const row = await loadRole(tx);
     if (row.mode !== 'primary' && row.mode !== 'secondary') return;
     barrier.followSet(tx);
+    await breakTimeline(tx);
     for (const prefix of [SECONDARIES_PREFIX, FORMER_SECONDARIES_PREFIX]) await deleteAll(tx, prefix);
     storeRole(tx, {
       mode: 'secondary',
@@ -89,11 +92,12 @@ async function carryMembership(
   { barrier: present, env }: PerformanceDeps,
   restored: BarrierControl,
 ): Promise<void> {
-  const { setKeyring, role, progress, epochs, purge, rows } = await present.read(async (tx) => ({
+  const { setKeyring, role, progress, epochs, gap, purge, rows } = await present.read(async (tx) => ({
     setKeyring: await tx.get(SET_KEYRING_KEY),
     role: await loadRole(tx),
     progress: await loadProgress(tx),
     epochs: await tx.get(EPOCHS_KEY),
+    gap: await tx.get(GAP_KEY),
     purge: await tx.get(PURGE_KEY),
     rows: await rowsBelow(tx, [ROWS_PREFIX, FILTERS_PREFIX, REVISIONS_PREFIX, FEATURES_PREFIX]),
   }));
@@ -111,6 +115,7 @@ async function carryMembership(
     for (const [key, value] of rows) tx.put(key, value);
     await resolveRestoredFilters(tx, present, paceOf(env), env.clock.now());
     if (purge !== undefined) tx.put(PURGE_KEY, purge);
+    if (gap !== undefined) tx.put(GAP_KEY, gap);
     if (epochs !== undefined) tx.put(EPOCHS_KEY, epochs);
     // Without a position a secondary compares its data. A replay would pass through key shares that were replaced.
     if (role.mode === 'secondary')

@@ -2,6 +2,7 @@
  * The owner of the running performance role. The role runs inside the node's active role: the node stops it for every role
  * change, and starts whichever one is stored afterwards. So a promoted DR secondary takes it up like any other.
  */
+
 import type { Tx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
@@ -13,6 +14,7 @@ import { narrowFilters } from '../../mounts/paths-filter.ts';
 import { Departures } from './departures/departures.ts';
 import type { ChangeRole, PerformanceDeps } from './deps.ts';
 import { Fencer } from './fencing/fencer.ts';
+import { updatePauseFeature } from './paused-links.ts';
 import { PrimaryRole } from './primary/primary-role.ts';
 import { DISABLED, loadRole, type RoleRow } from './rows.ts';
 import { Applier } from './secondary/applier.ts';
@@ -130,6 +132,7 @@ export class RoleMachine {
         await deps.barrier.transact(async (tx) => {
           await localizeDurabilityIndex(tx);
           await narrowFilters(tx, paceOf(deps.env));
+          await updatePauseFeature(deps, tx);
         });
         return new PrimaryRole(deps, row, { fencer, changeRole, wasDown: this.#wasDown });
       case 'secondary':

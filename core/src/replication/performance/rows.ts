@@ -24,6 +24,7 @@ export const FEATURE: Feature = 'performance-replication';
 export const ROWS_PREFIX = 'local/replication/performance/';
 export const ROLE_KEY = `${ROWS_PREFIX}role`;
 const APPLIED_FILTER_KEY = `${ROWS_PREFIX}filter`;
+const FORMER_FILTER_KEY = `${ROWS_PREFIX}former-filter`;
 /** Apart from the role: the ledger of a cluster that is joining accepts only own entries. */
 const BOOTSTRAP_KEY = 'own/replication/performance/bootstrap';
 export const EPOCHS_KEY = 'shared/core/performance/epochs';
@@ -100,6 +101,8 @@ export type Progress = {
   readonly completeAt?: number | undefined;
   /** Of a former primary: its own WAL has no shared write after this. */
   readonly stoppedAt?: WalPoint | undefined;
+  /** This cluster's timeline (`gap.ts`) when its Merkle root last matched; '' after `breakTimeline`. */
+  readonly timeline?: string | undefined;
 };
 
 export const NO_PROGRESS: Progress = { lastShared: 0, partial: false };
@@ -116,8 +119,6 @@ export type StoredEpoch = SetEpoch & {
   readonly time: number;
   /** The last position in the former primary's WAL that this primary had at its promotion. */
   readonly from?: Position | undefined;
-  /** This primary was a copy, such as a restored snapshot, so it may lack filters that no secondary has. */
-  readonly isOfCopy?: true | undefined;
 };
 
 export const NO_EPOCH: SetEpoch = { counter: 0, id: '' };
@@ -147,6 +148,11 @@ export function storeProgress(tx: Tx, progress: Progress | undefined): void {
   else putJson(tx, PROGRESS_KEY, progress);
 }
 
+/** Until it has followed a primary again, this cluster's report does not show that no filter was lost. */
+export async function breakTimeline(tx: Tx): Promise<void> {
+  storeProgress(tx, { ...(await loadProgress(tx)), timeline: '' });
+}
+
 /** The filter that this secondary was last told. It arrives ahead of its shared entry. */
 export function loadAppliedFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
   return getFrozenJson<PathsFilter>(tx, APPLIED_FILTER_KEY);
@@ -155,6 +161,21 @@ export function loadAppliedFilter(tx: ReadTx): Promise<PathsFilter | undefined> 
 export function storeAppliedFilter(tx: Tx, filter: PathsFilter | undefined): void {
   if (filter === undefined) tx.delete(APPLIED_FILTER_KEY);
   else putJson(tx, APPLIED_FILTER_KEY, filter);
+}
+
+/** A secondary that leaves its set may have the only copy of its filter, and reports that if it is enabled again. */
+export async function retireAppliedFilter(tx: Tx, setId: string): Promise<void> {
+  const filter = await loadAppliedFilter(tx);
+  if (filter !== undefined) putJson(tx, FORMER_FILTER_KEY, { setId, filter });
+  storeAppliedFilter(tx, undefined);
+}
+
+export async function loadFormerFilter(tx: ReadTx, setId: string): Promise<PathsFilter | undefined> {
+  const former = await getJson<{ readonly setId: string; readonly filter: PathsFilter }>(
+    tx,
+    FORMER_FILTER_KEY,
+  );
+  return former?.setId === setId ? former.filter : undefined;
 }
 
 /** How old the shared data is at most, ms; undefined when that is unknown. */
@@ -178,7 +199,7 @@ export function openEpoch(
   tx: Tx,
   env: Env,
   before: readonly StoredEpoch[],
-  facts: Pick<StoredEpoch, 'memberId' | 'from' | 'isOfCopy'>,
+  facts: Pick<StoredEpoch, 'memberId' | 'from'>,
   above = 0,
 ): void {
   const counter = Math.max(before.at(-1)?.counter ?? 0, above) + 1;

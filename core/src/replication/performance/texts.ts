@@ -27,6 +27,10 @@ export const PERFORMANCE_TEXT = {
     `Replication to the secondary "${id}" is paused until an operator decides: a failover or restore may have lost a stricter paths filter.`,
   pausedByPrimary:
     'the performance primary has paused replication to this secondary until an operator writes or deletes its paths filter there',
+  tokenMayPause: (id: string) =>
+    `A failover or restore may have lost the latest paths filter of "${id}". Unless the secondary can report it, replication will be paused until you write or delete that filter here.`,
+  tokenAfterLoss: (id: string) =>
+    `This cluster has no record of "${id}" from before its last failover or restore. If a paths filter was written for it then, write it again before you use this token.`,
   copyPausesLinks:
     'This copy may lack the latest paths filters. Replication to each former secondary is paused until you write or delete its filter here.',
   filterUnconfirmed:

@@ -49,6 +49,10 @@ export class Membership implements RaftCluster {
     this.#parts = parts;
   }
 
+  lastForcedRecovery(): number {
+    return this.#parts.roster.registry.forced ?? 0;
+  }
+
   /** Works without a quorum: the exchange with the other nodes also brings the newest registry. */
   async servers(): Promise<readonly RaftServer[]> {
     const { roster, peers, report, logCheck } = this.#parts;

@@ -71,6 +71,7 @@ test('a forced recovery removes the unlisted nodes, and ends the need for force'
     ],
   );
   assert.deepEqual(after.removed, ['c', 'd', 'e']);
+  assert.deepEqual([after.forced, recovered(five, listed('abc'), 0).forced], [1, undefined]);
   assert.equal(needsForce(after, listed('ab')), false);
   assert.deepEqual(recover(after), after);
 });

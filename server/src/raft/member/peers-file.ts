@@ -103,7 +103,7 @@ export function withOnlyMember(registry: Registry, pin: string, generation: numb
         }
       : { ...node, serial: node.serial + 1, member: undefined },
   );
-  return { ...registry, generation, nodes };
+  return { ...registry, generation, forced: generation, nodes };
 }
 
 function parseEntry(entry: unknown): Listed {

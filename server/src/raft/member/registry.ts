@@ -35,6 +35,8 @@ export type Registry = {
   readonly format: typeof FORMAT;
   /** Counts recoveries with `peers.json`. */
   readonly generation: number;
+  /** The generation of the last recovery without a quorum. */
+  readonly forced?: number;
   /** Counts changes. */
   readonly version: number;
   /** The minor version of etcd at which the cluster runs. */

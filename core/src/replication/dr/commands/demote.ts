@@ -82,7 +82,14 @@ function secondaryRow(
   if (onward === undefined) {
     const secondaries = [...enrolled, ...formerSecondaries].slice(0, SECONDARIES_MAX);
     const successor = { successor: fence?.epoch, successorPeer: fence?.successor };
-    const formerPrimary = { authority, server, ...successor, copied, secondaries };
+    const formerPrimary = {
+      authority,
+      server,
+      ...successor,
+      copied,
+      secondaries,
+      ...(fence && { wasFenced: true as const }),
+    };
     return { mode: 'secondary', setId, link: undefined, announceTo, formerPrimary };
   }
   const { link, overlapMs } = onward;

@@ -142,7 +142,10 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   const highestKnown = Math.max(former?.successor?.counter ?? 0, was.succession?.epoch.counter ?? 0);
 
   const write = async (tx: Tx, epoch: Epoch) => {
-    const promotion = describe(epoch, head, contact, prepared.isPartialSync, env.clock.now());
+    const promotion: Promotion = {
+      ...describe(epoch, head, contact, prepared.isPartialSync, env.clock.now()),
+      ...((former?.wasFenced || highestKnown > head.epoch.counter) && { wasOutdated: true }),
+    };
     setRole(tx, row);
     await deleteAll(tx, SECONDARIES_PREFIX);
     if (enrolled !== undefined) saveSecondary(tx, enrolled);

@@ -14,8 +14,8 @@ import {
   FORMER_SECONDARIES_PREFIX,
   loadProgress,
   loadRole,
+  retireAppliedFilter,
   SECONDARIES_PREFIX,
-  storeAppliedFilter,
   storeDisabled,
   storeProgress,
 } from '../rows.ts';
@@ -24,9 +24,9 @@ import { PERFORMANCE_TEXT } from '../texts.ts';
 export function disable(roles: RoleMachine, as: 'primary' | 'secondary'): Promise<Response> {
   const { barrier } = roles.deps;
   return roles.command(async () => {
-    const { mode } = roles.row();
-    if (mode === 'disabled') throw badRequest(TEXT.notEnabled);
-    if ((mode === 'primary') !== (as === 'primary') && !roles.isFenced())
+    const row = roles.row();
+    if (row.mode === 'disabled') throw badRequest(TEXT.notEnabled);
+    if ((row.mode === 'primary') !== (as === 'primary') && !roles.isFenced())
       throw badRequest(as === 'primary' ? TEXT.notPrimary : PERFORMANCE_TEXT.notSecondary);
     const { partial } = await barrier.read(loadProgress);
     await roles.change('performance replication was disabled', async (tx) => {
@@ -35,7 +35,7 @@ export function disable(roles: RoleMachine, as: 'primary' | 'secondary'): Promis
       await deleteAll(tx, SECONDARIES_PREFIX);
       await deleteAll(tx, FORMER_SECONDARIES_PREFIX);
       storeProgress(tx, undefined);
-      storeAppliedFilter(tx, undefined);
+      await retireAppliedFilter(tx, row.setId);
       storeNewerPrimary(tx, undefined);
       storePromotion(tx, undefined);
       await storeDisabled(tx);

@@ -13,7 +13,8 @@ import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/i
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
-import { isPaused } from '../paused-links.ts';
+import { addMember } from '../gap.ts';
+import { pauseWarnings } from '../paused-links.ts';
 import { unreplicatedWarning } from '../primary/dr-cover.ts';
 import type { PrimaryRole } from '../primary/primary-role.ts';
 import type { RoleMachine } from '../role-machine.ts';
@@ -42,6 +43,7 @@ export async function enablePrimary(roles: RoleMachine, primaryClusterAddr: stri
       await barrier.writeSet(tx);
       await beginMigration(tx);
       openEpoch(tx, env, [], { memberId: row.memberId });
+      await addMember(tx, { memberId: row.memberId });
       storeRole(tx, row);
     });
     env.log
@@ -92,14 +94,10 @@ export async function secondaryToken(
     },
     options,
   );
-  if (await isPaused(tx, options.id))
-    return {
-      ...response,
-      warnings: [PERFORMANCE_TEXT.linkPaused(options.id), PERFORMANCE_TEXT.decideFilter],
-    };
+  const warnings = [...(await pauseWarnings(tx, options.id))];
   const unused = (await findFilter(tx, options.id)) === undefined ? await unusedFilters(tx) : [];
-  if (unused.length === 0) return response;
-  return { ...response, warnings: [PERFORMANCE_TEXT.unfilteredToken(options.id, unused)] };
+  if (unused.length > 0) warnings.push(PERFORMANCE_TEXT.unfilteredToken(options.id, unused));
+  return warnings.length === 0 ? response : { ...response, warnings };
 }
 
 /** The IDs of filters without a secondary. One of them may be meant for a secondary that gets a token under another ID. */

@@ -14,6 +14,7 @@ import {
   storeNewerPrimary,
 } from '../fencing/newer-primary.ts';
 import { loadPromotion, lossText, storePromotion } from '../fencing/promotion.ts';
+import { mayLackFilter, openGap } from '../gap.ts';
 import type { RoleMachine } from '../role-machine.ts';
 import { currentEpoch, loadEpochs, loadProgress, openEpoch, storeProgress, storeRole } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
@@ -29,11 +30,12 @@ export function promote(
   const { env, barrier } = roles.deps;
   return roles.command(async () => {
     const secondary = secondaryOf(roles);
-    const { former, forgotten, formerly, isCopy: isOfCopy } = secondary.row;
+    const { former, forgotten, formerly, isCopy } = secondary.row;
     // A former primary keeps its certificates, so that a cluster that replaced it still reaches it and is fenced.
     const row = { ...(await primaryRow(roles.deps, secondary.row, primaryClusterAddr)), ...former };
     await roles.change('promoted to performance primary', async (tx) => {
-      const { partial, position } = await loadProgress(tx);
+      const progress = await loadProgress(tx);
+      const { partial, position } = progress;
       const newer = await loadNewerPrimary(tx);
       if (newer !== undefined && !force)
         throw badRequest(PERFORMANCE_TEXT.promoteReplaced(promotedText(newer)));
@@ -45,14 +47,28 @@ export function promote(
       const epochs = await loadEpochs(tx);
       const { epoch, index, hash } = position ?? barrier.ledger.head();
       const above = (newer?.epoch ?? (await followedEpoch(tx))).counter;
-      openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash }, isOfCopy }, above);
+      openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash } }, above);
+      const loss = secondary.loss();
+      if (loss.kind !== 'nothing') {
+        const members = secondary.follower?.lastSession?.members.received ?? [];
+        await openGap(tx, row.memberId, {
+          cause: 'promotion',
+          known: members.flatMap(({ secondaryId }) => secondaryId || []),
+          // The filter of an absent secondary was acknowledged once this cluster had it, or by a primary that it never followed.
+          witnesses: mayLackFilter(roles.deps, progress)
+            ? []
+            : loss.kind === 'epoch'
+              ? [loss.newer.memberId]
+              : undefined,
+        });
+      }
       storeProgress(tx, undefined);
       storeNewerPrimary(tx, undefined);
       storePromotion(tx, {
         time: Math.floor(env.clock.now()),
         epoch: (await currentEpoch(tx)).counter,
         isForced: force,
-        loss: secondary.loss(),
+        loss,
         formerMemberId: (newer ?? epochs.at(-1))?.memberId ?? '',
         hasRejoined: false,
       });
@@ -64,7 +80,7 @@ export function promote(
       WARNING.promote,
       promotion && lossText(promotion.loss),
       promotion?.loss.kind === 'nothing' ? undefined : PERFORMANCE_TEXT.filtersMayBeLost,
-      isOfCopy && PERFORMANCE_TEXT.copyPausesLinks,
+      isCopy && PERFORMANCE_TEXT.copyPausesLinks,
     );
   });
 }

@@ -14,7 +14,14 @@ import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import type { RoleMachine } from '../role-machine.ts';
-import { ENROLMENT, FEATURE, FORMER_SECONDARIES_PREFIX, type SecondaryRow, storeRole } from '../rows.ts';
+import {
+  breakTimeline,
+  ENROLMENT,
+  FEATURE,
+  FORMER_SECONDARIES_PREFIX,
+  type SecondaryRow,
+  storeRole,
+} from '../rows.ts';
 import { fetchRootKey } from '../secondary/bootstrap.ts';
 import { connect, followedIn } from '../secondary/connect.ts';
 import type { SecondaryRole } from '../secondary/secondary-role.ts';
@@ -64,7 +71,12 @@ export async function enableSecondary(roles: RoleMachine, options: ConnectOption
     throw badRequest(
       PERFORMANCE_TEXT.syncAbandoned(sync?.kind === 'bootstrapping' ? sync.problem : undefined),
     );
-  return accepted(WARNING.enableSecondary, hasAutoSeal(deps.seal) ? TEXT.recoveryKeysReplaced : undefined);
+  const follower = sync?.kind === 'bootstrapping' ? sync.follower : undefined;
+  return accepted(
+    WARNING.enableSecondary,
+    hasAutoSeal(deps.seal) ? TEXT.recoveryKeysReplaced : undefined,
+    follower?.session?.isPaused ? PERFORMANCE_TEXT.linkPaused(follower.link.secondaryId) : undefined,
+  );
 }
 
 export function updatePrimary(roles: RoleMachine, options: UpdatePrimaryOptions): Promise<Response> {
@@ -79,6 +91,7 @@ export function updatePrimary(roles: RoleMachine, options: UpdatePrimaryOptions)
     await roles.change('the performance primary was updated', async (tx) => {
       if (token !== '') tx.delete(ENROLMENT.keyPairKey);
       if (link !== undefined) await deleteAll(tx, FORMER_SECONDARIES_PREFIX);
+      if (secondary.follower?.link.isRevoked) await breakTimeline(tx);
       storeRole(tx, withLink(secondary, link));
     });
     if (link === undefined) return accepted(WARNING.forgetPrimary);

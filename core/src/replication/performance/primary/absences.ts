@@ -1,33 +1,49 @@
 /**
- * Tells the DR secondaries which performance secondaries are disconnected, and pauses the links to those after a failover.
+ * Tells the DR secondaries which performance secondaries are disconnected, and pauses the links to those after a failover. After
+ * any other loss of WAL entries that this cluster knows of, it pauses every link.
  *
  * Invariant: a DR secondary that has the WAL entry `recordedAt(id)` pauses the link to `id` if it is promoted now. So does any
  * DR secondary for an activation token that is unused.
  */
+
 import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import { ABSENCES_KEY } from '../../../barrier/set-keys.ts';
 import type { Tx } from '../../../barrier/store.ts';
+import type { Signal } from '../../../base/env.ts';
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { Mutex } from '../../../base/mutex.ts';
+import { EPOCHS_KEY } from '../../../ledger/epochs.ts';
 import { PROMOTION_KEY, type Promotion } from '../../dr/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { pauseLink } from '../paused-links.ts';
-import { SECONDARIES } from '../rows.ts';
+import { openGap, timelineOf } from '../gap.ts';
+import { pauseAll, pauseLink } from '../paused-links.ts';
+import { currentEpoch, SECONDARIES, SECONDARIES_PREFIX } from '../rows.ts';
 
-/** `epochId` is that of the WAL when it was written. */
-type Row = { readonly epochId: string; readonly ids: readonly string[] };
+/** With the epochs of the set and of the WAL, and the last forced Raft recovery, when it was written. */
+type Row = {
+  readonly setEpochId: string;
+  readonly epochId: string;
+  readonly recovery: number;
+  readonly ids: readonly string[];
+};
 
 /** Undefined for a secondary that has not connected since this role started. */
 type IsConnected = (id: string) => boolean | undefined;
 
 export class Absences {
   readonly #deps: PerformanceDeps;
+  readonly #memberId: string;
   readonly #isConnected: IsConnected;
   readonly #started: number;
   readonly #order = new Mutex();
   readonly #recorded = new Map<string, number>();
+  #enrolled: readonly string[] = [];
+  #registryChanges = 0;
+  /** What the stored row was derived from. */
+  #inputs: string | undefined;
 
-  constructor(deps: PerformanceDeps, isConnected: IsConnected) {
+  constructor(deps: PerformanceDeps, memberId: string, isConnected: IsConnected) {
+    this.#memberId = memberId;
     this.#deps = deps;
     this.#isConnected = isConnected;
     this.#started = deps.env.clock.monotonic();
@@ -37,41 +53,77 @@ export class Absences {
     return this.#isConnected(id) ? undefined : this.#recorded.get(id);
   }
 
+  /** Until `signal` is aborted. A WAL epoch begins under a running role when the storage has lost entries. */
+  watch(signal: Signal, epochOpened: () => void): void {
+    const unwatch = this.#deps.barrier.ledger.onChange((keys) => {
+      if (keys.some((key) => key.startsWith(SECONDARIES_PREFIX))) this.#registryChanges += 1;
+      if (keys.includes(EPOCHS_KEY)) epochOpened();
+    });
+    signal.addEventListener('abort', unwatch, { once: true });
+  }
+
   /** A new session sends nothing before this has succeeded. */
-  async record(): Promise<void> {
-    const { barrier, drMode } = this.#deps;
-    if (drMode() !== 'primary') return;
-    await this.#order.run(async () => {
+  record(): Promise<void> {
+    const { barrier } = this.#deps;
+    return this.#order.run(async () => {
+      const inputs = this.#readInputs();
+      if (inputs === this.#inputs) return;
+      this.#inputs = undefined;
       const ids = await barrier.transact((tx) => this.#write(tx));
       for (const id of ids) if (!this.#recorded.has(id)) this.#recorded.set(id, barrier.ledger.head().index);
+      if (inputs === this.#readInputs()) this.#inputs = inputs;
     });
+  }
+
+  #readInputs(): string {
+    const links = this.#enrolled.map((id) => [this.#isConnected(id), this.#isAbsent(id)]);
+    return JSON.stringify([timelineOf(this.#deps), this.#registryChanges, links]);
+  }
+
+  /** An absence begins only while a DR secondary would learn of it. */
+  #isAbsent(id: string): boolean {
+    const { dr, env } = this.#deps;
+    const hadTime = env.clock.monotonic() - this.#started > LINK_SILENCE_MS_MAX;
+    return dr.guard.following().length > 0 && !(this.#isConnected(id) ?? !hadTime);
   }
 
   async #write(tx: Tx): Promise<readonly string[]> {
-    const { barrier, dr, env } = this.#deps;
+    const { barrier, raft } = this.#deps;
+    const setEpochId = (await currentEpoch(tx)).id;
     const epochId = barrier.ledger.head().epoch.id;
-    const stored = await getJson<Row>(tx, ABSENCES_KEY);
-    if (stored !== undefined && stored.epochId !== epochId) await this.#pauseAbsent(tx, stored);
-    const before = stored?.epochId === epochId ? stored.ids : undefined;
-    const hadTime = env.clock.monotonic() - this.#started > LINK_SILENCE_MS_MAX;
-    const isHeard = dr.guard.following().length > 0;
-    const ids = (await SECONDARIES.list(tx)).flatMap(({ id, usedBy }) => {
-      const isConnected = this.#isConnected(id);
-      if (isConnected || usedBy === undefined) return [];
-      return before?.includes(id) || (isHeard && (isConnected === false || hadTime)) ? [id] : [];
-    });
+    const recovery = raft?.lastForcedRecovery() ?? 0;
+    const found = await getJson<Row>(tx, ABSENCES_KEY);
+    const stored = found?.setEpochId === setEpochId ? found : undefined;
+    if (stored !== undefined && stored.epochId !== epochId) await this.#afterNewEpoch(tx, stored);
+    else if (stored !== undefined && stored.recovery < recovery)
+      await pauseAll(this.#deps, tx, this.#memberId);
+    const before = stored?.epochId === epochId ? stored.ids : [];
+    const enrolled = await SECONDARIES.list(tx);
+    this.#enrolled = enrolled.flatMap(({ id, usedBy }) => (usedBy === undefined ? [] : id));
+    const ids = this.#enrolled.filter(
+      (id) => this.#isAbsent(id) || (before.includes(id) && !this.#isConnected(id)),
+    );
     for (const id of this.#recorded.keys()) if (!ids.includes(id)) this.#recorded.delete(id);
-    if (JSON.stringify(ids) !== JSON.stringify(before))
-      putJson(tx, ABSENCES_KEY, { epochId, ids } satisfies Row);
+    const row: Row = { setEpochId, epochId, recovery, ids };
+    if (JSON.stringify(row) !== JSON.stringify(stored)) putJson(tx, ABSENCES_KEY, row);
     return ids;
   }
 
-  async #pauseAbsent(tx: Tx, { epochId, ids }: Row): Promise<void> {
+  async #afterNewEpoch(tx: Tx, { epochId, ids }: Row): Promise<void> {
+    const deps = this.#deps;
     const promotion = await getJson<Promotion>(tx, PROMOTION_KEY);
-    if (promotion === undefined || promotion.planned) return;
-    for (const { id, usedBy } of await SECONDARIES.list(tx)) {
+    if (promotion?.epoch.id !== deps.barrier.ledger.head().epoch.id || promotion.wasOutdated)
+      return pauseAll(deps, tx, this.#memberId);
+    if (promotion.planned) return;
+    const enrolled = await SECONDARIES.list(tx);
+    await openGap(tx, this.#memberId, {
+      cause: 'failover',
+      known: enrolled.map(({ id }) => id),
+      witnesses: enrolled.flatMap(({ id, usedBy }) => (ids.includes(id) ? [] : (usedBy ?? []))),
+    });
+    for (const { id, usedBy } of enrolled) {
       if (usedBy === undefined || ids.includes(id))
-        await pauseLink(this.#deps, tx, id, { fork: { epochId, index: promotion.lastIndex } });
+        await pauseLink(deps, tx, id, { fork: { epochId, index: promotion.lastIndex } });
     }
   }
 }

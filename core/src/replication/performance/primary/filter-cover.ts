@@ -1,15 +1,15 @@
 /**
  * A change of a paths filter takes effect with its commit, and is acknowledged only when no failover or promotion can lift it:
  *
- *   its own secondary has it, and will report it to the next primary (`../lost-filters.ts`), or
+ *   its own secondary has it, and will report it to the next primary (`../lost-filters.ts`) or be paused, or
  *   every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`)
  */
 import { Refusal } from '../../../base/refusal.ts';
 import { isOpen } from '../../../mounts/merged-filters.ts';
 import { findFilter } from '../../../mounts/paths-filter.ts';
 import { holding } from '../../dr/safety/quorum.ts';
-import { versionOf } from '../../link/program.ts';
 import type { PerformanceDeps } from '../deps.ts';
+import { guardsFilters } from '../paused-links.ts';
 import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { PrimaryRole } from './primary-role.ts';
@@ -29,19 +29,14 @@ export async function awaitFilterCover(deps: PerformanceDeps, role: PrimaryRole,
   const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
   const isCovered = () => {
     const sessions = dr.state.sessions();
-    const pausing = sessions.filter(({ software }) => guardsFilters(software));
+    const pausing = sessions.filter(({ abilities }) => guardsFilters(abilities.features));
     const safe = [...holding(sessions, index), ...holding(pausing, role.absences.recordedAt(id) ?? index)];
     return (
       activated.every((other) => other === id || hasIt(other)) &&
       drSecondaries.every(({ clusterId }) => safe.some((one) => one.clusterId === clusterId))
     );
   };
-  const isSafe = () => (hasIt(id) && guardsFilters(role.session(id)?.hello.software ?? '')) || isCovered();
+  const isSafe = () => (hasIt(id) && guardsFilters(role.session(id)?.hello.features ?? [])) || isCovered();
   await dr.guard.until(isSafe, WAIT_MS_MAX);
   if (!isSafe()) throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed);
-}
-
-/** Version 0.2.0 neither reports filters nor pauses links. */
-function guardsFilters(software: string): boolean {
-  return versionOf(software) !== '0.2.0';
 }

@@ -38,7 +38,7 @@ import {
 import { greetingOf } from '../greeting.ts';
 import { keepReportedFilters } from '../lost-filters.ts';
 import { ownMember, remembered, type SetMember } from '../members.ts';
-import { reviewPause } from '../paused-links.ts';
+import { detectRollback, reviewPause } from '../paused-links.ts';
 import { currentEpoch, NO_PROGRESS, type PrimaryRow, SECONDARIES, storeProgress } from '../rows.ts';
 import { Absences } from './absences.ts';
 import { admit, obstacleTo } from './admission.ts';
@@ -74,6 +74,8 @@ export class PrimaryRole {
   /** The former primary, until it has rejoined. */
   #awaitedMemberId: string | undefined;
   #isEnding = false;
+  /** Resolves when the secondaries have reported after a start, or the time for that is up. */
+  #checked: Promise<void> | undefined;
 
   constructor(deps: PerformanceDeps, row: PrimaryRow, parts: PrimaryParts) {
     this.row = row;
@@ -82,7 +84,7 @@ export class PrimaryRole {
     this.#log = deps.env.log.named('replication');
     this.#source = new Source(deps.env, deps.barrier.ledger);
     this.#drAddresses = new DrAddresses(deps);
-    this.absences = new Absences(deps, (id) => this.session(id)?.connected);
+    this.absences = new Absences(deps, row.memberId, (id) => this.session(id)?.connected);
     this.#port = new ClusterPort(deps, row, this.#scope, (...peer) => this.#greet(...peer));
     this.#check = new EpochCheck(deps.env, this.#scope.signal);
     this.#started = deps.env.clock.monotonic();
@@ -93,10 +95,11 @@ export class PrimaryRole {
     const promotion = await barrier.read(loadPromotion);
     if (promotion?.hasRejoined === false) this.#awaitedMemberId = promotion.formerMemberId;
     const enrolled = this.#parts.wasDown ? await barrier.read((tx) => SECONDARIES.list(tx)) : [];
-    const checked = this.#check.afterStart(
+    this.#checked = this.#check.afterStart(
       enrolled.filter(({ usedBy }) => usedBy !== undefined).map(({ id }) => id),
     );
     await this.#drAddresses.load();
+    this.absences.watch(this.#scope.signal, () => void this.#recordAbsences());
     await this.#recordAbsences();
     await this.#port.open();
     if (this.row.formerly !== undefined) this.#announce(this.row.formerly, promotion?.formerMemberId);
@@ -105,7 +108,7 @@ export class PrimaryRole {
     repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: async () => this.settled(), failed });
     repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#drAddresses.store(), failed });
     repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#recordAbsences(), failed });
-    await checked;
+    await this.#checked;
   }
 
   async stop(): Promise<void> {
@@ -297,7 +300,6 @@ export class PrimaryRole {
       this.#log.write('warn', 'refused a performance secondary', { secondary: id, reason: refusal.reason });
       return sendLast(channel, refusal);
     }
-    this.#check.heard(id);
     await channel.sendWithin(await this.#welcome(hello), CONNECT_MS_MAX);
     const first = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
     // A connection that only tries the link, or fetches the root key, leaves the secondary's session alone.
@@ -312,7 +314,11 @@ export class PrimaryRole {
       members: () => this.members(),
       connected: async () => {
         await this.absences.record();
+        await detectRollback(deps, this.row.memberId, hello, follow);
         await deps.barrier.transact((tx) => reviewPause(deps, tx, hello, follow));
+        this.#check.heard(id);
+        // Only another secondary's report may show that this cluster has started on an old disk.
+        await this.#checked;
       },
       pinged: (ping: Ping) => this.#pinged(hello, ping),
     };

@@ -22,7 +22,7 @@ import type { LinkedCluster, PerformanceDeps } from '../deps.ts';
 import { mountsFor } from '../filters.ts';
 import type { Call, Channel, EpochReport, Follow, Frame, Hello, Ping } from '../frames.ts';
 import { MemberExchange, type SetMember } from '../members.ts';
-import { isPaused } from '../paused-links.ts';
+import { isPaused, openLink } from '../paused-links.ts';
 import { RisingIndex } from '../rising-index.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { Shipper } from './shipper.ts';
@@ -92,14 +92,15 @@ export class Session {
   }
 
   /** Ends with the connection, and throws what ended it. */
-  async run({ position, keyring }: Follow): Promise<void> {
+  async run(follow: Follow): Promise<void> {
+    const { position, keyring } = follow;
     try {
       await this.#parts.connected();
-      await this.#readPause();
+      await this.#open(follow);
       this.#queue(async () => {
         while (this.#isPaused) {
           await this.#parts.deps.env.timers.sleep(PAUSE_POLL_MS, this.signal);
-          await this.#readPause();
+          await this.#open(follow);
         }
         await this.#keepKeys(keyring);
         await this.#shipper.begin(position);
@@ -186,9 +187,8 @@ export class Session {
     }
   }
 
-  /** A pause never begins during a session. */
-  async #readPause(): Promise<void> {
-    this.#isPaused = await this.#parts.deps.barrier.read((tx) => isPaused(tx, this.hello.secondaryId));
+  async #open(follow: Follow): Promise<void> {
+    this.#isPaused = !(await openLink(this.#parts.deps, this.hello, follow));
   }
 
   /** The secondary is about to take this cluster's set keyring, and keeps its data of the mounts that this cluster lacks. */
@@ -225,7 +225,8 @@ export class Session {
     const { barrier, env, performanceHooks } = this.#parts.deps;
     const { secondaryId } = this.hello;
     try {
-      if (this.#isPaused) throw new Refusal(503, PERFORMANCE_TEXT.pausedByPrimary);
+      if (await barrier.read((tx) => isPaused(tx, secondaryId)))
+        throw new Refusal(503, PERFORMANCE_TEXT.pausedByPrimary);
       if (this.#calls > HTTP_REQUESTS_IN_FLIGHT_MAX) throw new Refusal(503, PERFORMANCE_TEXT.tooManyCalls);
       if (performanceHooks === undefined) throw new Refusal(501, 'this primary serves no calls');
       const mounts = await barrier.read(async (tx) =>

@@ -39,6 +39,7 @@ import type { Channel, Frame, Hello, Mark } from '../frames.ts';
 import { loadEpochs } from '../rows.ts';
 import { selectionOf } from '../selection.ts';
 import { historyOf } from '../stranded/history.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
 import { awaitDrCover, awaitService } from './dr-cover.ts';
 import type { Source } from './source.ts';
 
@@ -200,6 +201,8 @@ export class Shipper {
       stored: await findFilter(tx, this.#hello.secondaryId),
       held: await heldMounts(tx),
     }));
+    // The secondary reconnects, and its next session waits.
+    if (stored?.undecided?.pause) throw new Fault(PERFORMANCE_TEXT.pausedByPrimary);
     const { mounts: filter = ALL_MOUNTS, revision } = stored ?? {};
     const last = this.#offer;
     const isSame = last !== undefined && sameMounts(last.filter, filter) && sameMounts(last.held, held);

@@ -160,10 +160,10 @@ export class Applier {
   }
 
   /** The Merkle roots match at the last mark. */
-  verified(): void {
+  verified(timeline: string): void {
     this.#departures?.verified();
     this.#restartKeyring = undefined;
-    this.#progress = { ...this.#progress, partial: false };
+    this.#progress = { ...this.#progress, partial: false, timeline };
   }
 
   completeAt(time: number): void {
@@ -178,6 +178,7 @@ export class Applier {
       !sameMounts(this.#held, this.#storedHeld) ||
       this.#filter !== this.#storedFilter ||
       next.partial !== stored.partial ||
+      next.timeline !== stored.timeline ||
       next.position?.epoch.id !== stored.position?.epoch.id ||
       Math.abs((next.position?.index ?? 0) - (stored.position?.index ?? 0)) >= UNSTORED_ENTRIES_MAX;
     if (isDue || (always && next !== stored)) await this.#commit(next);

@@ -25,7 +25,13 @@ import type { PrimaryLink } from '../../link/primary-link.ts';
 import { noteStagedRows, requestPurge } from '../../sync/purge.ts';
 import { NotConverging } from '../../sync/run.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
-import { type BootstrapRow, storeDisabled, storeRole } from '../rows.ts';
+import {
+  type BootstrapRow,
+  loadFormerFilter,
+  storeAppliedFilter,
+  storeDisabled,
+  storeRole,
+} from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { Applier } from './applier.ts';
 import { connect, type Member, NOTHING_FOLLOWED, RefusedByPrimary } from './connect.ts';
@@ -140,10 +146,12 @@ export class Bootstrap {
     const { setId, memberId } = this.row;
     const storeLink = (link: PrimaryLink) =>
       beside.transact(async (tx) => storeRole(tx, { mode: 'secondary', setId, memberId, link }));
+    const formerFilter = await deps.barrier.read((tx) => loadFormerFilter(tx, setId));
     const prepare: Parameters<BarrierControl['initialize']>[1] = async (tx) => {
       beside.followSet(tx);
       storeHeldMounts(tx, mountSet('only', []));
       storeSplit(tx);
+      if (formerFilter !== undefined) storeAppliedFilter(tx, formerFilter);
       await deps.performanceHooks?.prepareSecondary(tx);
     };
     await beside.initialize(rootKey, prepare, deps.identity(setId).clusterId);

@@ -25,6 +25,7 @@ import { CallBodies } from '../call-bodies.ts';
 import { unorderedDepartures } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Check, Frame, Mark, Mounts, Pong } from '../frames.ts';
+import { mayLackFilter, timelineOf } from '../gap.ts';
 import { reportedFilters } from '../lost-filters.ts';
 import { MemberExchange, ownMember } from '../members.ts';
 import { RisingIndex } from '../rising-index.ts';
@@ -141,7 +142,7 @@ export class FollowerSession {
 
   /** Ends with the connection, and throws what ended it. */
   async run(): Promise<void> {
-    const { applier, barrier } = this.#parts;
+    const { applier, barrier, deps } = this.#parts;
     const { channel } = this.connected;
     this.#scope.signal.addEventListener('abort', () => channel.close(), { once: true });
     try {
@@ -149,11 +150,17 @@ export class FollowerSession {
       await this.#stranded.load(this.connected.welcome.clusterId, applier.progress.position?.index ?? 0);
       const keyring = (await barrier.read((tx) => tx.get(SET_KEYRING_KEY))) ?? EMPTY;
       const filters = await barrier.read((tx) => reportedFilters(tx, this.#parts.secondaryId));
-      await this.#send({ kind: 'follow', position: applier.progress.position, keyring, ...filters });
+      await this.#send({
+        kind: 'follow',
+        position: applier.progress.position,
+        keyring,
+        ...filters,
+        mayLackFilter: mayLackFilter({ barrier, raft: deps.raft }, applier.progress),
+      });
       this.#spawn((signal) => this.#pingRegularly(signal));
       this.#spawn((signal) => this.#acknowledge(signal));
       for (;;) {
-        this.#waitingSince = this.#parts.deps.env.clock.monotonic();
+        this.#waitingSince = deps.env.clock.monotonic();
         const frame = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
         this.#waitingSince = undefined;
         if (frame === undefined) break;
@@ -274,7 +281,7 @@ export class FollowerSession {
   }
 
   async #takeCheck(check: Check): Promise<void> {
-    const { applier, verified } = this.#parts;
+    const { applier, barrier, deps, verified } = this.#parts;
     const offer = this.#offer;
     if (offer === undefined) throw new MalformedFrame('a check came before the mounts');
     this.#advance(check);
@@ -285,7 +292,7 @@ export class FollowerSession {
     if (this.#matched === undefined) return this.#beginRepair(mine);
     this.#rounds = 0;
     await this.#stranded.finish(check.position.index);
-    applier.verified();
+    applier.verified(timelineOf({ barrier, raft: deps.raft }));
     applier.hold(union(applier.held, offer.mounts));
     await this.#flush();
     verified();

@@ -34,6 +34,14 @@ export async function addDrSecondary(
   return secondary;
 }
 
+/** A DR secondary of `primary` that gets no further write. */
+export async function cutOffSpare(regions: Regions, primary: Site): Promise<Site> {
+  const spare = await addDrSecondary(regions, primary, 'spare');
+  await regions.env.clock.advance(2000);
+  await regions.part(primary, spare);
+  return spare;
+}
+
 /** Restarts `site`, and unseals it with `key`. Without one, its auto seal must do that. */
 export async function reopen(regions: Regions, site: Site, key?: string): Promise<void> {
   await regions.settle(site.restart());

@@ -1,0 +1,227 @@
+/** A filter that no remaining cluster can report pauses the link. Ordinary procedures do not. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { MemoryRaft } from '../../ha/testing/memory-raft.ts';
+import type { VolumeDisk } from '../../storage/testing/memory-volume.ts';
+import type { Regions } from '../../testing/regions.ts';
+import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
+import { snapshotOf } from '../dr/commands/testing/snapshot.ts';
+import { FILTER, mounted, withFilter } from './testing/filters.ts';
+import { addDrSecondary, cutOffSpare, reopen, restore, statusOf } from './testing/steps.ts';
+
+const DENY_EU = { mode: 'deny', paths: ['eu/'] };
+const LATER = 'name-of-a-later-secret';
+
+const paused = (site: Site) => statusOf(site, 'paused_secondaries');
+
+/** A new secret in `eu/` reaches none of `secondary`'s connections, before or after the operator writes the filter again. */
+async function assertPaused(regions: Regions, primary: Site, secondary: Site, id = 'b'): Promise<void> {
+  let wasSent = false;
+  regions.network.onFrame = (frame, dialler) => {
+    wasSent ||= dialler === secondary.address && Buffer.from(frame).includes(LATER);
+  };
+  await regions.settle(primary.write(`eu/${LATER}`, { value: 'eu' }));
+  regions.network.heal(primary.address, secondary.address);
+  const isTold = async () => /has paused/.test(String(await statusOf(secondary, 'problem')));
+  await regions.until('the link is paused, or leaks', async () => wasSent || (await isTold()));
+  assert.equal(wasSent, false);
+  await regions.settle(primary.write(`${FILTER}/${id}`, DENY_EU));
+  await regions.inStep(primary, secondary);
+  assert.equal(wasSent, false);
+}
+
+/** Only `b` gets the filter. Then `a` dies, and the result takes its place, out of `b`'s reach. */
+async function loseFilter(regions: Regions, a: Site, b: Site, by: 'failover' | 'promotion'): Promise<Site> {
+  const next = by === 'failover' ? await cutOffSpare(regions, a) : await regions.add('c');
+  if (by === 'promotion') await regions.join(a, next);
+  await regions.env.clock.advance(1100);
+  for (const site of [a, b]) regions.network.cut(site.address, next.address);
+  await a.write(`${FILTER}/b`, DENY_EU);
+  await regions.settle(a.vault.close());
+  await regions.settle(
+    by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
+  );
+  return next;
+}
+
+/** Gives `secondary` a new activation token, and returns the warnings of both responses. */
+async function activate(regions: Regions, primary: Site, secondary: Site, command: string, id = 'b') {
+  await primary.send('update', `${PERFORMANCE}/primary/revoke-secondary`, { id: 'b' });
+  const issued = await primary.write(`${PERFORMANCE}/primary/secondary-token`, { id });
+  regions.network.heal(primary.address, secondary.address);
+  const token = issued.text('wrap_info.token');
+  const used = await regions.settle(secondary.write(`${PERFORMANCE}/secondary/${command}`, { token }));
+  return issued.text('warnings') + used.text('warnings');
+}
+
+async function startOn(regions: Regions, site: Site, image: VolumeDisk): Promise<void> {
+  await regions.settle(site.restart(image));
+  await regions.settle(site.write('sys/unseal', { key: site.keys.unseal }));
+}
+
+for (const by of ['failover', 'promotion'] as const) {
+  test(`a secondary that loses the filter in its own DR failover is paused (${by})`, async () => {
+    const { regions, a, b } = await withFilter();
+    // Its DR secondary learns the address of the next primary from the new token.
+    const d = await addDrSecondary(regions, b, 'd');
+    await regions.part(b, d);
+    const next = await loseFilter(regions, a, b, by);
+    await regions.settle(d.operate('promote'));
+    await activate(regions, next, d, 'update-primary');
+    await assertPaused(regions, next, d);
+  });
+
+  test(`an initial sync under the ID of a secondary that has not reported is paused (${by})`, async () => {
+    const { regions, a, b } = await withFilter();
+    const next = await loseFilter(regions, a, b, by);
+    await restore(regions, next, await snapshotOf(next.vault.core));
+    const empty = await regions.add('empty');
+    const warnings = await activate(regions, next, empty, 'enable');
+    await assertPaused(regions, next, empty);
+    assert.match(warnings, /will be paused.*is paused until an operator decides/);
+  });
+
+  test(`a new token pauses no secondary that can report its filter (${by})`, async () => {
+    const { regions, a, b } = await withFilter();
+    const next = await loseFilter(regions, a, b, by);
+    await activate(regions, next, b, 'update-primary');
+    await regions.inStep(next, b);
+    assert.deepEqual([await mounted(b), await paused(next)], [['kv/'], undefined]);
+  });
+}
+
+test('a secondary that is restored onto a new server is paused, under any ID', async () => {
+  const { regions, a, b } = await withFilter();
+  const snapshot = await snapshotOf(b.vault.core);
+  const next = await loseFilter(regions, a, b, 'promotion');
+  const copy = await regions.add('copy');
+  await restore(regions, copy, snapshot, true);
+  copy.keys = b.keys;
+  await reopen(regions, copy, b.keys.unseal);
+  await activate(regions, next, copy, 'update-primary', 'renamed');
+  await assertPaused(regions, next, copy, 'renamed');
+});
+
+test('a secondary that is disabled and enabled under an unknown ID brings its lost filter', async () => {
+  const { regions, a, b } = await withFilter();
+  const next = await loseFilter(regions, a, b, 'failover');
+  await regions.settle(b.write(`${PERFORMANCE}/secondary/disable`));
+  await activate(regions, next, b, 'enable', 'renamed');
+  await regions.inStep(next, b);
+  assert.deepEqual((await next.read(`${FILTER}/renamed`)).at('data.paths'), ['eu/']);
+});
+
+test('a secondary that was revoked when its filter was written is paused', async () => {
+  const { regions, a, b, clock } = await withFilter();
+  const spare = await cutOffSpare(regions, a);
+  await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'b' });
+  await clock.advance(2000);
+  await a.write(`${FILTER}/b`, DENY_EU);
+  await regions.settle(spare.operate('promote'));
+  await activate(regions, spare, b, 'update-primary');
+  await assertPaused(regions, spare, b);
+});
+
+test('after its report a secondary fails over freely, and a new one joins with a warning', async () => {
+  const { regions, a, b } = await withFilter();
+  const d = await addDrSecondary(regions, b, 'd');
+  const next = await loseFilter(regions, a, b, 'failover');
+  regions.network.heal(next.address, b.address);
+  await regions.inStep(next, b);
+  await regions.part(b, d);
+  await regions.settle(d.operate('promote'));
+  await regions.inStep(next, d);
+  const added = await regions.add('added');
+  assert.match(
+    await activate(regions, next, added, 'enable', 'added'),
+    /write it again before you use this token/,
+  );
+  await regions.inStep(next, added);
+});
+
+test('a secondary that is ahead of an old disk pauses every link, once', async () => {
+  const { regions, a, b, clock } = await withFilter();
+  const c = await regions.add('c');
+  await regions.join(a, c);
+  const image = a.volume.crashed();
+  await a.write('kv/lost', { value: 'x' });
+  for (const site of [b, c]) await regions.inStep(a, site);
+  regions.network.cut(a.address, b.address);
+  regions.network.cut(a.address, c.address);
+  await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'c' });
+  await a.write(`${FILTER}/b`, DENY_EU);
+  await startOn(regions, a, image);
+  await assertPaused(regions, a, b);
+  regions.network.heal(a.address, c.address);
+  await clock.advance(3000);
+  assert.deepEqual(await paused(a), ['c']);
+});
+
+test('late evidence of an old disk stops a running link', async () => {
+  const { regions, a, b } = await withFilter();
+  const c = await regions.add('c');
+  await regions.join(a, c);
+  regions.network.cut(a.address, b.address);
+  const image = a.volume.crashed();
+  await a.write('kv/lost', { value: 'x' });
+  await regions.inStep(a, c);
+  regions.network.cut(a.address, c.address);
+  await startOn(regions, a, image);
+  regions.network.heal(a.address, b.address);
+  await regions.inStep(a, b);
+  regions.network.heal(a.address, c.address);
+  await regions.inStep(a, b);
+  await regions.until('c has connected', async () => (await paused(a)) !== undefined);
+  await assertPaused(regions, a, b);
+});
+
+test('an old disk that its DR secondary has fenced pauses every link when it is promoted', async () => {
+  const { regions, a, b } = await withFilter();
+  const spare = await addDrSecondary(regions, a, 'spare');
+  const image = a.volume.crashed();
+  regions.network.cut(a.address, b.address);
+  await a.write(`${FILTER}/b`, DENY_EU);
+  await regions.inSync(a, spare);
+  await startOn(regions, a, image);
+  await regions.until('a is fenced', () => a.vault.core.replication.fenced());
+  await regions.settle(a.write(`${DR}/primary/demote`));
+  await regions.settle(a.operate('promote', { force: true }));
+  await assertPaused(regions, a, b);
+});
+
+test('a Raft recovery without a quorum pauses every link, once', async () => {
+  const { regions, a, b } = await withFilter();
+  const image = a.volume.crashed();
+  regions.network.cut(a.address, b.address);
+  await a.write(`${FILTER}/b`, DENY_EU);
+  regions.raft = { ...new MemoryRaft().of('a'), lastForcedRecovery: () => 1 };
+  await startOn(regions, a, image);
+  await assertPaused(regions, a, b);
+  await reopen(regions, a, a.keys.unseal);
+  await regions.inStep(a, b);
+});
+
+test('the epoch that follows a loss of WAL entries in the storage pauses every link', async () => {
+  const { regions, a, b, clock } = await withFilter();
+  await a.vault.core.barrier.openEpoch('a', async () => undefined);
+  await clock.advance(1);
+  await assertPaused(regions, a, b);
+});
+
+test('a filter write succeeds while either its secondary or the DR secondary is down', async () => {
+  const { regions, a, b } = await withFilter();
+  const write = (id: string) => regions.settle(a.write(`${FILTER}/${id}`, DENY_EU));
+  regions.network.cut(a.address, b.address);
+  await write('b');
+  const spare = await addDrSecondary(regions, a, 'spare');
+  await reopen(regions, a, a.keys.unseal);
+  await write('b');
+  regions.network.heal(a.address, b.address);
+  await regions.inStep(a, b);
+  await regions.part(a, spare);
+  await write('b');
+  await write('new');
+  await regions.activationToken(a, 'new');
+  await write('new');
+});
