@@ -79,6 +79,8 @@ export class Follower {
           const commits = await this.#decoded(page.commits, position.sequence + 1);
           ahead = this.#readAhead(position.sequence + 1 + commits.length, end, consistency);
           if (!(await this.#apply(commits))) return false;
+          // Two readers of a backlog would both fetch and verify each page.
+          if (consistency === 'latest' && local.position.sequence < end) await this.#reads.local.idle();
         } else if (position === local.position) {
           if (page.oldest > position.sequence + 1) return this.#stop(GAPS.trimmed);
           if (consistency === 'local') return this.#gap === undefined;

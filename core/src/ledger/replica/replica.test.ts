@@ -88,6 +88,25 @@ describe('a replica', () => {
     });
   }
 
+  it('reads a backlog once while a standby read waits for its end', async (t) => {
+    const { a, b, log } = await threeNodes(t);
+    for (let n = 0; n < 8; n++) await write(a.ledger, { [`shared/${n}`]: 'x' });
+    const read = b.log.read.bind(b.log);
+    const pages: number[] = [];
+    b.log.read = (from) => {
+      pages.push(from - log.last);
+      return read(from, 1);
+    };
+    const following = b.ledger.follow();
+    await b.ledger.catchUp([]);
+    assert.deepEqual(b.ledger.head(), a.ledger.head());
+    await following;
+    assert.deepEqual(
+      pages.filter((page) => page > -5),
+      [-4, -3, -2, -1, 0],
+    );
+  });
+
   it('gives a reader its own copy of a value that came in a Buffer', async (t) => {
     const { log, a, b } = await threeNodes(t);
     await write(a.ledger, { 'own/link': 'key' });
