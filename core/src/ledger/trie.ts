@@ -77,7 +77,8 @@ export interface StoredLeaves {
   count(depth: number, prefix: number): number;
   /** Of `count` neighbours. Zeros where the trie has no node. */
   hashes(depth: number, prefix: number, count?: number): Bytes;
-  entries(depth: number, prefix: number): Bytes;
+  /** The result may be a view of `room`, which is long enough. */
+  entries(depth: number, prefix: number, room?: Bytes): Bytes;
   lookup(keyHash: Bytes): Bytes | undefined;
   /** `lookup`, without holding the thread up for the disk. */
   find(keyHash: Bytes): Promise<Bytes | undefined>;
@@ -257,6 +258,8 @@ export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps
   return { ...trie, backing: 'pages', top: yield* rest(trie.top, 0, 0) };
 }
 
+const editedPage = new Uint8Array(TWIG_ENTRIES_MAX * ENTRY_BYTES);
+
 /** Changes to a trie. The trie it started from stays as it is; `finish` gives the new one. */
 export class TrieEdit<B extends Backing = Backing> {
   readonly #sha256: Sha256;
@@ -307,6 +310,8 @@ export class TrieEdit<B extends Backing = Backing> {
 
   #set(top: TrieTop | undefined, keyHash: Bytes, valueHash: Bytes, depth: number): TrieTop {
     if (top === undefined) return withEntry(EMPTY_LEAF, 0, keyHash, valueHash);
+    if (top instanceof Stored && depth === top.pages.depth && countOf(top) < TWIG_ENTRIES_MAX)
+      return this.#setInPage(top, keyHash, valueHash);
     const resting = loaded(top, this.#sha256);
     const twig = resting instanceof Inner ? undefined : this.#setInTwig(resting, keyHash, valueHash, depth);
     if (twig !== undefined) return twig;
@@ -330,6 +335,19 @@ export class TrieEdit<B extends Backing = Backing> {
     const changed = node.slice();
     changed.set(valueHash, offset);
     return changed;
+  }
+
+  /** Nearly every change to a large store is the first to its page. It allocates only the result. */
+  #setInPage({ pages, depth, prefix }: Stored, keyHash: Bytes, valueHash: Bytes): TrieTop {
+    const entries = pages.entries(depth, prefix, editedPage);
+    if (entries.buffer !== editedPage.buffer) editedPage.set(entries);
+    const at = position(entries, keyHash);
+    const offset = (at < 0 ? -at - 1 : at) * ENTRY_BYTES;
+    if (at < 0) editedPage.copyWithin(offset + ENTRY_BYTES, offset, entries.length);
+    else this.#replaced = editedPage.slice(offset + HASH_BYTES, offset + ENTRY_BYTES);
+    editedPage.set(keyHash, offset);
+    editedPage.set(valueHash, offset + HASH_BYTES);
+    return atRest(editedPage.subarray(0, entries.length + (at < 0 ? ENTRY_BYTES : 0)), depth, this.#sha256);
   }
 
   /** Changes a twig with one copy and one hash. Undefined for a leaf, and for a twig that may outgrow its form. */
@@ -479,6 +497,26 @@ function shaped(entries: Bytes, depth: number, owner: object): Inner | Bytes {
   return inner(folds ? parts : parts.map((part) => part && shaped(part, depth + 1, owner)), depth, owner);
 }
 
+/** A copy of `entries` as their node at `depth`, hashed and folded. */
+function atRest(entries: Bytes, depth: number, sha256: Sha256): Inner | Bytes {
+  if (entries.length <= LEAF_BYTES_MAX) return entries.slice();
+  const parts = byDigit(entries, depth);
+  if (!fitsTwig(entries.length / ENTRY_BYTES, depth) || !parts.every(isLeafOrEmpty)) {
+    const node = inner(
+      parts.map((part) => part && atRest(part, depth + 1, sha256)),
+      depth,
+      NOBODY,
+    );
+    refresh(node, sha256);
+    return node;
+  }
+  const twig = new Uint8Array(HASHES_BYTES + entries.length);
+  for (let digit = 0; digit < BRANCHES; digit++)
+    twig.set(leafHash(parts[digit] ?? EMPTY_LEAF, sha256), digit * HASH_BYTES);
+  twig.set(entries, HASHES_BYTES);
+  return twig;
+}
+
 /** Views of `entries`, one for each value of their digit number `depth`. */
 function byDigit(entries: Bytes, depth: number): (Bytes | undefined)[] {
   const parts: (Bytes | undefined)[] = [];
@@ -520,11 +558,7 @@ function loaded(node: TrieTop, sha256: Sha256): Inner | Bytes {
   const { pages, depth, prefix } = node;
   const count = pages.count(depth, prefix);
   if (count <= LEAF_ENTRIES_MAX) return pages.entries(depth, prefix);
-  if (depth === pages.depth) {
-    const whole = shaped(pages.entries(depth, prefix), depth, NOBODY);
-    if (whole instanceof Inner) refresh(whole, sha256);
-    return folded(whole);
-  }
+  if (depth === pages.depth) return atRest(pages.entries(depth, prefix), depth, sha256);
   const children: (Stored | undefined)[] = [];
   for (let below = BRANCHES * prefix; children.length < BRANCHES; below++)
     children.push(pages.count(depth + 1, below) === 0 ? undefined : new Stored(pages, depth + 1, below));
@@ -646,6 +680,10 @@ function leafHash(entries: Bytes, sha256: Sha256): Bytes {
 
 /** Filled anew for each hash: a node's bytes need not be allocated twice. */
 const scratch = new Uint8Array(1 + LEAF_ENTRIES_MAX * ENTRY_BYTES);
+/** Its views, by the number of entries behind the tag. */
+const MESSAGES = Array.from({ length: LEAF_ENTRIES_MAX + 1 }, (_, count) =>
+  scratch.subarray(0, 1 + count * ENTRY_BYTES),
+);
 
 /** Of the node at `depth` that has just these entries, in order. */
 export function hashOfEntries(entries: Bytes, depth: number, sha256: Sha256): Bytes {
@@ -660,7 +698,7 @@ export function innerHash(hashes: Bytes, sha256: Sha256): Bytes {
 function tagged(tag: number, payload: Bytes, sha256: Sha256): Bytes {
   scratch[0] = tag;
   scratch.set(payload, 1);
-  return sha256(scratch.subarray(0, 1 + payload.length));
+  return sha256(MESSAGES[payload.length / ENTRY_BYTES] as Bytes);
 }
 
 function countOf(node: TrieTop | undefined): number {

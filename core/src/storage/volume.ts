@@ -29,7 +29,7 @@ export interface VolumeFile {
   /** Fewer bytes at the end of the file. The result may be a view of `room`, which has at least `length` bytes. */
   read(offset: number, length: number, room?: Bytes): Promise<Bytes>;
   /** The same on this thread. */
-  readNow(offset: number, length: number): Bytes;
+  readNow(offset: number, length: number, room?: Bytes): Bytes;
   /** After a crash any part of it may be there, until `sync` resolves. */
   write(offset: number, bytes: Bytes): Promise<void>;
   truncate(length: number): Promise<void>;

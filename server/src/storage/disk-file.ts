@@ -38,12 +38,12 @@ export class DiskFile implements VolumeFile {
     const pooled = () => this.#pooled(() => this.#readAll(offset, length, room), unreadable);
     return length > DIRECT_BYTES_MAX
       ? pooled()
-      : this.#direct.read(() => this.readNow(offset, length), pooled);
+      : this.#direct.read(() => this.readNow(offset, length, room), pooled);
   }
 
-  readNow(offset: number, length: number): Bytes {
+  readNow(offset: number, length: number, room?: Bytes): Bytes {
     this.#assertOpen();
-    return readNow(this.descriptor, this.#path, offset, length);
+    return readNow(this.descriptor, this.#path, offset, length, room);
   }
 
   async write(offset: number, bytes: Bytes): Promise<void> {
@@ -120,8 +120,8 @@ export function borrowedFile(descriptor: number): Pick<VolumeFile, 'read' | 'rea
   return { readNow: read, read: async (offset, length) => read(offset, length) };
 }
 
-function readNow(descriptor: number, path: string, offset: number, length: number): Bytes {
-  const bytes = brief(length);
+function readNow(descriptor: number, path: string, offset: number, length: number, room?: Bytes): Bytes {
+  const bytes = room?.subarray(0, length) ?? brief(length);
   try {
     for (let at = 0, count = -1; at < length; at += count) {
       count = readSync(descriptor, bytes, at, length - at, offset + at);

@@ -9,6 +9,7 @@ import { Generations } from '../generations.ts';
 import { Journal } from '../journal.ts';
 import { isIntact } from '../sum-check.ts';
 import { dice } from '../testing/world.ts';
+import { EMPTY_TRIE, TrieEdit } from '../trie.ts';
 import { PagedLayout } from './paged-layout.ts';
 import { CHANGES_MAX, mayDefer } from './schedule.ts';
 
@@ -65,6 +66,47 @@ test('pages keep every key through insertions, deletions and changes of their de
     depths.push(pages.stored?.shared.pages.depth);
   }
   assert.deepEqual(depths, [0, 0, 1, 2, 2, 1, 0]);
+});
+
+test('pages keep their keys when a checkpoint splits them in several batches', async () => {
+  const { journal, write, pages, checkpointer } = await start();
+  const keys = Array.from({ length: 12_300 }, (_, n) => `shared/${n}`);
+  for (const part of [keys.slice(100), keys.slice(0, 100)]) {
+    await write(part, '1');
+    await checkpointer.write();
+  }
+  assert.equal(pages.stored?.shared.pages.depth, 3);
+  assert.ok(await isIntact(journal, async () => undefined));
+});
+
+test('the first change to a page gives the same Merkle root and replaced hash as in memory', async () => {
+  // With a bound of 16, all key hashes begin with the same digit.
+  for (const [count, bound] of [
+    [31, 256],
+    [32, 256],
+    [40, 256],
+    [32, 16],
+    [40, 16],
+  ] as const) {
+    const { journal, write, checkpointer } = await start();
+    const hashOf = (text: string) => journal.sha256(utf8(text));
+    const keys: string[] = [];
+    for (let n = 0; keys.length < count + 2; n++)
+      if ((hashOf(`shared/${n}`)[0] ?? 0) < bound) keys.push(`shared/${n}`);
+    const memory = new TrieEdit(EMPTY_TRIE, journal.sha256);
+    for (const key of keys.slice(2)) memory.set(hashOf(key), hashOf('old'));
+    await write(keys.slice(2), 'old');
+    await checkpointer.write();
+    const [paged, expected] = [journal.content.shared, memory.finish()].map((trie) =>
+      keys
+        .map((key) => {
+          const edit = new TrieEdit(trie, journal.sha256);
+          return { edit, was: edit.set(hashOf(key), hashOf('new')) };
+        })
+        .map(({ edit, was }) => ({ was, root: edit.finish().root })),
+    );
+    assert.deepEqual(paged, expected);
+  }
 });
 
 test('a backlog defers a checkpoint only within its bounds of memory and start time', () => {

@@ -1,6 +1,6 @@
 /** Where the pages that are written get their keys. A trie has only their hashes. */
 
-import type { Bytes } from '../../base/bytes.ts';
+import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Pace } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
 import { ENTRY_BYTES } from '../trie.ts';
@@ -33,30 +33,23 @@ export function keptKeys(
 ): PageKeys {
   const cursor = new PageCursor();
   const slotOf = (entries: Bytes, at: number) => old?.directory.slotOf(entries, at) ?? 0;
-  let current = -1;
+  const buffer = { bytes: EMPTY };
   return async (pages) => {
+    let current = -1;
     const slots: number[] = [];
     for (const entries of pages) {
-      const first = Math.max(slotOf(entries, 0), (slots.at(-1) ?? current) + 1);
+      const first = Math.max(slotOf(entries, 0), (slots.at(-1) ?? -1) + 1);
       for (let slot = first; slot <= slotOf(entries, entries.length - ENTRY_BYTES); slot++) slots.push(slot);
     }
-    const stored = await old?.readPages(slots);
+    const stored = await old?.readPages(slots, buffer);
     return (entries, encoder) => {
-      /** The place in the old page behind the key that was added last. */
-      let following = -1;
       for (let at = 0; at < entries.length; at += ENTRY_BYTES) {
         if (slotOf(entries, at) !== current) {
           current = slotOf(entries, at);
-          following = -1;
           old?.open(cursor, current, stored?.get(current));
         }
-        if (cursor.seek(entries, at)) {
-          encoder.addKey(cursor.key, cursor.length, cursor.place === following ? cursor.shared : 0);
-          following = cursor.place + 1;
-        } else {
-          encoder.addKey(newKey(entries, at) ?? noKey());
-          following = -1;
-        }
+        if (cursor.seek(entries, at)) at += (cursor.copyKeys(entries, at, encoder) - 1) * ENTRY_BYTES;
+        else encoder.addKey(newKey(entries, at) ?? noKey());
       }
     };
   };

@@ -6,7 +6,7 @@ import { ENTRY_BYTES, partsOf, type Trie } from '../trie.ts';
 import { Directory } from './directory.ts';
 import { PageEncoder } from './page.ts';
 import type { PageKeys } from './page-keys.ts';
-import { BATCH_PAGES, type Pages, STEP_PAGES } from './pages.ts';
+import { BATCH_PAGES, type Pages, type ReadBuffer, STEP_PAGES } from './pages.ts';
 
 /** `size` is where the next page goes. */
 export type PageFile = { readonly name: string; readonly file: VolumeFile; size: number };
@@ -33,6 +33,7 @@ export class PageWriter {
   readonly #encoder: PageEncoder;
   /** The pages that are written next, by slot: the entries of a changed one, undefined for one that is copied. */
   #batch = new Map<number, Bytes | undefined>();
+  readonly #copied: ReadBuffer = { bytes: EMPTY };
   #unsyncedBytes = 0;
 
   constructor(work: PageWork) {
@@ -110,6 +111,7 @@ export class PageWriter {
     this.#batch = new Map();
     const copied = await before?.pages.readPages(
       [...batch.keys()].filter((slot) => batch.get(slot) === undefined),
+      this.#copied,
     );
     const addKeys = await keys(
       [...batch.values()].filter((entries) => entries !== undefined),

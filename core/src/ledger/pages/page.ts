@@ -6,7 +6,7 @@
  * The directory has the checksum of the entries, so a lookup reads no key.
  */
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
-import { compareAt, ENTRY_BYTES } from '../trie.ts';
+import { compareAt, ENTRY_BYTES, HASH_BYTES } from '../trie.ts';
 
 type Checksum = (bytes: Bytes) => number;
 
@@ -41,12 +41,12 @@ export class PageEncoder {
     this.#keyLength = 0;
   }
 
-  /** The first `length` bytes of `key`, of which `known` are known to be those of the last key. */
-  addKey(key: Bytes, length: number = key.length, known = 0): void {
+  addKey(key: Bytes): void {
+    const { length } = key;
     this.#key = withRoom(this.#key, length);
     const last = this.#key;
     const common = Math.min(length, this.#keyLength);
-    let shared = Math.min(known, common);
+    let shared = 0;
     while (shared < common && key[shared] === last[shared]) shared += 1;
     const bytes = this.#reserve(KEY_HEADER_BYTES + length);
     let at = this.#length;
@@ -59,6 +59,15 @@ export class PageEncoder {
     }
     this.#length = at;
     this.#keyLength = length;
+  }
+
+  /** Keys that are encoded already, behind the same key as here. The last of them is `lastKey`. */
+  addEncodedKeys(keys: Bytes, lastKey: Bytes): void {
+    this.#reserve(keys.length).set(keys, this.#length);
+    this.#length += keys.length;
+    this.#key = withRoom(this.#key, lastKey.length);
+    this.#key.set(lastKey);
+    this.#keyLength = lastKey.length;
   }
 
   endKeys(): void {
@@ -82,12 +91,13 @@ export class PageEncoder {
 
 /** Walks through the entries of a page, with the key of each. One cursor serves many pages in turn. */
 export class PageCursor {
-  /** The current key is its first `length` bytes, of which `shared` are those of the key before. */
-  key: Bytes = new Uint8Array(KEY_BYTES);
-  length = 0;
-  shared = 0;
+  /** The key that was decoded last, and the number of its entry. */
+  #key: Bytes = new Uint8Array(KEY_BYTES);
+  #keyPlace = -1;
   /** Number of the current entry. */
-  place = -1;
+  #place = -1;
+  /** Where the keys up to the current one begin in the page. */
+  readonly #starts: number[] = [];
   #page: Bytes = EMPTY;
   #count = 0;
   #at = 0;
@@ -97,44 +107,70 @@ export class PageCursor {
     this.#page = page;
     this.#count = count;
     this.#at = count * ENTRY_BYTES;
-    this.place = -1;
-  }
-
-  /** False behind the last entry. */
-  next(): boolean {
-    if (this.place + 1 === this.#count) return false;
-    const page = this.#page;
-    const shared = uint16At(page, this.#at);
-    const length = shared + uint16At(page, this.#at + 2);
-    const key = withRoom(this.key, length);
-    let at = this.#at + KEY_HEADER_BYTES;
-    for (let i = shared; i < length; i++) key[i] = page[at++] as number;
-    this.key = key;
-    this.shared = shared;
-    this.length = length;
-    this.#at = at;
-    this.place += 1;
-    return true;
+    this.#place = -1;
+    this.#keyPlace = -1;
   }
 
   /** Moves forward to the entry with the key hash at `offset` of `hashes`. If there is none, it stops before the first greater one. */
   seek(hashes: Bytes, offset = 0): boolean {
-    while (this.place + 1 < this.#count) {
-      const order = compareAt(this.#page, (this.place + 1) * ENTRY_BYTES, hashes, offset);
+    while (this.#hasNext()) {
+      const order = compareAt(this.#page, (this.#place + 1) * ENTRY_BYTES, hashes, offset);
       if (order > 0) return false;
-      this.next();
+      this.#next();
       if (order === 0) return true;
     }
     return false;
   }
 
+  /** Of the current entry. It is valid until the next call. */
+  key(): Bytes {
+    const page = this.#page;
+    const start = this.#starts[this.#place] as number;
+    const length = uint16At(page, start) + uint16At(page, start + 2);
+    this.#key = withRoom(this.#key, length);
+    const key = this.#key;
+    for (let place = this.#place, missing = length; place > this.#keyPlace; place--) {
+      const at = this.#starts[place] as number;
+      const shared = uint16At(page, at);
+      for (; missing > shared; missing--)
+        key[missing - 1] = page[at + KEY_HEADER_BYTES + missing - 1 - shared] as number;
+    }
+    this.#keyPlace = this.#place;
+    return key.subarray(0, length);
+  }
+
+  /**
+   * After `seek` has found the entry at `offset`: adds its key, and those that follow it both here and in `entries`, which keep
+   * their encoding. Moves to the last of them, and gives their count.
+   */
+  copyKeys(entries: Bytes, offset: number, encoder: PageEncoder): number {
+    encoder.addKey(this.key());
+    const [first, from] = [this.#place, this.#at];
+    const [ours, theirs] = [viewOf(this.#page), viewOf(entries)];
+    for (let at = offset + ENTRY_BYTES; at < entries.length && this.#hasNext(); at += ENTRY_BYTES) {
+      if (!isSameHash(ours, (this.#place + 1) * ENTRY_BYTES, theirs, at)) break;
+      this.#next();
+    }
+    if (this.#place > first) encoder.addEncodedKeys(this.#page.subarray(from, this.#at), this.key());
+    return 1 + this.#place - first;
+  }
+
   /** Whether each further key has the key hash of its entry. */
   keysMatch(sha256: (message: Bytes) => Bytes): boolean {
-    while (this.next()) {
-      if (compareAt(this.#page, this.place * ENTRY_BYTES, sha256(this.key.subarray(0, this.length))) !== 0)
-        return false;
+    while (this.#hasNext()) {
+      this.#next();
+      if (compareAt(this.#page, this.#place * ENTRY_BYTES, sha256(this.key())) !== 0) return false;
     }
     return true;
+  }
+
+  #hasNext(): boolean {
+    return this.#place + 1 < this.#count;
+  }
+
+  #next(): void {
+    this.#starts[++this.#place] = this.#at;
+    this.#at += KEY_HEADER_BYTES + uint16At(this.#page, this.#at + 2);
   }
 }
 
@@ -162,6 +198,16 @@ export function withRoom(bytes: Bytes, length: number): Bytes {
   const grown = new Uint8Array(Math.max(length, 2 * bytes.length));
   grown.set(bytes);
   return grown;
+}
+
+function viewOf({ buffer, byteOffset, length }: Bytes): DataView {
+  return new DataView(buffer, byteOffset, length);
+}
+
+/** `compareAt` goes byte by byte, which is slow for hashes that are usually equal. */
+function isSameHash(a: DataView, at: number, b: DataView, offset: number): boolean {
+  for (let i = 0; i < HASH_BYTES; i += 4) if (a.getInt32(at + i) !== b.getInt32(offset + i)) return false;
+  return true;
 }
 
 function uint16At(bytes: Bytes, at: number): number {

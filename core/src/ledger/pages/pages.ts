@@ -10,7 +10,7 @@ import { DamagedData } from '../../storage/engine.ts';
 import type { VolumeFile } from '../../storage/volume.ts';
 import { ENTRY_BYTES, type StoredLeaves, valueHashIn } from '../trie.ts';
 import type { Directory } from './directory.ts';
-import { hasWholeKeys, PageCursor } from './page.ts';
+import { hasWholeKeys, PageCursor, withRoom } from './page.ts';
 
 /** For each key class. It holds the index of 250,000 secrets whole. */
 const RESIDENT_BYTES_MAX: number = 32 * 1024 * 1024;
@@ -19,12 +19,15 @@ const RESIDENT_BYTES_MAX: number = 32 * 1024 * 1024;
 export const BATCH_PAGES = 256;
 export const STEP_PAGES = 16;
 /** Reading so much between two pages is cheaper than another read. */
-const GAP_BYTES_MAX = 4096;
+const GAP_BYTES_MAX: number = 32 * 1024;
 /** The sync of a commit may have to queue behind these. */
 const PARALLEL_READS_MAX = 16;
 
 /** A part of the file, and the slots whose pages are wanted of it. */
 type Extent = { readonly offset: number; end: number; readonly slots: number[] };
+
+/** Memory that one `readPages` after another fills, so that a checkpoint leaves no garbage for each page. */
+export type ReadBuffer = { bytes: Bytes };
 
 /** The data may be intact, and the ledger rebuilds the index from it. */
 export class DamagedPage extends DamagedData {
@@ -71,8 +74,8 @@ export class Pages implements StoredLeaves {
   }
 
   /** An edit or a scan reads a page once, so this keeps none in memory. */
-  entries(depth: number, prefix: number): Bytes {
-    if (depth === this.depth) return this.#entriesNow(prefix);
+  entries(depth: number, prefix: number, room?: Bytes): Bytes {
+    if (depth === this.depth) return this.#entriesNow(prefix, room);
     const entries = new Uint8Array(this.count(depth, prefix) * ENTRY_BYTES);
     const span = this.directory.span(depth);
     for (let [slot, at] = [prefix * span, 0]; at < entries.length; slot++) {
@@ -100,21 +103,28 @@ export class Pages implements StoredLeaves {
     const slot = this.directory.slotOf(keyHash);
     const cursor = new PageCursor();
     this.open(cursor, slot, (await this.readPages([slot])).get(slot));
-    return cursor.seek(keyHash) ? cursor.key.subarray(0, cursor.length) : undefined;
+    return cursor.seek(keyHash) ? cursor.key() : undefined;
   }
 
   /** The pages of those slots that have one, from the file and unchecked. Neighbors in the file share a read. */
-  async readPages(slots: readonly number[]): Promise<ReadonlyMap<number, Bytes>> {
+  async readPages(
+    slots: readonly number[],
+    buffer: ReadBuffer = { bytes: EMPTY },
+  ): Promise<ReadonlyMap<number, Bytes>> {
     const { offsets, lengths } = this.directory;
     const pages = new Map<number, Bytes>();
+    const extents = this.#extentsOf(slots);
+    let free = extents.reduce((sum, { offset, end }) => sum + end - offset, 0);
+    buffer.bytes = withRoom(buffer.bytes, free);
     const read = async (extent: Extent) => {
-      const bytes = await this.#read(extent.offset, extent.end - extent.offset);
+      const length = extent.end - extent.offset;
+      free -= length;
+      const bytes = await this.#read(extent.offset, length, buffer.bytes.subarray(free));
       for (const slot of extent.slots) {
         const at = (offsets[slot] as number) - extent.offset;
         pages.set(slot, bytes.subarray(at, at + (lengths[slot] as number)));
       }
     };
-    const extents = this.#extentsOf(slots);
     while (extents.length > 0) await Promise.all(extents.splice(0, PARALLEL_READS_MAX).map(read));
     return pages;
   }
@@ -169,20 +179,20 @@ export class Pages implements StoredLeaves {
     return extents;
   }
 
-  #entriesNow(slot: number): Bytes {
-    return this.#kept(slot) ?? this.#checked(slot, this.#readNow(slot));
+  #entriesNow(slot: number, room?: Bytes): Bytes {
+    return this.#kept(slot) ?? this.#checked(slot, this.#readNow(slot, room));
   }
 
-  #readNow(slot: number): Bytes {
+  #readNow(slot: number, room?: Bytes): Bytes {
     try {
-      return this.#parts.file.readNow(this.directory.offsets[slot] as number, this.#entryBytes(slot));
+      return this.#parts.file.readNow(this.directory.offsets[slot] as number, this.#entryBytes(slot), room);
     } catch (error) {
       return this.#damaged(error);
     }
   }
 
-  #read(offset: number, length: number): Promise<Bytes> {
-    return this.#parts.file.read(offset, length).catch((error: unknown) => this.#damaged(error));
+  #read(offset: number, length: number, room?: Bytes): Promise<Bytes> {
+    return this.#parts.file.read(offset, length, room).catch((error: unknown) => this.#damaged(error));
   }
 
   #kept(slot: number): Bytes | undefined {

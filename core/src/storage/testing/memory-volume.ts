@@ -87,14 +87,16 @@ export function memoryVolume(
   };
   const opened = (content: FileContent): VolumeFile => {
     let isClosed = false;
-    const readNow = (offset: number, length: number) => {
+    const readNow = (offset: number, length: number, room?: Bytes) => {
       if (isClosed) throw new Fault('the file is closed');
-      return content.bytes.slice(offset, Math.min(content.size, offset + length));
+      const bytes = content.bytes.slice(offset, Math.min(content.size, offset + length));
+      room?.set(bytes);
+      return room?.subarray(0, bytes.length) ?? bytes;
     };
     const file: VolumeFile = {
       descriptor: descriptors.length,
       size: async () => content.size,
-      read: async (offset, length) => readNow(offset, length),
+      read: async (offset, length, room) => readNow(offset, length, room),
       readNow,
       async write(offset, bytes) {
         await grow();
