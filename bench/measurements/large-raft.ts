@@ -3,14 +3,15 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { needBundledEtcd } from '../../tools/need.ts';
 import { chosen, measurement, type Run } from '../measurement.ts';
-import { atLeast, atMost, type Target } from '../results/figure.ts';
+import { atMost, type Target } from '../results/figure.ts';
+import { freshSite, pause, stopWhenSynced, timeSecondary, timeStandby } from '../rig/backlog.ts';
 import { contest } from '../rig/contest.ts';
 import { dataSet } from '../rig/data-set.ts';
 import { creations, reads, steadyLoad } from '../rig/load.ts';
-import { committedIndex, hasApplied, poll, RaftCluster, raftOptions } from '../rig/raft.ts';
-import { enablePrimary, expectEqual, headOf, invite, statusOf, untilStatus } from '../rig/replication.ts';
+import { RaftCluster, raftOptions } from '../rig/raft.ts';
+import { enablePrimary, headOf, invite, untilStatus } from '../rig/replication.ts';
 import { secretName, secretPath, VALUE } from '../rig/secrets.ts';
-import { Server } from '../rig/server.ts';
+import type { Server } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
 import { NODE_MB_MAX, nodeWithSet, RESTART, TAKE_OVER, WARM_READS } from './raft.ts';
 
@@ -21,7 +22,6 @@ const JUDGED_SECRETS_MAX = 1_000_000;
 /** Many more names than writes, so that nearly every write creates a secret. */
 const NAMES_PER_WRITE = 10;
 const HEAD_POLL_MS = 250;
-const BACKLOG_TARGET = atLeast(20_000);
 
 type Sizes = Readonly<Record<'secrets' | 'records' | 'connections', number>>;
 
@@ -66,8 +66,7 @@ function within(bound: number, secrets: number): Target | undefined {
 async function replicate(run: Run, cluster: RaftCluster, sizes: Sizes): Promise<void> {
   const report = (name: string, unit: string, value: number, target?: Target) =>
     run.report({ name, unit, samples: [value], target });
-  const options = raftOptions(run);
-  const site = await RaftCluster.around(run, await Server.fresh(run, 'node-1', options), options);
+  const site = await freshSite(run);
   const [primary, standby, secondary] = [
     await cluster.active(),
     await cluster.standby(),
@@ -80,34 +79,17 @@ async function replicate(run: Run, cluster: RaftCluster, sizes: Sizes): Promise<
     untilStatus(secondary, (status) => status.initial_copy === undefined),
   );
   report('DR initial sync, until it is verified', 's', protectedS + verifiedS);
-  await expectEqual(primary, secondary);
-  const synced = await committedIndex(secondary);
-  for (const server of site.servers) {
-    server.keys = primary.keys;
-    // A standby node may seal itself when the primary's data replaces its own.
-    await poll(async () => {
-      if ((await server.client.json('GET', 'sys/seal-status')).sealed) await server.unseal();
-      return hasApplied(server, synced);
-    });
-  }
-  await Promise.all(site.servers.map(({ node }) => node.stop('SIGKILL')));
+  await stopWhenSynced(site, primary);
 
   const before = await headOf(primary);
-  standby.node.signal('SIGSTOP');
+  pause(run, standby);
   const head = await writeUpTo(run, primary, before + sizes.records, sizes);
   await cluster.atRest();
-  const committed = await committedIndex(primary);
-  standby.node.signal('SIGCONT');
-  const standbyS = await secondsOf(() => poll(() => hasApplied(standby, committed)));
-  report('backlog applied on a standby node', '/s', (head - before) / standbyS, BACKLOG_TARGET);
+  await timeStandby(run, primary, standby, head - before);
   await cluster.atRest();
 
   await Promise.all(site.servers.map((server) => server.open()));
-  const resumed = await site.active();
-  const secondaryS = await secondsOf(() => untilStatus(resumed, (status) => status.last_remote_wal >= head));
-  await expectEqual(primary, resumed);
-  assert(!((await statusOf(resumed)).synchronizations > 0), 'the DR secondary caught up by a Merkle sync');
-  report('backlog applied on a DR secondary', '/s', (head - before) / secondaryS, BACKLOG_TARGET);
+  await timeSecondary(run, primary, await site.active());
 }
 
 /** Writes until the WAL has reached `index`, and gives its last index. */

@@ -2,12 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import type { Run } from '../measurement.ts';
-import { Server } from './server.ts';
+import { type Peer, Server } from './server.ts';
 
 const DR = 'sys/replication/dr';
 
-export function freshSecondary(run: Run): Promise<Server> {
-  return Server.fresh(run, 'secondary', { cores: run.cores.load });
+export function freshSecondary(run: Run, peer?: Peer): Promise<Server> {
+  return Server.fresh(run, 'secondary', { cores: run.cores.load, ...(peer && { peer }) });
 }
 
 export async function enablePrimary(server: Server): Promise<void> {
@@ -24,9 +24,13 @@ export async function headOf(primary: Server): Promise<number> {
 }
 
 /** Asks more rarely as time passes: the error stays near a hundredth, and the questions cost the server little. */
-export async function untilStatus(server: Server, holds: (status: AnyJson) => boolean): Promise<void> {
+export async function untilStatus(server: Server, holds: (status: AnyJson) => boolean): Promise<AnyJson> {
   const begun = performance.now();
-  while (!holds(await statusOf(server))) await sleep(5 + (performance.now() - begun) / 100);
+  for (;;) {
+    const status = await statusOf(server);
+    if (holds(status)) return status;
+    await sleep(5 + (performance.now() - begun) / 100);
+  }
 }
 
 /** Makes the activation token. The function that it gives enables the secondary, and waits until that streams. */
@@ -47,8 +51,8 @@ export async function invite(primary: Server, secondary: Server): Promise<() => 
 }
 
 /** A new secondary that streams. */
-export async function secondaryOf(run: Run, primary: Server): Promise<Server> {
-  const secondary = await freshSecondary(run);
+export async function secondaryOf(run: Run, primary: Server, peer?: Peer): Promise<Server> {
+  const secondary = await freshSecondary(run, peer);
   await (await invite(primary, secondary))();
   return secondary;
 }
