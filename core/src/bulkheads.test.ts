@@ -13,7 +13,7 @@ import { stage } from './testing/stage.ts';
 import { leaseExpiryKey } from './tokens/keys.ts';
 
 /** Roles whose names begin with "hung" hang at the verb `hangsAt`. */
-async function tenants(capacity: Partial<Capacity>, hangsAt = 'create') {
+async function tenants(capacity: Partial<Capacity>, hangsAt = 'create', backend = accountsBackend) {
   const server = accountServer();
   const hung = { calls: 0 };
   server.behave = (verb, user) => {
@@ -22,7 +22,7 @@ async function tenants(capacity: Partial<Capacity>, hangsAt = 'create') {
     return 'hangs';
   };
   const config = { capacity: { requests: 1000, calls: 1000, bodyBytes: 100_000, ...capacity } };
-  const staged = await stage({ outside: server, backends: [...BACKENDS, accountsBackend], config });
+  const staged = await stage({ outside: server, backends: [...BACKENDS, backend], config });
   const status = async (path: string, body?: Json) =>
     (await staged.call(body ? 'update' : 'read', path, body)).status;
   for (const path of ['sys/namespaces/a', 'sys/namespaces/b', 'a/sys/namespaces/child'])
@@ -104,6 +104,41 @@ test('a path whose requests time out keeps few of them, until a probe is answere
   server.behave = () => 'obeys';
   await env.clock.advance(1000);
   assert.deepEqual([await send(), await send()], [200, 200]);
+});
+
+/** 32 calls have been silent for half a second, and five more requests have arrived. */
+async function withHeldRequests() {
+  const world = await tenants({}, 'create', { ...accountsBackend, callsPerRequest: true });
+  const send = () => world.status('a/db/creds/hung');
+  for (let n = 0; n < 32; n++) void send();
+  while (world.hung.calls < 32) await untilIdle();
+  await world.env.clock.advance(500);
+  const held = Promise.all(Array.from({ length: 5 }, send));
+  await untilIdle();
+  const leases = async () => {
+    const { data } = (await world.call('list', 'a/sys/leases/lookup/db/creds/hung')).json;
+    return (data as { keys: string[] }).keys.length;
+  };
+  return { ...world, send, leases, statuses: async () => [...new Set(await held)] };
+}
+
+test('requests for secrets behind silent calls store nothing, call nobody, and are refused in the end', async () => {
+  await using world = await withHeldRequests();
+  await world.env.clock.advance(15_000);
+  assert.deepEqual([world.hung.calls, await world.leases()], [32, 32]);
+  assert.deepEqual(await world.statuses(), [429]);
+});
+
+test('held requests are served once a probe is answered', async () => {
+  await using world = await withHeldRequests();
+  world.server.behave = () => 'obeys';
+  await world.env.clock.advance(500);
+  assert.deepEqual([await world.send(), await world.statuses(), await world.leases()], [200, [200], 38]);
+});
+
+test('a seal does not wait for held requests', async () => {
+  await using world = await withHeldRequests();
+  assert.deepEqual([await world.status('sys/seal', {}), await world.statuses()], [204, [503]]);
 });
 
 test('renewals that hang count for the mount of their lease', async () => {

@@ -11,7 +11,7 @@ import { findMountInCluster } from '../mounts/table.ts';
 import type { Capacity, Core } from './core.ts';
 import { isOperatorPath } from './operator-paths.ts';
 import type { Pass } from './pass.ts';
-import { Stalls } from './stalls.ts';
+import { Stalls, type Wait } from './stalls.ts';
 
 const WHAT = {
   requests: 'requests in flight',
@@ -19,7 +19,15 @@ const WHAT = {
   calls: 'requests that wait for an external system or for long work',
 } as const;
 
-const STALLED = 'requests to this path are timing out, and too many are still waiting; try again';
+/** One for all requests, so that none pays for a stack trace. */
+const STALLED = new OverShare(
+  'calls',
+  429,
+  'requests to this path are timing out, and too many are still waiting; try again',
+);
+
+/** Ends the transaction of a request that is held back. It runs again after `awaitTurn`. */
+export const HELD: Error = new Error('the request is held back');
 
 type Pools = Readonly<Record<keyof typeof WHAT, Shares>> & {
   /** Slots that go to whoever comes. A node with little to do never works out an owner. */
@@ -62,9 +70,18 @@ export async function takeCall(pass: Pass): Promise<void> {
   pass.attempt ??= poolsOf(pass.core).stalls.enter(
     `${namespacePath(request.namespace)}${mount.uuid}/${path}`,
     mountRequestPath({ ...mount, namespace: request.namespace }),
-    backendAt(pass.core.backends, mount)?.callsPerRequest === true,
+    waitOf(pass, mount),
   );
-  if (pass.attempt === undefined) throw new OverShare('calls', 429, STALLED);
+  if (pass.attempt === undefined) throw STALLED;
+  if (pass.attempt.isHeld) throw HELD;
+}
+
+/** Throws OverShare, or Refusal 503 when this node leaves its role. */
+export async function awaitTurn({ core, target, attempt }: Pass): Promise<void> {
+  const mayCall = await core.mounts
+    .of(target.mount)
+    .reach(async ({ signal }) => attempt?.awaitTurn(signal), { onlyLooks: true });
+  if (!mayCall) throw STALLED;
 }
 
 export function releaseShares({ slot, bodyShare, callShare, attempt }: Pass): void {
@@ -100,6 +117,13 @@ function take(
     resource === 'request_bodies' ? 503 : 429,
     `this mount or its namespace has used its share of ${WHAT[resource]}; try again`,
   );
+}
+
+function waitOf({ core, target, request, forwarding }: Pass, mount: MountEntry): Wait {
+  if (!backendAt(core.backends, mount)?.callsPerRequest) return 'work';
+  return forwarding === undefined && target.route.handlers[request.operation]?.ahead?.makes
+    ? 'secret'
+    : 'call';
 }
 
 /** A request about a lease, and the renewal of the caller's token, wait for the mount that issued it. */

@@ -22,7 +22,7 @@ import { confirmMount } from './locate.ts';
 import { kindOf, MATRIX, type Row, type Step } from './matrix.ts';
 import { enter, hasEffect, type Pass, restart } from './pass.ts';
 import { releaseLeases } from './quotas/lease-steps.ts';
-import { countOverShare } from './request-shares.ts';
+import { awaitTurn, countOverShare, HELD } from './request-shares.ts';
 import { inItsTurn } from './serial.ts';
 import { handlerOf, keepIntent, STEPS } from './steps.ts';
 
@@ -155,9 +155,16 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
   const { ahead } = handlerOf(pass);
   if (ahead === undefined || steps.length === 0) return;
   const work = transactionOf(pass, steps);
-  await (ahead.makes === undefined
-    ? core.store.read((tx) => work(withoutWrites(tx)))
-    : core.store.transact(work, (writes) => beforeCommit(pass, writes)));
+  try {
+    await (ahead.makes === undefined
+      ? core.store.read((tx) => work(withoutWrites(tx)))
+      : core.store.transact(work, (writes) => beforeCommit(pass, writes)));
+  } catch (failure) {
+    if (failure !== HELD) throw failure;
+    await stepAside(() => awaitTurn(pass));
+    admit(core, { path: request.path, declaration: target.declaration }, routingFacts(core));
+    return reachOutside(pass, steps, stepAside);
+  }
   pass.tx = undefined;
   pass.phase = 'reaching';
   // The secondaries have the lease before the secret exists, so a failover cannot lose track of it.
