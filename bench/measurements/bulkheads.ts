@@ -1,15 +1,19 @@
-/** One tenant's database, directory or cloud accepts connections and never answers. Another tenant reads and writes meanwhile. */
+/**
+ * One tenant's database, directory or cloud accepts connections and never answers. Another tenant reads and writes meanwhile.
+ * A machine drifts within so long an outage. So a server without one takes turns with it, and each is frozen during the other's.
+ */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createSecureContext } from 'node:tls';
-import { chosen, measurement } from '../measurement.ts';
+import { chosen, measurement, type Run } from '../measurement.ts';
 import { atLeast, median } from '../results/figure.ts';
 import { warm } from '../rig/contest.ts';
-import { type Call, callsOf, load, type Served } from '../rig/load.ts';
+import { type Call, callsOf, load } from '../rig/load.ts';
 import { SECRET_BODY } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
+import { inTurns } from '../rig/turns.ts';
 import { memoryOf } from '../rig/usage.ts';
 
 type Case = {
@@ -17,6 +21,8 @@ type Case = {
   /** The writes that set the tenant up, by path. */
   setUp(address: string): Readonly<Record<string, object>>;
   call(n: number): Call;
+  /** What the system answers before the outage. By default it only closes the connection. */
+  readonly denial?: string;
 };
 
 const CASES: readonly Case[] = [
@@ -55,6 +61,8 @@ const CASES: readonly Case[] = [
       'aws/roles/app': { credential_type: 'iam_user', policy_arns: 'arn:aws:iam::aws:policy/ReadOnlyAccess' },
     }),
     call: () => ({ path: 'aws/creds/app' }),
+    denial:
+      'HTTP/1.0 403 Forbidden\r\n\r\n<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>',
   },
 ];
 
@@ -64,93 +72,113 @@ const WRITES_EVERY = 10;
 const ONSET_S = 22;
 const WARM_TURNS_MAX = 14;
 const WARM_REQUESTS = 100_000;
+const FIRST_CALLS = 20;
+
+type Sizes = Readonly<Record<'rate' | 'connections' | 'seconds' | 'rounds', number>>;
 
 export const bulkheads = measurement({
   about:
     "a tenant's reads and writes while another's database, directory or cloud hangs, beside the same without it",
   sizes: { rate: 60, connections: 32, seconds: 2, rounds: 8 },
-  async measure(run, { rate, connections, seconds, rounds }) {
+  async measure(run, sizes) {
     for (const one of chosen(run, CASES)) {
-      await using server = await Server.withSecrets(run, 1);
-      const { client } = server;
-      for (const name of ['hung', 'well']) await client.call('POST', `sys/namespaces/${name}`, {});
-      await client.call('POST', 'well/sys/mounts/kv', { type: 'kv-v2' });
-      await client.many(SECRETS, (n) => client.call('POST', `well/kv/data/k${n}`, SECRET_BODY));
-      const calls = callsOf(SECRETS, (n) => ({
-        path: `well/kv/data/k${n}`,
-        ...(n % WRITES_EVERY === 0 && { body: SECRET_BODY }),
-      }));
-      const turn = () => load(run, server, { calls, connections, seconds });
-      await warm(turn, run.tiny ? 1 : WARM_TURNS_MAX, WARM_REQUESTS);
-      const [quiet, onset, lasting]: [Served[], Served[], Served[]] = [[], [], []];
-      // All of them come first: retries and revocations outlast an outage.
-      while (quiet.length < rounds) quiet.push(await turn());
+      await using stack = new AsyncDisposableStack();
+      const reference = await warmSide(run, stack, one, sizes);
+      const { server, tenant, turn } = await warmSide(run, stack, one, sizes);
       run.say(`the ${one.name} hangs`);
-      {
-        using outage = new DisposableStack();
-        const { refusalsMs, held } = await hang(outage, server, one, rate);
-        const probed = async () => (await Promise.all([turn(), client.call('GET', 'sys/health')]))[0];
-        const onsetEnd = performance.now() + (run.tiny ? 0 : ONSET_S * 1000);
-        do onset.push(await probed());
-        while (performance.now() < onsetEnd);
-        while (lasting.length < rounds) lasting.push(await probed());
-        if (held.size === 0) throw new Error(`no request has reached the ${one.name}`);
-        run.report({ name: `${one.name}: RSS`, unit: 'MB', samples: [memoryOf(server.pid).rssMb] });
-        if (refusalsMs.length > 0)
-          run.report({ name: `${one.name}: time of a refusal`, unit: 'ms', samples: [median(refusalsMs)] });
-      }
-      for (const [when, turns] of [
-        [`first ${ONSET_S} s`, onset],
-        ['afterwards', lasting],
+      for (const [when, rounds] of [
+        [`first ${ONSET_S} s`, run.tiny ? 1 : Math.ceil(ONSET_S / sizes.seconds)],
+        ['afterwards', sizes.rounds],
       ] as const) {
+        const inOutage = async () => {
+          using _sending = tenant.hang(sizes.rate, sizes.seconds);
+          return await turn();
+        };
+        const tell = await inTurns(run, rounds, inOutage, { name: 'no outage', turn: reference.turn });
         const name = `${one.name}: other tenant, ${when}`;
-        const both = (quantity: keyof Served) => ({
-          samples: turns.map((served) => served[quantity]),
-          beside: {
-            name: 'no outage',
-            samples: turns.map(() => median(quiet.map((served) => served[quantity]))),
-          },
-        });
-        run.report({ name, unit: '/s', ...both('perSecond'), target: atLeast(0.8, 'ratio') });
-        run.report({ name: `${name}: p99`, unit: 'ms', ...both('p99Ms') });
+        tell('perSecond', name, '/s', atLeast(0.8, 'ratio'));
+        tell('cpuUs', `${name}: CPU`, 'µs');
+        tell('p99Ms', `${name}: p99`, 'ms');
       }
+      const { held, refusalsMs } = tenant;
+      if (held.size === 0) throw new Error(`no request has reached the ${one.name}`);
+      run.report({ name: `${one.name}: RSS`, unit: 'MB', samples: [memoryOf(server.pid).rssMb] });
+      if (refusalsMs.length > 0)
+        run.report({ name: `${one.name}: time of a refusal`, unit: 'ms', samples: [median(refusalsMs)] });
     }
   },
 });
 
-/** Sends `rate` requests a second until `outage` ends, and waits for no answer. */
-async function hang(outage: DisposableStack, { client, node, keys }: Server, one: Case, rate: number) {
+/** A server with both tenants, which runs only during its turns. */
+async function warmSide(run: Run, stack: AsyncDisposableStack, one: Case, { connections, seconds }: Sizes) {
+  const server = stack.use(await Server.withSecrets(run, 1));
+  const { client, node } = server;
+  stack.defer(() => void node.signal('SIGCONT'));
+  for (const name of ['hung', 'well']) await client.call('POST', `sys/namespaces/${name}`, {});
+  await client.call('POST', 'well/sys/mounts/kv', { type: 'kv-v2' });
+  await client.many(SECRETS, (n) => client.call('POST', `well/kv/data/k${n}`, SECRET_BODY));
+  const tenant = await callingTenant(stack, server, one);
+  const calls = callsOf(SECRETS, (n) => ({
+    path: `well/kv/data/k${n}`,
+    ...(n % WRITES_EVERY === 0 && { body: SECRET_BODY }),
+  }));
+  const turn = async () => {
+    node.signal('SIGCONT');
+    const [served] = await Promise.all([
+      load(run, server, { calls, connections, seconds }),
+      client.call('GET', 'sys/health'),
+    ]);
+    node.signal('SIGSTOP');
+    return served;
+  };
+  await warm(turn, run.tiny ? 1 : WARM_TURNS_MAX, WARM_REQUESTS);
+  return { server, tenant, turn };
+}
+
+/** The tenant has called its system before the outage. The first call of a process loads a driver, whether it hangs or not. */
+async function callingTenant(stack: AsyncDisposableStack, { client, node, keys }: Server, one: Case) {
   const held = new Set<Socket>();
-  const silent = createServer((socket) => held.add(socket.resume().on('error', () => undefined)));
-  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  let hangs = false;
+  const system = createServer((socket) => {
+    socket.resume().on('error', () => undefined);
+    if (hangs) held.add(socket);
+    else socket.once('data', () => socket.end(one.denial ?? ''));
+  });
+  await once(system.listen(0, '127.0.0.1'), 'listening');
   const agent = new Agent({
     secureContext: createSecureContext({ ca: readFileSync(node.tls.caFile) }),
     keepAlive: true,
   });
-  outage.defer(() => {
+  stack.defer(() => {
     agent.destroy();
-    silent.close();
+    system.close();
     for (const socket of held) socket.destroy();
   });
-  const { port } = silent.address() as AddressInfo;
+  const { port } = system.address() as AddressInfo;
   for (const [path, body] of Object.entries(one.setUp(`127.0.0.1:${port}`)))
     await client.call('POST', `hung/${path}`, body);
   const refusalsMs: number[] = [];
-  const send = ({ path, body }: Call) => {
+  let sent = 0;
+  const send = () => {
+    const { path, body } = one.call(sent++);
     const begun = performance.now();
     const options = { agent, method: body ? 'POST' : 'GET', headers: { 'x-vault-token': keys.token } };
-    request(`${node.address}/v1/hung/${path}`, options, (answer) => {
+    return request(`${node.address}/v1/hung/${path}`, options, (answer) => {
       if (answer.resume().statusCode === 429) refusalsMs.push(performance.now() - begun);
     })
       .on('error', () => undefined)
       .end(body);
   };
-  const since = performance.now();
-  let sent = 0;
-  outage.use(
-    setInterval(() => {
-      while (sent < ((performance.now() - since) * rate) / 1000) send(one.call(sent++));
-    }, 1000 / rate),
-  );
-  return { refusalsMs, held };
+  await Promise.all(Array.from({ length: FIRST_CALLS }, () => once(send(), 'close')));
+  // Open connections would spare the outage some of its handshakes.
+  agent.destroy();
+  /** Sends `rate` requests a second, and waits for no answer. */
+  const hang = (rate: number, seconds: number): Disposable => {
+    hangs = true;
+    const [since, before] = [performance.now(), sent];
+    return setInterval(() => {
+      while (sent - before < rate * Math.min(seconds, (performance.now() - since) / 1000)) send();
+    }, 1000 / rate);
+  };
+  return { refusalsMs, held, hang };
 }
