@@ -29,7 +29,7 @@ export const REQUEST_FRAME_BYTES_MAX: number = 8 * 1024 * 1024;
 /** Interval of heartbeats on a replication link, ms. */
 export const HEARTBEAT_MS = 1000;
 /** How long replication may leave it unstored that nothing has happened, ms. On Raft each write syncs several files of every node. */
-export const IDLE_SAVE_MS = 300_000;
+export const IDLE_SAVE_MS = 1_800_000;
 /** A link that was silent for this long is dead, ms. */
 export const LINK_SILENCE_MS_MAX = 10_000;
 /** Most live secondaries of a primary. */

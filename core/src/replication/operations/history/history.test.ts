@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewOf } from '../../../barrier/view.ts';
+import { IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { pairInSync, promote } from '../../testing/pair.ts';
 import { type Cluster, World } from '../../testing/world.ts';
 import { EVENTS_MAX } from './events.ts';
@@ -75,15 +76,23 @@ test('the history is bounded: the newest events stay, and an hour takes the row 
   await world.close();
 });
 
-test('an idle primary stores its minutes five at once, and shows those that wait too', async () => {
+test('an idle primary shows the minutes that it has not stored, and stores them later or when it stops', async () => {
   const { world, a } = await pairInSync({ keys: 1 });
   await world.env.clock.advance(70_000);
   let commits = 0;
   a.ledger.onChange((keys) => {
     if (keys.some((key) => key.includes('/lag/'))) commits += 1;
   });
-  await world.env.clock.advance(7 * MINUTE_MS);
+  const { clock } = world.env;
+  await clock.advance(MINUTE_MS);
+  assert.equal(commits, 0);
+  clock.setNow(clock.now() + IDLE_SAVE_MS);
+  await clock.advance(3 * MINUTE_MS);
   assert.equal(commits, 1);
-  assert.ok((await lastHour(a)).length >= 9);
+  const shown = await lastHour(a);
+  assert.ok(shown.length >= 7);
+  await world.settle(a.halt());
+  await a.restart();
+  assert.deepEqual((await lastHour(a)).slice(0, shown.length - 1), shown.slice(0, -1));
   await world.close();
 });

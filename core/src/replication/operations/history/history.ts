@@ -83,7 +83,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
   async stop(): Promise<void> {
     await this.#tasks.stop();
     // The node may be stopping because it has lost its storage.
-    if (this.#unsavedEvents.length > 0) await this.#save().catch(() => undefined);
+    await this.#save().catch(() => undefined);
     this.#lastSample = undefined;
   }
 
@@ -142,7 +142,8 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     const oldest = this.#env.clock.now() - IDLE_SAVE_MS;
     const mayWait = ({ time, connected, records, seconds }: LagPoint) =>
       time > oldest && connected && (records ?? 0) === 0 && (seconds ?? 0) <= IDLE_LAG_SECONDS_MAX;
-    return this.#unsavedEvents.length > 0 || !this.#unsavedPoints.every(mayWait);
+    const isCrowded = 2 * this.#unsavedPoints.length > UNSAVED_POINTS_MAX;
+    return this.#unsavedEvents.length > 0 || isCrowded || !this.#unsavedPoints.every(mayWait);
   }
 
   /** Stores the events and every completed minute. After a failure they wait for the next call. */

@@ -71,7 +71,7 @@ export class HostProbe {
     return this.#probe(this.#currentPeriod(), false);
   }
 
-  /** Resolves when the results are of the current role and at most a minute old, a Raft cluster's passed test write five. Callers share one probe. */
+  /** Resolves when the results are of the current role and at most a minute old, except for a Raft cluster's passed test write. Callers share one probe. */
   async refresh(): Promise<void> {
     const { deps, state } = this.#dr;
     const role = state.role();
