@@ -18,7 +18,7 @@ export function etcdFlags(version: string, launch: Launch, performanceMultiplier
   const nameOf = (url: string) => url.replace('unix://', '').replace(':', '-');
   const scaled = (flag: string) =>
     flag.replace(
-      /^(--(?:heartbeat-interval|election-timeout)=)(\d+)$/,
+      /^(--(?:heartbeat-interval|election-timeout|backend-batch-interval)=)(\d+)/,
       (_, name, ms) => `${name}${ms * performanceMultiplier}`,
     );
   return [

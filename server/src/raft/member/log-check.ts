@@ -84,7 +84,8 @@ export class LogCheck {
   /** Before a takeover. It waits for no more voters than a quorum. Rejects with Fault unless the local member may be used. */
   async confirm(): Promise<void> {
     const { options, roster, signal } = this.#parts;
-    for (let attempt = 0; attempt < TAKEOVER_ATTEMPTS_MAX; attempt++) {
+    const attemptsMax = TAKEOVER_ATTEMPTS_MAX * (options.performanceMultiplier ?? 1);
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const outcome = await this.#askVoters();
       if (outcome === 'differs') await this.#compare();
       if (roster.self !== undefined && this.isOdd(roster.self))

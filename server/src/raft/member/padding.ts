@@ -46,6 +46,7 @@ const EMPTY_ENTRY = {
 
 type Parts = {
   readonly log: Log;
+  readonly multiplier: number;
   /** Of the local member. */
   status(): EtcdStatus | undefined;
   openPeerSocket(): Promise<Duplex>;
@@ -104,7 +105,7 @@ export class Padding {
     try {
       socket.write(Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`), body]));
       // etcd 3.4 may take seconds to close the connection.
-      const answer = await within(socket.take(1).toArray(), ANSWER_MS_MAX);
+      const answer = await within(socket.take(1).toArray(), ANSWER_MS_MAX * this.#parts.multiplier);
       const [line = ''] = answer === 'late' ? [] : answer.join('').split('\r\n');
       if (!line.includes(' 204 ')) throw new Fault(line || 'no answer');
     } finally {

@@ -98,6 +98,7 @@ export class RunningMember implements RaftMember {
     const { env, folder, performanceMultiplier: multiplier = 1 } = options;
     const padding = new Padding({
       log: options.env.log,
+      multiplier,
       status: () => this.#status,
       openPeerSocket: () => this.local.open('peer'),
     });
