@@ -1,4 +1,3 @@
-import { isWorthTrimming } from '@holdfast/core/ledger/replica/retention';
 import type { SeveralNodes } from '../world/several-nodes.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
@@ -6,6 +5,8 @@ import { examine, raftClusters } from './member-stores.ts';
 
 const CONVERGE_MS_MAX = 60_000;
 const LOOK_MS = 500;
+/** A log that all members have stored keeps less than one commit for each MiB of its limit (decision 0101). */
+const LIMIT_BYTES_PER_COMMIT = 1024 * 1024;
 
 export const R48: Invariant = {
   id: 'R48',
@@ -39,10 +40,7 @@ async function obstacleOf({ raft, active }: SeveralNodes, last: number): Promise
   const erases = raft.log.states
     .slice(raft.oldest + 1, last + 1)
     .some(({ kind }) => kind === 'swap' || kind === 'compact');
-  if (
-    erases ||
-    isWorthTrimming({ sequence: raft.oldest, bytes: 0 }, { sequence: last, bytes: 0 }, raft.limits)
-  )
+  if (erases || last - raft.oldest >= raft.limits.bytesMax / LIMIT_BYTES_PER_COMMIT)
     return `the log begins at commit ${raft.oldest} of ${last}`;
   for (const [name, { content }] of raft.disks) {
     const { fault } = await examine(raft, content.crashed());
