@@ -25,7 +25,10 @@ test('failover, follow and failback: one command each, and a report with the exa
     await dr(b, 'verdict'),
     /^b can take over: yes\. Complete until [\d: -]+ UTC, 0 WAL entries behind\./,
   );
-  assert.match(await dr(b, 'failover -dry-run', 2), /a is alive and connected/);
+  assert.match(
+    await dr(b, 'failover -dry-run', 2),
+    /a is alive and connected.* nothing\.\n\nThis was a dry run\. .* would be refused/s,
+  );
   assert.match(await dr(a, 'serving'), /^a \(https:\S+\) serves now/);
 
   await b.node.stop();

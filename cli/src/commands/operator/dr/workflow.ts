@@ -89,7 +89,8 @@ export async function runWorkflow(workflow: Workflow, call: WorkflowCall): Promi
   checkName(plan, call.flags.cluster || plan.cluster.cluster_id);
   const refused = plan.possible === 'no' || (plan.possible === 'force' && !call.flags.force);
   if (call.flags['dry-run']) {
-    if (call.terminal.format === 'table') call.terminal.output(await planText(call, quiet, plan));
+    if (call.terminal.format === 'table')
+      call.terminal.output(`${await planText(call, quiet, plan)}\n\n${dryRunText(plan, refused)}`);
     else printData(call.terminal, plan);
     return refused ? 2 : 0;
   }
@@ -115,14 +116,17 @@ function otherPrimaries(client: Client): Promise<readonly Sighting[]> {
 /** Adds the active primaries that only this machine can reach. */
 function withWriters(plan: Plan, writers: readonly Sighting[]): Plan {
   if (plan.possible === 'no' || plan.possible === 'done') return plan;
-  const named = (writer: Sighting) =>
-    plan.obstacles.some((text) =>
-      text.startsWith('link: ')
-        ? writer.cluster_id === plan.other?.cluster_id
-        : text.startsWith(`serving: ${placeOf(writer)}`),
-    );
-  const more = writers.filter((writer) => !named(writer)).map(splitBrainText);
+  const more = writers.filter((writer) => !isBlocker(plan, writer)).map(splitBrainText);
   return more.length === 0 ? plan : { ...plan, possible: 'force', obstacles: [...more, ...plan.obstacles] };
+}
+
+/** Whether the plan already says that `cluster` is serving. */
+function isBlocker({ obstacles, other }: Plan, cluster: Sighting): boolean {
+  return obstacles.some((text) =>
+    text.startsWith('link: ')
+      ? cluster.cluster_id === other?.cluster_id
+      : text.startsWith(`serving: ${placeOf(cluster)}`),
+  );
 }
 
 function isInteractive({ flags, nonInteractive, host }: WorkflowCall): boolean {
@@ -151,7 +155,7 @@ async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise
     who === undefined ? '' : servingText(who),
     joins
       ? ''
-      : `${verdict.summary}\n${checksText(verdict.checks.filter(({ state }) => state !== 'go'))}`.trim(),
+      : `Readiness: ${verdict.summary}\n${checksText(verdict.checks.filter(({ state }) => state !== 'go'))}`.trim(),
     [
       `Plan: ${plan.summary}${plan.resumes === null ? '' : ` Resuming run ${plan.resumes}.`}`,
       ...steps.map(({ text, state }, at) =>
@@ -162,18 +166,29 @@ async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise
     obstacles.length === 0
       ? ''
       : ['Blockers that require -force:', ...obstacles.map((text) => hanging('  - ', text))].join('\n'),
-    who === undefined ? '' : warningsText(who, obstacles),
+    who === undefined ? '' : warningsText(who, plan),
   ];
   return parts.filter((part) => part !== '').join('\n\n');
 }
 
+/** A cluster can be ready to take over while the plan has blockers, so the last line says which counts. */
+function dryRunText({ verb, possible }: Plan, refused: boolean): string {
+  const outcome = {
+    yes: 'would start',
+    force: refused ? 'would be refused, because of the blockers above' : 'would start, because of -force',
+    no: 'would be refused',
+    done: 'is already complete',
+  }[possible];
+  return wrap(`This was a dry run. Nothing was changed. The ${verb} ${outcome}.`);
+}
+
 /** Printed last, because the table with the same information has scrolled away by then. */
-function warningsText({ clusters }: WhoServes, obstacles: readonly string[]): string {
+function warningsText({ clusters }: WhoServes, plan: Plan): string {
   const own = clusters.find(({ this_cluster }) => this_cluster)?.last_index ?? 0;
   return clusters
     .filter(({ this_cluster }) => !this_cluster)
     .flatMap((other) => {
-      if (obstacles.some((text) => text.includes(placeOf(other)))) return [];
+      if (isBlocker(plan, other)) return [];
       if (other.serves || other.state === 'serving')
         return `${placeOf(other)} is running and serving clients.`;
       const isAhead = other.state === 'standby' && (other.last_index ?? 0) > own;

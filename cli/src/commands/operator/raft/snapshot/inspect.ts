@@ -18,6 +18,10 @@ Usage: {program} operator raft snapshot inspect [options] <snapshot_file>
 
   Verifies a snapshot file and summarizes its contents. No server is needed.
 
+  Index is the last WAL entry in the snapshot, and Term is the epoch of that
+  entry. They are not the Raft index and term: a DR promotion begins a new
+  epoch, but a Raft election does not.
+
       $ {program} operator raft snapshot inspect backup.snap
 `,
   flags: flags({
