@@ -18,7 +18,7 @@ import { type Claim, isFork, OBJECTIONS, type Objection, objectionTo } from './c
 import type { Dialler } from './dialler.ts';
 import type { Remote } from './identity.ts';
 import type { MemberOptions } from './options.ts';
-import { asRegistry, type Edition, isNewer, type Live, type Registry } from './registry.ts';
+import { asRegistry, type Edition, isNewer, type Live, type Registry, removalNotice } from './registry.ts';
 import type { Roster } from './roster.ts';
 import {
   type Answer,
@@ -210,8 +210,7 @@ export class Peers {
     if (roster.peer(pin) === undefined) {
       if (this.#claim().isolated && !claim.isolated)
         return { objection: { kind: 'isolated', hasLeader: false } };
-      // A removed node learns this and nothing else.
-      return { registry: { ...roster.registry, nodes: [], removed: [pin] } };
+      return { registry: removalNotice(roster.registry, pin) };
     }
     const kind = tunnels.isBound(caller) ? undefined : await this.#objectionTo(caller, claim);
     if (kind !== undefined) {
@@ -224,7 +223,7 @@ export class Peers {
       this.#suggest(pin, claim.address);
       void this.ask(pin);
     }
-    return { report: await report(), registry: this.#newerThan(question.edition) };
+    return { report: await report(), registry: roster.newerThan(question.edition) };
   }
 
   /** For a caller that is not the accepted process of its node. */
@@ -278,7 +277,7 @@ export class Peers {
       address: options.self.address,
       edition: editionOf(roster.registry),
       claim: this.#claim(),
-      registry: session.edition && this.#newerThan(session.edition),
+      registry: session.edition && roster.newerThan(session.edition),
     };
     const answer = await answerTo(session.connection, question, this.#multiplier);
     if (answer === 'late') {
@@ -351,10 +350,6 @@ export class Peers {
       address,
       reason: OBJECTIONS[objection],
     });
-  }
-
-  #newerThan(edition: Edition): Registry | undefined {
-    return isNewer(this.#roster.registry, edition) ? this.#roster.registry : undefined;
   }
 
   #answered(pin: string, link: Link, report: Report): void {

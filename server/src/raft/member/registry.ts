@@ -78,6 +78,15 @@ export function isNewer(one: Edition, other: Edition): boolean {
   return (one.generation - other.generation || one.version - other.version) > 0;
 }
 
+/** What a removed node gets instead of the registry: it learns of its removal, and nothing else. */
+export function removalNotice(registry: Registry, pin: string): Registry {
+  return { ...registry, nodes: [], removed: [pin] };
+}
+
+export function isRemovalNotice(registry: Registry): boolean {
+  return registry.nodes.length === 0;
+}
+
 /** The name of an etcd member, and of its socket. The URL names no host, so a node's address may change. */
 export function memberName({ pin }: Pick<NodeRecord, 'pin'>, serial: number): string {
   return `${pin.slice(0, 12)}:${serial}`;

@@ -7,7 +7,14 @@ import { ISOLATED_FORMAT, type MemberState, writeState } from './directory.ts';
 import { ownPin } from './identity.ts';
 import { entryOf, type Listed } from './peers-file.ts';
 import { type Standing, standingOf } from './place.ts';
-import { isNewer, type NodeRecord, nodeWithPin, type Registry } from './registry.ts';
+import {
+  type Edition,
+  isNewer,
+  isRemovalNotice,
+  type NodeRecord,
+  nodeWithPin,
+  type Registry,
+} from './registry.ts';
 
 export class Roster {
   readonly pin: string;
@@ -103,9 +110,16 @@ export class Roster {
     this.#listeners.push(listener);
   }
 
+  /** The registry, if a node that has `edition` lacks it. Never a removal notice: version 0.2.0 would apply it to itself. */
+  newerThan(edition: Edition): Registry | undefined {
+    return isNewer(this.registry, edition) && !isRemovalNotice(this.registry) ? this.registry : undefined;
+  }
+
   /** Takes `registry` if it is newer. */
   learn(registry: Registry): void {
     if (!isNewer(registry, this.registry)) return;
+    // A removed node of version 0.2.0 passes its own notice on.
+    if (isRemovalNotice(registry) && !registry.removed.includes(this.pin)) return;
     const isRemoval = this.self !== undefined && nodeWithPin(registry, this.pin) === undefined;
     this.#state = { ...this.#state, registry, ...(isRemoval && { former: this.registry }) };
     for (const listener of this.#listeners) listener();
