@@ -18,7 +18,7 @@ import { type Claim, isFork, OBJECTIONS, type Objection, objectionTo } from './c
 import type { Dialler } from './dialler.ts';
 import type { Remote } from './identity.ts';
 import type { MemberOptions } from './options.ts';
-import { asRegistry, type Edition, isNewer, type Live, type Registry, removalNotice } from './registry.ts';
+import { asRegistry, type Edition, isNewer, type Live, removalNotice } from './registry.ts';
 import type { Roster } from './roster.ts';
 import {
   type Answer,
