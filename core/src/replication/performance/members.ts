@@ -1,4 +1,4 @@
-/** The clusters of a replication set as they report each other, for the topology. No decision depends on it. */
+/** The clusters of a replication set as they report each other, for the topology. A promotion records their IDs (`gap.ts`). */
 import { SECONDARIES_MAX } from '../../base/limits.ts';
 import type { FrameReader, FrameWriter } from '../link/frames/wire.ts';
 import type { LinkedCluster, PerformanceDeps } from './deps.ts';

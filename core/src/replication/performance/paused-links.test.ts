@@ -140,6 +140,28 @@ test('after its report a secondary fails over freely, and a new one joins with a
   await regions.inStep(next, added);
 });
 
+for (const isRebuilt of [false, true]) {
+  test(`a failback keeps the lost filter of the promoted cluster, ${isRebuilt ? 'by' : 'without'} a pause`, async () => {
+    const { regions, a, b, clock } = await withFilter();
+    await clock.advance(2000);
+    regions.network.cut(a.address, b.address);
+    await a.write(`${FILTER}/b`, DENY_EU);
+    await regions.settle(a.write(`${PERFORMANCE}/primary/demote`));
+    await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
+    const home = isRebuilt ? await regions.add('rebuilt') : a;
+    await (isRebuilt ? regions.join(b, home) : activate(regions, b, a, 'update-primary', 'a'));
+    await regions.inStep(b, home);
+    await regions.settle(b.write(`${PERFORMANCE}/primary/demote`));
+    await regions.settle(home.write(`${PERFORMANCE}/secondary/promote`));
+    await activate(regions, home, b, 'update-primary');
+    if (isRebuilt) return assertPaused(regions, home, b);
+    await clock.advance(3000);
+    assert.equal(await paused(a), undefined);
+    await regions.inStep(a, b);
+    assert.deepEqual(await mounted(b), ['kv/']);
+  });
+}
+
 test('a secondary that is ahead of an old disk pauses every link, once', async () => {
   const { regions, a, b, clock } = await withFilter();
   const c = await regions.add('c');

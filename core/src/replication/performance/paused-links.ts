@@ -111,6 +111,20 @@ export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Foll
   else await storeFilter(tx, { ...filter, undecided: remaining });
 }
 
+/**
+ * A promoted cluster never reports under its former secondary ID, so a failback would pause that link. The former primary reports
+ * that filter instead, unless it may have lost writes itself.
+ */
+export async function settleFormerId(tx: Tx, id: string, hello: Hello, follow: Follow): Promise<void> {
+  const epochs = await loadEpochs(tx);
+  const hasReported =
+    hello.walEpoch.id === epochs.at(-1)?.from?.epoch.id &&
+    guardsFilters(hello.features) &&
+    !follow.mayLackFilter;
+  const gap = await loadGap(tx);
+  if (hasReported && gap?.cause === 'promotion' && isWitness(gap, hello.memberId)) await settleId(tx, id);
+}
+
 /** Before a session sends data. False while its link is paused. */
 export async function openLink(deps: Deps, hello: Hello, { position }: Follow): Promise<boolean> {
   return deps.barrier.transact(async (tx) => {

@@ -38,7 +38,7 @@ import {
 import { greetingOf } from '../greeting.ts';
 import { keepReportedFilters } from '../lost-filters.ts';
 import { ownMember, remembered, type SetMember } from '../members.ts';
-import { detectRollback, reviewPause } from '../paused-links.ts';
+import { detectRollback, reviewPause, settleFormerId } from '../paused-links.ts';
 import { currentEpoch, NO_PROGRESS, type PrimaryRow, SECONDARIES, storeProgress } from '../rows.ts';
 import { Absences } from './absences.ts';
 import { admit, obstacleTo } from './admission.ts';
@@ -315,7 +315,11 @@ export class PrimaryRole {
       connected: async () => {
         await this.absences.record();
         await detectRollback(deps, this.row.memberId, hello, follow);
-        await deps.barrier.transact((tx) => reviewPause(deps, tx, hello, follow));
+        await deps.barrier.transact(async (tx) => {
+          await reviewPause(deps, tx, hello, follow);
+          if (this.row.formerly !== undefined && hello.memberId === this.#awaitedMemberId)
+            await settleFormerId(tx, this.row.formerly.secondaryId, hello, follow);
+        });
         this.#check.heard(id);
         // Only another secondary's report may show that this cluster has started on an old disk.
         await this.#checked;
