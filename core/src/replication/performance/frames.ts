@@ -104,6 +104,8 @@ export type Follow = {
   readonly filters: readonly PathsFilter[];
   /** As in `gap.ts`. */
   readonly mayLackFilter: boolean;
+  /** The set epoch that it last followed, while its hello may name one that it only heard of. '' if it does not say. */
+  readonly epochId: string;
 };
 
 /** The primary's WAL does not continue the secondary's position. Changes follow from the next `check` on. */
@@ -262,11 +264,11 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
   },
   follow: {
     number: 4,
-    write: (to, { keyring, position, applied, filters, mayLackFilter }) => {
+    write: (to, { keyring, position, applied, filters, mayLackFilter, epochId }) => {
       writeOptional(to.bytes(keyring), position, (known) => writePosition(to, known));
       writeOptional(to, applied, (filter) => writeFilter(to, filter));
       to.list(filters, (filter) => writeFilter(to, filter));
-      to.flag(mayLackFilter);
+      to.flag(mayLackFilter).text(epochId);
     },
     read: (from) => ({
       kind: 'follow',
@@ -275,6 +277,7 @@ export const CODEC: FrameCodec<Frame> = new FrameCodec<Frame>({
       applied: from.more && from.flag() ? readFilter(from) : undefined,
       filters: from.more ? from.list(FILTERS_MAX, () => readFilter(from)) : [],
       mayLackFilter: from.more && from.flag(),
+      epochId: from.more ? from.text() : '',
     }),
   },
   restart: {

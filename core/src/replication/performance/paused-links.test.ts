@@ -7,6 +7,8 @@ import type { VolumeDisk } from '../../storage/testing/memory-volume.ts';
 import type { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 import { snapshotOf } from '../dr/commands/testing/snapshot.ts';
+import { storeNewerPrimary } from './fencing/newer-primary.ts';
+import { currentEpoch } from './rows.ts';
 import { FILTER, mounted, withFilter } from './testing/filters.ts';
 import { addDrSecondary, cutOffSpare, reopen, restore, statusOf } from './testing/steps.ts';
 
@@ -39,6 +41,8 @@ async function loseFilter(regions: Regions, a: Site, b: Site, by: 'failover' | '
   for (const site of [a, b]) regions.network.cut(site.address, next.address);
   await a.write(`${FILTER}/b`, DENY_EU);
   await regions.settle(a.vault.close());
+  // What it knows of the other secondaries must survive a restart.
+  if (by === 'promotion') await reopen(regions, next, a.keys.unseal);
   await regions.settle(
     by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
   );
@@ -90,6 +94,26 @@ for (const by of ['failover', 'promotion'] as const) {
     assert.deepEqual([await mounted(b), await paused(next)], [['kv/'], undefined]);
   });
 }
+
+test('a secondary of a competing primary is paused, although it has heard of the winner', async () => {
+  const { regions, a, b } = await withFilter();
+  const [loser, winner] = [await regions.add('loser'), await regions.add('winner')];
+  for (const site of [loser, winner]) await regions.join(a, site);
+  await regions.settle(a.vault.close());
+  for (const site of [b, loser]) regions.network.cut(site.address, winner.address);
+  await regions.settle(loser.write(`${PERFORMANCE}/secondary/promote`));
+  await activate(regions, loser, b, 'update-primary');
+  await regions.inStep(loser, b);
+  regions.network.cut(loser.address, b.address);
+  await regions.settle(loser.write(`${FILTER}/b`, DENY_EU));
+  for (const step of ['secondary/promote', 'primary/demote', 'secondary/promote'])
+    await regions.settle(winner.write(`${PERFORMANCE}/${step}`));
+  const epoch = await winner.vault.core.barrier.read(currentEpoch);
+  const newer = { epoch, memberId: 'winner', clusterName: '', apiAddress: '', time: 0 };
+  await b.vault.core.barrier.transact(async (tx) => storeNewerPrimary(tx, newer));
+  await activate(regions, winner, b, 'update-primary');
+  await assertPaused(regions, winner, b);
+});
 
 test('a secondary that is restored onto a new server is paused, under any ID', async () => {
   const { regions, a, b } = await withFilter();

@@ -162,17 +162,17 @@ async function isCleared(
   tx: ReadTx,
   gap: Gap,
   { secondaryId, memberId, epoch }: Hello,
-  { position, mayLackFilter }: Follow,
+  { position, mayLackFilter, epochId }: Follow,
 ): Promise<boolean> {
   if (gap.settled.includes(secondaryId)) return true;
   // It knows nothing of this ID's past. For a new ID the operator has decided, with the activation token.
   if (epoch.counter === 0 || memberOf(gap, memberId) !== undefined) return !gap.known.includes(secondaryId);
   if (mayLackFilter || !isWitness(gap, memberId)) return false;
-  if (position === undefined) return true;
   // A primary that this cluster never followed has acknowledged filters without regard to it.
-  return gap.cause === 'failover'
-    ? barrier.ledger.epochs().some(({ id }) => id === position.epoch.id)
-    : (await loadEpochs(tx)).some(({ id }) => id === epoch.id);
+  if (gap.cause === 'failover' && position !== undefined)
+    return barrier.ledger.epochs().some(({ id }) => id === position.epoch.id);
+  const followed = epochId || (position && epoch.id);
+  return followed === undefined || (await loadEpochs(tx)).some(({ id }) => id === followed);
 }
 
 async function hasLost(ledger: Reading, { epoch, index, hash }: Position): Promise<boolean> {

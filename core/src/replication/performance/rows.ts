@@ -103,6 +103,8 @@ export type Progress = {
   readonly stoppedAt?: WalPoint | undefined;
   /** This cluster's timeline (`gap.ts`) when its Merkle root last matched; '' after `breakTimeline`. */
   readonly timeline?: string | undefined;
+  /** The IDs of the other secondaries that its primaries have named. */
+  readonly siblings?: readonly string[] | undefined;
 };
 
 export const NO_PROGRESS: Progress = { lastShared: 0, partial: false };

@@ -50,10 +50,10 @@ export function promote(
       openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash } }, above);
       const loss = secondary.loss();
       if (loss.kind !== 'nothing') {
-        const members = secondary.follower?.lastSession?.members.received ?? [];
+        const link = secondary.follower?.link ?? forgotten;
         await openGap(tx, row.memberId, {
           cause: 'promotion',
-          known: members.flatMap(({ secondaryId }) => secondaryId || []),
+          known: [...(progress.siblings ?? []), ...(link ? [link.secondaryId] : [])],
           // The filter of an absent secondary was acknowledged once this cluster had it, or by a primary that it never followed.
           witnesses: mayLackFilter(roles.deps, progress)
             ? []

@@ -8,7 +8,7 @@
 import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
 import { isSetKey } from '../../../barrier/set-keys.ts';
 import type { Bytes } from '../../../base/bytes.ts';
-import { RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
+import { RECORD_BYTES_MAX, RECORD_OPS_MAX, SECONDARIES_MAX } from '../../../base/limits.ts';
 import { opBytesMax } from '../../../ledger/record.ts';
 import {
   heldMounts,
@@ -166,6 +166,13 @@ export class Applier {
     this.#progress = { ...this.#progress, partial: false, timeline };
   }
 
+  addSiblings(ids: readonly string[]): void {
+    const { siblings = [] } = this.#progress;
+    if (ids.every((id) => siblings.includes(id))) return;
+    const former = siblings.filter((id) => !ids.includes(id)).slice(-SECONDARIES_MAX);
+    this.#progress = { ...this.#progress, siblings: [...former, ...ids] };
+  }
+
   completeAt(time: number): void {
     this.#progress = { ...this.#progress, completeAt: time };
   }
@@ -179,6 +186,7 @@ export class Applier {
       this.#filter !== this.#storedFilter ||
       next.partial !== stored.partial ||
       next.timeline !== stored.timeline ||
+      next.siblings !== stored.siblings ||
       next.position?.epoch.id !== stored.position?.epoch.id ||
       Math.abs((next.position?.index ?? 0) - (stored.position?.index ?? 0)) >= UNSTORED_ENTRIES_MAX;
     if (isDue || (always && next !== stored)) await this.#commit(next);

@@ -156,6 +156,7 @@ export class FollowerSession {
         keyring,
         ...filters,
         mayLackFilter: mayLackFilter({ barrier, raft: deps.raft }, applier.progress),
+        epochId: applier.progress.epoch?.id ?? '',
       });
       this.#spawn((signal) => this.#pingRegularly(signal));
       this.#spawn((signal) => this.#acknowledge(signal));
@@ -224,8 +225,11 @@ export class FollowerSession {
       case 'refuse':
         await this.#flush();
         throw new RefusedByPrimary(frame.reason, frame.isFinal);
-      case 'members':
+      case 'members': {
+        const ids = frame.members.flatMap(({ secondaryId }) => secondaryId || []);
+        applier.addSiblings(ids.filter((id) => id !== this.#parts.secondaryId));
         return this.members.take(frame);
+      }
       case 'stranded-request':
         return this.#send({ kind: 'stranded-answer', rows: await strandedRows(barrier, frame) });
       case 'mounts':
