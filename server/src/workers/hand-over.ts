@@ -3,7 +3,6 @@
  * directions only as fast as they are taken.
  */
 import { STATUS_CODES } from 'node:http';
-import { EMPTY } from '@holdfast/core/base/bytes';
 import { HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import type { Way } from '../http/forward-protocol.ts';
 import type { HttpRequest, HttpResponse } from '../http/messages.ts';
@@ -23,7 +22,7 @@ export class HandOver {
   /** `body` is undefined while it has not been read. */
   begin(listener: number, exchange: Exchange, way: Way, body: Uint8Array | undefined): void {
     if (body !== undefined) {
-      this.#send(listener, exchange, way, { bytes: new Uint8Array(body), isLast: exchange.request.complete });
+      this.#send(listener, exchange, way, { latin1: latin1Of(body), isLast: exchange.request.complete });
       return;
     }
     // By then the parser has read the body that came with the head, and one message carries both.
@@ -101,16 +100,20 @@ export class HandOver {
       return;
     }
     const part = buffered(request);
-    if (part.bytes.length > 0 || part.isLast) this.#outbox.add({ kind: 'body', id, ...part });
+    if (part.latin1 !== '' || part.isLast) this.#outbox.add({ kind: 'body', id, ...part });
     else request.once('readable', () => this.#sendBody(id, request));
   }
 }
 
-/** Takes what has arrived of the body. The copy leaves behind the larger memory that a buffer may be part of. */
+/** Takes what has arrived of the body. */
 function buffered(request: HttpRequest): BodyPart {
   const chunk: Uint8Array | null = request.read();
   return {
-    bytes: chunk === null ? EMPTY : new Uint8Array(chunk),
+    latin1: chunk === null ? '' : latin1Of(chunk),
     isLast: request.complete && request.readableLength === 0,
   };
+}
+
+function latin1Of({ buffer, byteOffset, length }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, length).toString('latin1');
 }

@@ -65,12 +65,12 @@ class HandedRequest extends Readable implements HttpRequest {
       this.headersDistinct[name] ??= [];
       this.headersDistinct[name].push(head.rawHeaders[at + 1] ?? '');
     }
-    if (head.bytes.length > 0 || head.isLast) this.add(head);
+    if (head.latin1 !== '' || head.isLast) this.add(head);
   }
 
-  add({ bytes, isLast }: BodyPart): void {
+  add({ latin1, isLast }: BodyPart): void {
     this.complete = isLast;
-    if (bytes.length > 0) this.push(bytes);
+    if (latin1 !== '') this.push(latin1, 'latin1');
     if (isLast) this.push(null);
   }
 

@@ -39,7 +39,14 @@ export type HandedHead = {
   readonly rawHeaders: string[];
 } & BodyPart;
 
-export type BodyPart = { readonly bytes: Uint8Array; readonly isLast: boolean };
+export type BodyPart = {
+  /**
+   * One character for each byte. A string fills the worker's young generation, so a collection frees the socket's buffers after
+   * every 8 MB. Buffers alone would pile up to 70 MB or more in each worker.
+   */
+  readonly latin1: string;
+  readonly isLast: boolean;
+};
 
 /** About one request that a worker has handed over. */
 export type OfRequest = { readonly id: number } & (
