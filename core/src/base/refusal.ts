@@ -38,6 +38,11 @@ export function errorList(texts: readonly string[]): string {
   return `${count} occurred:\n${texts.map((text) => `\t* ${text}\n`).join('')}\n`;
 }
 
+/** Background work also meets this for a moment while an initial sync or a restore replaces the data. */
+export function isSealedRefusal(error: unknown): boolean {
+  return error instanceof Refusal && error.message === 'Vault is sealed';
+}
+
 /** A 400 refusal. */
 export function badRequest(message: string): Refusal {
   return new Refusal(400, message);

@@ -1,7 +1,7 @@
 /** Periodic work in every role: reviews the write guard, deletes spent key notes, trims and purges the WAL, and stores the last quorum. */
 
 import { LOG_RETAINED_BYTES_MAX } from '../../base/limits.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { isSealedRefusal } from '../../base/refusal.ts';
 import { repeat } from '../../base/repeat.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
 import { eraseDiscarded, purgeWhenDue } from '../sync/purge.ts';
@@ -55,9 +55,8 @@ export function runHousekeeping(
       await saveLastQuorum(deps);
     },
     failed(error) {
-      // The barrier is sealed for a moment while an initial sync or a restore replaces the data.
-      const isSealed = error instanceof Refusal && error.message === 'Vault is sealed';
-      log.write(isSealed ? 'debug' : 'error', 'could not trim the WAL; retrying', { error: String(error) });
+      const level = isSealedRefusal(error) ? 'debug' : 'error';
+      log.write(level, 'could not trim the WAL; retrying', { error: String(error) });
     },
   });
 }

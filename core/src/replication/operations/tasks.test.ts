@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { Tasks } from './tasks.ts';
@@ -25,5 +26,21 @@ test('a periodic task survives a failure, and nothing runs after the stop', asyn
   assert.deepEqual(
     env.log.lines.map(({ message }) => message),
     ['it failed'],
+  );
+});
+
+test('a task that meets the sealed barrier of a restore logs no error', async () => {
+  const env = testEnv();
+  const tasks = new Tasks(env);
+  tasks.start(createScope().signal);
+  tasks.every(1000, {
+    failure: ['error', 'it failed'],
+    run: () => Promise.reject(new Refusal(503, 'Vault is sealed')),
+  });
+  await env.clock.advance(1000);
+  await tasks.stop();
+  assert.deepEqual(
+    env.log.lines.map(({ level }) => level),
+    ['debug'],
   );
 });

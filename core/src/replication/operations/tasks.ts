@@ -2,6 +2,7 @@
 
 import { assert } from '../../base/assert.ts';
 import type { Env, Signal } from '../../base/env.ts';
+import { isSealedRefusal } from '../../base/refusal.ts';
 import { repeat } from '../../base/repeat.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 
@@ -47,6 +48,7 @@ export class Tasks {
   }
 
   #logFailure({ failure: [level, message] }: Task): (error: unknown) => void {
-    return (error) => this.#env.log.named('replication').write(level, message, { error: String(error) });
+    const log = this.#env.log.named('replication');
+    return (error) => log.write(isSealedRefusal(error) ? 'debug' : level, message, { error: String(error) });
   }
 }
