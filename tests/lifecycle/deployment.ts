@@ -39,6 +39,8 @@ export class Deployment {
   batchToken = '';
   /** The mounts that the paths filter keeps from the performance secondary. */
   withheld: readonly string[] = [];
+  /** A failover has stranded a paths filter that no other cluster had. */
+  hasUnseenFilter = false;
   /** The namespaces in which the performance secondary has a local mount. */
   readonly localTenants: string[] = [];
   snapshot: Saved | undefined;

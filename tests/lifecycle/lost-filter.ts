@@ -37,7 +37,8 @@ export async function loseFilter(
     assert.equal((await performance.operate('GET', 'sys/mounts')).data[`${MOUNT}/`], undefined);
   await deployment.primary.operate('POST', FILTER, rule);
   deployment.withheld = [...withheld, MOUNT];
-  if (!isUnseen) await eventually(isWithheld);
+  if (isUnseen) deployment.hasUnseenFilter = true;
+  else await eventually(isWithheld);
   return async () => {
     const undecided = async () =>
       (await deployment.primary.operate('GET', `${PERFORMANCE}/status`)).data.undecided_filters;
@@ -52,4 +53,14 @@ export async function loseFilter(
     assert.equal(await undecided(), undefined);
     await eventually(isWithheld);
   };
+}
+
+/** A put-back also restores a lost filter that the primary never saw. That may withhold more, but never less. */
+export async function checkRestoredFilter(deployment: Deployment): Promise<void> {
+  if (deployment.performance === undefined) return;
+  const paths: readonly string[] = (await deployment.primary.operate('GET', FILTER)).data.paths;
+  const isDenied = (mount: string) => paths.some((path) => `${mount}/`.startsWith(path));
+  assert.ok(deployment.withheld.every(isDenied), `a put-back has widened the filter to ${paths}`);
+  if (deployment.hasUnseenFilter) deployment.withheld = [MOUNT, 'team/secret'].filter(isDenied);
+  deployment.hasUnseenFilter = false;
 }

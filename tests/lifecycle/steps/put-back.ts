@@ -1,6 +1,7 @@
 /** Revokes revived credentials, puts back all stranded writes, and drops their sets. */
 import type { Cluster } from '../cluster.ts';
 import { DR } from '../deployment.ts';
+import { checkRestoredFilter } from '../lost-filter.ts';
 import type { Step } from '../step.ts';
 
 export const putBack: Step = {
@@ -12,7 +13,8 @@ export const putBack: Step = {
       reachable: false as const,
     })[stranded],
   effect: () => ({ stranded: 'none' }),
-  async run({ primary, secondary, clients }, random) {
+  async run(deployment, random) {
+    const { primary, secondary, clients } = deployment;
     const server = random.pick(primary.servers);
     const { sets } = (await server.must('GET', `${DR}/put-back`)).data;
     await server.must('POST', `${DR}/revived/revoke`, { all: true });
@@ -22,6 +24,7 @@ export const putBack: Step = {
       isComplete &&= data.complete;
     }
     clients.model.putBack(isComplete);
+    await checkRestoredFilter(deployment);
     await clients.verify(server, clients.model.unread());
     await dropSets(primary, `${DR}/stranded`);
     if (secondary) await dropSets(secondary, `${DR}/secondary/stranded`);
