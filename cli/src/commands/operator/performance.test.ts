@@ -124,6 +124,9 @@ test('a filter is set, shown, listed and deleted', async () => {
   for (const line of ['filter show us', 'filter show'])
     assert.match((await performance(line)).out, /^us +allow +a\/, auth\/b\/$/m);
   assert.match((await performance('filter show asia')).out, /has no filter/);
+  const open = { mode: 'deny', paths: [] };
+  serve(`GET ${FILTER}/eu`, { ...open, undecided: { previous: open, paused: true } });
+  assert.match((await performance('filter show eu')).out, /Replication to eu is paused/);
   assert.match((await performance('filter delete us')).out, /^Success!/);
 });
 

@@ -58,7 +58,7 @@ Usage: {program} operator performance filter show [options] [ID]
         `Error reading the filter of ${id}`,
         client.read(pathOf(id)),
         (shown) => [
-          shown.mode === 'deny' && shown.paths.length === 0
+          shown.mode === 'deny' && shown.paths.length === 0 && shown.undecided === undefined
             ? `The secondary ${id} has no filter: it receives all shared mounts.`
             : filtersTable({ [id]: shown }),
         ],

@@ -85,11 +85,12 @@ function linkRows(status: Extract<PerformanceStatus, { readonly secondary_id: st
 
 function secondaryRows(status: PerformanceSecondaryStatus): Rows {
   const isConnected = status.connection_state === 'ready';
+  const whenConnected = status.state === 'idle' ? 'refused: the link is paused' : 'forwarded to the primary';
   return [
     ['Last Remote WAL', String(status.last_remote_wal)],
     ['Lag', lagText(status.lag_seconds, isConnected)],
     ['Shared Reads', status.partial ? 'not served from here during the resync' : 'served'],
-    ['Shared Writes', isConnected ? 'forwarded to the primary' : 'refused: not connected to a primary'],
+    ['Shared Writes', isConnected ? whenConnected : 'refused: not connected to a primary'],
     ...given(status.fenced ? 'Fenced' : 'Newer Primary', (status.fenced ?? status.newer_primary)?.reason),
   ];
 }
@@ -102,6 +103,7 @@ function memberRows(status: PerformancePrimaryStatus | PerformanceSecondaryStatu
     ['Merkle Root', status.merkle_root],
     ...given('Reindex', status.reindex_stage),
     ...given('Stranded Sets', status.stranded_sets === 0 ? undefined : stranded),
+    ...given('Paused Secondaries', status.paused_secondaries?.join(', ')),
     ...given(
       'Undecided Filters',
       undecided && `${undecided.join(', ')}: run "operator performance filter show" on the primary`,
