@@ -6,7 +6,7 @@ import type { World } from '../chaos/world.ts';
 import type { Clients } from './clients.ts';
 import type { Cluster, Software } from './cluster.ts';
 import { ABSENT, type Checkpoint, type Holding } from './model.ts';
-import { eventually } from './server.ts';
+import { eventually, type Server } from './server.ts';
 import type { Shape } from './shapes.ts';
 
 export const DR = 'sys/replication/dr';
@@ -41,6 +41,8 @@ export class Deployment {
   withheld: readonly string[] = [];
   /** A failover has stranded a paths filter that no other cluster had. */
   hasUnseenFilter = false;
+  /** A restore has changed the key shares. That counts as a rekey, and a later restore can lose it. */
+  hasRestoredKeys = false;
   /** The namespaces in which the performance secondary has a local mount. */
   readonly localTenants: string[] = [];
   snapshot: Saved | undefined;
@@ -82,8 +84,16 @@ export class Deployment {
     // The same request continues a command that is waiting or was interrupted.
     await eventually(async () => {
       const { json, text } = await server.call('POST', `${DR}/${name}`, body, { token });
+      if (this.hasRestoredKeys && text.includes('lost-rekey -confirm')) await this.#confirmShares(server);
       assert.ok(json.data?.state === 'done', `${server.node.name}: ${name}: ${text}`);
     });
+  }
+
+  async #confirmShares(server: Server): Promise<void> {
+    for (const key of this.primary.keys) {
+      const { data } = await server.must('POST', `${DR}/lost-rekey/confirm`, { key }, { token: '' });
+      if (data.state === 'confirmed') return;
+    }
   }
 
   /** The other cluster has become the primary. */
@@ -100,6 +110,7 @@ export class Deployment {
   restored({ checkpoint, keys, movingPath }: Saved): void {
     this.clients.model.rollBack(checkpoint);
     this.clients.movingPath = movingPath;
+    this.hasRestoredKeys ||= `${keys}` !== `${this.primary.keys}`;
     this.primary.use(keys);
   }
 

@@ -7,8 +7,9 @@ export const follow: Step = {
   name: 'follow',
   obstacle: ({ hasSecondary }) => hasSecondary && 'no former primary is down',
   effect: ({ stranded }) => ({ hasSecondary: true, stranded: stranded === 'none' ? 'none' : 'reachable' }),
-  explains: ({ other }) => [
+  explains: ({ other, hasRestoredKeys }) => [
     new RegExp(`^${other.name}-.* this cluster is fenced: another cluster .* was promoted`),
+    ...(hasRestoredKeys ? [new RegExp(`^${other.name}-.* The rekey of .* never reached`)] : []),
   ],
   async run(deployment) {
     const { primary, other } = deployment;
