@@ -6,7 +6,7 @@ import { untilIdle } from '@holdfast/core/base/testing/env';
 import { decodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
 import { enable } from '@holdfast/core/replication/testing/pair';
 import { type Cluster, World } from '@holdfast/core/replication/testing/world';
-import { MemoryDisk, memoryEngine } from '@holdfast/core/storage/memory';
+import { MemoryDisk, memoryEngine } from '@holdfast/core/storage/engine/memory';
 import { type Staged, stage } from '@holdfast/core/testing/stage';
 import type { AnyJson } from '../tools/cluster/api.ts';
 import { secretPath, VALUE } from './rig/secrets.ts';

@@ -14,8 +14,8 @@ import {
 } from '@holdfast/api/absent';
 import { commandNames } from '@holdfast/cli/commands/registry';
 import { AUTH_TYPES, ENGINE_TYPES } from '@holdfast/cli/completion/types';
-import { BACKENDS } from '@holdfast/core/backends';
-import { HANDLERS } from '@holdfast/core/handlers';
+import { BACKENDS } from '@holdfast/core/backends/backends';
+import { HANDLERS } from '@holdfast/core/node/handlers';
 import { ROOT } from './layers.ts';
 
 const PAGE = join(ROOT, 'docs', 'clients.md');

@@ -54,9 +54,9 @@ export function brokenLinks(pages: readonly Page[]): readonly string[] {
 
 /** Sources whose refusals docs/errors.md explains. */
 const REFUSING: readonly string[] = [
-  'core/src/{kernel,replication,seal,wrapping,ledger}/**/*.ts',
-  'core/src/system/{replication,generate-root,rekey,storage}/**/*.ts',
-  'core/src/system/{init,unseal,seal,step-down,required-token}.ts',
+  'core/src/{requests/kernel,replication,storage/seal,model/wrapping,storage/ledger,cluster/replica}/**/*.ts',
+  'core/src/requests/system/{replication,generate-root,rekey,storage}/**/*.ts',
+  'core/src/requests/system/{init,unseal,seal,step-down,required-token}.ts',
 ];
 
 const LITERAL = '\'(?:[^\'\\\\\\n]|\\\\.)*\'|"(?:[^"\\\\\\n]|\\\\.)*"|`(?:[^`\\\\]|\\\\.)*`';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Access, NodeState } from '@holdfast/api';
-import { HANDLERS } from '@holdfast/core/handlers';
+import { HANDLERS } from '@holdfast/core/node/handlers';
 import { declared, misplaced, placeOf, tiedIn } from './endpoints.ts';
 
-/** A family that refuses every call is one list, tied by one line (core/src/system/replication/performance). */
+/** A family that refuses every call is one list, tied by one line (core/src/requests/system/replication/performance). */
 const LISTS: readonly string[] = ['sysReplicationPerformanceCommands'];
 
 const all = await declared();
@@ -15,19 +15,22 @@ test('a path leads to one file', () => {
   const sys = (path: string) => placeOf({ backend: 'sys', path });
   assert.equal(
     sys('replication/dr/secondary/promote'),
-    'core/src/system/replication/dr/secondary/promote.ts',
+    'core/src/requests/system/replication/dr/secondary/promote.ts',
   );
-  assert.equal(sys('policies/acl/{name}'), 'core/src/system/policies/acl.ts');
-  assert.equal(sys('mounts/{path...}/tune'), 'core/src/system/mounts/tune.ts');
-  assert.equal(sys('renew/{url_lease_id...}'), 'core/src/system/leases/renew.ts');
-  assert.equal(placeOf({ backend: 'kv-v2', path: 'data/{path...}' }), 'core/src/engines/kv-v2/');
-  assert.equal(placeOf({ backend: 'userpass', path: 'users' }), 'core/src/auth/userpass/');
+  assert.equal(sys('policies/acl/{name}'), 'core/src/requests/system/policies/acl.ts');
+  assert.equal(sys('mounts/{path...}/tune'), 'core/src/requests/system/mounts/tune.ts');
+  assert.equal(sys('renew/{url_lease_id...}'), 'core/src/requests/system/leases/renew.ts');
+  assert.equal(placeOf({ backend: 'kv-v2', path: 'data/{path...}' }), 'core/src/backends/engines/kv-v2/');
+  assert.equal(placeOf({ backend: 'userpass', path: 'users' }), 'core/src/backends/auth/userpass/');
 });
 
 test('every declaration has its handlers in the file its path names', () => {
   const some = all.filter(({ endpoint }) => title(endpoint) === 'sys policies/acl').slice(0, 1);
   assert.equal(misplaced(some, new Map()).length, 1);
-  assert.equal(misplaced(some, new Map([['sysPoliciesAcl', ['core/src/system/policy.ts']]])).length, 1);
+  assert.equal(
+    misplaced(some, new Map([['sysPoliciesAcl', ['core/src/requests/system/policy.ts']]])).length,
+    1,
+  );
   assert.deepEqual(
     misplaced(
       all.filter(({ name }) => !LISTS.includes(name)),

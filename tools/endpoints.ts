@@ -5,7 +5,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '@holdfast/api';
-import { BACKENDS } from '@holdfast/core/backends';
+import { BACKENDS } from '@holdfast/core/backends/backends';
 import { ROOT } from './layers.ts';
 
 /** A second path is served where the first one is (the path below `sys/` and what stands for it). */
@@ -41,7 +41,7 @@ export function placeOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
     const kind = BACKENDS.find(({ routes }) =>
       routes.some((route) => route.endpoint.backend === backend),
     )?.kind;
-    return `core/src/${kind === 'auth' ? 'auth' : 'engines'}/${backend.replace(/-auth$/, '')}/`;
+    return `core/src/backends/${kind === 'auth' ? 'auth' : 'engines'}/${backend.replace(/-auth$/, '')}/`;
   }
   const literal = path
     .split('/')
@@ -49,7 +49,7 @@ export function placeOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
     .join('/');
   // The older paths of performance replication.
   const current = literal.replace(/^replication\/(?=primary\/|secondary\/)/, 'replication/performance/');
-  return `core/src/system/${ALIASES[literal] ?? current}.ts`;
+  return `core/src/requests/system/${ALIASES[literal] ?? current}.ts`;
 }
 
 function isEndpoint(value: unknown): value is Endpoint {

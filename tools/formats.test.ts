@@ -3,8 +3,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { encodeMessages } from '@holdfast/core/archive/message';
-import { sealEnvelope, USE_ENTRY } from '@holdfast/core/barrier/envelope';
 import {
   type Bytes,
   concat,
@@ -15,14 +13,16 @@ import {
   toHex,
   utf8,
 } from '@holdfast/core/base/bytes';
-import { encodeFrame as encodeCommit } from '@holdfast/core/ledger/folder/frame';
-import { FRAME_HEADER_BYTES } from '@holdfast/core/ledger/folder/segments';
-import { decodeRecord, encodeRecord } from '@holdfast/core/ledger/record';
-import { encodeIndexRow } from '@holdfast/core/ledger/rows';
-import { EMPTY_TRIE, TrieEdit } from '@holdfast/core/ledger/trie';
 import { encodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
 import { openActivation } from '@holdfast/core/replication/link/enroll/activation';
 import { parsePublicKey } from '@holdfast/core/replication/link/enroll/public-key';
+import { encodeMessages } from '@holdfast/core/storage/archive/message';
+import { sealEnvelope, USE_ENTRY } from '@holdfast/core/storage/barrier/envelope';
+import { encodeFrame as encodeCommit } from '@holdfast/core/storage/ledger/folder/frame';
+import { FRAME_HEADER_BYTES } from '@holdfast/core/storage/ledger/folder/segments';
+import { encodeIndexRow } from '@holdfast/core/storage/ledger/layout/rows';
+import { EMPTY_TRIE, TrieEdit } from '@holdfast/core/storage/ledger/merkle/trie';
+import { decodeRecord, encodeRecord } from '@holdfast/core/storage/ledger/wal/record';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { ROOT } from './layers.ts';
 

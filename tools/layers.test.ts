@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import {
+  coreViolations,
   isTest,
   picture,
   ROOT,
-  replicationViolations,
   sourceOf,
   sourcesOf,
   violations,
@@ -17,13 +17,9 @@ test('imports only point downwards', () => {
   assert.deepEqual(violations(), []);
 });
 
-test('the layers of replication import one way, and none of its files import each other in a cycle', () => {
-  assert.deepEqual(replicationViolations(sourcesOf('core')), []);
-});
-
 test('an upward type import, a cycle within a layer and an unknown folder are each reported', () => {
   const check = (files: Record<string, string>) =>
-    replicationViolations(
+    coreViolations(
       Object.entries(files).map(([path, text]) => sourceOf(`core/src/replication/${path}`, text)),
     ).map((sentence) => sentence.replaceAll('core/src/replication/', ''));
   const uses = (target: string) => `import type { T } from '${target}';`;
@@ -40,6 +36,10 @@ test('an upward type import, a cycle within a layer and an unknown folder are ea
   assert.deepEqual(
     check({ 'dr/a.ts': uses('./x/b.ts'), 'dr/x/b.ts': uses('./c.ts'), 'dr/x/c.ts': uses('../a.ts') }),
     ['import cycle: dr/a.ts -> dr/x/b.ts -> dr/x/c.ts -> dr/a.ts'],
+  );
+  assert.deepEqual(
+    check({ 'dr/testing/a.ts': uses('../../../node/b.ts'), 'dr/a.test.ts': uses('../../node/b.ts') }),
+    ['dr/testing/a.ts: imports core/src/node/b.ts, which is not below it'],
   );
   assert.deepEqual(check({ 'other/a.ts': '' }), ['other/a.ts: its folder is no layer in tools/layers.ts']);
 });

@@ -9,50 +9,42 @@ import { fileURLToPath } from 'node:url';
 
 export const ROOT: string = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Rows of `core/src`, top first; folders of one row are neighbours and do not import each other. */
-export const CORE_ROWS: readonly { readonly folders: readonly string[]; readonly what: string }[] = [
-  { folders: ['raft'], what: 'the life cycle of a node with Raft storage: lone, joining, member' },
-  { folders: ['cluster'], what: 'leader election among nodes that share a storage' },
-  { folders: ['vault'], what: 'createVault: wires the parts of one node' },
-  { folders: ['workers'], what: 'request workers: other threads serve, one writer commits' },
-  { folders: ['node'], what: 'the state of a node: unseal, role changes, seal' },
-  { folders: ['handlers'], what: 'all routes: loaded after the start' },
-  { folders: ['backends'], what: 'every type of engine and auth method, one record each' },
-  { folders: ['system'], what: 'sys/*: one file per endpoint' },
-  { folders: ['kernel'], what: 'the request matrix: every step of every request' },
-  {
-    folders: ['engines', 'auth'],
-    what: 'kv, cubbyhole, transit · token, approle, jwt, …',
-  },
-  { folders: ['directory'], what: 'LDAP, for its engine and its auth method' },
-  { folders: ['accounts'], what: 'accounts in other systems: rotation, names, search' },
-  { folders: ['backup'], what: 'scheduled backups, restore tests, drills' },
-  { folders: ['autopilot'], what: 'health and voters of a Raft cluster' },
-  { folders: ['replication'], what: 'replication, in five layers:' },
-  { folders: ['wrapping', 'audit'], what: 'response wrapping · the audit log' },
-  { folders: ['leases'], what: 'leases and their expiry' },
-  { folders: ['logical'], what: 'requests, responses and backends, free of HTTP' },
-  { folders: ['tokens', 'identity'], what: 'tokens · entities and groups' },
-  { folders: ['mounts', 'policy'], what: 'mount tables · ACL policies' },
-  { folders: ['namespaces'], what: 'which namespaces exist' },
-  { folders: ['seal'], what: 'Shamir shares, auto-unseal, rekey, generate-root' },
-  { folders: ['barrier'], what: 'keyring and envelopes: nothing below sees plaintext' },
-  { folders: ['archive'], what: 'the data as a stream, for snapshots' },
-  { folders: ['ledger'], what: 'the WAL, the Merkle index, apply, repair' },
-  { folders: ['storage'], what: 'ordered key-value storage with atomic commits' },
-  { folders: ['ha'], what: 'the leader lease: which node of a cluster may write' },
-  { folders: ['x509'], what: 'certificates, requests and revocation lists' },
-  { folders: ['base'], what: 'bytes, time, ids, limits, refusals' },
-];
+type Group = {
+  readonly what: string;
+  /** Top first. The folders of one row do not import each other. Files directly in the group are above all rows. */
+  readonly rows?: readonly string[];
+};
 
-/** The layers of `core/src/replication`, top first. Files directly in that folder wire them, and are above all five. */
-export const REPLICATION_LAYERS: readonly { readonly folder: string; readonly what: string }[] = [
-  { folder: 'operations', what: 'status, readiness, history, doctor, workflows' },
-  { folder: 'performance', what: 'performance replication: roles, filters, its protocol' },
-  { folder: 'dr', what: 'roles, commands, fencing, safety, the DR protocol' },
-  { folder: 'sync', what: 'Merkle sync and WAL retention, free of DR' },
-  { folder: 'link', what: 'frames, dialling and enrolment, free of DR' },
-];
+/** The folders of `core/src`, top first. Each has a DESIGN.md. */
+export const CORE_GROUPS: Readonly<Record<string, Group>> = {
+  cluster: {
+    what: 'high availability: leader election, Raft, autopilot',
+    rows: ['raft', 'election', 'autopilot replica lease', 'membership'],
+  },
+  node: { what: 'one node: wiring, unseal, role changes, seal' },
+  requests: {
+    what: 'routing, the pipeline, sys/*, request workers',
+    rows: ['workers', 'serving', 'system', 'kernel'],
+  },
+  backends: { what: 'secrets engines and auth methods', rows: ['engines auth', 'directory', 'accounts'] },
+  backup: { what: 'scheduled backups, restore tests, drills' },
+  replication: {
+    what: 'DR and performance replication on one skeleton',
+    rows: ['operations', 'performance', 'dr', 'skeleton', 'sync', 'link'],
+  },
+  model: {
+    what: 'mounts, policies, tokens, identity, leases, audit',
+    rows: ['wrapping audit', 'leases', 'logical', 'tokens identity', 'mounts policy', 'namespaces ha'],
+  },
+  storage: {
+    what: 'seal, barrier, WAL, Merkle index, storage engines',
+    rows: ['seal', 'barrier', 'archive', 'ledger', 'engine'],
+  },
+  base: { what: 'bytes, time, limits, refusals, X.509' },
+};
+
+/** Above all groups: the tests of whole clusters, and their support. */
+const TEST_FOLDERS: readonly string[] = ['scenarios', 'testing'];
 
 const REPLICATION = 'core/src/replication/';
 
@@ -91,13 +83,18 @@ export function isTest(path: string): boolean {
   return /\.test\.tsx?$/.test(path) || path.includes('/testing/');
 }
 
-function folderOf(path: string): string {
-  const below = path.slice('core/src/'.length);
-  return below.includes('/') ? below.slice(0, below.indexOf('/')) : below.replace(/\.ts$/, '');
-}
+type Layer = { readonly name: string; readonly group: number; readonly row: number };
 
-function rowOf(folder: string): number {
-  return CORE_ROWS.findIndex((row) => row.folders.includes(folder));
+/** Undefined for a folder that the table lacks. */
+function layerOf(path: string): Layer | undefined {
+  const [name = '', folder = '', ...rest] = path.slice('core/src/'.length).split('/');
+  const group = [...TEST_FOLDERS, ...Object.keys(CORE_GROUPS)].indexOf(name);
+  if (group < 0) return undefined;
+  const rows = CORE_GROUPS[name]?.rows;
+  if (rows === undefined || rest.length === 0 || TEST_FOLDERS.includes(folder))
+    return { name, group, row: -1 };
+  const row = rows.findIndex((folders) => folders.split(' ').includes(folder));
+  return row < 0 ? undefined : { name: `${name}/${folder}`, group, row };
 }
 
 /** Where a relative import leads, from the repository's root. */
@@ -107,23 +104,39 @@ function resolveImport(from: string, target: string): string {
     .join('/');
 }
 
-/** One sentence for every import that the table does not allow. */
-export function violations(): readonly string[] {
+function targetsOf({ path, imports }: Source): readonly string[] {
+  return [
+    ...new Set(imports.filter((name) => name.startsWith('.')).map((name) => resolveImport(path, name))),
+  ];
+}
+
+/**
+ * One sentence for every import within core that points up, and for every import cycle in `replication/`. Type imports count.
+ * Test support obeys the table too, and only a test file itself may import from anywhere.
+ */
+export function coreViolations(sources: readonly Source[]): readonly string[] {
   const found: string[] = [];
-  for (const source of sourcesOf('core').filter((s) => !isTest(s.path))) {
-    const folder = folderOf(source.path);
-    const row = rowOf(folder);
-    if (row < 0) {
-      found.push(`${source.path}: folder "${folder}" has no row in tools/layers.ts`);
+  const graph = new Map<string, readonly string[]>();
+  for (const source of sources.filter(({ path }) => !path.endsWith('.test.ts'))) {
+    const { path } = source;
+    const from = layerOf(path);
+    if (from === undefined) {
+      found.push(`${path}: its folder is no layer in tools/layers.ts`);
       continue;
     }
-    for (const target of source.imports.filter((name) => name.startsWith('.'))) {
-      const to = folderOf(resolveImport(source.path, target));
-      if (to !== folder && rowOf(to) <= row) {
-        found.push(`${source.path}: imports ${target}, but "${to}" is not below "${folder}"`);
-      }
+    for (const target of targetsOf(source)) {
+      const to = layerOf(target);
+      if (to !== undefined && to.name !== from.name && (to.group - from.group || to.row - from.row) <= 0)
+        found.push(`${path}: imports ${target}, which is not below it`);
     }
+    if (path.startsWith(REPLICATION) && !isTest(path)) graph.set(path, targetsOf(source));
   }
+  return [...found, ...cyclesIn(graph).map((cycle) => `import cycle: ${cycle.join(' -> ')}`)];
+}
+
+/** One sentence for every import that the tables do not allow. */
+export function violations(): readonly string[] {
+  const found = [...coreViolations(sourcesOf('core'))];
   for (const [name, allowed] of Object.entries(PACKAGES)) {
     for (const source of sourcesOf(name).filter((s) => !isTest(s.path))) {
       for (const target of source.imports) {
@@ -138,33 +151,6 @@ export function violations(): readonly string[] {
     }
   }
   return found;
-}
-
-/** The index in `REPLICATION_LAYERS`; -1 for a file directly in `replication/`, undefined in a folder that is no layer. */
-function layerOf(path: string): number | undefined {
-  const [first, ...rest] = path.slice(REPLICATION.length).split('/');
-  if (rest.length === 0) return -1;
-  const layer = REPLICATION_LAYERS.findIndex(({ folder }) => folder === first);
-  return layer < 0 ? undefined : layer;
-}
-
-/** One sentence for every import within `replication/` that points up, and for every import cycle. Type imports count. */
-export function replicationViolations(sources: readonly Source[]): readonly string[] {
-  const graph = new Map<string, readonly string[]>();
-  for (const { path, imports } of sources.filter((s) => s.path.startsWith(REPLICATION) && !isTest(s.path))) {
-    const targets = imports.filter((name) => name.startsWith('.')).map((name) => resolveImport(path, name));
-    graph.set(path, [...new Set(targets.filter((target) => target.startsWith(REPLICATION)))]);
-  }
-  const found: string[] = [];
-  for (const [path, targets] of graph) {
-    const layer = layerOf(path);
-    if (layer === undefined) found.push(`${path}: its folder is no layer in tools/layers.ts`);
-    for (const target of targets) {
-      if (layer !== undefined && (layerOf(target) ?? -1) < layer)
-        found.push(`${path}: imports ${target}, which is not below it`);
-    }
-  }
-  return [...found, ...cyclesIn(graph).map((cycle) => `import cycle: ${cycle.join(' -> ')}`)];
 }
 
 /** One cycle for each back edge of a depth-first search; none exactly when the graph is acyclic. */
@@ -193,8 +179,8 @@ export function picture(counts: 'counts' | 'plain'): string {
   const count = (name: string) => String(lineCount(all[name] ?? [], false));
   const row = (name: string, what: string, number: string) =>
     counts === 'plain'
-      ? ` ${name.padEnd(20)} ${what}`
-      : ` ${name.padEnd(20)} ${what.padEnd(50)}${number.padStart(6)}`;
+      ? ` ${name.padEnd(14)} ${what}`
+      : ` ${name.padEnd(14)} ${what.padEnd(56)}${number.padStart(6)}`;
   const edge = (name: string, what: string) => row(name, what, count(name));
   const lines = [
     edge('web', 'the Web UI'),
@@ -203,13 +189,9 @@ export function picture(counts: 'counts' | 'plain'): string {
     edge('sim', 'deterministic simulation'),
     ` ${'═'.repeat(30)} core decides, never touches ${'═'.repeat(width - 59)}`,
   ];
-  for (const { folders, what } of CORE_ROWS) {
-    const sources = (all['core'] ?? []).filter((s) => folders.includes(folderOf(s.path)));
-    lines.push(row(folders.join(' · '), what, String(lineCount(sources, false))));
-    for (const layer of folders.includes('replication') ? REPLICATION_LAYERS : []) {
-      const within = sources.filter((s) => s.path.startsWith(`${REPLICATION}${layer.folder}/`));
-      lines.push(row(`  ${layer.folder}`, layer.what, String(lineCount(within, false))));
-    }
+  for (const [name, { what }] of Object.entries(CORE_GROUPS)) {
+    const sources = (all['core'] ?? []).filter(({ path }) => path.startsWith(`core/src/${name}/`));
+    lines.push(row(name, what, String(lineCount(sources, false))));
   }
   lines.push(` ${'═'.repeat(width)}`, edge('api', 'the contract: endpoints as data; imports nothing'));
   lines.push('');
@@ -218,7 +200,7 @@ export function picture(counts: 'counts' | 'plain'): string {
     const tests = Object.values(all).reduce((sum, sources) => sum + lineCount(sources, true), 0);
     lines.push(` ${production} lines, and ${tests} of tests.`);
   }
-  lines.push(' A row may import any row below it, never its own or above.');
+  lines.push(' A row may import only rows below it.');
   return lines.join('\n');
 }
 

@@ -59,8 +59,9 @@ export function coreBans(files: readonly File[]): readonly string[] {
 export const MODULE_STATE_ALLOWED: Readonly<Record<string, string>> = {
   'core/src/base/brief.ts slab': 'an allocator: each byte is handed out once',
   'core/src/base/brief.ts left': 'the same allocator',
-  'core/src/kernel/unsupported.ts REFUSED': 'a constant table of the endpoint declarations, built lazily',
-  'core/src/x509/signature.ts written': 'a constant table, built lazily',
+  'core/src/requests/kernel/validation/unsupported.ts REFUSED':
+    'a constant table of the endpoint declarations, built lazily',
+  'core/src/base/x509/signature.ts written': 'a constant table, built lazily',
 };
 
 /** A mutable container as the value, or as one of its fields. What a function creates belongs to its caller. */

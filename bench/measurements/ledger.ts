@@ -1,13 +1,13 @@
 /** What the layers below a request cost, on the embedded store beside the engine in memory: the difference is the disk's. */
 import { join } from 'node:path';
-import { createBarrier } from '@holdfast/core/barrier/aes-gcm-barrier';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { SHIP_BYTES_MAX } from '@holdfast/core/base/limits';
-import type { Ledger } from '@holdfast/core/ledger/ledger';
-import { openLedger } from '@holdfast/core/ledger/open';
-import { RowKeys } from '@holdfast/core/ledger/rows';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
-import { memoryEngine } from '@holdfast/core/storage/memory';
+import { createBarrier } from '@holdfast/core/storage/barrier/aes-gcm-barrier';
+import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
+import { memoryEngine } from '@holdfast/core/storage/engine/memory';
+import { RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import type { Ledger } from '@holdfast/core/storage/ledger/ledger';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
 import { openEmbeddedStore } from '@holdfast/server/storage/embedded';
 import { measurement } from '../measurement.ts';
 import { env } from '../rig/env.ts';

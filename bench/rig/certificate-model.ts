@@ -1,14 +1,18 @@
 /** Copies of the certificate of `issueModel`, each with a serial number and a valid signature of its own. */
 import { createPrivateKey, sign } from 'node:crypto';
-import type { BarrierControl } from '@holdfast/core/barrier/barrier';
-import { viewOf } from '@holdfast/core/barrier/view';
+import { getCatalog, isHeld, pairOf } from '@holdfast/core/backends/engines/pki/catalog';
+import {
+  CERTIFICATE_PREFIX,
+  getCertificate,
+  REVOKED_PREFIX,
+} from '@holdfast/core/backends/engines/pki/stored';
 import { assert } from '@holdfast/core/base/assert';
 import { BIT_STRING, element } from '@holdfast/core/base/der';
-import { getCatalog, isHeld, pairOf } from '@holdfast/core/engines/pki/catalog';
-import { CERTIFICATE_PREFIX, getCertificate, REVOKED_PREFIX } from '@holdfast/core/engines/pki/stored';
-import { mountPrefix } from '@holdfast/core/mounts/mount';
-import { findMount } from '@holdfast/core/mounts/table';
-import { sequence } from '@holdfast/core/x509/write-values';
+import { sequence } from '@holdfast/core/base/x509/write-values';
+import { mountPrefix } from '@holdfast/core/model/mounts/mount';
+import { findMount } from '@holdfast/core/model/mounts/table';
+import type { BarrierControl } from '@holdfast/core/storage/barrier/barrier';
+import { viewOf } from '@holdfast/core/storage/barrier/view';
 import { REVOKED_EVERY, serialOf } from './certificates.ts';
 import type { Model } from './multiply.ts';
 

@@ -1,16 +1,16 @@
 /** Writes new KV v2 secrets or certificates into a stopped server's storage through the product's own code, and prints the bytes of a set. */
 
-import { createBarrier } from '@holdfast/core/barrier/aes-gcm-barrier';
-import { viewOf } from '@holdfast/core/barrier/view';
+import { encodeDocument } from '@holdfast/core/backends/engines/document';
+import { newHistory, withNewVersion } from '@holdfast/core/backends/engines/kv-v2/history';
+import { storeHistory, storeVersion } from '@holdfast/core/backends/engines/kv-v2/secrets';
+import { loadSettings } from '@holdfast/core/backends/engines/kv-v2/settings';
 import { assert } from '@holdfast/core/base/assert';
-import { encodeDocument } from '@holdfast/core/engines/document';
-import { newHistory, withNewVersion } from '@holdfast/core/engines/kv-v2/history';
-import { storeHistory, storeVersion } from '@holdfast/core/engines/kv-v2/secrets';
-import { loadSettings } from '@holdfast/core/engines/kv-v2/settings';
-import { openLedger } from '@holdfast/core/ledger/open';
-import { mountPrefix } from '@holdfast/core/mounts/mount';
-import { findMount } from '@holdfast/core/mounts/table';
-import { Seal } from '@holdfast/core/seal/seal';
+import { mountPrefix } from '@holdfast/core/model/mounts/mount';
+import { findMount } from '@holdfast/core/model/mounts/table';
+import { createBarrier } from '@holdfast/core/storage/barrier/aes-gcm-barrier';
+import { viewOf } from '@holdfast/core/storage/barrier/view';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
+import { Seal } from '@holdfast/core/storage/seal/seal';
 import { openEmbeddedStore } from '@holdfast/server/storage/embedded';
 import { certificateModel } from './certificate-model.ts';
 import type { Filling } from './data-set.ts';

@@ -5,12 +5,12 @@
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/barrier/barrier';
-import { openKeyring } from '@holdfast/core/barrier/keyring';
 import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { ahead } from '@holdfast/core/ledger/copy';
-import type { Entry } from '@holdfast/core/storage/engine';
+import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
+import { openKeyring } from '@holdfast/core/storage/barrier/keyring';
+import type { Entry } from '@holdfast/core/storage/engine/engine';
+import { ahead } from '@holdfast/core/storage/ledger/copy/copy';
 import { env } from './env.ts';
 import type { Plain, Sealed } from './sealer-main.ts';
 

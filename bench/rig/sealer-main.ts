@@ -1,10 +1,10 @@
 /** A thread that encrypts batches of entries as the barrier does at a commit, each entry under its own nonce. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { sealEnvelope, USE_ENTRY } from '@holdfast/core/barrier/envelope';
-import { handlesOf } from '@holdfast/core/barrier/keyring';
 import { assert } from '@holdfast/core/base/assert';
 import { briefUtf8 } from '@holdfast/core/base/brief';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { sealEnvelope, USE_ENTRY } from '@holdfast/core/storage/barrier/envelope';
+import { handlesOf } from '@holdfast/core/storage/barrier/keyring';
 import { env } from './env.ts';
 
 /** Flat arrays: many small objects take long to pass between threads. */

@@ -1,11 +1,11 @@
 /** Builds the vault over its storage: engine, ledger, core. Wired by hand, in order, and closed in reverse. */
 import type { Env } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { CoreConfig } from '@holdfast/core/kernel/core';
-import type { Handlers } from '@holdfast/core/kernel/handler-table';
-import { openLedger } from '@holdfast/core/ledger/open';
-import type { RaftNode } from '@holdfast/core/raft/raft-node';
-import { createVault, type Vault, type VaultDeps } from '@holdfast/core/vault';
+import type { RaftNode } from '@holdfast/core/cluster/raft/raft-node';
+import { createVault, type Vault, type VaultDeps } from '@holdfast/core/node/vault';
+import type { CoreConfig } from '@holdfast/core/requests/kernel/core';
+import type { Handlers } from '@holdfast/core/requests/kernel/routing/handler-table';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
 import { loadRegex } from './audit/regex.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { bcrypt } from './crypto/password.ts';
@@ -135,7 +135,7 @@ export async function openVault(options: {
 async function loadHandlers(): Promise<Handlers> {
   // An upgrade may take its native code away before the first login.
   await bcrypt();
-  return (await import('@holdfast/core/handlers')).HANDLERS;
+  return (await import('@holdfast/core/node/handlers')).HANDLERS;
 }
 
 /** Getters, because SIGHUP changes some of it. */

@@ -1,10 +1,10 @@
 /** For the `pki` commands: certificates, CRLs and policies, read as the server reads them. */
-import { compileAcl } from '@holdfast/core/policy/compile';
-import { parsePolicy } from '@holdfast/core/policy/policy';
 
-import { readCertificate } from '@holdfast/core/x509/certificate';
-import { keyFactsOf } from '@holdfast/core/x509/key-facts';
-import { isTime, sequenceOf, time, wellFormed } from '@holdfast/core/x509/values';
+import { readCertificate } from '@holdfast/core/base/x509/certificate';
+import { keyFactsOf } from '@holdfast/core/base/x509/key-facts';
+import { isTime, sequenceOf, time, wellFormed } from '@holdfast/core/base/x509/values';
+import { compileAcl } from '@holdfast/core/model/policy/compile';
+import { parsePolicy } from '@holdfast/core/model/policy/policy';
 
 export function inspectCertificate(der: Uint8Array) {
   const certificate = readCertificate(der);

@@ -6,10 +6,10 @@ import {
   type ClusterNode,
   type ClusterNodeDeps,
   createClusterNode,
-} from '@holdfast/core/cluster/cluster-node';
-import { sharedStorage } from '@holdfast/core/cluster/storage';
-import type { Leaser } from '@holdfast/core/ha/lease';
-import type { RowEngine } from '@holdfast/core/storage/engine';
+} from '@holdfast/core/cluster/election/cluster-node';
+import { sharedStorage } from '@holdfast/core/cluster/election/storage';
+import type { Leaser } from '@holdfast/core/cluster/lease/lease';
+import type { RowEngine } from '@holdfast/core/storage/engine/engine';
 
 export type OpenNode = {
   readonly vault: ClusterNode;

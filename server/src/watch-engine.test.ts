@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { FencedError, type StorageEngine } from '@holdfast/core/storage/engine';
-import { memoryEngine } from '@holdfast/core/storage/memory';
+import { FencedError, type StorageEngine } from '@holdfast/core/storage/engine/engine';
+import { memoryEngine } from '@holdfast/core/storage/engine/memory';
 import { watchEngine } from './watch-engine.ts';
 
 /** A memory engine whose commits fail with `errors`, one after the other. */

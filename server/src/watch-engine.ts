@@ -1,6 +1,6 @@
 /** Notices when the disk fails: then the process must end, because only a new start knows what is on it. */
 import { Fault } from '@holdfast/core/base/refusal';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
 
 /** The same engine; the first commit that failed for the disk (not for an old fence) is told to `failed`. */
 export function watchEngine(engine: StorageEngine, failed: (reason: string) => void): StorageEngine {

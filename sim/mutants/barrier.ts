@@ -3,21 +3,21 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const BARRIER_MUTANTS: readonly Mutant[] = [
   {
     name: 'same-key-in-a-new-epoch',
-    file: 'barrier/aes-gcm-barrier.ts',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
     find: 'await this.rotate(tx, lossless ? 0 : this.#open().active + LOST_TERMS_MAX);',
     replace: '',
     breaks: 'diverged clusters encrypt under the same key',
   },
   {
     name: 'nonce-of-one-byte',
-    file: 'barrier/envelope.ts',
+    file: 'storage/barrier/envelope.ts',
     find: 'const nonce = entropy.bytes(NONCE_BYTES);',
     replace: 'const nonce = new Uint8Array(NONCE_BYTES);\n  nonce.set(entropy.bytes(1), 11);',
     breaks: 'nonces repeat',
   },
   {
     name: 'stale-cache',
-    file: 'barrier/aes-gcm-barrier.ts',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
     find: 'for (const key of keys) this.#cache.forget(key);',
     replace: "for (const key of keys) if (!key.startsWith('local/')) this.#cache.forget(key);",
     breaks: 'the cache serves revoked entries',
@@ -25,14 +25,14 @@ export const BARRIER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'keyring-of-yesterday',
-    file: 'barrier/aes-gcm-barrier.ts',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
     find: 'if (written !== undefined && next !== undefined) this.#follow(written, next, sealed);',
     replace: 'void sealed;',
     breaks: 'a new epoch keeps using the previous key',
   },
   {
     name: 'cached-reads-do-not-count',
-    file: 'barrier/barrier-tx.ts',
+    file: 'storage/barrier/barrier-tx.ts',
     find: `      ledgerTx.observe(key);
 `,
     replace: '',

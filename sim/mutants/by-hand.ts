@@ -75,7 +75,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'oldest-survives-a-repair',
-    file: 'ledger/repair.ts',
+    file: 'storage/ledger/copy/repair.ts',
     find: 'oldest: head.index + 1, repairing',
     replace: 'repairing',
     breaks: 'WAL entries of the abandoned history are mistaken for the new one',
@@ -115,7 +115,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'sweep-takes-the-newest',
-    file: 'ledger/repair.ts',
+    file: 'storage/ledger/copy/repair.ts',
     find: '{ from: rows.logRow(head.index + 1), to',
     replace: '{ from: rows.logRow(head.index), to',
     breaks: 'WAL cleanup deletes the newest entry',
@@ -123,7 +123,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'proofs-under-the-newest-key',
-    file: 'barrier/keyring.ts',
+    file: 'storage/barrier/keyring.ts',
     find: 'const lineage = derived(LINEAGE_INFO, (key) => crypto.macKey(key));',
     replace: 'const lineage = crypto.macKey(crypto.hkdf(active.key, keyring.id, LINEAGE_INFO, KEY_BYTES));',
     breaks: 'an old primary rejects the lineage proof of its successor',
@@ -189,7 +189,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'cached-although-changed',
-    file: 'barrier/barrier-tx.ts',
+    file: 'storage/barrier/barrier-tx.ts',
     find: 'if (ledgerTx.unchanged(key)) cache.offer(key, value, reader);',
     replace: 'cache.offer(key, value, reader);',
     breaks: 'a read caches a value that a concurrent commit has replaced',
@@ -197,7 +197,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'conflict-is-an-answer',
-    file: 'barrier/aes-gcm-barrier.ts',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
     find: 'if (!(error instanceof Conflict)) throw error;',
     replace: 'if (error instanceof Error) throw error;',
     breaks: 'a conflicting transaction fails instead of being retried',
@@ -205,7 +205,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'conflict-is-success',
-    file: 'barrier/aes-gcm-barrier.ts',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
     find: "        this.#env.metrics.increment('vault.barrier.conflict');",
     replace: '        return { value: undefined as T };',
     breaks: 'a conflicting transaction is acknowledged without taking effect',
@@ -222,13 +222,13 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'sequence-after-the-read',
-    file: 'ledger/transaction.ts',
+    file: 'storage/ledger/commit/transaction.ts',
     find: `    this.observe(key);
     for (let attempt = 1; ; attempt++) {`,
     replace: '    for (let attempt = 1; ; attempt++) {',
     also: [
       {
-        file: 'ledger/transaction.ts',
+        file: 'storage/ledger/commit/transaction.ts',
         find: '      // Another generation took its place meanwhile,',
         replace: '      this.observe(key);\n      // Another generation took its place meanwhile,',
       },

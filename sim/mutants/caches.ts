@@ -4,13 +4,13 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const CACHE_MUTANTS: readonly Mutant[] = [
   {
     name: 'parsed-outlives-its-bytes',
-    file: 'barrier/entry-cache.ts',
+    file: 'storage/barrier/entry-cache.ts',
     find: 'if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);',
     replace: `if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);
         if (!key.includes('/core/')) Object.assign(this.get(key) ?? {}, { parse: writing.wanted.parse, parsed: writing.wanted.parsed });`,
     also: [
       {
-        file: 'barrier/entry-cache.ts',
+        file: 'storage/barrier/entry-cache.ts',
         find: 'wanted: this.get(key) !== undefined',
         replace: 'wanted: this.get(key)',
       },
@@ -20,7 +20,7 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'cached-before-the-commit',
-    file: 'barrier/entry-cache.ts',
+    file: 'storage/barrier/entry-cache.ts',
     find: 'const result = await commit();',
     replace:
       'for (const { key, value } of begun) this.set(key, value);\n      const result = await commit();',
@@ -29,44 +29,48 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'rules-kept-by-name',
-    file: 'policy/load.ts',
+    file: 'model/policy/load.ts',
     find: 'new WeakMap()',
     replace: 'new Map()',
     also: [
-      { file: 'policy/load.ts', find: 'fixedRules.get(parsed)', replace: 'fixedRules.get(policy)' },
-      { file: 'policy/load.ts', find: 'fixedRules.set(parsed,', replace: 'fixedRules.set(policy,' },
+      { file: 'model/policy/load.ts', find: 'fixedRules.get(parsed)', replace: 'fixedRules.get(policy)' },
+      { file: 'model/policy/load.ts', find: 'fixedRules.set(parsed,', replace: 'fixedRules.set(policy,' },
     ],
     breaks: 'a changed policy keeps its compiled rules',
     profile: 'tenants',
   },
   {
     name: 'policy-of-the-same-length',
-    file: 'policy/parsed.ts',
+    file: 'model/policy/parsed.ts',
     find: 'const known = byText.get(text);',
     replace: 'const known = byText.get(String(text.length >> 6));',
     also: [
-      { file: 'policy/parsed.ts', find: 'text, policy);', replace: 'String(text.length >> 6), policy);' },
+      {
+        file: 'model/policy/parsed.ts',
+        find: 'text, policy);',
+        replace: 'String(text.length >> 6), policy);',
+      },
     ],
     breaks: 'a policy gets the cached rules of another one',
     profile: 'tenants',
   },
   {
     name: 'audited-as-another-token',
-    file: 'audit/entry.ts',
+    file: 'model/audit/entry.ts',
     find: 'kept?.get(token.id);\n  if (known?.token === token) return known;',
     replace: 'kept?.get(token.type);\n  if (known !== undefined) return known;',
-    also: [{ file: 'audit/entry.ts', find: 'kept?.set(token.id,', replace: 'kept?.set(token.type,' }],
+    also: [{ file: 'model/audit/entry.ts', find: 'kept?.set(token.id,', replace: 'kept?.set(token.type,' }],
     breaks: 'audit entries name the token of an earlier request',
     profile: 'audited',
   },
   {
     name: 'head-of-another-request',
-    file: 'kernel/pass.ts',
+    file: 'requests/kernel/matrix/pass.ts',
     find: 'lineHeads: [],',
     replace: 'lineHeads: (core.lineHeads ??= []),',
     also: [
       {
-        file: 'audit/entry.ts',
+        file: 'model/audit/entry.ts',
         find: 'before.caller !== caller ||',
         replace: 'before.caller?.token !== caller?.token ||',
       },
@@ -76,7 +80,7 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'read-outruns-its-line',
-    file: 'kernel/steps.ts',
+    file: 'requests/kernel/matrix/steps.ts',
     find: '    await pass.requestLine;\n',
     replace: '',
     breaks: 'a read is served although no audit device logged its request',

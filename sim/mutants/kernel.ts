@@ -3,14 +3,14 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'secondary-answers',
-    file: 'kernel/routing.ts',
+    file: 'requests/kernel/routing/routing.ts',
     find: 'const states = request.declaration?.states ?? ACTIVE_ONLY;',
     replace: "const states = [...(request.declaration?.states ?? ACTIVE_ONLY), 'dr-secondary'];",
     breaks: 'a secondary serves clients',
   },
   {
     name: 'fenced-primary-reads',
-    file: 'kernel/core.ts',
+    file: 'requests/kernel/core.ts',
     find: "if (replication.fenced()) return 'fenced';",
     replace: '',
     breaks: 'a fenced primary serves stale reads',
@@ -18,7 +18,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'audit-is-optional',
-    file: 'kernel/steps.ts',
+    file: 'requests/kernel/matrix/steps.ts',
     find: '  } catch (failure) {\n    pass.auditFailed = true;\n    throw failure;\n  }\n  pass.auditedRequest = true;',
     replace: '  } catch {\n    // Never mind.\n  }\n  pass.auditedRequest = true;',
     breaks: 'a request runs although no audit device logged it',
@@ -26,7 +26,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'audit-comes-last',
-    file: 'kernel/matrix.ts',
+    file: 'requests/kernel/matrix/matrix.ts',
     find: "      'spendUse',\n      'validate',\n      'auditRequest',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],",
     replace:
       "      'spendUse',\n      'validate',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditRequest', 'auditResponse'],",
@@ -35,7 +35,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'secrets-in-the-log',
-    file: 'kernel/respond.ts',
+    file: 'requests/kernel/response/respond.ts',
     find: "core.env.log.write('error', 'request failed', { request_id: request.id, path: request.path, reason });",
     replace:
       "core.env.log.write('error', 'request failed', { request_id: request.id, path: request.path, reason, body: JSON.stringify(request.body) });",
@@ -52,7 +52,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'everybody-may-list',
-    file: 'kernel/steps.ts',
+    file: 'requests/kernel/matrix/steps.ts',
     find: '  const operation = await questionOperation(pass);\n  decide(',
     replace:
       "  const operation = await questionOperation(pass);\n  if (operation === 'list') return;\n  decide(",
@@ -61,7 +61,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'policies-of-yesterday',
-    file: 'policy/load.ts',
+    file: 'model/policy/load.ts',
     find: 'if (known?.texts.every((text, i) => text === texts[i])) return',
     replace: 'if (known !== undefined) return',
     breaks: 'a policy change applies only after a restart',
@@ -69,7 +69,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'check-and-set-from-behind',
-    file: 'engines/kv-v2/check-and-set.ts',
+    file: 'backends/engines/kv-v2/check-and-set.ts',
     find: 'if (version !== (history?.currentVersion ?? 0)) {',
     replace: 'if (version < (history?.currentVersion ?? 0)) {',
     breaks: 'check-and-set accepts a future version',
@@ -77,7 +77,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'one-version-too-many',
-    file: 'engines/kv-v2/history.ts',
+    file: 'backends/engines/kv-v2/history.ts',
     find: 'if (number <= last) pruned.push(number);',
     replace: 'if (number < last) pruned.push(number);',
     breaks: 'a version beyond max_versions is kept',
@@ -85,7 +85,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'destroyed-versions-come-back',
-    file: 'engines/kv-v2/history.ts',
+    file: 'backends/engines/kv-v2/history.ts',
     find: 'if (one !== undefined && !one.destroyed) versions[number] = change(one);',
     replace: 'if (one !== undefined) versions[number] = change(one);',
     breaks: 'undelete restores a destroyed version',
@@ -93,7 +93,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'undelete-does-nothing',
-    file: 'engines/kv-v2/undelete.ts',
+    file: 'backends/engines/kv-v2/undelete.ts',
     find: 'storeHistory(call, fields.path, withUndeleted(history, settings, numbers, env.clock.now()));',
     replace: 'void [storeHistory, withUndeleted, settings, numbers, env];',
     breaks: 'undelete has no effect',
@@ -101,7 +101,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'current-version-only',
-    file: 'engines/kv-v2/data.ts',
+    file: 'backends/engines/kv-v2/data.ts',
     find: 'fields.version !== undefined && fields.version > 0 ? fields.version : history?.currentVersion;',
     replace: 'fields.version !== undefined && fields.version > 9 ? fields.version : history?.currentVersion;',
     breaks: 'an older version cannot be read',
@@ -109,7 +109,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'deleted-secrets-are-listed',
-    file: 'engines/kv-v2/metadata.ts',
+    file: 'backends/engines/kv-v2/metadata.ts',
     find: 'if (history !== undefined) dropSecret(call, fields.path, history);',
     replace: `if (history !== undefined) storeHistory(call, fields.path, { ...history, versions: {} });
   void dropSecret;`,

@@ -14,7 +14,7 @@ export const KEY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'transit-declares-no-versions',
-    file: 'engines/transit/backend.ts',
+    file: 'backends/engines/transit/backend.ts',
     find: '/^version',
     replace: '/^no-version',
     breaks: 'a transit key version is used before a secondary has it',
@@ -22,7 +22,7 @@ export const KEY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-batch-token-needs-no-key',
-    file: 'kernel/key-cover.ts',
+    file: 'requests/kernel/durability/key-cover.ts',
     find: '[...read, KEYRING_KEY]',
     replace: 'read',
     breaks: 'a batch token is encrypted under a key term that no secondary has',
@@ -70,7 +70,7 @@ export const KEY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-promotion-takes-the-next-term',
-    file: 'barrier/aes-gcm-barrier.ts',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
     find: 'this.#open().active + LOST_TERMS_MAX',
     replace: '0',
     breaks: 'two keys in the keyring have the same term',

@@ -3,14 +3,14 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'ack-before-commit',
-    file: 'ledger/committer.ts',
+    file: 'storage/ledger/commit/committer.ts',
     find: "await this.#journal.write(draft, 'noted');",
     replace: "void this.#journal.write(draft, 'noted').catch(() => undefined);",
     breaks: 'writes are acknowledged before they are durable',
   },
   {
     name: 'ack-of-a-failed-commit',
-    file: 'ledger/committer.ts',
+    file: 'storage/ledger/commit/committer.ts',
     find: 'for (const { waiting } of placed) waiting.reject(error);',
     replace: 'for (const { waiting, result } of placed) waiting.resolve(result);',
     breaks: 'a failed commit is acknowledged',
@@ -18,49 +18,49 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'head-in-a-second-commit',
-    file: 'ledger/journal.ts',
+    file: 'storage/ledger/journal.ts',
     find: 'await persist(writes, content, this.#needOf(draft));',
     replace: 'await this.commit(writes.slice(0, -1));\n    await this.commit(writes.slice(-1));',
     breaks: 'the WAL entry and the head are committed separately',
   },
   {
     name: 'index-row-forgotten',
-    file: 'ledger/content.ts',
+    file: 'storage/ledger/content.ts',
     find: 'this.row(indexRow.key,',
     replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(indexRow.key,',
     breaks: 'a sync index row is occasionally not written',
   },
   {
     name: 'deleted-index-row-stays',
-    file: 'ledger/content.ts',
+    file: 'storage/ledger/content.ts',
     find: 'this.row(indexRow.key,',
     replace: 'valueHash && this.row(indexRow.key,',
     breaks: 'the sync index keeps deleted entries',
   },
   {
     name: 'filling-mixes-up-hashes',
-    file: 'ledger/filling.ts',
+    file: 'storage/ledger/copy/filling.ts',
     find: 'const valueHash = sorted.entries.subarray(at + HASH_BYTES, at + ENTRY_BYTES);',
     replace: 'const valueHash = keyHash;',
     breaks: 'an initial sync writes index rows that do not match its data',
   },
   {
     name: 'scan-gives-own-entries',
-    file: 'ledger/fetch.ts',
+    file: 'storage/ledger/copy/fetch.ts',
     find: "['local/', 'shared/']",
     replace: "['local/', 'own/', 'shared/']",
     breaks: 'an initial sync copies the role and link keys of the primary',
   },
   {
     name: 'index-is-read-wrongly',
-    file: 'ledger/index-rows.ts',
+    file: 'storage/ledger/merkle/index-rows.ts',
     find: '{ shared: shared.trie, local: local.trie }',
     replace: '{ shared: shared.trie, local: shared.trie }',
     breaks: 'the sync index loaded after startup differs from the stored one',
   },
   {
     name: 'truncate-one-too-many',
-    file: 'ledger/repair.ts',
+    file: 'storage/ledger/copy/repair.ts',
     find: 'for (let at = oldest; at < next; at++) draft.row(rows.logRow(at), undefined);',
     replace: 'for (let at = oldest; at <= next; at++) draft.row(rows.logRow(at), undefined);',
     breaks: 'WAL truncation removes one entry too many',
@@ -68,7 +68,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'frozen-ledger-writes',
-    file: 'ledger/committer.ts',
+    file: 'storage/ledger/commit/committer.ts',
     find: 'if (this.#frozen !== undefined && epoch === undefined) throw this.#frozen;',
     replace: '',
     breaks: 'a fenced or demoted cluster appends WAL entries',
@@ -76,12 +76,12 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'sweep-of-the-living',
-    file: 'ledger/generations.ts',
+    file: 'storage/ledger/layout/generations.ts',
     find: 'const live = [...this.#live].map(',
     replace: 'const live = [...this.#live].filter((generation) => generation === this.#last).map(',
     also: [
       {
-        file: 'ledger/generations.ts',
+        file: 'storage/ledger/layout/generations.ts',
         find: 'if (this.#live.has(generation) || this.isPinned(generation)) continue;',
         replace: '',
       },
@@ -90,14 +90,14 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'epoch-keeps-its-id',
-    file: 'ledger/epochs.ts',
+    file: 'storage/ledger/epochs.ts',
     find: 'id: toHex(env.entropy.bytes(16)),',
     replace: 'id: history.at(-1)?.id ?? toHex(env.entropy.bytes(16)),',
     breaks: 'two clusters write in one epoch',
   },
   {
     name: 'conflicts-ignored',
-    file: 'ledger/committer.ts',
+    file: 'storage/ledger/commit/committer.ts',
     find: "if (transaction.conflicts()) throw new Conflict('something that was read has changed');",
     replace: '',
     breaks: 'concurrent transactions lose updates',
@@ -105,21 +105,21 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lost-wake-up',
-    file: 'ledger/journal.ts',
+    file: 'storage/ledger/journal.ts',
     find: 'if (this.#content.head.index > index) return resolve();',
     replace: 'if (index < 0) return resolve();\nindex = Math.max(index, this.#content.head.index);',
     breaks: 'a follower is not notified of writes made while it was not waiting',
   },
   {
     name: 'records-of-another-parent',
-    file: 'ledger/record.ts',
+    file: 'storage/ledger/wal/record.ts',
     find: '.raw(hexBytes(record.previousHash, HASH_BYTES))',
     replace: ".raw(hexBytes(record.index % 16 === 0 ? '0'.repeat(64) : record.previousHash, HASH_BYTES))",
     breaks: 'a WAL entry does not reference its predecessor',
   },
   {
     name: 'repair-is-not-remembered',
-    file: 'ledger/content.ts',
+    file: 'storage/ledger/content.ts',
     find: 'const document: HeadDocument = { format, head, oldest, repairing, damaged };',
     replace:
       'const document: HeadDocument = { format, head, oldest, repairing: false, damaged };\n  void repairing;',
@@ -127,7 +127,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'head-before-the-disk',
-    file: 'ledger/journal.ts',
+    file: 'storage/ledger/journal.ts',
     find: `    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs'`,
     replace: `    this.#content = content;
@@ -138,7 +138,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stale-tail',
-    file: 'ledger/repair.ts',
+    file: 'storage/ledger/copy/repair.ts',
     find: `  await journal.write(draft);
   journal.tail.clear();`,
     replace: '  await journal.write(draft);',
@@ -147,7 +147,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'oldest-is-not-read',
-    file: 'ledger/stored-log.ts',
+    file: 'storage/ledger/wal/stored-log.ts',
     find: 'if (index < oldest || index > head.index) return [];',
     replace: 'if (index <= oldest || index > head.index) return [];',
     breaks: 'the oldest retained WAL entry cannot be read',
@@ -155,13 +155,13 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'nobody-compares-hashes',
-    file: 'ledger/follow.ts',
+    file: 'storage/ledger/apply/follow.ts',
     find: 'if (record.previousHash !== position.hash) {',
     replace: 'if (false as boolean) {',
     breaks: 'WAL entries are appended to a diverged history',
     also: [
       {
-        file: 'ledger/follow.ts',
+        file: 'storage/ledger/apply/follow.ts',
         find: 'yield* draft.place(opened, misfits);',
         replace: 'void misfits;\n    yield* draft.place(opened);',
       },
@@ -180,7 +180,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'unknown-records-are-read',
-    file: 'ledger/record.ts',
+    file: 'storage/ledger/wal/record.ts',
     find: 'if (version !== VERSION) throw',
     replace: 'if (version < VERSION) throw',
     breaks: 'a WAL entry in a newer format is parsed as the current one',
@@ -188,7 +188,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'unknown-stores-are-opened',
-    file: 'ledger/generations.ts',
+    file: 'storage/ledger/layout/generations.ts',
     find: 'if (format !== FORMAT) throw',
     replace: 'if (format < FORMAT) throw',
     breaks: 'a store in a newer format is opened',
@@ -196,7 +196,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reindex-repairs-nothing',
-    file: 'ledger/rewrite-rows.ts',
+    file: 'storage/ledger/merkle/rewrite-rows.ts',
     find: '    await journal.commit(items.map(writeOf));',
     replace: '',
     breaks: 'a reindex leaves a corrupt index row',
@@ -204,7 +204,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'damage-is-not-repaired',
-    file: 'ledger/heal.ts',
+    file: 'storage/ledger/integrity/heal.ts',
     find: "if (draft.entries.size > 0) await journal.write(draft, 'new', journal.locally);",
     replace: '',
     breaks: 'a damaged entry stays although an intact copy was fetched',

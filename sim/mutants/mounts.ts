@@ -4,7 +4,7 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const MOUNT_MUTANTS: readonly Mutant[] = [
   {
     name: 'an-order-outlives-its-list',
-    file: 'mounts/stored-table.ts',
+    file: 'model/mounts/stored-table.ts',
     find: 'bytes: bytes.length, sorted: new Map() }',
     // Lists of as many mounts pass for the same list.
     replace: 'bytes: bytes.length, sorted: (parseForm[mounts[0].uuid + mounts.length] ??= new Map()) }',
@@ -13,7 +13,7 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-list-is-known-by-its-length',
-    file: 'mounts/stored-table.ts',
+    file: 'model/mounts/stored-table.ts',
     find: 'longer(list, JSON.parse(row), bytes.length)',
     replace: '(parseForm[mounts[0].uuid + bytes.length] ??= longer(list, JSON.parse(row), bytes.length))',
     breaks: 'a cached mount list is mistaken for a later one of the same length',
@@ -21,7 +21,7 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-page-outlives-its-entry',
-    file: 'mounts/page-tree.ts',
+    file: 'model/mounts/page-tree.ts',
     find: 'return JSON.parse(text(bytes));',
     replace: 'return (parsePage[bytes.length + text(bytes).slice(0, 300)] ??= JSON.parse(text(bytes)));',
     breaks: 'requests are routed by a stale mount table page with the same prefix and length',
@@ -29,13 +29,13 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-hint-is-believed',
-    file: 'mounts/stored-table.ts',
+    file: 'model/mounts/stored-table.ts',
     find: 'over(path, await tree.floorIn(hint, key))',
     // Changes of the table ask for the mount's own path, and go on working.
     replace: 'hint.path === path ? undefined : hint',
     also: [
       {
-        file: 'mounts/stored-table.ts',
+        file: 'model/mounts/stored-table.ts',
         find: 'set(slotOf(mount), leaf)',
         replace: 'set(slotOf(mount), mount)',
       },

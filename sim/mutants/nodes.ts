@@ -4,7 +4,7 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const NODE_MUTANTS: readonly Mutant[] = [
   {
     name: 'link-without-the-lease',
-    file: 'cluster/cluster-node.ts',
+    file: 'cluster/election/cluster-node.ts',
     find: 'leasedNetwork(deps.vault.network, ha)',
     replace: 'deps.vault.network',
     breaks: 'a paused node whose lease expired still acts as primary toward a secondary',
@@ -12,7 +12,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an-unanswered-commit-is-sent-on',
-    file: 'kernel/run-matrix.ts',
+    file: 'requests/kernel/matrix/run-matrix.ts',
     find: "if (pass.phase === 'no-effect') pass.phase = 'committing';",
     replace: '',
     breaks: 'a request whose node lost its lease during the commit is retried and runs twice',
@@ -36,7 +36,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'answers-past-its-lease',
-    file: 'cluster/leadership.ts',
+    file: 'cluster/election/leadership.ts',
     find: "return this.#status !== 'lost' && this.#env.clock.monotonic() < this.lease.until();",
     replace: "return this.#status !== 'lost';",
     breaks: 'a paused node whose lease expired serves stale reads',
@@ -44,7 +44,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lost-records-are-not-put-back',
-    file: 'ledger/shared-ledger.ts',
+    file: 'storage/ledger/shared-ledger.ts',
     find: 'if (missing.length > 0) await this.parts.apply(missing);',
     replace: '',
     breaks: 'a node does not replay the WAL entries that the database lost',
@@ -52,7 +52,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'the-first-leader-for-ever',
-    file: 'cluster/membership.ts',
+    file: 'cluster/election/membership.ts',
     find: 'this.#leader = await this.#leaser.holder();',
     replace: 'this.#leader ??= await this.#leaser.holder();',
     breaks: 'a standby node keeps forwarding to a dead node',
@@ -60,7 +60,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'sent-on-after-it-ran',
-    file: 'kernel/respond.ts',
+    file: 'requests/kernel/response/respond.ts',
     find: '...(refusal instanceof NotActive && { misdirected: true }),',
     replace: '...(refusal.status >= 500 && { misdirected: true }),',
     breaks: 'a request that may have run is forwarded again to the next active node',
@@ -68,7 +68,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-standby-does-not-catch-up',
-    file: 'kernel/standby/pipeline.ts',
+    file: 'requests/kernel/standby/pipeline.ts',
     find: 'await source.catchUp();',
     replace: '',
     breaks: 'a standby node serves a read without the last acknowledged write',
@@ -76,7 +76,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'any-commit-version-will-do',
-    file: 'cluster/version-check.ts',
+    file: 'cluster/election/version-check.ts',
     find: 'version !== undefined && version === last.version;',
     replace: 'version !== undefined;',
     breaks: 'a standby node skips its catch-up although the active node has committed since',

@@ -17,7 +17,7 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'the-token-is-forwarded',
-    file: 'kernel/forwarding/to-primary.ts',
+    file: 'requests/kernel/forwarding/to-primary.ts',
     find: 'const asked = { operation, path, body, query, wrapTtlMs };',
     replace: 'const asked = { operation, path, body, query, wrapTtlMs, token: request.token };',
     breaks: "a forwarded request carries the caller's service token to the primary",
@@ -45,7 +45,7 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'forwarded-is-authorized',
-    file: 'kernel/matrix.ts',
+    file: 'requests/kernel/matrix/matrix.ts',
     find: "inside: [\n      'confirmReplicated',\n      'adoptCaller',\n      'authorize',",
     replace: "inside: ['confirmReplicated', 'adoptCaller',",
     breaks: 'the primary trusts the stale policies of a secondary',

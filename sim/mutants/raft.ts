@@ -4,7 +4,7 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'own-entries-stay-on-the-writer',
-    file: 'ledger/replica/commit.ts',
+    file: 'cluster/replica/commit.ts',
     find: 'if (isInRecord) continue;',
     replace: 'if (isInRecord || key.startsWith(rows.ownData)) continue;',
     breaks: 'only WAL entries are replicated, so a takeover loses the DR role',
@@ -12,7 +12,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stored-before-the-log',
-    file: 'ledger/replica/writer.ts',
+    file: 'cluster/replica/writer.ts',
     find: 'await log.append(position.sequence, bytes, this.#fence, need);',
     replace:
       'await store(position); store = async () => undefined; await log.append(position.sequence, bytes, this.#fence, need);',
@@ -21,7 +21,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'no-room-after-the-append',
-    file: 'ledger/replica/writer.ts',
+    file: 'cluster/replica/writer.ts',
     find: '// NoRoom would promise that nothing was written.',
     replace: 'if (error instanceof NoRoom) throw error;',
     breaks: 'a write is refused for lack of space although the cluster has stored it',
@@ -29,7 +29,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'unknown-outcome-counts-as-refused',
-    file: 'ledger/replica/writer.ts',
+    file: 'cluster/replica/writer.ts',
     find: 'throw error instanceof NoRoom ? error : journal.fail(error);',
     replace: "journal.fail(error); throw new NoRoom('the append failed');",
     breaks: 'a write whose answer was lost is reported as not stored',
@@ -37,7 +37,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reported-before-the-sync',
-    file: 'ledger/replica/local-store.ts',
+    file: 'cluster/replica/local-store.ts',
     find: 'await this.store.sync(rows.generation);',
     replace: '',
     breaks: 'a member reports commits as synced that a power loss takes',
@@ -45,7 +45,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-member-refuses-its-torn-end',
-    file: 'ledger/folder/segments.ts',
+    file: 'storage/ledger/folder/segments.ts',
     find: 'if (this.#mark?.position !== undefined) return await this.#cut(file);',
     replace: '',
     breaks: 'a power loss makes an intact store count as damaged',
@@ -53,7 +53,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'trimmed-to-the-fastest-store',
-    file: 'ledger/replica/retention.ts',
+    file: 'cluster/replica/retention.ts',
     find: '[Math.floor(marks.length / 2)]',
     replace: '[0]',
     breaks: 'the Raft log is trimmed past what a majority has synced',
@@ -61,7 +61,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'removed-without-a-majority-of-stores',
-    file: 'ha/store-quorum.ts',
+    file: 'cluster/membership/store-quorum.ts',
     find: 'holders > remaining.length / 2',
     replace: 'holders >= remaining.length / 2',
     breaks: 'a removal leaves one complete store',
@@ -69,7 +69,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-store-behind-the-log-counts',
-    file: 'ha/store-quorum.ts',
+    file: 'cluster/membership/store-quorum.ts',
     find: '(other?.logStart ?? 0) > store.synced.sequence + 1',
     replace: 'false',
     breaks: 'a removal relies on a member that has yet to learn of a trim',
@@ -77,7 +77,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'promoted-before-its-copy',
-    file: 'ha/store-quorum.ts',
+    file: 'cluster/membership/store-quorum.ts',
     find: '    holdsData(store, all) &&\n',
     replace: '',
     breaks: 'a node votes without the data',
@@ -85,7 +85,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-copy-is-not-verified',
-    file: 'ledger/replica/copier.ts',
+    file: 'cluster/replica/copier.ts',
     find: 'await this.#verify(source, copy, signal);',
     replace: '',
     breaks: 'damage spreads to a member that takes a copy',
@@ -93,7 +93,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'only-a-vault-applies-the-log',
-    file: 'ledger/replica/replica.ts',
+    file: 'cluster/replica/replica.ts',
     find: 'if (this.#isReadDue(parts))',
     replace: 'if (!this.#hasCaughtUp)',
     breaks: 'a sealed member stays behind',
@@ -101,7 +101,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'swapped-without-a-majority',
-    file: 'ledger/replica/swap.ts',
+    file: 'cluster/replica/swap.ts',
     find: 'hasMajority(nodes(), (node) => holds(node, swap))',
     replace: 'nodes().some((node) => holds(node, swap))',
     breaks: 'restored data is on one disk when it replaces the old',
@@ -109,7 +109,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'prepared-data-is-swept',
-    file: 'ledger/replica/local-store.ts',
+    file: 'cluster/replica/local-store.ts',
     find: 'generation === store.prepared()?.generation',
     replace: 'false',
     breaks: 'a member deletes the files of a swap that it has reported',
@@ -117,7 +117,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-repair-settles-on-one-node',
-    file: 'ledger/replica/apply.ts',
+    file: 'cluster/replica/apply.ts',
     find: 'if (settled !== undefined) draft.moveTo(settled);',
     replace: '',
     breaks: 'standby nodes keep the head from before a repair',
@@ -125,7 +125,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-purge-compacts-one-node',
-    file: 'ledger/replica/member-ledger.ts',
+    file: 'cluster/replica/member-ledger.ts',
     find: 'await super.compact();',
     replace: 'if (this.#writer !== undefined) await super.compact();',
     breaks: 'standby nodes keep purged entries in their files',
@@ -133,12 +133,12 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-rebuild-is-replicated',
-    file: 'ledger/checkpointer.ts',
+    file: 'storage/ledger/merkle/checkpointer.ts',
     find: "await journal.write(draft, 'new', journal.locally);",
     replace: 'await journal.write(draft);',
     also: [
       {
-        file: 'ledger/checkpointer.ts',
+        file: 'storage/ledger/merkle/checkpointer.ts',
         find: 'journal.membership?.hasIntactPeer() === true',
         replace: 'false',
       },
@@ -148,7 +148,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-member-has-an-inbox',
-    file: 'ledger/pages/paged-layout.ts',
+    file: 'storage/ledger/pages/paged-layout.ts',
     find: 'journal.membership === undefined',
     replace: 'true',
     breaks: "a DR secondary acknowledges WAL entries that are on one node's disk",
@@ -172,7 +172,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-catch-up-reads-the-local-member',
-    file: 'ledger/replica/member-ledger.ts',
+    file: 'cluster/replica/member-ledger.ts',
     find: 'await this.#followToEnd();\n    const { engine',
     replace: 'await this.follow();\n    const { engine',
     breaks: 'a standby node whose etcd member lags serves stale reads',

@@ -59,7 +59,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'answers-as-it-wakes-up',
-    file: 'kernel/pipeline.ts',
+    file: 'requests/kernel/pipeline.ts',
     find: 'const unsettled = settled(core);',
     replace: 'const unsettled = undefined as Promise<void> | undefined;',
     breaks: 'a primary paused during a request responds before checking for a newer epoch',

@@ -22,7 +22,7 @@ export const SEAL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-rotated-service-key-is-ignored',
-    file: 'seal/seal-health.ts',
+    file: 'storage/seal/seal-health.ts',
     find: 'check.keyId !== copy.keyId',
     replace: 'false',
     breaks: 'the seal reports a complete rewrap while the root key needs a retired key version',
@@ -30,7 +30,7 @@ export const SEAL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-migration-to-shamir-keeps-the-wrapped-key',
-    file: 'seal/rewrap.ts',
+    file: 'storage/seal/rewrap.ts',
     find: 'tx.delete(WRAPPED_ROOT_KEY);',
     replace: '',
     breaks: 'a migration to Shamir never ends',

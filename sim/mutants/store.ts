@@ -4,7 +4,7 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const STORE_MUTANTS: readonly Mutant[] = [
   {
     name: 'wal-is-not-synced',
-    file: 'ledger/folder/segments.ts',
+    file: 'storage/ledger/folder/segments.ts',
     find: 'frame.length);\n      await file.sync();',
     replace: 'frame.length);',
     breaks: 'a power loss takes acknowledged commits',
@@ -13,7 +13,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'torn-frame-is-replayed',
-    file: 'ledger/folder/segments.ts',
+    file: 'storage/ledger/folder/segments.ts',
     find: ' && this.#volume.checksum(payload) === uint32At(bytes, at + 4);',
     replace: ';',
     breaks: 'a start replays a commit of which sectors are missing',
@@ -22,7 +22,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'state-before-the-table',
-    file: 'ledger/folder/generation-store.ts',
+    file: 'storage/ledger/folder/generation-store.ts',
     find: 'await this.#data.table.flush();',
     replace: '',
     breaks: 'a checkpoint covers rows that the table has not made durable',
@@ -31,7 +31,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'draining-rows-are-not-read',
-    file: 'ledger/folder/buffered-table.ts',
+    file: 'storage/ledger/folder/buffered-table.ts',
     find: 'return this.#older.has(key) ? this.#older.get(key)?.slice() : await this.table.get(key);',
     replace: 'return await this.table.get(key);',
     breaks: 'a read misses the rows that are on their way into the table',
@@ -40,7 +40,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'buffered-deletion-is-listed',
-    file: 'ledger/folder/buffered-table.ts',
+    file: 'storage/ledger/folder/buffered-table.ts',
     find: 'if (!buffered.has(entry.key)) merged.push(entry);',
     replace: 'if (buffered.get(entry.key) === undefined) merged.push(entry);',
     breaks: 'a range shows a row whose deletion is still buffered',
@@ -49,7 +49,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'segment-of-the-log-is-removed',
-    file: 'ledger/folder/generation-store.ts',
+    file: 'storage/ledger/folder/generation-store.ts',
     find: 'position.segment, segmentNeeded(log), this.#retained',
     replace: 'position.segment, this.#retained',
     breaks: 'a checkpoint removes WAL entries that secondaries may still need',
@@ -58,7 +58,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'run-of-the-oldest-is-dropped',
-    file: 'ledger/folder/log-rows.ts',
+    file: 'storage/ledger/folder/log-rows.ts',
     find: 'runs.slice(start)',
     replace: 'runs.slice(start + 1)',
     breaks: 'after a truncation the oldest retained WAL entries cannot be found',
@@ -67,12 +67,12 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'conversion-skips-local-entries',
-    file: 'ledger/folder/conversion.ts',
+    file: 'storage/ledger/folder/conversion.ts',
     find: '(resumed && before?.next) ?? data, source',
     replace: '(resumed && before?.next) ?? data + "own/", source',
     also: [
       {
-        file: 'ledger/folder/conversion.ts',
+        file: 'storage/ledger/folder/conversion.ts',
         find: 'if (ours !== theirs) {',
         replace: 'if (false as boolean) {',
       },
@@ -83,12 +83,12 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-checkpoint-passes-for-the-head',
-    file: 'ledger/pages/paged-index.ts',
+    file: 'storage/ledger/pages/paged-index.ts',
     find: 'for await (const writes of changes) {',
     replace: 'for await (const writes of []) {',
     also: [
       {
-        file: 'ledger/read-index.ts',
+        file: 'storage/ledger/merkle/read-index.ts',
         find: 'if (loaded && fits(loaded, content)) return loaded;',
         replace: 'if (loaded) return loaded;',
       },
@@ -99,7 +99,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'pages-are-not-synced',
-    file: 'ledger/pages/page-writer.ts',
+    file: 'storage/ledger/pages/page-writer.ts',
     find: 'await target.file.sync();\n    return directory;',
     replace: 'return directory;',
     breaks: 'after a power loss the page directory points to torn pages',
@@ -108,7 +108,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'directory-keeps-old-counts',
-    file: 'ledger/pages/page-writer.ts',
+    file: 'storage/ledger/pages/page-writer.ts',
     find: '(old.starts[slot + 1] as number) + shift;',
     replace: 'old.starts[slot + 1] as number;',
     breaks: 'the page directory has wrong counts behind a page that has grown',
@@ -117,7 +117,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'resident-pages-overlap',
-    file: 'ledger/pages/pages.ts',
+    file: 'storage/ledger/pages/pages.ts',
     find: '(this.directory.starts[slot] as number) * ENTRY_BYTES',
     replace: 'slot * ENTRY_BYTES',
     breaks: 'the resident entries of a page overwrite those of its neighbor',
@@ -126,7 +126,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'new-keys-end-with-a-checkpoint',
-    file: 'ledger/pages/paged-index.ts',
+    file: 'storage/ledger/pages/paged-index.ts',
     find: 'this.#newKeys.slice(-1)',
     replace: '[new NewKeys()]',
     breaks: 'keys that were written during a checkpoint are in no page',
@@ -135,7 +135,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'inbox-is-not-synced',
-    file: 'ledger/inbox/files.ts',
+    file: 'storage/ledger/inbox/files.ts',
     find: 'await this.#open.sync();',
     replace: '',
     breaks: 'a secondary acknowledges a backlog that is not on its disk',
@@ -144,7 +144,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'inbox-is-emptied-at-a-start',
-    file: 'ledger/inbox/file-inbox.ts',
+    file: 'storage/ledger/inbox/file-inbox.ts',
     find: 'this.#files.adopt({ ...run, first, bytes });',
     replace: 'await this.#files.remove(first);',
     breaks: 'a crash takes acknowledged WAL entries that were not applied yet',
@@ -153,12 +153,12 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'promotion-leaves-the-inbox',
-    file: 'ledger/inbox/file-inbox.ts',
+    file: 'storage/ledger/inbox/file-inbox.ts',
     find: 'async drain(): Promise<void> {',
     replace: 'async drain(): Promise<void> {\n    if (this.#isWorking) return;',
     also: [
       {
-        file: 'ledger/committer.ts',
+        file: 'storage/ledger/commit/committer.ts',
         find: 'if (this.#inbox?.lastIndex !== undefined)',
         replace: 'if (false as boolean)',
       },
@@ -169,7 +169,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'own-entries-in-the-copied-table',
-    file: 'ledger/folder/generation-store.ts',
+    file: 'storage/ledger/folder/generation-store.ts',
     find: "key.startsWith('own/') ? this.#own : this.#data",
     replace: 'this.#data',
     breaks: 'a file copy sends the role and link keys of the primary',
@@ -178,7 +178,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'copy-lacks-the-buffered-rows',
-    file: 'ledger/folder/generation-store.ts',
+    file: 'storage/ledger/folder/generation-store.ts',
     find: 'await this.#drain();\n    return this.#data.table.link(path);',
     replace: 'return this.#data.table.link(path);',
     also: [
@@ -194,7 +194,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'received-files-are-not-synced',
-    file: 'ledger/folder/file-receiver.ts',
+    file: 'storage/ledger/folder/file-receiver.ts',
     find: 'file.sync().finally(() => file.close())',
     replace: 'file.close()',
     breaks: 'a secondary adopts files that are not on its disk',

@@ -3,14 +3,14 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'revocation-does-nothing',
-    file: 'tokens/revoke.ts',
+    file: 'model/tokens/revoke.ts',
     find: "  await end(tx, entry, 'die', inlineRowsMax);\n  return true;",
     replace: '  void inlineRowsMax;\n  return true;',
     breaks: 'a revoked token stays valid',
   },
   {
     name: 'expired-tokens-live',
-    file: 'tokens/lookup.ts',
+    file: 'model/tokens/lookup.ts',
     find: 'return entry.expireTime !== undefined && entry.expireTime <= now;',
     replace: 'return entry.expireTime !== undefined && entry.expireTime + 60_000 <= now;',
     breaks: 'a token stays valid for a minute after it expires',
@@ -18,7 +18,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'ttl-by-the-system-clock',
-    file: 'vault.ts',
+    file: 'node/vault.ts',
     find: "clock: steadyClock(deps.env.clock, deps.env.log.named('core'))",
     replace: 'clock: (void steadyClock, deps.env.clock)',
     breaks: 'setting the clock back extends token lifetimes',
@@ -26,14 +26,14 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'token-without-its-accessor',
-    file: 'tokens/create.ts',
+    file: 'model/tokens/create.ts',
     find: 'putJson(tx, accessorKey(',
     replace: 'if (entry.creationTtlMs % 2000 === 0) putJson(tx, accessorKey(',
     breaks: 'a token is stored without all of its rows',
   },
   {
     name: 'parents-do-not-count',
-    file: 'tokens/lookup.ts',
+    file: 'model/tokens/lookup.ts',
     find: 'return (await ancestors(tx, deps, entry.parent)).alive ? entry : undefined;',
     replace: 'return (await ancestors(tx, deps, entry.parent)).depth >= 0 ? entry : undefined;',
     breaks: 'the children of a revoked token stay valid',
@@ -41,7 +41,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'orphans-die',
-    file: 'tokens/revoke.ts',
+    file: 'model/tokens/revoke.ts',
     find: `await end(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);`,
     replace: `await end(tx, entry, 'die', REVOCATION_INLINE_ROWS_MAX);`,
     breaks: 'revoke-orphan also revokes the children',
@@ -49,7 +49,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'one-use-too-many',
-    file: 'tokens/use.ts',
+    file: 'model/tokens/use.ts',
     find: 'if (stored.numUses > 1) {',
     replace: 'if (stored.numUses > 0) {',
     breaks: 'a limited-use token is never used up',
@@ -57,7 +57,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'one-use-too-few',
-    file: 'tokens/use.ts',
+    file: 'model/tokens/use.ts',
     find: 'if (stored.numUses > 1) {',
     replace: 'if (stored.numUses > 2) {',
     breaks: 'a limited-use token is used up too early',
@@ -65,7 +65,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'accessor-outlives-its-token',
-    file: 'tokens/revoke.ts',
+    file: 'model/tokens/revoke.ts',
     find: `  tx.delete(accessorKey(entry.accessor));
 `,
     replace: '',
@@ -74,7 +74,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-outlives-its-token',
-    file: 'tokens/revoke.ts',
+    file: 'model/tokens/revoke.ts',
     find: `    tx.delete(leaseKey(authLeaseId(entry)));
 `,
     replace: '',
@@ -83,7 +83,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'end-outlives-its-lease',
-    file: 'tokens/revoke.ts',
+    file: 'model/tokens/revoke.ts',
     find: `    tx.delete(leaseExpiryKey(entry.expireTime, authLeaseId(entry)));
 `,
     replace: '',
@@ -92,7 +92,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'child-row-stays',
-    file: 'tokens/revoke.ts',
+    file: 'model/tokens/revoke.ts',
     find: `if (entry.parent !== '') tx.delete(childKey(entry.parent, entry.id));`,
     replace: '',
     breaks: 'a parent keeps the row of a revoked child',
@@ -100,7 +100,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'cubbyhole-stays',
-    file: 'tokens/revoke.ts',
+    file: 'model/tokens/revoke.ts',
     find: 'const cubbyhole = await cleanPrefix(tx, cubbyholePrefix(id), rowsMax - children.rows);',
     replace: `const cubbyhole = { rows: 0, done: cleanPrefix !== undefined && cubbyholePrefix(id) !== '' && rowsMax > 0 };`,
     breaks: 'the cubbyhole of a revoked token is not deleted',
@@ -108,7 +108,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'children-are-not-cleaned',
-    file: 'tokens/create.ts',
+    file: 'model/tokens/create.ts',
     find: `if (entry.parent !== '') tx.put(childKey(entry.parent, id), EMPTY);`,
     replace: 'void childKey;',
     breaks: 'the children of a revoked token stay in storage',
@@ -116,7 +116,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'renewed-with-two-ends',
-    file: 'leases/renew.ts',
+    file: 'model/leases/renew.ts',
     find: `  tx.delete(leaseExpiryKey(stored.expireTime, authLeaseId(stored)));
 `,
     replace: '',
@@ -125,7 +125,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'maximum-in-whole-seconds',
-    file: 'tokens/ttl.ts',
+    file: 'model/tokens/ttl.ts',
     find: 'expireTime: Math.min(now + ttlMs, wish.startTime + capMs)',
     replace: 'expireTime: now + ttlMs',
     breaks: 'a renewal exceeds the maximum TTL',
@@ -133,7 +133,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'renewal-without-maximum',
-    file: 'leases/renew.ts',
+    file: 'model/leases/renew.ts',
     find: 'explicitMaxTtlMs: renewal.explicitMaxTtlMs ?? stored.explicitMaxTtlMs,',
     replace: 'explicitMaxTtlMs: renewal.explicitMaxTtlMs ?? 0,',
     breaks: 'a renewal ignores the maximum TTL of its token',
@@ -141,7 +141,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'unwrapped-twice',
-    file: 'wrapping/wrap.ts',
+    file: 'model/wrapping/wrap.ts',
     find: `  await revokeOrphan(tx, deps, entry.id);
 `,
     replace: `  void revokeOrphan;
@@ -151,7 +151,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'any-password',
-    file: 'auth/userpass/login.ts',
+    file: 'backends/auth/userpass/login.ts',
     find: 'if (!matches || user?.passwordHash !== hash)',
     replace: 'if (matches === undefined || user?.passwordHash !== hash)',
     breaks: 'any password is accepted',
@@ -159,7 +159,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'account-before-its-lease',
-    file: 'kernel/steps.ts',
+    file: 'requests/kernel/matrix/steps.ts',
     find: 'if (makes === undefined) return;',
     replace: 'if (makes !== undefined) return;',
     breaks: 'an external account created just before a crash has no lease',
@@ -167,7 +167,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'failed-revocation-is-done',
-    file: 'leases/secret-revoker.ts',
+    file: 'model/leases/secret-revoker.ts',
     find: 'if (!ended()) await store.transact((tx) => noteFailure(tx, deps, due, failure));\n    return;',
     replace: 'void [ended, noteFailure, failure];',
     breaks: 'a lease is deleted although its revocation failed',
@@ -175,12 +175,12 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-of-a-live-request-ends',
-    file: 'kernel/steps.ts',
+    file: 'requests/kernel/matrix/steps.ts',
     find: 'const UNCONFIRMED_MS = 2 * REACH_MS_MAX;',
     replace: 'const UNCONFIRMED_MS = 2;\nvoid REACH_MS_MAX;',
     also: [
       {
-        file: 'leases/register.ts',
+        file: 'model/leases/register.ts',
         find: ' || !row.unconfirmed || row.cancelled || row.expireTime <= now) {',
         replace: ' || row.cancelled) {',
       },

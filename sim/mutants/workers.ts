@@ -4,7 +4,7 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const WORKER_MUTANTS: readonly Mutant[] = [
   {
     name: 'ring-misses-secrets',
-    file: 'workers/publisher.ts',
+    file: 'requests/workers/publisher.ts',
     find: 'this.#memory.ring.append(sequence, key);',
     replace: "if (!key.includes('/logical/')) this.#memory.ring.append(sequence, key);",
     breaks: 'a worker serves a secret that another one has overwritten',
@@ -13,7 +13,7 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lapped-worker-goes-on',
-    file: 'workers/worker-ledger.ts',
+    file: 'requests/workers/worker-ledger.ts',
     find: '        this.#lapped();',
     replace: '        this.#position = position;',
     breaks: 'a worker that has missed changes keeps its caches',
@@ -22,7 +22,7 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'worker-keeps-cached-tokens',
-    file: 'workers/worker-ledger.ts',
+    file: 'requests/workers/worker-ledger.ts',
     find: 'listener(keys, head);',
     replace: "listener(keys.filter((key) => !key.startsWith('local/token/')), head);",
     breaks: 'a worker accepts a token that was revoked elsewhere',
@@ -31,7 +31,7 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'writer-gets-no-read-set',
-    file: 'workers/writer-calls.ts',
+    file: 'requests/workers/writer-calls.ts',
     find: 'access.resume(sequence, reads, ranges)',
     replace: 'access.resume(sequence, [], [])',
     breaks: 'transactions on two workers lose updates',
@@ -40,7 +40,7 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'changed-keys-are-not-marked',
-    file: 'ledger/pages/paged-index.ts',
+    file: 'storage/ledger/pages/paged-index.ts',
     find: 'this.#marks?.mark(keyHash);',
     replace: '',
     breaks: 'a worker takes an entry for absent that is newer than the shared pages',
@@ -49,7 +49,7 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'grant-outlasts-a-pause',
-    file: 'workers/publisher.ts',
+    file: 'requests/workers/publisher.ts',
     find: 'node.servesForMs(), ',
     replace: '',
     breaks: 'after a process pause, workers answer for a primary that was replaced',
@@ -58,7 +58,7 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'workers-know-no-unconfirmed-key',
-    file: 'workers/publisher.ts',
+    file: 'requests/workers/publisher.ts',
     find: 'replication.keys.isIdle ? 0 : 1',
     replace: '0',
     breaks: 'a worker uses a key that the secondaries lack',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { certify, chainPem, revocationList } from '@holdfast/core/x509/testing/authority';
+import { certify, chainPem, revocationList } from '@holdfast/core/base/x509/testing/authority';
 import { inSync, operationToken, promote, startPair } from './site.ts';
 
 test('a client logs in with its certificate, and its token, role and revocation go on after a promotion', async (t) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { ACME, ANNS_TOKEN, RIVAL, testGitHub } from '@holdfast/core/auth/github/testing/github';
+import { ACME, ANNS_TOKEN, RIVAL, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { serveOutside } from './outside.ts';
 import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';

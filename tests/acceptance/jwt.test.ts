@@ -1,8 +1,8 @@
 /** Logins by an issuer of tokens and by Kubernetes at real servers, before and after a promotion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CLIENT, signer, testIssuer } from '@holdfast/core/auth/jose/testing/issuer';
-import { testApiServer } from '@holdfast/core/auth/kubernetes/testing/api-server';
+import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
+import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from './outside.ts';
 import { inSync, operationToken, promote, type Site, startPair, startSite } from './site.ts';

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { CLIENT, testIssuer } from '@holdfast/core/auth/jose/testing/issuer';
+import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { type CliResult, runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { passcodeOf } from '../../core/src/engines/identity/mfa/testing/passcode.ts';
+import { passcodeOf } from '../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { inSync, promote, type Site, startPair, startSite } from './site.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { numberOf, parsed, serialsOn, WEB } from '@holdfast/core/engines/pki/testing/world';
+import { numberOf, parsed, serialsOn, WEB } from '@holdfast/core/testing/backends/pki';
 import { run } from '../../cli/src/run.ts';
 import { pretendedHost } from '../../cli/src/testing/pretended-host.ts';
 import { until } from '../../tools/cluster/node.ts';

@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
-import { decodeRecord } from '../../core/src/ledger/record.ts';
 import { shownRoot } from '../../core/src/replication/sync/shown-root.ts';
+import { decodeRecord } from '../../core/src/storage/ledger/wal/record.ts';
 import { type Booted, bootImage } from './boot.ts';
 import type { Image } from './disk.ts';
 import type { Acknowledged, Identity, Mode, Recording } from './recording.ts';

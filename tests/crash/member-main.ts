@@ -1,6 +1,6 @@
 /** Takes a new store in the folder of its argument through a member's life. It prints each durable commit with the time. */
 import { testEnv } from '../../core/src/base/testing/env.ts';
-import { CountingStore } from '../../core/src/ledger/folder/testing/counting-store.ts';
+import { CountingStore } from '../../core/src/storage/ledger/folder/testing/counting-store.ts';
 import { openEmbeddedStore } from '../../server/src/storage/embedded.ts';
 
 const env = testEnv();

@@ -1,5 +1,5 @@
 /** What a recorded run leaves behind: every disk event, and what its clients were told, and when. */
-import type { HeadDocument } from '../../core/src/ledger/content.ts';
+import type { HeadDocument } from '../../core/src/storage/ledger/content.ts';
 import type { Trace } from './trace.ts';
 
 /** An acknowledged write of `secret/data/<path>`, in order of acknowledgement. Times are ms since 1970. */

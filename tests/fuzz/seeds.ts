@@ -1,9 +1,9 @@
 /** Valid frames and records to begin with: one of each shape. */
 
 import { FETCH_KEYS_MAX, RECORD_OPS_MAX } from '../../core/src/base/limits.ts';
-import type { Epoch, Head } from '../../core/src/ledger/ledger.ts';
-import { encodeRecord } from '../../core/src/ledger/record.ts';
 import { encodeFrame, type Frame } from '../../core/src/replication/dr/protocol/frames.ts';
+import type { Epoch, Head } from '../../core/src/storage/ledger/ledger.ts';
+import { encodeRecord } from '../../core/src/storage/ledger/wal/record.ts';
 
 const HASH = 'ab'.repeat(32);
 const EPOCH: Epoch = {

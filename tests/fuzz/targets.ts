@@ -2,6 +2,7 @@
 
 import { flags } from '../../cli/src/flags/flag.ts';
 import { FlagError, parseFlags } from '../../cli/src/flags/parse.ts';
+import { fromVault } from '../../core/src/backends/engines/transit/vault-policy.ts';
 import { HclError } from '../../core/src/base/hcl/ast.ts';
 import { parseHcl } from '../../core/src/base/hcl/parse.ts';
 import {
@@ -16,13 +17,12 @@ import { Fault, Refusal } from '../../core/src/base/refusal.ts';
 import { strictBase64 } from '../../core/src/base/strict-base64.ts';
 import { testEnv } from '../../core/src/base/testing/env.ts';
 import { parseDuration } from '../../core/src/base/time.ts';
-import { fromVault } from '../../core/src/engines/transit/vault-policy.ts';
-import { decodeRecord, encodeRecord } from '../../core/src/ledger/record.ts';
-import { compileAcl } from '../../core/src/policy/compile.ts';
-import { parsePolicy } from '../../core/src/policy/policy.ts';
+import { compileAcl } from '../../core/src/model/policy/compile.ts';
+import { parsePolicy } from '../../core/src/model/policy/policy.ts';
+import { parseJwt } from '../../core/src/model/wrapping/jwt.ts';
 import { decodeFrame, encodeFrame } from '../../core/src/replication/dr/protocol/frames.ts';
 import { MalformedFrame } from '../../core/src/replication/link/frames/wire.ts';
-import { parseJwt } from '../../core/src/wrapping/jwt.ts';
+import { decodeRecord, encodeRecord } from '../../core/src/storage/ledger/wal/record.ts';
 import { canonicalPath, readQuery, readTarget } from '../../server/src/http/path.ts';
 import { readProxyHeader } from '../../server/src/http/proxy-header.ts';
 import { frameSeeds, largeFrames, largeRecords, recordSeeds } from './seeds.ts';

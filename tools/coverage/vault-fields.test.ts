@@ -13,9 +13,9 @@ import {
   UNSUPPORTED_QUERY,
   unsupportedAt,
 } from '@holdfast/api/unsupported-fields';
-import { HANDLERS } from '@holdfast/core/handlers';
-import { validateFields } from '@holdfast/core/kernel/fields';
-import { createRouter } from '@holdfast/core/kernel/router';
+import { HANDLERS } from '@holdfast/core/node/handlers';
+import { createRouter } from '@holdfast/core/requests/kernel/routing/router';
+import { validateFields } from '@holdfast/core/requests/kernel/validation/fields';
 import { ROOT } from '../layers.ts';
 import { ENTERPRISE_FIELDS, knownFields, VAULT_FIELDS } from './vault-fields.ts';
 

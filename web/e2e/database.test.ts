@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { toBase64 } from '@holdfast/core/base/bytes';
-import { pem } from '@holdfast/core/x509/pem';
+import { pem } from '@holdfast/core/base/x509/pem';
 import { startPostgresql } from '../../tests/acceptance/databases/servers.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';

@@ -1,10 +1,10 @@
 /** Every way to log in, in a real browser, at a server that asks a real issuer and a real reviewer of tokens. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { ANNS_TOKEN, testGitHub } from '@holdfast/core/auth/github/testing/github';
-import { CLIENT, signer, testIssuer } from '@holdfast/core/auth/jose/testing/issuer';
-import { testApiServer } from '@holdfast/core/auth/kubernetes/testing/api-server';
-import { certify } from '@holdfast/core/x509/testing/authority';
+import { ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
+import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
+import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
+import { certify } from '@holdfast/core/base/x509/testing/authority';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Browser, Route } from 'playwright-core';
 import { serveOutside } from '../../tests/acceptance/outside.ts';

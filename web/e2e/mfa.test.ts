@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright-core';
-import { passcodeOf } from '../../core/src/engines/identity/mfa/testing/passcode.ts';
+import { passcodeOf } from '../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';

@@ -1,7 +1,7 @@
 /** Namespaces in a real browser. Each test goes on from the one before. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { CLIENT, testIssuer } from '@holdfast/core/auth/jose/testing/issuer';
+import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { freePort } from '../../tools/cluster/ports.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ROLE as LDAP_ROLE, PEOPLE } from '@holdfast/core/directory/testing/memory-directory';
+import { ROLE as LDAP_ROLE, PEOPLE } from '@holdfast/core/backends/directory/testing/memory-directory';
 import { follow, promote, type Site, startSite } from '../../tests/acceptance/site.ts';
 import { ClusterNode, until } from '../../tools/cluster/node.ts';
 

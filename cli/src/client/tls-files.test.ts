@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { certify, pkcs7Bundle } from '@holdfast/core/x509/testing/authority';
+import { certify, pkcs7Bundle } from '@holdfast/core/base/x509/testing/authority';
 import { run } from '../run.ts';
 import { pretendedHost } from '../testing/pretended-host.ts';
 import { selfSigned } from '../testing/self-signed.ts';

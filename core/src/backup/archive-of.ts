@@ -1,10 +1,11 @@
 /** A state of this cluster, with what its file says about it. */
-import type { Archive, ArchiveSummary } from '../archive/archive.ts';
-import type { StateFacts } from '../archive/write.ts';
+
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
 import { archiveSealOf } from '../replication/dr/archived-seal.ts';
 import { sealOfSums } from '../replication/dr/snapshot.ts';
+import type { Archive, ArchiveSummary } from '../storage/archive/archive.ts';
+import type { StateFacts } from '../storage/archive/write.ts';
 import type { BackupDeps } from './deps.ts';
 
 export function archiveOf(

@@ -6,18 +6,18 @@
  */
 
 import { messageOf } from '@holdfast/api/values';
-import type { Archive } from '../archive/archive.ts';
-import { throttleOf } from '../archive/throttle.ts';
-import { writeIncrement, writeState } from '../archive/write.ts';
 import { assert } from '../base/assert.ts';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { mapInTurns, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { isAhead } from '../base/steady-clock.ts';
-import type { Head } from '../ledger/ledger.ts';
 import { adoptedAt } from '../replication/dr/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
+import type { Archive } from '../storage/archive/archive.ts';
+import { throttleOf } from '../storage/archive/throttle.ts';
+import { writeIncrement, writeState } from '../storage/archive/write.ts';
+import type { Head } from '../storage/ledger/ledger.ts';
 import { archiveOf } from './archive-of.ts';
 import { Catalog } from './catalog.ts';
 import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';

@@ -2,7 +2,6 @@
 
 import type { BackupFiles, BackupRestored, BackupStatus } from '@holdfast/api/backup';
 import type { Check } from '@holdfast/api/failover';
-import { putJson } from '../barrier/json-entry.ts';
 import { utf8 } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
@@ -10,12 +9,13 @@ import { Mutex } from '../base/mutex.ts';
 import { statusAfterCheck } from '../base/outage.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
-import type { Ledger } from '../ledger/ledger.ts';
-import { tryAddress } from '../logical/new-address.ts';
+import { tryAddress } from '../model/logical/new-address.ts';
 import type { RestoreOptions } from '../replication/dr/commands/restore.ts';
 import { incompleteText } from '../replication/dr/stranded/stranded.ts';
 import { go, warn } from '../replication/operations/readiness/check.ts';
 import type { Follower } from '../replication/sync/retention.ts';
+import { putJson } from '../storage/barrier/json-entry.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type Archiver, keptFilesText } from './archiver.ts';
 import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';
 import { indexOf, lineageOf } from './file-name.ts';

@@ -1,14 +1,15 @@
 /** What backups and drills take from the whole, and from the edge (`server/src/backup`). */
-import type { Archive, ArchiveFile } from '../archive/archive.ts';
-import type { BarrierControl } from '../barrier/barrier.ts';
+
 import type { Bytes } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
-import type { Ledger } from '../ledger/ledger.ts';
-import type { Request } from '../logical/request.ts';
+import type { Request } from '../model/logical/request.ts';
 import type { ReplicationControl } from '../replication/control.ts';
 import type { OwnSeal } from '../replication/dr/own-seal.ts';
-import type { StorageEngine } from '../storage/engine.ts';
+import type { Archive, ArchiveFile } from '../storage/archive/archive.ts';
+import type { BarrierControl } from '../storage/barrier/barrier.ts';
+import type { StorageEngine } from '../storage/engine/engine.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
 import type { Isolation } from './isolation.ts';
 import type { Settings } from './settings.ts';
 

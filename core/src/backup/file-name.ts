@@ -1,9 +1,9 @@
 /** The name of a backup file says all that a restore needs to choose it (docs/formats/backup.md). */
 
-import type { BarrierControl } from '../barrier/barrier.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
 import { mapInTurns, type Pace } from '../base/pace.ts';
 import { isAhead } from '../base/steady-clock.ts';
+import type { BarrierControl } from '../storage/barrier/barrier.ts';
 import type { Destination, StoredFile } from './deps.ts';
 import { momentOfStamp, stampOf } from './moment.ts';
 

@@ -1,14 +1,14 @@
 /** Reads the files of a plan into an empty ledger. The root is compared at the end of each. */
 
 import { messageOf } from '@holdfast/api/values';
-import type { ArchiveRead, StateSink } from '../archive/archive.ts';
-import { readMessages, readState, type StateRead } from '../archive/read.ts';
-import { Replay } from '../archive/replay.ts';
-import { entriesIn } from '../archive/write.ts';
 import { type Bytes, equalConstantTime } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
-import type { Ledger } from '../ledger/ledger.ts';
 import { sealOfSums } from '../replication/dr/snapshot.ts';
+import type { ArchiveRead, StateSink } from '../storage/archive/archive.ts';
+import { readMessages, readState, type StateRead } from '../storage/archive/read.ts';
+import { Replay } from '../storage/archive/replay.ts';
+import { entriesIn } from '../storage/archive/write.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
 import type { RestorePlan } from './catalog.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';

@@ -1,11 +1,11 @@
 /** Repairs damaged entries from the files of a backup. The ledger checks each value against its hash, so any file may be tried. */
 import { messageOf } from '@holdfast/api/values';
-import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../archive/archive.ts';
-import { readMessages } from '../archive/read.ts';
 import type { Signal } from '../base/env.ts';
 import { paceOf } from '../base/pace.ts';
-import { entriesOf } from '../ledger/record.ts';
-import type { Entry } from '../storage/engine.ts';
+import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../storage/archive/archive.ts';
+import { readMessages } from '../storage/archive/read.ts';
+import type { Entry } from '../storage/engine/engine.ts';
+import { entriesOf } from '../storage/ledger/wal/record.ts';
 import { type BackupDeps, edgeOf } from './deps.ts';
 import { lineageOf, listFiles } from './file-name.ts';
 import type { Settings } from './settings.ts';

@@ -2,14 +2,15 @@
  * The world of a copy. Core touches nothing by itself, so a vault that gets these doors, and none of the original's, reaches
  * no cluster, database, audit device, backup, log or metric.
  */
-import type { OpenDevice } from '../audit/device.ts';
+
 import { AwsFailure } from '../base/aws.ts';
 import { DatabaseFailure } from '../base/databases.ts';
 import { DirectoryFailure } from '../base/directories.ts';
 import type { Env, Log } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
-import type { Json } from '../logical/request.ts';
+import type { OpenDevice } from '../model/audit/device.ts';
+import type { Json } from '../model/logical/request.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
 

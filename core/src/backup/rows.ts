@@ -1,7 +1,7 @@
 /** What a cluster stores about its backups. DR secondaries get it, so settings and proofs outlive a failover. */
 import type { BackupProof } from '@holdfast/api/backup';
-import { getJson } from '../barrier/json-entry.ts';
-import type { ReadTx } from '../barrier/store.ts';
+import { getJson } from '../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../storage/barrier/store.ts';
 import type { Settings } from './settings.ts';
 
 export const SETTINGS_PREFIX = 'local/backup/settings/';

@@ -5,7 +5,6 @@
 
 import type { BackupRow, BackupTask, DestinationState } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
-import { putJson } from '../barrier/json-entry.ts';
 import type { Log } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { statusAfter } from '../base/outage.ts';
@@ -13,7 +12,8 @@ import { Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { hasElapsed, isAhead } from '../base/steady-clock.ts';
 import { rfc3339 } from '../base/time.ts';
-import type { Json } from '../logical/request.ts';
+import type { Json } from '../model/logical/request.ts';
+import { putJson } from '../storage/barrier/json-entry.ts';
 import { Archiver, type Progress } from './archiver.ts';
 import { Catalog } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';

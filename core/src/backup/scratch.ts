@@ -1,14 +1,14 @@
 /** A scratch server: a whole vault in isolation, over a storage that is thrown away. */
 
-import type { Throttle } from '../archive/throttle.ts';
 import { EMPTY, text, utf8, wipe } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { Fault } from '../base/refusal.ts';
-import type { Ledger } from '../ledger/ledger.ts';
-import { openLedger } from '../ledger/open.ts';
-import type { StorageEngine, Write } from '../storage/engine.ts';
-import { createRootToken } from '../tokens/create.ts';
+import { createRootToken } from '../model/tokens/create.ts';
+import type { Throttle } from '../storage/archive/throttle.ts';
+import type { StorageEngine, Write } from '../storage/engine/engine.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
+import { openLedger } from '../storage/ledger/open.ts';
 import { type BackupDeps, type Copy, edgeOf } from './deps.ts';
 import { isolationOf } from './isolation.ts';
 

@@ -3,8 +3,8 @@ import type { Fields } from '@holdfast/api';
 import type { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { isPrintable } from '../base/printable.ts';
 import { badRequest } from '../base/refusal.ts';
-import { httpDestinations, newAddressWarnings } from '../logical/new-address.ts';
-import type { Json } from '../logical/request.ts';
+import { httpDestinations, newAddressWarnings } from '../model/logical/new-address.ts';
+import type { Json } from '../model/logical/request.ts';
 
 export type GivenSettings = Partial<Omit<Fields<typeof sysBackupConfig>, 'name'>>;
 

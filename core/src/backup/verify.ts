@@ -1,15 +1,15 @@
 /** The proof of a backup: a real restore of the destination's files into a scratch server. */
 import type { BackupProof } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
-import type { StateRead } from '../archive/read.ts';
-import { throttleOf } from '../archive/throttle.ts';
 import { wipe } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
-import type { Ledger } from '../ledger/ledger.ts';
 import { unwrapArchived } from '../replication/dr/archived-seal.ts';
 import { canWrap, isStrict } from '../replication/dr/own-seal.ts';
+import type { StateRead } from '../storage/archive/read.ts';
+import { throttleOf } from '../storage/archive/throttle.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
 import type { Archiver, Progress } from './archiver.ts';
 import type { RestorePlan } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';

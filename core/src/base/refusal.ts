@@ -21,6 +21,13 @@ export class Refusal extends Error {
   }
 }
 
+/** This node is not, or is no longer, the active node. The request had no effect here. */
+export class NotActive extends Refusal {
+  constructor() {
+    super(503, 'this node is not the active one of its cluster');
+  }
+}
+
 export class Fault extends Error {
   override readonly name = 'Fault';
   constructor(message: string, cause?: unknown) {
@@ -38,9 +45,15 @@ export function errorList(texts: readonly string[]): string {
   return `${count} occurred:\n${texts.map((text) => `\t* ${text}\n`).join('')}\n`;
 }
 
+const SEALED = 'Vault is sealed';
+
+export function sealedRefusal(): Refusal {
+  return new Refusal(503, SEALED);
+}
+
 /** Background work also meets this for a moment while an initial sync or a restore replaces the data. */
 export function isSealedRefusal(error: unknown): boolean {
-  return error instanceof Refusal && error.message === 'Vault is sealed';
+  return error instanceof Refusal && error.message === SEALED;
 }
 
 /** A 400 refusal. */

@@ -1,11 +1,12 @@
 /** What an unsealed node keeps in memory about its own cluster. */
-import { getJson, putJson } from '../barrier/json-entry.ts';
-import type { Store, Tx } from '../barrier/store.ts';
+
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { CLUSTER_KEY } from '../replication/dr/snapshot.ts';
 import { readMaterial } from '../replication/link/enroll/node-material.ts';
 import type { TlsMaterial } from '../replication/link/network.ts';
+import { getJson, putJson } from '../storage/barrier/json-entry.ts';
+import type { Store, Tx } from '../storage/barrier/store.ts';
 
 export type ClusterIdentity = { readonly clusterId: string; readonly clusterName: string };
 

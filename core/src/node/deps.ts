@@ -1,19 +1,21 @@
 /** Everything that a vault needs from the outside world. */
-import type { AuditDevice, OpenDevice } from '../audit/device.ts';
-import type { AuditBrokerDeps, MustLog } from '../audit/devices.ts';
+
 import type { BackupEdge } from '../backup/deps.ts';
 import type { Env } from '../base/env.ts';
 import type { Outside } from '../base/outside.ts';
-import type { RaftCluster } from '../ha/raft.ts';
-import type { RaftLifecycle } from '../ha/raft-lifecycle.ts';
-import type { Core, CoreConfig, Loggers } from '../kernel/core.ts';
-import type { HandlerSource } from '../kernel/handler-table.ts';
-import type { Ledger } from '../ledger/ledger.ts';
+import type { AuditDevice, OpenDevice } from '../model/audit/device.ts';
+import type { AuditBrokerDeps, MustLog } from '../model/audit/devices.ts';
+import type { AutopilotControl, AutopilotDeps } from '../model/ha/autopilot.ts';
+import type { RaftCluster } from '../model/ha/raft.ts';
+import type { RaftLifecycle } from '../model/ha/raft-lifecycle.ts';
 import type { ReplicationDeps } from '../replication/replication.ts';
-import type { KeyProofs } from '../seal/key-proofs.ts';
-import type { SealDeps } from '../seal/seal.ts';
+import type { Core, CoreConfig, Loggers } from '../requests/kernel/core.ts';
+import type { HandlerSource } from '../requests/kernel/routing/handler-table.ts';
+import type { RequestWorkers } from '../requests/serving/request-workers.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
+import type { KeyProofs } from '../storage/seal/key-proofs.ts';
+import type { SealDeps } from '../storage/seal/seal.ts';
 import type { HaMode } from './ha-mode.ts';
-import type { RequestWorkers } from './request-workers.ts';
 
 export type VaultDeps = SealDeps & {
   readonly env: Env;
@@ -44,6 +46,7 @@ export type VaultDeps = SealDeps & {
   readonly ha?: HaMode;
   /** Present on a member of a Raft cluster. */
   readonly raft?: RaftCluster;
+  readonly createAutopilot?: (deps: AutopilotDeps) => AutopilotControl;
   /** Present on every server with Raft storage, lone or not. */
   readonly raftLifecycle?: RaftLifecycle;
   /** Shared by the successive vaults of one process, so that they know when a quorum of unseal keys was last seen. */

@@ -1,17 +1,10 @@
-/** The steps of a node's life cycle that differ between a single node and a node of an HA cluster (`cluster/ha-mode.ts`). */
+/** The steps of a node's life cycle that differ between a single node and a node of an HA cluster (`cluster/election/cluster-mode.ts`). */
 
-import type { Store } from '../barrier/store.ts';
-import type { Member } from '../ha/lease.ts';
-import { SingleNode, type SingleNodeDeps } from '../ha/single-node.ts';
-import type { HaState } from '../ha/state.ts';
-import type { FollowingLedger } from '../ledger/ledger.ts';
+import type { Member } from '../model/ha/nodes.ts';
+import { SingleNode, type SingleNodeDeps } from '../model/ha/single-node.ts';
+import type { Follower, HaState } from '../model/ha/state.ts';
 import type { TlsMaterial } from '../replication/link/network.ts';
-
-/** What a standby node needs to serve reads. */
-export type Follower = Pick<FollowingLedger, 'catchUp'> & {
-  /** On a DR primary: whether the active node has confirmed that the cluster may serve now. */
-  isReadGranted(): boolean;
-};
+import type { Store } from '../storage/barrier/store.ts';
 
 export interface HaMode extends HaState {
   /** Absent where no other node may use the storage. */

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { untilIdle } from '../base/testing/env.ts';
-import type { Json } from '../logical/request.ts';
-import { loadAcl } from '../policy/load.ts';
+import type { Json } from '../model/logical/request.ts';
+import { loadAcl } from '../model/policy/load.ts';
+import { LEASE_EXPIRES_PREFIX } from '../model/tokens/keys.ts';
 import { CLUSTER_KEY } from '../replication/dr/snapshot.ts';
-import { MemoryDisk } from '../storage/memory.ts';
-import { CORS_KEY } from '../system/config/cors.ts';
+import { CORS_KEY } from '../requests/system/config/cors.ts';
+import { MemoryDisk } from '../storage/engine/memory.ts';
 import { stage } from '../testing/stage.ts';
-import { LEASE_EXPIRES_PREFIX } from '../tokens/keys.ts';
-import type { Vault } from '../vault.ts';
+import type { Vault } from './vault.ts';
 
 test('an unseal that fails after the barrier has opened leaves nothing running', async () => {
   const { state, call, unseal } = await stage();

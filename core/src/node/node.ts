@@ -12,19 +12,19 @@ import { REQUESTS_DRAIN_MS_MAX } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { stopwatch } from '../base/stopwatch.ts';
-import { type Core, roleState } from '../kernel/core.ts';
-import type { Gate } from '../kernel/gate.ts';
-import type { HandlerTable } from '../kernel/handler-table.ts';
-import { inactiveMounts } from '../kernel/mount-instances.ts';
 import type { ReplicationLifecycle } from '../replication/control.ts';
 import { servesForMs } from '../replication/dr/safety/stop-reads.ts';
-import type { WriteAccess } from '../seal/control.ts';
+import { type Core, roleState } from '../requests/kernel/core.ts';
+import { inactiveMounts } from '../requests/kernel/mounts/instances.ts';
+import type { Gate } from '../requests/kernel/routing/gate.ts';
+import type { HandlerTable } from '../requests/kernel/routing/handler-table.ts';
+import type { RequestWorkers } from '../requests/serving/request-workers.ts';
+import type { ServingScope } from '../requests/serving/serving-scope.ts';
+import { StandbyReads } from '../requests/serving/standby-reads.ts';
+import type { WriteAccess } from '../storage/seal/control.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
 import type { HaMode } from './ha-mode.ts';
-import type { RequestWorkers } from './request-workers.ts';
 import { type ActiveRole, type RoleDeps, startRole, stopRole } from './role.ts';
-import type { ServingScope } from './serving-scope.ts';
-import { StandbyReads } from './standby-reads.ts';
 import { assertTransition, type State } from './state.ts';
 
 export type NodeDeps = RoleDeps & {

@@ -1,16 +1,20 @@
 /** What performance replication asks of the layers above it. */
 
 import { Refusal } from '../base/refusal.ts';
-import type { Core } from '../kernel/core.ts';
-import { type Handle, serveIdentityCall, serveRequestCall } from '../kernel/forwarding/from-secondary.ts';
-import { IDENTITY_CALL, REQUEST_CALL } from '../kernel/forwarding/messages.ts';
-import { MOUNT_MESSAGE_CALL, serveMountMessage } from '../kernel/mount-messages.ts';
-import { tokenDeps } from '../kernel/steps.ts';
-import { revokePrefix } from '../leases/revoke-prefix.ts';
-import type { Json } from '../logical/request.ts';
-import { createLocalMounts } from '../mounts/builtin.ts';
+import { revokePrefix } from '../model/leases/revoke-prefix.ts';
+import type { Json } from '../model/logical/request.ts';
+import { createLocalMounts } from '../model/mounts/builtin.ts';
 import type { PeerCall, PerformanceHooks } from '../replication/performance/deps.ts';
 import { POSITION_CALL } from '../replication/performance/position.ts';
+import type { Core } from '../requests/kernel/core.ts';
+import {
+  type Handle,
+  serveIdentityCall,
+  serveRequestCall,
+} from '../requests/kernel/forwarding/from-secondary.ts';
+import { IDENTITY_CALL, REQUEST_CALL } from '../requests/kernel/forwarding/messages.ts';
+import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { MOUNT_MESSAGE_CALL, serveMountMessage } from '../requests/kernel/mounts/messages.ts';
 
 type Serve = (core: Core, call: PeerCall, handle: Handle) => Promise<Json>;
 

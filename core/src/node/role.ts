@@ -2,18 +2,18 @@
 
 import type { Outside } from '../base/outside.ts';
 import { paceOf } from '../base/pace.ts';
-import { type ActiveScope, enterActive } from '../kernel/active-scope.ts';
-import { type Core, roleState } from '../kernel/core.ts';
-import { mountDeps } from '../kernel/mount-deps.ts';
-import { jobCluster } from '../kernel/mount-messages.ts';
-import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
-import { tokenDeps } from '../kernel/steps.ts';
-import { listTablesThatFit } from '../mounts/stored-table.ts';
+import { listTablesThatFit } from '../model/mounts/stored-table.ts';
 import { detachCopy } from '../replication/performance/restore.ts';
-import { NoRoom } from '../storage/engine.ts';
-import { recordVersion } from '../system/version-history.ts';
-import { loadEpochs } from './epochs.ts';
-import { ServingScope } from './serving-scope.ts';
+import { type ActiveScope, enterActive } from '../requests/kernel/active-scope.ts';
+import { type Core, roleState } from '../requests/kernel/core.ts';
+import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { mountDeps } from '../requests/kernel/mounts/deps.ts';
+import { jobCluster } from '../requests/kernel/mounts/messages.ts';
+import type { RateLimits } from '../requests/kernel/quotas/rate-limits.ts';
+import { loadEpochs } from '../requests/serving/epochs.ts';
+import { ServingScope } from '../requests/serving/serving-scope.ts';
+import { recordVersion } from '../requests/system/version-history.ts';
+import { NoRoom } from '../storage/engine/engine.ts';
 
 export type ActiveRole = {
   readonly kind: 'active';

@@ -1,12 +1,13 @@
 /** What the seal writes at init, and how it drives the node. */
-import type { Core } from '../kernel/core.ts';
-import { tokenDeps } from '../kernel/steps.ts';
-import { createDefaultMounts } from '../mounts/builtin.ts';
-import { createDefaultPolicies } from '../policy/policies.ts';
-import type { SealHooks } from '../seal/control.ts';
-import type { KeyProofs } from '../seal/key-proofs.ts';
-import { recordVersion } from '../system/version-history.ts';
-import { createRootToken } from '../tokens/create.ts';
+
+import { createDefaultMounts } from '../model/mounts/builtin.ts';
+import { createDefaultPolicies } from '../model/policy/policies.ts';
+import { createRootToken } from '../model/tokens/create.ts';
+import type { Core } from '../requests/kernel/core.ts';
+import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { recordVersion } from '../requests/system/version-history.ts';
+import type { SealHooks } from '../storage/seal/control.ts';
+import type { KeyProofs } from '../storage/seal/key-proofs.ts';
 import type { Node } from './node.ts';
 
 /** The core and the node are built after the seal, so `parts` is called only when a hook runs. */

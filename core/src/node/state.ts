@@ -8,10 +8,10 @@
  */
 import type { NodeState } from '@holdfast/api';
 import { assert } from '../base/assert.ts';
-import type { SealStandIn } from '../seal/control.ts';
+import type { StandbyReads } from '../requests/serving/standby-reads.ts';
+import type { SealStandIn } from '../storage/seal/control.ts';
 import type { ClusterInfo } from './cluster-info.ts';
 import type { Role } from './role.ts';
-import type { StandbyReads } from './standby-reads.ts';
 
 export type State =
   | { readonly kind: 'uninitialized' }

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { messagesIn } from '../archive/message.ts';
 import { text } from '../base/bytes.ts';
 import { testEnv } from '../base/testing/env.ts';
-import { candidate } from '../ha/testing/memory-raft.ts';
-import { FEATURES } from '../ledger/features.ts';
-import type { Json } from '../logical/request.ts';
-import { errorsOf, RaftNodes } from '../raft/testing/raft-nodes.ts';
+import { candidate } from '../cluster/testing/memory-raft.ts';
+import type { Json } from '../model/logical/request.ts';
+import { messagesIn } from '../storage/archive/message.ts';
+import { FEATURES } from '../storage/ledger/features.ts';
+import { errorsOf, RaftNodes } from '../testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
-import { snapshotOf } from './dr/commands/testing/snapshot.ts';
 import { ABILITIES } from './link/program.ts';
 import { MemoryNetwork } from './testing/memory-network.ts';
+import { snapshotOf } from './testing/snapshot.ts';
 
 const FEATURE = 'performance-replication';
 const ENABLE = `${PERFORMANCE}/primary/enable`;

@@ -2,11 +2,12 @@
  * A cluster starts to use a feature (`ledger/features.ts`) only when all its nodes and secondaries support it. Afterwards the
  * storage refuses older nodes, and the handshakes refuse older secondaries (docs/decisions/0069-version-gate.md).
  */
-import { getJson } from '../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../barrier/store.ts';
+
 import { badRequest } from '../base/refusal.ts';
-import type { RaftCluster } from '../ha/raft.ts';
-import { type Feature, type Features, featureKey, isLocalFeature } from '../ledger/features.ts';
+import type { RaftCluster } from '../model/ha/raft.ts';
+import { getJson } from '../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../storage/barrier/store.ts';
+import { type Feature, type Features, featureKey, isLocalFeature } from '../storage/ledger/features.ts';
 import type { DrContext } from './dr/context.ts';
 import { listSecondaries } from './dr/known-secondaries.ts';
 import { type FirstUse, storeFirstUse } from './link/first-use.ts';

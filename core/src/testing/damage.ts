@@ -1,9 +1,9 @@
 /** Changes stored entries behind the ledger's back, on either layout. */
 import assert from 'node:assert/strict';
 import type { Bytes } from '../base/bytes.ts';
-import type { Ledger } from '../ledger/ledger.ts';
-import { flipped } from '../ledger/testing/world.ts';
-import type { VolumeDisk } from '../storage/testing/memory-volume.ts';
+import type { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
+import { flipped } from '../storage/ledger/testing/world.ts';
 
 export type StoredEntry = {
   readonly value: Bytes;

@@ -1,6 +1,6 @@
 /** Every secrets engine on a site, for tests of performance replication. */
-import { CONNECTION } from '../engines/database/testing/world.ts';
-import { EC, serialsOn, WEB } from '../engines/pki/testing/world.ts';
+import { CONNECTION } from './backends/database.ts';
+import { EC, serialsOn, WEB } from './backends/pki.ts';
 import type { Site } from './sites.ts';
 
 /** `pki/` with a root and the role `web`. */

@@ -1,6 +1,7 @@
 /** Sites of one performance replication set. */
-import { tokenDeps } from '../kernel/steps.ts';
-import { createRootToken } from '../tokens/create.ts';
+
+import { createRootToken } from '../model/tokens/create.ts';
+import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { PERFORMANCE, type Site, Sites } from './sites.ts';
 import { LAYOUTS, type Layout } from './stores.ts';
 

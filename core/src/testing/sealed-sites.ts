@@ -1,8 +1,8 @@
 /** Sites that each have a seal of their own, and a key service that a test can break. */
 import assert from 'node:assert/strict';
 import type { Check } from '@holdfast/api/failover';
-import type { Json } from '../logical/request.ts';
-import { sealsOf, TestKeyService } from '../seal/testing/key-service.ts';
+import type { Json } from '../model/logical/request.ts';
+import { sealsOf, TestKeyService } from '../storage/seal/testing/key-service.ts';
 import { DR, type Site, type SiteSeal, Sites } from './sites.ts';
 
 export type SealKind = 'shamir' | 'auto' | 'strict';

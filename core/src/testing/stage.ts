@@ -2,20 +2,20 @@
 
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
-import type { OpenDevice } from '../audit/device.ts';
 import { text } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
 import { testEnv, untilIdle } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
-import { HANDLERS, handlersOf } from '../handlers.ts';
-import type { CoreConfig } from '../kernel/core.ts';
-import { openLedger } from '../ledger/open.ts';
-import type { Backend } from '../logical/backend.ts';
-import type { Json } from '../logical/request.ts';
-import type { StorageEngine } from '../storage/engine.ts';
-import { MemoryDisk, memoryEngine } from '../storage/memory.ts';
-import { createVault } from '../vault.ts';
+import type { OpenDevice } from '../model/audit/device.ts';
+import type { Backend } from '../model/logical/backend.ts';
+import type { Json } from '../model/logical/request.ts';
+import { HANDLERS, handlersOf } from '../node/handlers.ts';
+import { createVault } from '../node/vault.ts';
+import type { CoreConfig } from '../requests/kernel/core.ts';
+import type { StorageEngine } from '../storage/engine/engine.ts';
+import { MemoryDisk, memoryEngine } from '../storage/engine/memory.ts';
+import { openLedger } from '../storage/ledger/open.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -2,11 +2,12 @@
  * The two layouts of a ledger, on disks in memory. The embedded store has WAL segments and index pages. Raft, PostgreSQL, etcd
  * and `inmem` have rows. Code that moves data between two storages needs a test with each layout on each side.
  */
-import type { FolderEnv } from '../ledger/folder/engine.ts';
-import { openFolderEngine } from '../ledger/folder/testing/store.ts';
-import type { StorageEngine } from '../storage/engine.ts';
-import { memoryEngine } from '../storage/memory.ts';
-import { VolumeDisk } from '../storage/testing/memory-volume.ts';
+
+import type { StorageEngine } from '../storage/engine/engine.ts';
+import { memoryEngine } from '../storage/engine/memory.ts';
+import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
+import type { FolderEnv } from '../storage/ledger/folder/engine.ts';
+import { openFolderEngine } from '../storage/ledger/folder/testing/store.ts';
 
 export const LAYOUTS = ['embedded', 'rows'] as const;
 

@@ -1,7 +1,7 @@
 /** Namespaces with an administrator each, on a `Site`. */
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
-import type { Json } from '../logical/request.ts';
+import type { Json } from '../model/logical/request.ts';
 import type { Answer, Site } from './sites.ts';
 
 export const EVERYTHING =

@@ -1,15 +1,15 @@
 /** The request workers of one process, all in this thread: for tests and the simulation. Messages are really cloned. */
 
-import { BACKENDS } from '../backends.ts';
+import { BACKENDS } from '../backends/backends.ts';
 import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
-import type { HttpAnswer, RequestHandler } from '../kernel/answer.ts';
-import type { Backend } from '../logical/backend.ts';
-import type { Request } from '../logical/request.ts';
-import { memoryFileOf } from '../storage/testing/memory-volume.ts';
-import { WorkerPool } from '../workers/pool.ts';
-import type { Port } from '../workers/port.ts';
-import { createRequestWorker, type RequestWorker } from '../workers/worker.ts';
+import type { Backend } from '../model/logical/backend.ts';
+import type { Request } from '../model/logical/request.ts';
+import type { HttpAnswer, RequestHandler } from '../requests/kernel/answer.ts';
+import { WorkerPool } from '../requests/workers/pool.ts';
+import type { Port } from '../requests/workers/port.ts';
+import { createRequestWorker, type RequestWorker } from '../requests/workers/worker.ts';
+import { memoryFileOf } from '../storage/engine/testing/memory-volume.ts';
 
 export type WorkersOptions = {
   readonly count: number;

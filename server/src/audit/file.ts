@@ -3,11 +3,11 @@
 import { writeFile } from 'node:fs';
 import { constants, type FileHandle, lstat, open } from 'node:fs/promises';
 import { getSystemErrorMessage } from 'node:util';
-import type { AuditDevice } from '@holdfast/core/audit/device';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { slicesOf } from '@holdfast/core/base/pace';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
+import type { AuditDevice } from '@holdfast/core/model/audit/device';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { findPlace, type Rules } from './place.ts';
 import { pipeDevice, standardDevice } from './streams.ts';

@@ -1,6 +1,7 @@
 /** Opens audit devices by type, for core's audit broker. */
-import type { OpenDevice } from '@holdfast/core/audit/device';
+
 import { badRequest } from '@holdfast/core/base/refusal';
+import type { OpenDevice } from '@holdfast/core/model/audit/device';
 import { openFileDevice } from './file.ts';
 import type { Rules } from './place.ts';
 import { discardDevice, standardDevice } from './streams.ts';

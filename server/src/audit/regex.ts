@@ -1,5 +1,5 @@
 /** Regular expressions for audit filters. The library loads when a device first needs one. */
-import type { CompileRegex } from '@holdfast/core/audit/expression';
+import type { CompileRegex } from '@holdfast/core/model/audit/expression';
 
 export async function loadRegex(): Promise<CompileRegex> {
   const { RE2JS } = await import('re2js');

@@ -3,9 +3,9 @@ import { constants, open } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
-import type { AuditDevice } from '@holdfast/core/audit/device';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
+import type { AuditDevice } from '@holdfast/core/model/audit/device';
 
 /** How long a reader may take for one line before it counts as away, ms. */
 const READER_MS_MAX = 1000;

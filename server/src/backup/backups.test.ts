@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { damageRecord } from '@holdfast/core/ledger/testing/world';
+import { damageRecord } from '@holdfast/core/storage/ledger/testing/world';
 import { until } from '../../../tools/cluster/node.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
 

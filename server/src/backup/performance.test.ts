@@ -1,8 +1,8 @@
 /** Backups and drills of the clusters of a performance replication set. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenDeps } from '@holdfast/core/kernel/steps';
-import { createRootToken } from '@holdfast/core/tokens/create';
+import { createRootToken } from '@holdfast/core/model/tokens/create';
+import { tokenDeps } from '@holdfast/core/requests/kernel/matrix/steps';
 import { until } from '../../../tools/cluster/node.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { memoryEngine } from '@holdfast/core/storage/memory';
+import { memoryEngine } from '@holdfast/core/storage/engine/memory';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { makeFolder } from '../process/make-folder.ts';
 import { openEmbeddedStore } from '../storage/embedded.ts';

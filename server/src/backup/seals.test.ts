@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { sealsOf, TestKeyService } from '@holdfast/core/seal/testing/key-service';
+import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import { DR, OPERATION_TOKEN, sites } from './testing/sites.ts';
 
 function keyService(type: string) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { createScope } from '@holdfast/core/base/scope';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import type { ActiveNode } from '@holdfast/core/cluster/commit-version';
+import type { ActiveNode } from '@holdfast/core/cluster/election/commit-version';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { clusterMaterial } from '../http/testing/nodes.ts';

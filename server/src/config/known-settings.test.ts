@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BACKENDS } from '@holdfast/core/backends';
+import { BACKENDS } from '@holdfast/core/backends/backends';
 import { SAFETY_DEFAULTS } from '@holdfast/core/replication/dr/safety/settings';
 import { withOwnNames } from './assemble.ts';
 import { parseConfig } from './load.ts';

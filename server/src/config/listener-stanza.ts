@@ -4,7 +4,7 @@ import { messageOf } from '@holdfast/api/values';
 import { type Block, member, plain } from '@holdfast/core/base/hcl/blocks';
 import { REQUEST_BODY_BYTES_MAX } from '@holdfast/core/base/limits';
 import { didYouMean } from '@holdfast/core/base/suggest';
-import { isNamespaceName } from '@holdfast/core/namespaces/names';
+import { isNamespaceName } from '@holdfast/core/model/namespaces/names';
 import { accountId } from './accounts.ts';
 import {
   API_PORT,

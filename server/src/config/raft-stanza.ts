@@ -1,7 +1,7 @@
 /** The settings of `storage "raft"` that concern its cluster. */
 import { certificatesPem } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
-import { AUTO_JOIN_DEFAULTS, type JoinTarget, type JoinTls } from '@holdfast/core/ha/join-target';
+import { AUTO_JOIN_DEFAULTS, type JoinTarget, type JoinTls } from '@holdfast/core/model/ha/join-target';
 import { parseAutoJoin } from '../raft/discovery/auto-join.ts';
 import { BlockReader } from './block-reader.ts';
 import type { Findings, Place, Placed } from './place.ts';

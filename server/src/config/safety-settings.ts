@@ -1,7 +1,7 @@
 /** The settings of synchronous mode and of the grace of leases, and the `fence` block of the write lease. */
 import { SECONDARIES_MAX } from '@holdfast/core/base/limits';
 import { goDuration } from '@holdfast/core/base/time';
-import { DURABILITY_FORMS, parseDurability } from '@holdfast/core/mounts/durability';
+import { DURABILITY_FORMS, parseDurability } from '@holdfast/core/model/mounts/durability';
 import {
   DURABILITY_TIMEOUT_MS_MAX,
   FORWARDING_MS_MAX,

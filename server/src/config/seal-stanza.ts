@@ -1,6 +1,6 @@
 /** The `seal` stanzas (older names `hsm` and `kms`), and which seals they and the environment give a node. */
 import { didYouMean } from '@holdfast/core/base/suggest';
-import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { SEAL_TYPES, type SealType, type ServiceConfig } from '../seal/seal-types.ts';
 import type { Environment } from './assemble.ts';
 import { BlockReader } from './block-reader.ts';

@@ -1,5 +1,5 @@
 /** The finished configuration: every setting with its value, whether from a file, the environment or by default. */
-import type { LockoutConfig } from '@holdfast/core/auth/lockout/settings';
+import type { LockoutConfig } from '@holdfast/core/backends/auth/lockout/settings';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { LogFormat } from '../process/log-line.ts';
 import type { ListenerConfig } from './listener-stanza.ts';

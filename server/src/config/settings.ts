@@ -1,7 +1,7 @@
 /** What one configuration file sets, and how several files merge (Vault's rules). */
 
 import { messageOf } from '@holdfast/api/values';
-import type { LockoutStanzas } from '@holdfast/core/auth/lockout/settings';
+import type { LockoutStanzas } from '@holdfast/core/backends/auth/lockout/settings';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { HclObject } from '@holdfast/core/base/hcl/ast';
 import { didYouMean } from '@holdfast/core/base/suggest';

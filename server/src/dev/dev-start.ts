@@ -2,9 +2,9 @@
 import { text, toBase64, wipe } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { uuid } from '@holdfast/core/base/ids';
-import type { RequestHandler } from '@holdfast/core/kernel/answer';
-import type { Json, Request } from '@holdfast/core/logical/request';
-import type { SealControl } from '@holdfast/core/seal/control';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
+import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { SealControl } from '@holdfast/core/storage/seal/control';
 
 export type DevVault = {
   readonly handler: RequestHandler;

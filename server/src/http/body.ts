@@ -17,7 +17,7 @@ import {
 } from '@holdfast/core/base/limits';
 import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
-import type { Json } from '@holdfast/core/logical/request';
+import type { Json } from '@holdfast/core/model/logical/request';
 import type { Budget } from './budget.ts';
 import type { HttpRequest } from './messages.ts';
 import { reserveFor } from './reserve.ts';

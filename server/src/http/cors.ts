@@ -1,6 +1,6 @@
 /** Cross-origin requests, by the rules of sys/config/cors. Off until an operator switches it on. */
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { CorsRules } from '@holdfast/core/kernel/answer';
+import type { CorsRules } from '@holdfast/core/requests/kernel/answer';
 
 const METHODS: readonly string[] = ['DELETE', 'GET', 'OPTIONS', 'POST', 'PUT', 'PATCH', 'LIST'];
 

@@ -7,8 +7,8 @@ import { test } from 'node:test';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { slicesOf } from '@holdfast/core/base/pace';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
-import type { Feed } from '@holdfast/core/logical/request';
+import type { Feed } from '@holdfast/core/model/logical/request';
+import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { Budget, sharedBudget } from './budget.ts';
 import { exchange, OK, openEdge, RawClient } from './testing/edge.ts';
 

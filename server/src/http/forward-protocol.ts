@@ -5,7 +5,7 @@
 
 import { isObject } from '@holdfast/api/values';
 import { HTTP_HEAD_BYTES_MAX } from '@holdfast/core/base/limits';
-import type { HandedOver } from '@holdfast/core/logical/request';
+import type { HandedOver } from '@holdfast/core/model/logical/request';
 import type { ListenerConfig, RequestLimits } from '../config/listener-stanza.ts';
 import type { Shown } from './client-certificates.ts';
 import type { Peer } from './proxy-header.ts';

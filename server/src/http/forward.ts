@@ -14,7 +14,7 @@ import type { Log } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { type Owner, ownerOfPath } from '@holdfast/core/base/shares';
 import { FairQueue } from '@holdfast/core/base/turns';
-import type { Elsewhere } from '@holdfast/core/kernel/answer';
+import type { Elsewhere } from '@holdfast/core/requests/kernel/answer';
 import { clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { racingLookup } from '../outside/dial.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { messageOf } from '@holdfast/api/values';
-import { certify } from '@holdfast/core/x509/testing/authority';
+import { certify } from '@holdfast/core/base/x509/testing/authority';
 import { clientAddress } from './forwarded-for.ts';
 import { exchange, listenerConfig, openEdge } from './testing/edge.ts';
 

@@ -1,7 +1,7 @@
 /** The receiving side of request forwarding: requests that standbys, or a former primary, send over the cluster port. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { RequestHandler } from '@holdfast/core/kernel/answer';
+import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Service } from '../cluster/port.ts';
 import {
   ACTIVE_NAME,

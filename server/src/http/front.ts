@@ -1,11 +1,11 @@
 /** From an HTTP request to an HTTP answer: the cheapest check comes first, so that a flood costs little. */
 
-import type { Archive } from '@holdfast/core/archive/archive';
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
 import { badRequest, notFound, Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer } from '@holdfast/core/kernel/answer';
-import { internalError } from '@holdfast/core/kernel/respond';
+import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import { internalError } from '@holdfast/core/requests/kernel/response/respond';
+import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { packSnapshot } from '../snapshot/pack.ts';
 import {
   type ApiCall,

@@ -4,7 +4,7 @@ import { utf8 } from '@holdfast/core/base/bytes';
 import { atOnce } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import type { Request } from '@holdfast/core/logical/request';
+import type { Request } from '@holdfast/core/model/logical/request';
 import { readTarget } from './path.ts';
 import { readRequest, takesBody } from './read-request.ts';
 

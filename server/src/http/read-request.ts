@@ -7,7 +7,7 @@ import { uuid } from '@holdfast/core/base/ids';
 import type { Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import { parseDuration } from '@holdfast/core/base/time';
-import type { Request } from '@holdfast/core/logical/request';
+import type { Request } from '@holdfast/core/model/logical/request';
 import { mediaType, parseBody } from './body.ts';
 import type { Query } from './path.ts';
 

@@ -2,7 +2,7 @@
 import { exactNumberText } from '@holdfast/core/base/json';
 import type { Steps } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { Request } from '@holdfast/core/logical/request';
+import type { Request } from '@holdfast/core/model/logical/request';
 import type { RequestLimits } from '../config/listener-stanza.ts';
 
 /** Values that are checked in one step. */

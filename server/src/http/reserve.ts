@@ -1,6 +1,6 @@
 /** The room beyond the limits of the process that only health checks and the root namespace's operators may use. */
-import { isOperatorPath } from '@holdfast/core/kernel/operator-paths';
-import { STATUS_PATHS } from '@holdfast/core/kernel/respond';
+import { isOperatorPath } from '@holdfast/core/requests/kernel/bulkheads/operator-paths';
+import { STATUS_PATHS } from '@holdfast/core/requests/kernel/response/respond';
 import type { HttpRequest } from './messages.ts';
 
 type Reserve = { readonly requests: number; readonly bodyBytes: number };

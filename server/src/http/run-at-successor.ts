@@ -1,7 +1,7 @@
 /** After a switchover: sends a request that reached the former primary to its successor. Core says whether, and where. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { HttpAnswer } from '@holdfast/core/kernel/answer';
 import { HOLD_MS_MAX } from '@holdfast/core/replication/dr/forwarding';
+import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing, Place } from './forward.ts';
 import { type Relayed, redirect } from './run-request.ts';
 

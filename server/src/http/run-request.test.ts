@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RequestHandler } from '@holdfast/core/kernel/answer';
+import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing, Place } from './forward.ts';
 import { redirect, runRequest } from './run-request.ts';
 

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ELSEWHERE_MS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { Elsewhere, HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
+import type { Elsewhere, HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing } from './forward.ts';
 
 /** The answer of another node, whose body is still to come. */

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer } from '@holdfast/core/kernel/answer';
+import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
 import type { RequestTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
 import { refusalAnswer } from './write-answer.ts';

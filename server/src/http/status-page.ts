@@ -2,7 +2,7 @@
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { uuid } from '@holdfast/core/base/ids';
-import type { RequestHandler } from '@holdfast/core/kernel/answer';
+import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { type UiFile, type UiFiles, uiFile } from './ui-files.ts';
 
 const STYLE = `body { font: 1rem/1.5 system-ui, sans-serif; margin: 3rem auto; max-width: 40rem; padding: 0 1rem; }

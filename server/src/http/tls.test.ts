@@ -6,7 +6,7 @@ import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
-import { certify, chainPem } from '@holdfast/core/x509/testing/authority';
+import { certify, chainPem } from '@holdfast/core/base/x509/testing/authority';
 import type { TlsConfig } from '../config/tls-settings.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { testCertificates } from './testing/certificates.ts';

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
+import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { STATUS_PAGE_FILES, statusPage } from './status-page.ts';
 import { exchange, openEdge } from './testing/edge.ts';
 import { createUi, type Ui } from './ui.ts';

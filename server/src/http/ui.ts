@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { extname } from 'node:path';
 import { servingUrl } from '@holdfast/api/who-serves';
 import { notFound, Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer } from '@holdfast/core/kernel/answer';
+import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
 import { CODINGS, type Coding, type UiFile, type UiFiles } from './ui-files.ts';
 
 export type Ui = {

@@ -9,8 +9,8 @@ import {
   type Profile,
   type Subtrees,
 } from '@holdfast/core/base/certificate-profile';
-import { EXTENSION_REQUEST } from '@holdfast/core/x509/signing-request';
-import { type Extensions, sequence, writeObjectId } from '@holdfast/core/x509/write-values';
+import { EXTENSION_REQUEST } from '@holdfast/core/base/x509/signing-request';
+import { type Extensions, sequence, writeObjectId } from '@holdfast/core/base/x509/write-values';
 import { Attributes, CertificationRequestInfo } from '@peculiar/asn1-csr';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as x509 from '@peculiar/asn1-x509';

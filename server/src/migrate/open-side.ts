@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
+import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
 import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';

@@ -9,7 +9,7 @@ import { type TestContext, test } from 'node:test';
 import { createServer as createTlsServer } from 'node:tls';
 import { pem } from '@holdfast/api/pem';
 import type { DatabaseKind } from '@holdfast/core/base/databases';
-import { certify, SERVER } from '@holdfast/core/x509/testing/authority';
+import { certify, SERVER } from '@holdfast/core/base/x509/testing/authority';
 import { sdkTransport } from '../backup/s3/transport.ts';
 import { callApi } from '../cluster/unwrap.ts';
 import { parseDatabaseAddress } from '../config/database-address.ts';

@@ -1,6 +1,6 @@
 /** What the tenants of this process share, by its descriptors, memory and threads. */
 import { CALLS_MAX, MAIN_REQUESTS_MAX, WORKER_REQUESTS_MAX } from '@holdfast/core/base/limits';
-import type { CoreConfig } from '@holdfast/core/kernel/core';
+import type { CoreConfig } from '@holdfast/core/requests/kernel/core';
 import type { ServerConfig } from '../config/server-config.ts';
 import { bodiesBytesMaxFor } from '../http/body.ts';
 import { planWorkers, thisMachine } from '../workers/plan.ts';

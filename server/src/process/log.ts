@@ -1,7 +1,7 @@
 /** The server's log: levels, subsystems, one or more sinks. */
 import type { Writable } from 'node:stream';
 import type { Clock, Log, LogLevel } from '@holdfast/core/base/env';
-import type { Loggers } from '@holdfast/core/kernel/core';
+import type { Loggers } from '@holdfast/core/requests/kernel/core';
 import { formatLogLine, LOG_LEVELS, type LogFields, type LogFormat } from './log-line.ts';
 
 /** Where finished lines go. */

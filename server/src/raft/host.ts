@@ -6,10 +6,10 @@ import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Env } from '@holdfast/core/base/env';
 import { badRequest } from '@holdfast/core/base/refusal';
-import type { ClusterNode, ClusterNodeDeps } from '@holdfast/core/cluster/cluster-node';
-import type { RaftCandidate } from '@holdfast/core/ha/raft';
-import type { Member, RaftHost } from '@holdfast/core/raft/host';
-import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
+import type { ClusterNode, ClusterNodeDeps } from '@holdfast/core/cluster/election/cluster-node';
+import type { Member, RaftHost } from '@holdfast/core/cluster/raft/host';
+import type { LocalVaultDeps } from '@holdfast/core/cluster/raft/local-vault';
+import type { RaftCandidate } from '@holdfast/core/model/ha/raft';
 import type { ClusterPort, Service } from '../cluster/port.ts';
 import type { RaftConfig } from '../config/storage-stanza.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
@@ -58,10 +58,10 @@ export class MachineHost implements RaftHost {
   addressesOf: RaftHost['addressesOf'] = async (...asked) => (await calls()).addressesOf(...asked);
   call: RaftHost['call'] = async (...asked) => (await calls()).call(...asked);
   startReplica: RaftHost['startReplica'] = async (deps) =>
-    (await import('@holdfast/core/ledger/replica/replica')).Replica.start(deps);
+    (await import('@holdfast/core/cluster/replica/replica')).Replica.start(deps);
   loadUpgrade: RaftHost['loadUpgrade'] = async () => ({
-    ...(await import('@holdfast/core/raft/upgrade/upgrade')),
-    ...(await import('@holdfast/core/raft/upgrade/cleanup')),
+    ...(await import('@holdfast/core/cluster/raft/upgrade/upgrade')),
+    ...(await import('@holdfast/core/cluster/raft/upgrade/cleanup')),
   });
 
   get isIsolated(): boolean {
@@ -109,7 +109,7 @@ export class MachineHost implements RaftHost {
   }
 
   async createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
-    const { createClusterNode } = await import('@holdfast/core/cluster/cluster-node');
+    const { createClusterNode } = await import('@holdfast/core/cluster/election/cluster-node');
     this.#node = await createClusterNode({
       ...deps,
       vault: this.permitted(deps.vault),

@@ -1,7 +1,8 @@
 /** What an isolated copy of a node may not reach: whatever its data shares with the original cluster. */
+
 import { isolationOf } from '@holdfast/core/backup/isolation';
 import type { Env } from '@holdfast/core/base/env';
-import type { LocalVaultDeps } from '@holdfast/core/raft/local-vault';
+import type { LocalVaultDeps } from '@holdfast/core/cluster/raft/local-vault';
 import { isolationFile } from './member/directory.ts';
 
 /** Replication, external systems and backups are cut off as in a drill. The seal and the audit devices stay. */

@@ -1,9 +1,9 @@
 /** The storage of a Raft member: the commit log, etcd's maintenance and the leader lease, over the member's client. */
 
 import type { Env } from '@holdfast/core/base/env';
-import type { NodeInfo } from '@holdfast/core/ha/lease';
-import type { Member } from '@holdfast/core/raft/host';
-import type { Need } from '@holdfast/core/storage/engine';
+import type { Member } from '@holdfast/core/cluster/raft/host';
+import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
+import type { Need } from '@holdfast/core/storage/engine/engine';
 import { withPrefix } from '../storage/etcd/api.ts';
 import { eraseDeleted } from '../storage/etcd/erase.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';

@@ -1,7 +1,7 @@
 /** Service registration of a running server. Loaded only when it is configured. */
 import type { Env } from '@holdfast/core/base/env';
-import type { Core } from '@holdfast/core/kernel/core';
-import { standingOf } from '@holdfast/core/system/standing';
+import type { Core } from '@holdfast/core/requests/kernel/core';
+import { standingOf } from '@holdfast/core/requests/system/standing';
 import type { RegistrationConfig } from '../config/registration-stanza.ts';
 import { consulService } from './consul.ts';
 import { podLabels } from './pod-labels.ts';

@@ -3,7 +3,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { fieldOf } from '@holdfast/core/base/parsed';
-import { SealError, type SealErrorKind } from '@holdfast/core/seal/key-wrapper';
+import { SealError, type SealErrorKind } from '@holdfast/core/storage/seal/key-wrapper';
 import { askConfigured, jsonObjectOf, type Question } from '../outside/configured.ts';
 
 export type JsonReply = Pick<HttpReply, 'status' | 'headers'> & {

@@ -1,6 +1,6 @@
 /** What each type of seal implements. `Seals` adds the name and the loading. */
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/seal/key-wrapper';
+import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/storage/seal/key-wrapper';
 
 export interface KeyService {
   wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey>;

@@ -8,7 +8,7 @@ import {
   SealError,
   type SealSettings,
   type WrappedKey,
-} from '@holdfast/core/seal/key-wrapper';
+} from '@holdfast/core/storage/seal/key-wrapper';
 import type { SealConfig, SealsConfig } from '../config/seal-stanza.ts';
 import type { KeyService } from './key-service.ts';
 import { SEAL_TYPES } from './seal-types.ts';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import type { Archive } from '@holdfast/core/archive/archive';
 import { EMPTY } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
+import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { exchange, OK, openEdge, RawClient } from '../http/testing/edge.ts';
 import { inspectSnapshot } from './inspect.ts';
 

@@ -1,5 +1,5 @@
 /** What the command line looks for in a snapshot file. */
-import { messagesIn } from '@holdfast/core/archive/message';
+import { messagesIn } from '@holdfast/core/storage/archive/message';
 import { openSnapshot, type SnapshotMeta } from './open.ts';
 
 export { readSnapshotMeta, type SnapshotMeta } from './open.ts';

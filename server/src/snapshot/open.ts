@@ -2,8 +2,8 @@
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import type { ArchiveFile, ArchiveRead } from '@holdfast/core/archive/archive';
 import { badRequest, type Refusal } from '@holdfast/core/base/refusal';
+import type { ArchiveFile, ArchiveRead } from '@holdfast/core/storage/archive/archive';
 import { readTarHead, TAR_BLOCK_BYTES, tarPadding } from './tar.ts';
 
 /** Largest of the small members. */

@@ -5,8 +5,8 @@ import { messageOf } from '@holdfast/api/values';
 import { brief } from '@holdfast/core/base/brief';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { NoRoom } from '@holdfast/core/storage/engine';
-import type { VolumeFile } from '@holdfast/core/storage/volume';
+import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import type { VolumeFile } from '@holdfast/core/storage/engine/volume';
 import type { DirectReads } from './direct-reads.ts';
 import { passingProblem } from './room.ts';
 

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { it } from 'node:test';
 import { text } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { openLedger } from '@holdfast/core/ledger/open';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
 import { openEmbeddedStore } from './embedded.ts';
 
 const WRITER = join(import.meta.dirname, 'testing', 'writer.ts');

@@ -4,7 +4,7 @@
  */
 import { link, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type FileSize, LostFile } from '@holdfast/core/storage/volume';
+import { type FileSize, LostFile } from '@holdfast/core/storage/engine/volume';
 import { readManifest } from './level-manifest.ts';
 
 /** An attempt fails when a compaction ends during it, and deletes a file. */

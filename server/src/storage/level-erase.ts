@@ -9,8 +9,8 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { Key } from '@holdfast/core/storage/engine';
-import { compareKeys } from '@holdfast/core/storage/key-order';
+import type { Key } from '@holdfast/core/storage/engine/engine';
+import { compareKeys } from '@holdfast/core/storage/engine/key-order';
 import { manifestName } from './level-checkpoint.ts';
 import { LAST_KEY, syncPath } from './level-files.ts';
 import { type Manifest, readManifest, withoutCompactionKeys } from './level-manifest.ts';

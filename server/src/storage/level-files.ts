@@ -4,7 +4,7 @@ import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
-import { LostFile } from '@holdfast/core/storage/volume';
+import { LostFile } from '@holdfast/core/storage/engine/volume';
 import { ClassicLevel } from 'classic-level';
 import { makeFolder } from '../process/make-folder.ts';
 import { checkLevelLogs } from './level-log.ts';

@@ -5,7 +5,7 @@ import { mkdtempDisposableSync, readdirSync, readFileSync, statSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { DamagedData } from '@holdfast/core/storage/engine';
+import { DamagedData } from '@holdfast/core/storage/engine/engine';
 import { ClassicLevel } from 'classic-level';
 import { openLevelEngine } from './level.ts';
 import { manifestName } from './level-checkpoint.ts';

@@ -11,7 +11,7 @@
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crcOf } from '@holdfast/core/base/crc';
-import { LostFile } from '@holdfast/core/storage/volume';
+import { LostFile } from '@holdfast/core/storage/engine/volume';
 
 export const BLOCK_BYTES: number = 32 * 1024;
 export const HEADER_BYTES = 7;

@@ -5,7 +5,7 @@
  * not know of that memory: a scan of 150 MB held 380 MB, and one pause freed them all. So steps are small, and the last is empty.
  */
 import { EMPTY } from '@holdfast/core/base/bytes';
-import type { Entry, Range } from '@holdfast/core/storage/engine';
+import type { Entry, Range } from '@holdfast/core/storage/engine/engine';
 import { plain } from '../crypto/symmetric.ts';
 import type { Database } from './level-files.ts';
 

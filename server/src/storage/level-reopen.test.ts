@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { NoRoom } from '@holdfast/core/storage/engine';
+import { NoRoom } from '@holdfast/core/storage/engine/engine';
 import { ClassicLevel } from 'classic-level';
 import { openLevelEngine } from './level.ts';
 

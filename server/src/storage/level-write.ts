@@ -6,7 +6,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { assert } from '@holdfast/core/base/assert';
-import type { Write } from '@holdfast/core/storage/engine';
+import type { Write } from '@holdfast/core/storage/engine/engine';
 import type { Database } from './level-files.ts';
 
 export type NativeBatch = {

@@ -30,8 +30,8 @@ import {
   type Range,
   type StorageEngine,
   type Write,
-} from '@holdfast/core/storage/engine';
-import type { FileSize, Table } from '@holdfast/core/storage/volume';
+} from '@holdfast/core/storage/engine/engine';
+import type { FileSize, Table } from '@holdfast/core/storage/engine/volume';
 import { plain } from '../crypto/symmetric.ts';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { DirectReads } from './direct-reads.ts';

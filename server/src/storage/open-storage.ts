@@ -1,7 +1,7 @@
 /** Opens the storage that a configuration names. */
 import type { Env, Log } from '@holdfast/core/base/env';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
-import { memoryEngine } from '@holdfast/core/storage/memory';
+import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
+import { memoryEngine } from '@holdfast/core/storage/engine/memory';
 import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';

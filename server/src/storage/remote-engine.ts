@@ -14,7 +14,7 @@ import {
   type Range,
   type RowEngine,
   type Write,
-} from '@holdfast/core/storage/engine';
+} from '@holdfast/core/storage/engine/engine';
 import { GatheredReads } from './gathered-reads.ts';
 import type { Turn } from './turn.ts';
 

@@ -7,7 +7,7 @@
 import { open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
-import type { Need } from '@holdfast/core/storage/engine';
+import type { Need } from '@holdfast/core/storage/engine/engine';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 
 const MIB = 1024 * 1024;

@@ -1,6 +1,6 @@
 /** The program of the thread that hashes the entries of a large snapshot. */
 import { getPriority, setPriority } from 'node:os';
-import { sumOfPiece } from '@holdfast/core/archive/scan-check';
+import { sumOfPiece } from '@holdfast/core/storage/archive/scan-check';
 import { sha256 } from '../crypto/symmetric.ts';
 import type { SumOperations } from '../snapshot/sum-thread.ts';
 import { serve } from './serve.ts';

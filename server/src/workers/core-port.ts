@@ -1,6 +1,6 @@
 /** Core's port between the writer and a worker, over a `MessageChannel`. */
 import type { MessagePort } from 'node:worker_threads';
-import type { Port } from '@holdfast/core/workers/port';
+import type { Port } from '@holdfast/core/requests/workers/port';
 import { waitingMessages } from './waiting-messages.ts';
 
 export class CorePort implements Port {

@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
 import type { Env, Log } from '@holdfast/core/base/env';
-import { WorkerPool } from '@holdfast/core/workers/pool';
+import { WorkerPool } from '@holdfast/core/requests/workers/pool';
 import type { ConnectionPool } from '../http/connection-pool.ts';
 import type { Front } from '../http/front.ts';
 import type { Listener } from '../http/listener.ts';

@@ -3,12 +3,12 @@
 import { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';
 import type { MessagePort } from 'node:worker_threads';
-import { BACKENDS } from '@holdfast/core/backends';
+import { BACKENDS } from '@holdfast/core/backends/backends';
 import { assert } from '@holdfast/core/base/assert';
 import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { paceOf } from '@holdfast/core/base/pace';
-import { createRequestWorker, type RequestWorker } from '@holdfast/core/workers/worker';
+import { createRequestWorker, type RequestWorker } from '@holdfast/core/requests/workers/worker';
 import { loadRegex } from '../audit/regex.ts';
 import { type Handler, hasSmallBody } from '../http/api-call.ts';
 import { Budget } from '../http/budget.ts';

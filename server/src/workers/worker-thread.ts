@@ -8,7 +8,7 @@
 import { closeSync } from 'node:fs';
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { Env } from '@holdfast/core/base/env';
-import type { WorkerPool } from '@holdfast/core/workers/pool';
+import type { WorkerPool } from '@holdfast/core/requests/workers/pool';
 import { Budget } from '../http/budget.ts';
 import { startWorker } from '../threads/programs.ts';
 import { CorePort } from './core-port.ts';

@@ -1,9 +1,10 @@
 /** Snapshots of clusters, and what operators restore from them: in place, and on a new server elsewhere. */
-import type { ArchiveFile } from '@holdfast/core/archive/archive';
-import { writeState } from '@holdfast/core/archive/write';
+
 import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
+import type { Vault } from '@holdfast/core/node/vault';
 import { sealOfSums } from '@holdfast/core/replication/dr/snapshot';
-import type { Vault } from '@holdfast/core/vault';
+import type { ArchiveFile } from '@holdfast/core/storage/archive/archive';
+import { writeState } from '@holdfast/core/storage/archive/write';
 import { imageOf } from '../world/image.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

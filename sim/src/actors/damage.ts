@@ -1,7 +1,7 @@
 /** What happens to the content of disks behind everybody's back: rot, clones, and formats of a later release. */
 import { toHex } from '@holdfast/core/base/bytes';
-import { CURRENT_ROW, encodeDocument } from '@holdfast/core/ledger/rows';
 import { decodeFrame, encodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
+import { CURRENT_ROW, encodeDocument } from '@holdfast/core/storage/ledger/layout/rows';
 import { hashOf } from '../world/crypto.ts';
 import type { SimDisk } from '../world/disk.ts';
 import { FolderDisk } from '../world/folder-disk.ts';

@@ -1,5 +1,5 @@
 /** A client that rotates and uses keys, and key holders whose rekey meets a failover. */
-import type { Json } from '@holdfast/core/logical/request';
+import type { Json } from '@holdfast/core/model/logical/request';
 import { dataOf, type Reply, shown, succeeded, warningsOf } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';

@@ -1,5 +1,5 @@
 /** Key services that are away, deny access, rotate their keys or are lost, and operators who migrate between seals. */
-import type { ServiceState, TestKeyService } from '@holdfast/core/seal/testing/key-service';
+import type { ServiceState, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { SimSeal } from '../world/seal.ts';

@@ -1,7 +1,7 @@
 /** The four verbs with a crash at a chosen step, and crash failovers whose reports are held against what really happened. */
 import type { Report, Workflow } from '@holdfast/api/failover';
-import type { Head } from '@holdfast/core/ledger/ledger';
 import { STEPS_OF } from '@holdfast/core/replication/operations/workflows/steps';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import { frameIn } from '../checkers/frames.ts';
 import { dataOf, shown } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';

@@ -1,6 +1,6 @@
 /** What a DR secondary has on its disk beyond its head: the synced part of its inbox. */
-import { firstIndexOf, recordsIn } from '@holdfast/core/ledger/inbox/format';
-import type { Head } from '@holdfast/core/ledger/ledger';
+import { firstIndexOf, recordsIn } from '@holdfast/core/storage/ledger/inbox/format';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import { crc32 } from '@holdfast/server/crypto/symmetric';
 import { FolderDisk } from '../world/folder-disk.ts';
 import type { Machine } from '../world/machine.ts';

@@ -1,6 +1,6 @@
 /** Where stored keys are, by what is on the disks. */
-import { USE_KEYRING } from '@holdfast/core/barrier/envelope';
-import type { Head } from '@holdfast/core/ledger/ledger';
+import { USE_KEYRING } from '@holdfast/core/storage/barrier/envelope';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

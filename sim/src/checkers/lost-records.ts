@@ -1,5 +1,5 @@
 /** Which WAL entries count as lost when a cluster gives up a part of its history. */
-import type { Head } from '@holdfast/core/ledger/ledger';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Fact } from '../world/history.ts';
 import { ABSENCES_KEY, MEMBERS_KEY, PROGRESS_KEY } from '../world/performance-set.ts';
 import type { World } from '../world/world.ts';

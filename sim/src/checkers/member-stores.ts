@@ -1,6 +1,6 @@
 /** Compares the disks of Raft members with the commit log. */
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
+import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
 import type { SimRaft } from '../world/raft/raft.ts';
 import type { Stored } from '../world/raft/stored.ts';
 import type { SeveralNodes } from '../world/several-nodes.ts';

@@ -1,4 +1,4 @@
-import type { Head } from '@holdfast/core/ledger/ledger';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Fact } from '../world/history.ts';
 import { type Operation, writes } from '../world/operations.ts';
 import type { World } from '../world/world.ts';

@@ -1,5 +1,5 @@
 import { equalConstantTime } from '@holdfast/core/base/bytes';
-import type { Op } from '@holdfast/core/ledger/ledger';
+import type { Op } from '@holdfast/core/storage/ledger/ledger';
 import type { Commit } from '../world/history.ts';
 import type { Operation } from '../world/operations.ts';
 import type { World } from '../world/world.ts';

@@ -1,6 +1,6 @@
 import { type Bytes, fromHex, toHex, utf8 } from '@holdfast/core/base/bytes';
-import { rootsOf } from '@holdfast/core/ledger/content';
-import { TrieBuilder } from '@holdfast/core/ledger/trie';
+import { rootsOf } from '@holdfast/core/storage/ledger/content';
+import { TrieBuilder } from '@holdfast/core/storage/ledger/merkle/trie';
 import { hashOf } from '../world/crypto.ts';
 import { FolderDisk } from '../world/folder-disk.ts';
 import type { Commit } from '../world/history.ts';

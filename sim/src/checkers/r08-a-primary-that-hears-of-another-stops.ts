@@ -1,6 +1,6 @@
-import type { Epoch } from '@holdfast/core/ledger/ledger';
 import { decodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
 import type { Hello } from '@holdfast/core/replication/dr/protocol/hello';
+import type { Epoch } from '@holdfast/core/storage/ledger/ledger';
 import { succeeded } from '../world/api.ts';
 import { EPOCHS_KEY } from '../world/history.ts';
 import type { Invariant } from './checker.ts';

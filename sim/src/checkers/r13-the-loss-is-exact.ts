@@ -1,5 +1,5 @@
-import type { Head } from '@holdfast/core/ledger/ledger';
 import type { StrandedSet } from '@holdfast/core/replication/dr/stranded/stranded';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';

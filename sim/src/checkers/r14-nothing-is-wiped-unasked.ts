@@ -1,4 +1,4 @@
-import type { Head } from '@holdfast/core/ledger/ledger';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { SimDisk } from '../world/disk.ts';
 import type { Invariant } from './checker.ts';
 import { ownRecords } from './lost-records.ts';

@@ -1,4 +1,4 @@
-import { RowKeys } from '@holdfast/core/ledger/rows';
+import { RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 import { frameIn } from './frames.ts';

@@ -1,5 +1,5 @@
-import type { Head } from '@holdfast/core/ledger/ledger';
-import { RowKeys } from '@holdfast/core/ledger/rows';
+import { RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { SimDisk } from '../world/disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

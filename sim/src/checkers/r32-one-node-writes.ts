@@ -1,5 +1,5 @@
-import type { Head } from '@holdfast/core/ledger/ledger';
-import type { Json } from '@holdfast/core/logical/request';
+import type { Json } from '@holdfast/core/model/logical/request';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import { shown } from '../world/api.ts';
 import type { SeveralNodes } from '../world/several-nodes.ts';
 import type { RegisterCall, World } from '../world/world.ts';

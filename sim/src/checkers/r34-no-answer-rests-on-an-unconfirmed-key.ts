@@ -1,5 +1,5 @@
-import { KEYRING_KEY } from '@holdfast/core/barrier/barrier';
-import type { Json, Request } from '@holdfast/core/logical/request';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
+import { KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { dataOf, type Reply, succeeded, warningsOf } from '../world/api.ts';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';

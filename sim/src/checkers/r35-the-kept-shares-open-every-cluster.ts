@@ -1,4 +1,4 @@
-import { SEALED_ROOT_KEY } from '@holdfast/core/barrier/barrier';
+import { SEALED_ROOT_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { succeeded, warningsOf } from '../world/api.ts';
 import type { Invariant } from './checker.ts';
 import { lastWrite, watchHolders } from './key-facts.ts';

@@ -1,6 +1,6 @@
-import { KEYRING_KEY } from '@holdfast/core/barrier/barrier';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Frame } from '@holdfast/core/replication/performance/frames';
+import { KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { CANARY } from '../actors/client.ts';
 import { primaryOf } from '../actors/performance/commands.ts';
 import { dataOf, succeeded } from '../world/api.ts';

@@ -1,7 +1,7 @@
-import { isSetKey } from '@holdfast/core/barrier/set-keys';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { HELD_MOUNTS_KEY } from '@holdfast/core/mounts/mount-set';
+import { HELD_MOUNTS_KEY } from '@holdfast/core/model/mounts/mount-set';
 import type { Progress } from '@holdfast/core/replication/performance/rows';
+import { isSetKey } from '@holdfast/core/storage/barrier/set-keys';
 import { dataOf } from '../world/api.ts';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';

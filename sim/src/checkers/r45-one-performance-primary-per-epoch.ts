@@ -1,4 +1,3 @@
-import { isSetKey } from '@holdfast/core/barrier/set-keys';
 import { toHex } from '@holdfast/core/base/bytes';
 import type { Frame } from '@holdfast/core/replication/performance/frames';
 import {
@@ -7,6 +6,7 @@ import {
   type SetEpoch,
   type StoredEpoch,
 } from '@holdfast/core/replication/performance/rows';
+import { isSetKey } from '@holdfast/core/storage/barrier/set-keys';
 import type { Machine } from '../world/machine.ts';
 import { type PerformanceSet, type Region, ROLE_KEY, SET_EPOCHS_KEY } from '../world/performance-set.ts';
 import type { SetInvariant } from './checker.ts';

@@ -1,4 +1,4 @@
-import type { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
+import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
 import type { SeveralNodes } from '../world/several-nodes.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';

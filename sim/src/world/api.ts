@@ -2,9 +2,9 @@
 
 import type { OperationName } from '@holdfast/api';
 import { text } from '@holdfast/core/base/bytes';
-import type { HttpAnswer } from '@holdfast/core/kernel/answer';
-import { DURABILITY_HEADER } from '@holdfast/core/kernel/cover';
-import type { Json, Request } from '@holdfast/core/logical/request';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
+import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import { DURABILITY_HEADER } from '@holdfast/core/requests/kernel/durability/cover';
 
 /**
  *   answered  the cluster said so

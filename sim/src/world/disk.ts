@@ -8,7 +8,6 @@ import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { FolderEnv } from '@holdfast/core/ledger/folder/engine';
 import {
   assertBatch,
   assertRange,
@@ -20,9 +19,10 @@ import {
   type Range,
   type StorageEngine,
   type Write,
-} from '@holdfast/core/storage/engine';
-import { entriesIn } from '@holdfast/core/storage/memory';
-import { SortedMap } from '@holdfast/core/storage/sorted-map';
+} from '@holdfast/core/storage/engine/engine';
+import { entriesIn } from '@holdfast/core/storage/engine/memory';
+import { SortedMap } from '@holdfast/core/storage/engine/sorted-map';
+import type { FolderEnv } from '@holdfast/core/storage/ledger/folder/engine';
 import type { FolderImage } from './folder-disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';

@@ -2,9 +2,10 @@
  * The plaintext of replicated entries, taken from the cipher and found again by nonce, and the values that a key has had on a
  * disk. With it a checker reads disks and frames without asking the product.
  */
-import { USE_ENTRY } from '@holdfast/core/barrier/envelope';
-import { parseJsonEntry } from '@holdfast/core/barrier/json-entry';
+
 import { type Bytes, text, toHex } from '@holdfast/core/base/bytes';
+import { USE_ENTRY } from '@holdfast/core/storage/barrier/envelope';
+import { parseJsonEntry } from '@holdfast/core/storage/barrier/json-entry';
 import type { Checker } from '../checkers/checker.ts';
 import type { Commit, Fact, History } from './history.ts';
 import type { Machine } from './machine.ts';

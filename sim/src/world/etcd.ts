@@ -1,8 +1,8 @@
 /** `storage "etcd"`: the real engine and leaser, with all rows in etcd. */
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { sharedStorage } from '@holdfast/core/cluster/storage';
-import type { NodeInfo } from '@holdfast/core/ha/lease';
-import type { Key } from '@holdfast/core/storage/engine';
+import { sharedStorage } from '@holdfast/core/cluster/election/storage';
+import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
+import type { Key } from '@holdfast/core/storage/engine/engine';
 import type { Operation } from '@holdfast/server/storage/etcd/api';
 import { EtcdEngine } from '@holdfast/server/storage/etcd/engine';
 import { inlineValue, keyIn, Layout, RAFT_PREFIX } from '@holdfast/server/storage/etcd/layout';

@@ -2,10 +2,10 @@
 
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { StorageEngine } from '@holdfast/core/storage/engine';
-import { memoryEngine } from '@holdfast/core/storage/memory';
-import { memoryVolume, type VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
-import type { Table, Volume, VolumeFile } from '@holdfast/core/storage/volume';
+import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
+import { memoryEngine } from '@holdfast/core/storage/engine/memory';
+import { memoryVolume, type VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
+import type { Table, Volume, VolumeFile } from '@holdfast/core/storage/engine/volume';
 import { crc32 } from '@holdfast/server/crypto/symmetric';
 import { READ_MS_MAX, type SimDisk } from './disk.ts';
 import type { Process } from './process.ts';

@@ -6,17 +6,17 @@
  * read the model, and `WatchedEngine` compares the store with it.
  */
 import { type Bytes, text } from '@holdfast/core/base/bytes';
-import { convertStore } from '@holdfast/core/ledger/folder/conversion';
-import { FolderEngine, type FolderEnv } from '@holdfast/core/ledger/folder/engine';
-import { decodeFrame } from '@holdfast/core/ledger/folder/frame';
-import { pathOf } from '@holdfast/core/ledger/folder/generation-store';
-import { rootRow } from '@holdfast/core/ledger/folder/root-rows';
-import { FRAME_HEADER_BYTES } from '@holdfast/core/ledger/folder/segments';
-import { GENERATIONS, generationOf, isOfIndex, RowKeys } from '@holdfast/core/ledger/rows';
-import { type Key, prefixEnd, type StorageEngine, type Write } from '@holdfast/core/storage/engine';
-import { MemoryDisk } from '@holdfast/core/storage/memory';
-import type { SortedMap } from '@holdfast/core/storage/sorted-map';
-import { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
+import { type Key, prefixEnd, type StorageEngine, type Write } from '@holdfast/core/storage/engine/engine';
+import { MemoryDisk } from '@holdfast/core/storage/engine/memory';
+import type { SortedMap } from '@holdfast/core/storage/engine/sorted-map';
+import { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
+import { convertStore } from '@holdfast/core/storage/ledger/folder/conversion';
+import { FolderEngine, type FolderEnv } from '@holdfast/core/storage/ledger/folder/engine';
+import { decodeFrame } from '@holdfast/core/storage/ledger/folder/frame';
+import { pathOf } from '@holdfast/core/storage/ledger/folder/generation-store';
+import { rootRow } from '@holdfast/core/storage/ledger/folder/root-rows';
+import { FRAME_HEADER_BYTES } from '@holdfast/core/storage/ledger/folder/segments';
+import { GENERATIONS, generationOf, isOfIndex, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
 import { type DiskImage, type DiskWatch, SimDisk } from './disk.ts';
 import { FaultyVolume, type FileWrite, flipBitIn, SEGMENT_BYTES } from './faulty-volume.ts';
 import type { Process } from './process.ts';

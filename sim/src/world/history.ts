@@ -3,9 +3,9 @@
  * first, and where every disk stands. The product does not know that this exists.
  */
 import { type Bytes, text, toHex } from '@holdfast/core/base/bytes';
-import type { Epoch, Head, LogRecord } from '@holdfast/core/ledger/ledger';
-import { decodeRecord } from '@holdfast/core/ledger/record';
-import type { Write } from '@holdfast/core/storage/engine';
+import type { Write } from '@holdfast/core/storage/engine/engine';
+import type { Epoch, Head, LogRecord } from '@holdfast/core/storage/ledger/ledger';
+import { decodeRecord } from '@holdfast/core/storage/ledger/wal/record';
 import type { SimDisk } from './disk.ts';
 
 export const EPOCHS_KEY = 'shared/core/epochs';

@@ -3,8 +3,8 @@
  * the same for all seeds, and costs nothing.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { Json } from '@holdfast/core/logical/request';
-import type { SortedMap } from '@holdfast/core/storage/sorted-map';
+import type { Json } from '@holdfast/core/model/logical/request';
+import type { SortedMap } from '@holdfast/core/storage/engine/sorted-map';
 import { shown } from './api.ts';
 import { SimDisk } from './disk.ts';
 import { Machine } from './machine.ts';

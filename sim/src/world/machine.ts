@@ -1,18 +1,18 @@
 /** A cluster, here of one node on one machine: its disk and clock, which stay, and its process, which comes and goes. */
 
-import { BACKENDS } from '@holdfast/core/backends';
+import { BACKENDS } from '@holdfast/core/backends/backends';
+import { accountsBackend } from '@holdfast/core/backends/engines/testing/accounts';
 import type { Env, Log } from '@holdfast/core/base/env';
 import type { Outside } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
-import { accountsBackend } from '@holdfast/core/engines/testing/accounts';
-import { handlersOf } from '@holdfast/core/handlers';
-import type { CoreConfig } from '@holdfast/core/kernel/core';
-import { openLedger } from '@holdfast/core/ledger/open';
-import type { Json, Request } from '@holdfast/core/logical/request';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
+import { handlersOf } from '@holdfast/core/node/handlers';
+import { createVault, type Vault, type VaultDeps } from '@holdfast/core/node/vault';
 import { SAFETY_DEFAULTS, type SafetySettings } from '@holdfast/core/replication/dr/safety/settings';
 import { UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
+import type { CoreConfig } from '@holdfast/core/requests/kernel/core';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
 import type { SimulatedWorkers } from '@holdfast/core/testing/workers';
-import { createVault, type Vault, type VaultDeps } from '@holdfast/core/vault';
 import { directLibraries } from '@holdfast/server/libraries/direct';
 import { apiRequest, dataOf, type Reply, replyOf, succeeded } from './api.ts';
 import { simCrypto } from './crypto.ts';

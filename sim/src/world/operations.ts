@@ -1,5 +1,5 @@
 /** Every call of a client and what came of it: the book against which the clusters are checked. */
-import type { Json, Request } from '@holdfast/core/logical/request';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
 import { type Reply, shown, succeeded } from './api.ts';
 import type { Fact } from './history.ts';
 import type { Machine } from './machine.ts';

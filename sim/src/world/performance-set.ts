@@ -2,13 +2,19 @@
  * A performance replication set. Each region is a world of its own, a cluster with its DR secondaries, so the actors and checkers
  * of DR run on it unchanged. What this file says of a cluster is read from its disk.
  */
-import { isSetKey } from '@holdfast/core/barrier/set-keys';
+
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { Request } from '@holdfast/core/logical/request';
-import { ALL_MOUNTS, HELD_MOUNTS_KEY, type MountSet, membership } from '@holdfast/core/mounts/mount-set';
-import { filterKey, type PathsFilter } from '@holdfast/core/mounts/paths-filter';
+import type { Request } from '@holdfast/core/model/logical/request';
+import {
+  ALL_MOUNTS,
+  HELD_MOUNTS_KEY,
+  type MountSet,
+  membership,
+} from '@holdfast/core/model/mounts/mount-set';
+import { filterKey, type PathsFilter } from '@holdfast/core/model/mounts/paths-filter';
 import type { EnrolledSecondary } from '@holdfast/core/replication/link/enroll/registry';
 import type { Progress, RoleRow, StoredEpoch } from '@holdfast/core/replication/performance/rows';
+import { isSetKey } from '@holdfast/core/storage/barrier/set-keys';
 import type { Checker, SetInvariant } from '../checkers/checker.ts';
 import { Entries, type Version, versionsOf } from './entries.ts';
 import type { Environment } from './environment.ts';

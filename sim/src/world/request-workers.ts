@@ -1,8 +1,8 @@
 /** The request workers of one process: their messages take time, and now and then one dies and is replaced. */
 import type { Env } from '@holdfast/core/base/env';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/kernel/answer';
-import type { Backend } from '@holdfast/core/logical/backend';
-import type { Request } from '@holdfast/core/logical/request';
+import type { Backend } from '@holdfast/core/model/logical/backend';
+import type { Request } from '@holdfast/core/model/logical/request';
+import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { SimulatedWorkers, WorkerDied } from '@holdfast/core/testing/workers';
 import type { Random } from './random.ts';
 

@@ -1,8 +1,8 @@
 /** The seal of one cluster: its key service, which outlives the processes, and what its operator does after a start. */
-import type { Json } from '@holdfast/core/logical/request';
-import type { KeyWrapper, SealSettings } from '@holdfast/core/seal/key-wrapper';
-import { sealsOf, TestKeyService } from '@holdfast/core/seal/testing/key-service';
-import type { Vault } from '@holdfast/core/vault';
+import type { Json } from '@holdfast/core/model/logical/request';
+import type { Vault } from '@holdfast/core/node/vault';
+import type { KeyWrapper, SealSettings } from '@holdfast/core/storage/seal/key-wrapper';
+import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import { simCrypto } from './crypto.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';

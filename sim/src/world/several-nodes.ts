@@ -9,10 +9,10 @@ import {
   type ClusterNode,
   type ClusterNodeDeps,
   createClusterNode,
-} from '@holdfast/core/cluster/cluster-node';
-import type { Request } from '@holdfast/core/logical/request';
+} from '@holdfast/core/cluster/election/cluster-node';
+import type { Request } from '@holdfast/core/model/logical/request';
+import type { Vault } from '@holdfast/core/node/vault';
 import type { SimulatedWorkers } from '@holdfast/core/testing/workers';
-import type { Vault } from '@holdfast/core/vault';
 import { apiRequest, type Reply, replyOf } from './api.ts';
 import { SimDatabase } from './database.ts';
 import { SimEtcd } from './etcd.ts';

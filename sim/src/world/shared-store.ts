@@ -1,7 +1,7 @@
 /** What the nodes of a cluster share, PostgreSQL, etcd or a Raft log, and what happens to their connections with it. */
 import type { Env } from '@holdfast/core/base/env';
-import type { ClusterNodeDeps } from '@holdfast/core/cluster/cluster-node';
-import type { NodeInfo } from '@holdfast/core/ha/lease';
+import type { ClusterNodeDeps } from '@holdfast/core/cluster/election/cluster-node';
+import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import type { SimDisk } from './disk.ts';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';

@@ -5,11 +5,6 @@
 import { type Bytes, text } from '@holdfast/core/base/bytes';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { HeadDocument } from '@holdfast/core/ledger/content';
-import type { FolderEngine } from '@holdfast/core/ledger/folder/engine';
-import { CURRENT_ROW, GENERATIONS, generationOf, RowKeys } from '@holdfast/core/ledger/rows';
-import { pagesOf } from '@holdfast/core/ledger/scan';
-import { HASH_BYTES } from '@holdfast/core/ledger/trie';
 import {
   type EngineLimits,
   type Entry,
@@ -21,9 +16,14 @@ import {
   type Range,
   type StorageEngine,
   type Write,
-} from '@holdfast/core/storage/engine';
-import { entriesIn } from '@holdfast/core/storage/memory';
-import type { GenerationFolders } from '@holdfast/core/storage/volume';
+} from '@holdfast/core/storage/engine/engine';
+import { entriesIn } from '@holdfast/core/storage/engine/memory';
+import type { GenerationFolders } from '@holdfast/core/storage/engine/volume';
+import type { HeadDocument } from '@holdfast/core/storage/ledger/content';
+import type { FolderEngine } from '@holdfast/core/storage/ledger/folder/engine';
+import { pagesOf } from '@holdfast/core/storage/ledger/integrity/scan';
+import { CURRENT_ROW, GENERATIONS, generationOf, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import { HASH_BYTES } from '@holdfast/core/storage/ledger/merkle/trie';
 import type { FaultyVolume } from './faulty-volume.ts';
 import type { FolderDisk } from './folder-disk.ts';
 import type { Process } from './process.ts';

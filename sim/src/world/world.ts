@@ -1,5 +1,5 @@
 /** The clusters of one DR replication set, what really happened to them, and who watches over it. */
-import type { Json, Request } from '@holdfast/core/logical/request';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
 import { PERFORMANCE_ALPN } from '@holdfast/core/replication/link/network';
 import type { Loan } from '../actors/borrower.ts';
 import type { Checker, Invariant } from '../checkers/checker.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { toBase64 } from '@holdfast/core/base/bytes';
-import { pem } from '@holdfast/core/x509/pem';
+import { pem } from '@holdfast/core/base/x509/pem';
 import { Faults } from '../../../server/src/outside/testing/faults.ts';
 import { listening } from '../../../server/src/outside/testing/proxies.ts';
 import { until } from '../../../tools/cluster/node.ts';

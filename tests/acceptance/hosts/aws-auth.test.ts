@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { DocumentSigner } from '@holdfast/core/auth/aws/testing/signer';
+import { DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';

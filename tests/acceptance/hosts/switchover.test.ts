@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { certify } from '@holdfast/core/x509/testing/authority';
+import { certify } from '@holdfast/core/base/x509/testing/authority';
 import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';

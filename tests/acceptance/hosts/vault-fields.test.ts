@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { BACKENDS } from '@holdfast/core/backends';
+import { BACKENDS } from '@holdfast/core/backends/backends';
 import { fieldLinesIn, VAULT_FIELDS } from '../../../tools/coverage/vault-fields.ts';
 import { vaultServer } from './vault-server.ts';
 

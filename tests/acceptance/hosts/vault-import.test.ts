@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
-import { passcodeOf } from '../../../core/src/engines/identity/mfa/testing/passcode.ts';
+import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { startMoto } from '../moto.ts';
 import { startSite } from '../site.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS, targetOf } from '@holdfast/core/directory/connection';
+import { DEFAULT_SETTINGS, targetOf } from '@holdfast/core/backends/directory/connection';
 import { createDirectories } from '../../../server/src/outside/directories/directories.ts';
 import { Faults } from '../../../server/src/outside/testing/faults.ts';
 import { listening } from '../../../server/src/outside/testing/proxies.ts';

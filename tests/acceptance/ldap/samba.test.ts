@@ -1,7 +1,7 @@
 /** The forms of Active Directory, against Samba's domain controller. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { worldWith } from '@holdfast/core/accounts/testing/cluster';
+import { worldWith } from '@holdfast/core/testing/backends/accounts';
 import { createDirectories } from '../../../server/src/outside/directories/directories.ts';
 import { startSite } from '../site.ts';
 import { PASSWORD, startSamba } from './servers.ts';

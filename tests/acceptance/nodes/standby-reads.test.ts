@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { passcodeOf } from '../../../core/src/engines/identity/mfa/testing/passcode.ts';
+import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import { healthOf, until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../site.ts';
 import { startNodes } from './cluster.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { checkSeal } from '@holdfast/core/seal/seal-calls';
+import { checkSeal } from '@holdfast/core/storage/seal/seal-calls';
 import { withVariables } from '@holdfast/server/outside/testing/proxies';
 import { failsAs, openSeal, ROOT_KEY, stanza } from '@holdfast/server/seal/testing/open-seal';
 import { must, needPrograms, needSoftHsm } from '../../../tools/need.ts';

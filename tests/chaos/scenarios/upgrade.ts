@@ -47,7 +47,9 @@ export const upgradeScenario: Scenario = {
       { place: b, launch: old, change: false },
     ];
     // A build with another format of the embedded store refuses a converted folder.
-    const steps = existsSync(join(root, 'core/src/ledger/folder')) ? upAndDown : upAndDown.slice(0, 2);
+    const steps = ['ledger', 'storage/ledger'].some((at) => existsSync(join(root, 'core/src', at, 'folder')))
+      ? upAndDown
+      : upAndDown.slice(0, 2);
     let [primary, standby] = [a, b];
     const history = world.history();
     for (let i = 0; i < rounds * steps.length; i++) {

@@ -6,7 +6,7 @@ import { EMPTY, text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
-import type { Json } from '../../logical/request.ts';
+import type { Json } from '../../model/logical/request.ts';
 import type { CopyAnswer, CopyQuestion } from '../deps.ts';
 
 export type Check = {

@@ -1,17 +1,17 @@
 /** One drill: copy the standby, promote the copy, check it, throw it away. The standby itself is only read. */
 import type { DrillCheck, DrillRecord, DrillStep } from '@holdfast/api/drill';
 import { messageOf } from '@holdfast/api/values';
-import { readState } from '../../archive/read.ts';
-import { throttleOf } from '../../archive/throttle.ts';
-import { entriesIn, writeState } from '../../archive/write.ts';
 import { utf8 } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { goDuration, rfc3339 } from '../../base/time.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
-import type { Request } from '../../logical/request.ts';
+import type { Request } from '../../model/logical/request.ts';
 import { putOwn } from '../../replication/dr/snapshot.ts';
+import { readState } from '../../storage/archive/read.ts';
+import { throttleOf } from '../../storage/archive/throttle.ts';
+import { entriesIn, writeState } from '../../storage/archive/write.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { archiveOf } from '../archive-of.ts';
 import { type BackupDeps, type Copy, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
 import { stampOf } from '../moment.ts';

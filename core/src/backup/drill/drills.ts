@@ -3,7 +3,7 @@ import type { DrillCheck, DrillStatus } from '@holdfast/api/drill';
 import { toBase64 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { goDuration } from '../../base/time.ts';
-import type { Request } from '../../logical/request.ts';
+import type { Request } from '../../model/logical/request.ts';
 import { type BackupDeps, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
 import { Drill, type DrillOrder } from './drill.ts';
 import { keepRecord, listRecords, publicKeyOf } from './records.ts';

@@ -6,12 +6,12 @@
  * MAC begins with another label.
  */
 import { type DrillRecord, type DrillSummary, type SignedDrill, signedText } from '@holdfast/api/drill';
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, concat, fromBase64, toBase64, utf8 } from '../../base/bytes.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { LAST_DRILL_KEY, type LastDrill } from '../../replication/operations/facts/last-drill.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { BackupDeps } from '../deps.ts';
 
 type Signer = Pick<BackupDeps, 'env' | 'barrier'>;

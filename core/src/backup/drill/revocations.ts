@@ -1,7 +1,8 @@
 /** The copy of a drill follows no log. So before it takes a token, it asks the standby whether that token still lives. */
-import type { BarrierControl } from '../../barrier/barrier.ts';
-import { lookupToken, lookupTokenById } from '../../tokens/lookup.ts';
-import { revokeTree } from '../../tokens/revoke.ts';
+
+import { lookupToken, lookupTokenById } from '../../model/tokens/lookup.ts';
+import { revokeTree } from '../../model/tokens/revoke.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { BackupDeps } from '../deps.ts';
 
 /** The copy made the tokens from `opened` on (ms since 1970) itself. Those and batch tokens end with their ancestors. */

@@ -2,9 +2,9 @@
  * A forced reindex changes the Merkle root without a WAL entry, so no state from before it leads to one after it. This
  * replicated entry says where that last happened.
  */
-import type { BarrierControl } from '../../barrier/barrier.ts';
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
 const KEY = 'local/core/adopted-damage';
 /** In its place on a cluster that writes no WAL, until it is promoted. */

@@ -1,12 +1,12 @@
 /** The wrapped root key in a snapshot or backup, with which the same key service opens it on another server. */
 
-import type { ArchiveSeal } from '../../archive/archive.ts';
-import { WRAPPED_ROOT_KEY } from '../../barrier/barrier.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
-import { readSealEntries } from '../../seal/seal-entries.ts';
+import type { ArchiveSeal } from '../../storage/archive/archive.ts';
+import { WRAPPED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { readSealEntries } from '../../storage/seal/seal-entries.ts';
 import type { OwnSeal } from './own-seal.ts';
 import { putOwn } from './snapshot.ts';
 

@@ -1,8 +1,8 @@
 /** Which kinds of token may run a DR operation, by the role of this cluster. operation-token.ts checks the token itself. */
 import { pastedText } from '@holdfast/api/text';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
-import type { Caller } from '../../logical/context.ts';
-import type { AccessQuestion } from '../../policy/acl.ts';
+import type { Caller } from '../../model/logical/context.ts';
+import type { AccessQuestion } from '../../model/policy/acl.ts';
 import type { DrContext } from './context.ts';
 import { authorizeDrOperation, WORKFLOW_GRANTS } from './operation-token.ts';
 import { TEXT } from './texts.ts';

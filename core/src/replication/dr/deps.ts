@@ -1,11 +1,11 @@
 /** What DR replication needs from the node. */
 
-import type { BarrierControl } from '../../barrier/barrier.ts';
 import type { Env } from '../../base/env.ts';
-import type { Member } from '../../ha/lease.ts';
-import type { Backend } from '../../logical/backend.ts';
-import type { Json } from '../../logical/request.ts';
-import type { KeyProofs } from '../../seal/key-proofs.ts';
+import type { Member } from '../../model/ha/nodes.ts';
+import type { Backend } from '../../model/logical/backend.ts';
+import type { Json } from '../../model/logical/request.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import type { UnwrapAtPrimary } from '../link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../link/network.ts';
 import type { Follower } from '../sync/retention.ts';

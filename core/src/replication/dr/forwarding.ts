@@ -7,9 +7,9 @@
  *   -    A cluster that is taking over forwards nothing, so a failback cannot make a loop.
  */
 
-import type { Store } from '../../barrier/store.ts';
 import { type Bytes, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import type { Store } from '../../storage/barrier/store.ts';
 import type { TlsMaterial } from '../link/network.ts';
 import { materialOf } from '../link/primary-link.ts';
 import { listSecondaries } from './known-secondaries.ts';

@@ -1,5 +1,5 @@
 /** The registry of a DR primary's secondaries, with the fields that DR adds to each row. */
-import type { ReadTx, Tx } from '../../barrier/store.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type EnrolledSecondary, SecondaryRegistry } from '../link/enroll/registry.ts';
 
 export const SECONDARIES_PREFIX = 'own/replication/dr/secondaries/';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../base/refusal.ts';
-import { putPolicy } from '../../policy/policies.ts';
-import { sealBatch } from '../../tokens/batch.ts';
-import { createRootToken, createToken, ROOT_TOKEN } from '../../tokens/create.ts';
-import { lookupToken } from '../../tokens/lookup.ts';
+import { putPolicy } from '../../model/policy/policies.ts';
+import { sealBatch } from '../../model/tokens/batch.ts';
+import { createRootToken, createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
+import { lookupToken } from '../../model/tokens/lookup.ts';
 import { pairInSync, promote } from '../testing/pair.ts';
 import { type Cluster, World } from '../testing/world.ts';
 

@@ -4,9 +4,6 @@
  * while the first data of a secondary is still on its way, and for leaving the role of a primary that was replaced.
  */
 
-import type { BarrierControl } from '../../barrier/barrier.ts';
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { Tx } from '../../barrier/store.ts';
 import { equalConstantTime, fromHex, toHex, utf8 } from '../../base/bytes.ts';
 import { inRanges } from '../../base/cidr.ts';
 import type { Env } from '../../base/env.ts';
@@ -14,12 +11,15 @@ import { TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import { Memory } from '../../base/memory.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
-import { callerOf } from '../../logical/caller.ts';
-import type { Caller } from '../../logical/context.ts';
-import type { AccessQuestion, Acl } from '../../policy/acl.ts';
-import type { TokenDeps } from '../../tokens/deps.ts';
-import { lookupToken } from '../../tokens/lookup.ts';
-import { BATCH_PREFIX } from '../../tokens/token-text.ts';
+import { callerOf } from '../../model/logical/caller.ts';
+import type { Caller } from '../../model/logical/context.ts';
+import type { AccessQuestion, Acl } from '../../model/policy/acl.ts';
+import type { TokenDeps } from '../../model/tokens/deps.ts';
+import { lookupToken } from '../../model/tokens/lookup.ts';
+import { BATCH_PREFIX } from '../../model/tokens/token-text.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
 import { OPERATION_TOKEN_KEY } from './rows.ts';
 import { TEXT } from './texts.ts';
 

@@ -6,13 +6,14 @@
  *   R37  Data that replaces this cluster's data contains its root key under this cluster's seal before the swap.
  *   -    A cluster with a Shamir seal never takes data whose recovery keys are strict: nothing could unseal it.
  */
-import { KEY_BYTES } from '../../barrier/keyring.ts';
+
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { SealControl } from '../../seal/control.ts';
-import type { AutoSealHealth } from '../../seal/seal-health.ts';
-import type { Entry } from '../../storage/engine.ts';
+import { KEY_BYTES } from '../../storage/barrier/keyring.ts';
+import type { Entry } from '../../storage/engine/engine.ts';
+import type { SealControl } from '../../storage/seal/control.ts';
+import type { AutoSealHealth } from '../../storage/seal/seal-health.ts';
 import type { SealCondition, SealReport } from './protocol/seal-report.ts';
 import { TEXT } from './texts.ts';
 

@@ -5,12 +5,13 @@
  * Each message is JSON under AES-256-GCM. Its key is the lineage MAC of a fresh salt, so it is used once and the zero nonce
  * cannot repeat. A stolen certificate can neither read nor forge a message. A response is bound to its request's salt.
  */
-import type { BarrierControl } from '../../barrier/barrier.ts';
+
 import { type Bytes, concat, EMPTY, text, utf8 } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { CONNECT_MS_MAX, DEMOTE_DRAIN_MS_MAX, REQUESTS_DRAIN_MS_MAX } from '../../base/limits.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import { peerPin } from '../link/dial.ts';
 import type { ActivationPayload } from '../link/enroll/activation.ts';
 import { expectFrame } from '../link/frames/channel.ts';

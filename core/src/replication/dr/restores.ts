@@ -2,12 +2,13 @@
  * A restore loses records as a crash failover does, but opens no epoch. It leaves a note instead, so that engines look for
  * what the lost records did outside. A note is all key, because the data of another cluster is restored while it is sealed.
  */
-import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
+
 import { EMPTY } from '../../base/bytes.ts';
-import type { Reading } from '../../ledger/ledger.ts';
-import type { EpochStart } from '../../logical/context.ts';
-import { mountsInCluster } from '../../mounts/table.ts';
-import type { Entry } from '../../storage/engine.ts';
+import type { EpochStart } from '../../model/logical/context.ts';
+import { mountsInCluster } from '../../model/mounts/table.ts';
+import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
+import type { Entry } from '../../storage/engine/engine.ts';
+import type { Reading } from '../../storage/ledger/ledger.ts';
 
 /** Own entries outlast the next restore, and local ones reach the secondaries. */
 const OWN_NOTES = 'own/core/restores/';

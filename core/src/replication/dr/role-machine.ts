@@ -14,7 +14,7 @@ import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
 import { HEARTBEAT_MS } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { sealedRefusal } from '../../base/refusal.ts';
 import { repeat } from '../../base/repeat.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import type { DrState } from './context.ts';
@@ -58,7 +58,7 @@ export class RoleMachine implements DrState {
   }
 
   async #change<T>(plan: Plan<T>): Promise<T> {
-    if (this.#scope.signal.aborted) throw new Refusal(503, 'Vault is sealed');
+    if (this.#scope.signal.aborted) throw sealedRefusal();
     if (plan.reason === undefined) return this.#transition(plan);
     // The node closes its gate and ends its own jobs. Afterwards it starts those of the new role and opens the gate.
     return this.#parts.deps.changeRole(plan.reason, () => this.#transition(plan));

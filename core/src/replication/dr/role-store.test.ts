@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getJson, putJson } from '../../barrier/json-entry.ts';
 import { AssertionError } from '../../base/assert.ts';
 import { testEnv } from '../../base/testing/env.ts';
-import { memoryBarrier } from '../../seal/testing/memory-barrier.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { memoryBarrier } from '../../storage/seal/testing/memory-barrier.ts';
 import { RoleStore, readRole } from './role-store.ts';
 import { type FencedState, fenceIn, type PrimaryRow, ROLE_KEY, type SecondaryRow } from './rows.ts';
 

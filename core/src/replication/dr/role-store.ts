@@ -8,10 +8,11 @@
  *   -   Memory follows the disk. The exceptions are a fence that could not be stored, and the time at which a successor
  *       was last heard from.
  */
-import type { BarrierControl } from '../../barrier/barrier.ts';
-import { getJson, putJson, renamed } from '../../barrier/json-entry.ts';
-import type { ReadTx, Store, Tx } from '../../barrier/store.ts';
+
 import { assert } from '../../base/assert.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import { getJson, putJson, renamed } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import { isPast } from './fencing/threat.ts';
 import { isLegal, type Mode, type Role, type Transition } from './role.ts';
 import {

@@ -2,8 +2,8 @@
  * The rows that DR replication stores. All are under `own/`, so they are in no WAL entry and never leave this cluster.
  * Only role-store.ts writes the role row.
  */
-import type { Tx } from '../../barrier/store.ts';
-import type { Epoch, Head } from '../../ledger/ledger.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
 import type { KnownSecondary } from './known-secondaries.ts';

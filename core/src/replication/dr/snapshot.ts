@@ -6,8 +6,8 @@
 import { type Bytes, concat, utf8 } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
-import { type Entry, prefixEnd } from '../../storage/engine.ts';
+import { type Entry, prefixEnd } from '../../storage/engine/engine.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { dialAddress } from '../link/enroll/address.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';

@@ -2,7 +2,7 @@
  * What the target of a switchover has agreed with its primary: the CA under which it will serve, and that primary's enrolment
  * as its secondary. Every promotion honours it, so the old primary can follow however the switchover ends.
  */
-import { getJson, putJson } from '../../barrier/json-entry.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ActivationPayload } from '../link/enroll/activation.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import type { DrContext } from './context.ts';

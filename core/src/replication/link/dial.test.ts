@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { toBase64, toHex } from '../../base/bytes.ts';
 import { createScope } from '../../base/scope.ts';
 import { testEnv } from '../../base/testing/env.ts';
-import { contents, open, write } from '../../ledger/testing/world.ts';
+import { contents, open, write } from '../../storage/ledger/testing/world.ts';
 import { SyncRequests } from '../sync/client.ts';
 import { SYNC_FRAMES, type SyncFrame, type SyncRequest, type SyncResponse } from '../sync/frames.ts';
 import { newProgress } from '../sync/progress.ts';

@@ -1,8 +1,9 @@
 /** Records that a feature (`ledger/features.ts`) is in use, and which program began it. */
-import { putJson } from '../../barrier/json-entry.ts';
-import type { Tx } from '../../barrier/store.ts';
+
 import type { Env } from '../../base/env.ts';
-import { type Feature, featureKey } from '../../ledger/features.ts';
+import { putJson } from '../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import { buildOf } from './program.ts';
 
 /** The entry of a feature. `time` is Unix time in ms. */

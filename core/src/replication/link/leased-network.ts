@@ -3,7 +3,7 @@
  * secondary that it is up to date, so every frame is sent only while this node holds the HA lock.
  */
 import { Fault } from '../../base/refusal.ts';
-import type { HaState } from '../../ha/state.ts';
+import type { HaState } from '../../model/ha/state.ts';
 import type { Connection, ReplicationNetwork } from './network.ts';
 
 export function leasedNetwork(network: ReplicationNetwork, ha: HaState): ReplicationNetwork {

@@ -1,5 +1,5 @@
 /** Which build a cluster runs, and which data that build can serve. Both sides send this in the handshake. */
-import { FEATURES, type Features } from '../../ledger/features.ts';
+import { FEATURES, type Features } from '../../storage/ledger/features.ts';
 
 export type Abilities = {
   /** The newest data format that it reads (docs/formats). */

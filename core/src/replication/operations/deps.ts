@@ -1,10 +1,10 @@
 /** What the operations layer needs from the host, in addition to what `dr/` needs. */
 
 import type { Check } from '@holdfast/api/failover';
-import type { DeviceState } from '../../audit/broker.ts';
-import type { OpenDevice } from '../../audit/device.ts';
 import type { Signal } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
+import type { DeviceState } from '../../model/audit/broker.ts';
+import type { OpenDevice } from '../../model/audit/device.ts';
 import type { Prober } from './doctor/prober.ts';
 
 /** What only the host knows. The status needs no token, so nothing here may name a path on the host. */

@@ -11,7 +11,7 @@ import { HTTP_BODIES_BYTES_MAX } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { inTurns, paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { Json } from '../../logical/request.ts';
+import type { Json } from '../../model/logical/request.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { Call, Frame, Part, Reply } from './frames.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Json } from '../../logical/request.ts';
-import { smallTable } from '../../mounts/stored-table.ts';
-import { mountByAccessor, storeMount } from '../../mounts/table.ts';
-import { numberedMount } from '../../mounts/testing/mounts.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { smallTable } from '../../model/mounts/stored-table.ts';
+import { mountByAccessor, storeMount } from '../../model/mounts/table.ts';
+import { numberedMount } from '../../model/mounts/testing/mounts.ts';
 import { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 

@@ -1,15 +1,15 @@
 /** What is out of reach on this cluster: hidden by a local mount or device, or retained. The status needs no token, so it is cached. */
 
 import type { LocalConflict, RetainedData } from '@holdfast/api/performance-status';
-import { auditConflicts, isAuditTable } from '../../audit/table.ts';
-import type { ReadTx } from '../../barrier/store.ts';
 import { paceOf } from '../../base/pace.ts';
-import { mountConflicts, namespaceConflicts } from '../../mounts/hidden.ts';
-import { HELD_MOUNTS_KEY } from '../../mounts/mount-set.ts';
-import { publicMountPath, publicPathIn } from '../../mounts/public-path.ts';
-import { listRetained, RETAINED, retainedId } from '../../mounts/retained.ts';
-import { partOfKey } from '../../mounts/stored-table.ts';
-import { IDS } from '../../namespaces/registry.ts';
+import { auditConflicts, isAuditTable } from '../../model/audit/table.ts';
+import { mountConflicts, namespaceConflicts } from '../../model/mounts/hidden.ts';
+import { HELD_MOUNTS_KEY } from '../../model/mounts/mount-set.ts';
+import { publicMountPath, publicPathIn } from '../../model/mounts/public-path.ts';
+import { listRetained, RETAINED, retainedId } from '../../model/mounts/retained.ts';
+import { partOfKey } from '../../model/mounts/stored-table.ts';
+import { IDS } from '../../model/namespaces/registry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { PerformanceDeps } from './deps.ts';
 
 type OutOfReach = {

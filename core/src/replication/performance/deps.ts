@@ -1,13 +1,13 @@
 /** What performance replication needs from the node and from DR. */
 
 import type { TreeStatus } from '@holdfast/api/dr-status';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import type { RaftCluster } from '../../ha/raft.ts';
-import type { Feature } from '../../ledger/features.ts';
-import type { Json } from '../../logical/request.ts';
-import type { MountId } from '../../mounts/mount.ts';
-import type { MountSet } from '../../mounts/mount-set.ts';
-import type { MountOwner } from '../../tokens/owner.ts';
+import type { RaftCluster } from '../../model/ha/raft.ts';
+import type { Json } from '../../model/logical/request.ts';
+import type { MountId } from '../../model/mounts/mount.ts';
+import type { MountSet } from '../../model/mounts/mount-set.ts';
+import type { MountOwner } from '../../model/tokens/owner.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { Feature } from '../../storage/ledger/features.ts';
 import type { ReplicationDeps as DrDeps } from '../dr/deps.ts';
 import type { DrParts } from '../dr/parts.ts';
 import type { Mode } from '../dr/role.ts';

@@ -1,7 +1,8 @@
 /** What the commands of DR replication mean for a cluster's performance role. */
-import { getJson } from '../../barrier/json-entry.ts';
+
 import { badRequest } from '../../base/refusal.ts';
-import type { Response } from '../../logical/request.ts';
+import type { Response } from '../../model/logical/request.ts';
+import { getJson } from '../../storage/barrier/json-entry.ts';
 import { PROMOTION_KEY, type Promotion } from '../dr/rows.ts';
 import type { RoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';

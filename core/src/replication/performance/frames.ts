@@ -3,12 +3,12 @@
  * for the WAL or for `local/`, so a secondary cannot ask for them.
  */
 
-import type { StoredWrite } from '../../barrier/barrier.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import { FRAME_KEY_BYTES_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
-import type { Position } from '../../ledger/ledger.ts';
-import { type MountSet, mountSet } from '../../mounts/mount-set.ts';
-import { FILTERS_MAX, type FilterRule, type PathsFilter } from '../../mounts/paths-filter.ts';
+import { type MountSet, mountSet } from '../../model/mounts/mount-set.ts';
+import { FILTERS_MAX, type FilterRule, type PathsFilter } from '../../model/mounts/paths-filter.ts';
+import type { StoredWrite } from '../../storage/barrier/barrier.ts';
+import type { Position } from '../../storage/ledger/ledger.ts';
 import {
   readStrandedAnswer,
   readStrandedRequest,

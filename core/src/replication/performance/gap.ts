@@ -2,9 +2,10 @@
  * The latest event at which the primary may have lost writes of paths filters, and who has been cleared since
  * (docs/decisions/0093-lost-filters.md). The entry is shared, so every later primary inherits it.
  */
-import { getFrozenJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import { allFilters } from '../../mounts/paths-filter.ts';
+
+import { allFilters } from '../../model/mounts/paths-filter.ts';
+import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Progress } from './rows.ts';
 

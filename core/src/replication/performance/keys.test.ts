@@ -1,10 +1,8 @@
 /** Key shares, seals and the two keyrings in a performance replication set. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OPERATIONS_MIN, ROTATION_CHECK_MS } from '../../seal/rotation.ts';
-import { sealsOf, TestKeyService } from '../../seal/testing/key-service.ts';
-import { Regions } from '../../testing/regions.ts';
-import { PERFORMANCE, type Site } from '../../testing/sites.ts';
+import { OPERATIONS_MIN, ROTATION_CHECK_MS } from '../../storage/seal/rotation.ts';
+import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import {
   accepts,
   addDrSecondary,
@@ -15,7 +13,9 @@ import {
   rekey,
   reopen,
   statusOf,
-} from './testing/steps.ts';
+} from '../../testing/performance/steps.ts';
+import { Regions } from '../../testing/regions.ts';
+import { PERFORMANCE, type Site } from '../../testing/sites.ts';
 
 async function terms(site: Site): Promise<{ readonly set: number; readonly own: number }> {
   const status = await site.read('sys/key-status');

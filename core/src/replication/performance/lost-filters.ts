@@ -4,16 +4,16 @@
  * Invariant: before a primary sends a secondary any data, it withholds what each filter on that secondary withholds, unless it
  * has had that revision itself. Only an operator lifts this.
  */
-import type { ReadTx, Tx } from '../../barrier/store.ts';
+
 import { paceOf } from '../../base/pace.ts';
-import { addRevision, hasRevision, revisionFrom } from '../../mounts/filter-revisions.ts';
+import { addRevision, hasRevision, revisionFrom } from '../../model/mounts/filter-revisions.ts';
 import {
   mergeFilters,
   openFilter,
   sameRule,
   undecidedFrom,
   withNewMounts,
-} from '../../mounts/merged-filters.ts';
+} from '../../model/mounts/merged-filters.ts';
 import {
   allFilters,
   findFilter,
@@ -21,7 +21,8 @@ import {
   reviseFilter,
   revisionOf,
   storeFilter,
-} from '../../mounts/paths-filter.ts';
+} from '../../model/mounts/paths-filter.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { PerformanceDeps } from './deps.ts';
 import type { Follow, Hello } from './frames.ts';
 import { loadAppliedFilter, loadEpochs } from './rows.ts';

@@ -3,11 +3,8 @@
  * The pause is part of the filter's `undecided`, so any write or deletion of the filter ends it.
  */
 
-import type { ReadTx, Tx } from '../../barrier/store.ts';
-import { type Feature, type Features, featureKey } from '../../ledger/features.ts';
-import type { Position, Reading } from '../../ledger/ledger.ts';
-import { addRevision, revisionFrom } from '../../mounts/filter-revisions.ts';
-import { isOpen, openFilter, sameRule, undecidedFrom } from '../../mounts/merged-filters.ts';
+import { addRevision, revisionFrom } from '../../model/mounts/filter-revisions.ts';
+import { isOpen, openFilter, sameRule, undecidedFrom } from '../../model/mounts/merged-filters.ts';
 import {
   allFilters,
   filterKey,
@@ -15,7 +12,10 @@ import {
   type Pause,
   reviseFilter,
   storeFilter,
-} from '../../mounts/paths-filter.ts';
+} from '../../model/mounts/paths-filter.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { type Feature, type Features, featureKey } from '../../storage/ledger/features.ts';
+import type { Position, Reading } from '../../storage/ledger/ledger.ts';
 import { storeFirstUse } from '../link/first-use.ts';
 import { hashAt } from '../sync/fork.ts';
 import type { PerformanceDeps } from './deps.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { damageRecord } from '../../ledger/testing/world.ts';
+import { damageRecord } from '../../storage/ledger/testing/world.ts';
 import { performanceStatus, Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 

@@ -1,9 +1,9 @@
 /** Performance replication of one cluster, as the node, the kernel and sys/replication/performance see it. */
 
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
-import type { Tx } from '../../barrier/store.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { Json, Response } from '../../logical/request.ts';
+import type { Json, Response } from '../../model/logical/request.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
 import type { SecondaryTokenOptions } from '../link/enroll/issue.ts';
 import type { ConnectOptions } from '../link/enroll/unwrap.ts';
 import type { Follower } from '../sync/retention.ts';

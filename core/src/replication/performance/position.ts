@@ -1,6 +1,6 @@
 /** How far a cluster's shared data has got, in terms that every cluster of its set can compare. */
-import type { BarrierControl } from '../../barrier/barrier.ts';
-import type { ReadTx } from '../../barrier/store.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { RunningRole } from './role-machine.ts';
 import { currentEpoch, loadProgress } from './rows.ts';
 

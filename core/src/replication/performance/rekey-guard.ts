@@ -1,6 +1,6 @@
 /** The key shares belong to the replication set. Only its primary changes them, and it names the secondaries that lack them. */
 import { badRequest } from '../../base/refusal.ts';
-import type { RekeyGuard } from '../../seal/ceremonies.ts';
+import type { RekeyGuard } from '../../storage/seal/ceremonies.ts';
 import type { RoleMachine } from './role-machine.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 

@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Regions } from '../../testing/regions.ts';
-import { PERFORMANCE, type Site } from '../../testing/sites.ts';
-import { snapshotOf } from '../dr/commands/testing/snapshot.ts';
 import {
   accepts,
   batchToken,
@@ -13,7 +10,10 @@ import {
   restore,
   statusOf,
   untilValue,
-} from './testing/steps.ts';
+} from '../../testing/performance/steps.ts';
+import { Regions } from '../../testing/regions.ts';
+import { PERFORMANCE, type Site } from '../../testing/sites.ts';
+import { snapshotOf } from '../testing/snapshot.ts';
 
 const term = async (site: Site) => Number((await site.read('sys/key-status')).at('term'));
 

@@ -6,21 +6,21 @@
  *   on another server    the copy becomes a secondary without a primary, until an operator promotes or connects it
  */
 
-import { type BarrierControl, SET_KEYRING_KEY } from '../../barrier/barrier.ts';
-import { isInSet, isSetReadOnly, READ_ONLY_KEY } from '../../barrier/set-keys.ts';
-import type { ReadTx } from '../../barrier/store.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import { uuid } from '../../base/ids.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { FEATURES_PREFIX } from '../../ledger/features.ts';
-import { localizeDurabilityIndex } from '../../mounts/durability.ts';
-import { REVISIONS_PREFIX } from '../../mounts/filter-revisions.ts';
-import { beginMigration, layoutOf } from '../../mounts/layout.ts';
-import { mountPrefix } from '../../mounts/mount.ts';
-import { difference, heldMounts, type MountSet, storeHeldMounts } from '../../mounts/mount-set.ts';
-import { FILTERS_PREFIX } from '../../mounts/paths-filter.ts';
-import { resolveRestoredFilters } from '../../mounts/restored-filters.ts';
+import { localizeDurabilityIndex } from '../../model/mounts/durability.ts';
+import { REVISIONS_PREFIX } from '../../model/mounts/filter-revisions.ts';
+import { beginMigration, layoutOf } from '../../model/mounts/layout.ts';
+import { mountPrefix } from '../../model/mounts/mount.ts';
+import { difference, heldMounts, type MountSet, storeHeldMounts } from '../../model/mounts/mount-set.ts';
+import { FILTERS_PREFIX } from '../../model/mounts/paths-filter.ts';
+import { resolveRestoredFilters } from '../../model/mounts/restored-filters.ts';
+import { type BarrierControl, SET_KEYRING_KEY } from '../../storage/barrier/barrier.ts';
+import { isInSet, isSetReadOnly, READ_ONLY_KEY } from '../../storage/barrier/set-keys.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { FEATURES_PREFIX } from '../../storage/ledger/features.ts';
 import type { RestoreHooks } from '../dr/commands/restore.ts';
 import { keepPresentShares } from '../dr/keys/restored-shares.ts';
 import { takeCopyNote } from '../dr/restores.ts';

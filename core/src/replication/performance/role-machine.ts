@@ -3,14 +3,14 @@
  * change, and starts whichever one is stored afterwards. So a promoted DR secondary takes it up like any other.
  */
 
-import type { Tx } from '../../barrier/store.ts';
 import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { paceOf } from '../../base/pace.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
-import { localizeDurabilityIndex } from '../../mounts/durability.ts';
-import { narrowFilters } from '../../mounts/paths-filter.ts';
+import { localizeDurabilityIndex } from '../../model/mounts/durability.ts';
+import { narrowFilters } from '../../model/mounts/paths-filter.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
 import { Departures } from './departures/departures.ts';
 import type { ChangeRole, PerformanceDeps } from './deps.ts';
 import { Fencer } from './fencing/fencer.ts';

@@ -3,16 +3,16 @@
  * secondary takes it over. Epochs and filters are below `shared/`, so a promoted performance secondary has them.
  */
 
-import { SET_KEYRING_KEY } from '../../barrier/barrier.ts';
-import { getFrozenJson, getJson, putJson } from '../../barrier/json-entry.ts';
-import { PROGRESS_KEY } from '../../barrier/set-keys.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
 import { toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { isAhead } from '../../base/steady-clock.ts';
-import { type Feature, featureKey } from '../../ledger/features.ts';
-import type { Position } from '../../ledger/ledger.ts';
-import type { PathsFilter } from '../../mounts/paths-filter.ts';
+import type { PathsFilter } from '../../model/mounts/paths-filter.ts';
+import { SET_KEYRING_KEY } from '../../storage/barrier/barrier.ts';
+import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { PROGRESS_KEY } from '../../storage/barrier/set-keys.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { type Feature, featureKey } from '../../storage/ledger/features.ts';
+import type { Position } from '../../storage/ledger/ledger.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import { type EnrolledSecondary, SecondaryRegistry } from '../link/enroll/registry.ts';
 import type { Enrolment } from '../link/enroll/resolve.ts';

@@ -1,8 +1,9 @@
 /** The entries that a set of mounts selects: those of the replication set, without the data of other mounts. */
-import { isSetKey, RANGES_OF_EACH_CLUSTER } from '../../barrier/set-keys.ts';
-import type { KeyRange, Selection } from '../../ledger/partial-index.ts';
-import { type MountSet, membership } from '../../mounts/mount-set.ts';
-import { prefixEnd } from '../../storage/engine.ts';
+
+import { type MountSet, membership } from '../../model/mounts/mount-set.ts';
+import { isSetKey, RANGES_OF_EACH_CLUSTER } from '../../storage/barrier/set-keys.ts';
+import { prefixEnd } from '../../storage/engine/engine.ts';
+import type { KeyRange, Selection } from '../../storage/ledger/merkle/partial-index.ts';
 
 /** As in `mountPrefix`. */
 const MOUNT_ROOTS: readonly string[] = ['shared/auth/', 'shared/logical/'];

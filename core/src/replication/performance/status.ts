@@ -3,8 +3,8 @@
 import type { NewerPrimary, PerformancePromotion } from '@holdfast/api/performance-failover';
 import type { PerformancePeer, PerformanceStatus } from '@holdfast/api/performance-status';
 import { rfc3339 } from '../../base/time.ts';
-import type { Json } from '../../logical/request.ts';
-import { loadMigration } from '../../mounts/layout.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { loadMigration } from '../../model/mounts/layout.ts';
 import { shownAddress } from '../link/enroll/address.ts';
 import { primaryAddresses } from '../link/primary-link.ts';
 import { shownRoot } from '../sync/shown-root.ts';

@@ -1,10 +1,10 @@
 /** Clusters of a performance replication set that have DR secondaries. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { addDrSecondary, get, put, reopen, statusOf, untilValue } from '../../testing/performance/steps.ts';
 import { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 import type { SafetySettings } from '../dr/safety/settings.ts';
-import { addDrSecondary, get, put, reopen, statusOf, untilValue } from './testing/steps.ts';
 
 /** A primary `a` with `safety`, its DR secondary `c`, and its performance secondary `b`. */
 async function guarded(safety: Partial<SafetySettings>) {

@@ -1,6 +1,5 @@
 /** The mounts that its paths filter keeps from this secondary. Its DR secondaries have the same rows. */
 import type { FilterPurge } from '@holdfast/api/performance-status';
-import type { ReadTx } from '../../barrier/store.ts';
 import {
   complement,
   heldMounts,
@@ -8,8 +7,9 @@ import {
   type MountSet,
   mountSet,
   union,
-} from '../../mounts/mount-set.ts';
-import { findFilter, type PathsFilter } from '../../mounts/paths-filter.ts';
+} from '../../model/mounts/mount-set.ts';
+import { findFilter, type PathsFilter } from '../../model/mounts/paths-filter.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
 import { purgeState } from '../sync/purge.ts';
 import { DEPARTURES_PREFIX, findDeparture } from './departures/rows.ts';
 import { loadAppliedFilter, loadRole } from './rows.ts';

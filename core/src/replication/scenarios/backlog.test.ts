@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';
-import { openFolderEngine } from '../../ledger/folder/testing/store.ts';
-import { NoRoom } from '../../storage/engine.ts';
-import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
+import { NoRoom } from '../../storage/engine/engine.ts';
+import { VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';
+import { openFolderEngine } from '../../storage/ledger/folder/testing/store.ts';
 import type { Frame } from '../dr/protocol/frames.ts';
 import { inPlaceOf } from '../testing/false-primary.ts';
 import { pairInSync, promote } from '../testing/pair.ts';

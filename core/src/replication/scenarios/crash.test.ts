@@ -1,7 +1,7 @@
 /** Every change of role, with the power cut at every commit it makes (R9): wholly before or wholly after. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { putJson } from '../../barrier/json-entry.ts';
+import { putJson } from '../../storage/barrier/json-entry.ts';
 import { CONTACT_KEY, type Contact } from '../dr/rows.ts';
 import { Fuse } from '../testing/faulty-engine.ts';
 import { enable, pairInSync, promote, updatePrimary } from '../testing/pair.ts';

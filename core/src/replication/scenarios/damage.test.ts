@@ -1,7 +1,7 @@
 /** Damage to stored entries never spreads, and an intact copy repairs it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { writeState } from '../../archive/write.ts';
+import { writeState } from '../../storage/archive/write.ts';
 import { storedEntry } from '../../testing/damage.ts';
 import { performanceStatus, Regions } from '../../testing/regions.ts';
 import { DR, type Site, Sites } from '../../testing/sites.ts';

@@ -1,8 +1,8 @@
 /** How old the data of a secondary may be, as it says after a start without its primary (R29). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { putJson } from '../../barrier/json-entry.ts';
-import type { MemoryDisk } from '../../storage/memory.ts';
+import { putJson } from '../../storage/barrier/json-entry.ts';
+import type { MemoryDisk } from '../../storage/engine/memory.ts';
 import { CONTACT_KEY, type Contact } from '../dr/rows.ts';
 import { isSaveDue, newSecondaryView, type SecondaryState } from '../dr/secondary/view.ts';
 import { engineWithCommit } from '../testing/engine-with-commit.ts';

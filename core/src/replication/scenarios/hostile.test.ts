@@ -8,7 +8,7 @@ import {
   STARTUP_CHECK_MS_MAX,
 } from '../../base/limits.ts';
 import { createScope } from '../../base/scope.ts';
-import type { Epoch } from '../../ledger/ledger.ts';
+import type { Epoch } from '../../storage/ledger/ledger.ts';
 import { ALPN_DR, decodeFrame, encodeFrame, type Frame } from '../dr/protocol/frames.ts';
 import { NO_HEAD } from '../dr/protocol/greeting.ts';
 import type { Hello } from '../dr/protocol/hello.ts';

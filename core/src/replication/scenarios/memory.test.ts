@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Json } from '../../logical/request.ts';
+import type { Json } from '../../model/logical/request.ts';
 import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 import type { Cluster } from '../testing/world.ts';
 

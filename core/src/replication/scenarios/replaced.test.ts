@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
 import { Refusal } from '../../base/refusal.ts';
-import { createDefaultMounts } from '../../mounts/builtin.ts';
-import { mountAt, storeMount } from '../../mounts/table.ts';
+import { createDefaultMounts } from '../../model/mounts/builtin.ts';
+import { mountAt, storeMount } from '../../model/mounts/table.ts';
 import { enable, type Pair, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 import { type Cluster, CONNECT } from '../testing/world.ts';
 

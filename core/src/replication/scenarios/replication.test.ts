@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withoutWrites } from '../../barrier/store.ts';
 import { utf8 } from '../../base/bytes.ts';
 import { RECONNECT_MS_MAX } from '../../base/limits.ts';
-import { damageRecord } from '../../ledger/testing/world.ts';
-import type { Response } from '../../logical/request.ts';
+import type { Response } from '../../model/logical/request.ts';
+import { withoutWrites } from '../../storage/barrier/store.ts';
+import { damageRecord } from '../../storage/ledger/testing/world.ts';
 import { enable, pairInSync, promote } from '../testing/pair.ts';
 import { refused } from '../testing/refused.ts';
 import { CONNECT, World } from '../testing/world.ts';

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import { FETCH_RANGE_ENTRIES_MAX } from '../../base/limits.ts';
 import { seededEntropy, testEnv } from '../../base/testing/env.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
-import { openLedger } from '../../ledger/open.ts';
-import { memoryEngine } from '../../storage/memory.ts';
+import { memoryEngine } from '../../storage/engine/memory.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { openLedger } from '../../storage/ledger/open.ts';
 import { compareAt, pairsBelow } from './compare.ts';
 
 const env = testEnv('compare');

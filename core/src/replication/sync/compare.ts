@@ -3,7 +3,7 @@
  * and acts on the findings. The trie's shape follows from its contents alone, so equal hashes mean equal data.
  */
 import { FETCH_RANGE_ENTRIES_MAX } from '../../base/limits.ts';
-import type { TrieNode } from '../../ledger/ledger.ts';
+import type { TrieNode } from '../../storage/ledger/ledger.ts';
 
 export type Findings = {
   /** Paths whose nodes must be compared next. */

@@ -6,8 +6,13 @@ import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
-import { bytesOf, type Checkpoint, type FileCopies, type FileImport } from '../../ledger/file-copy.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
+import {
+  bytesOf,
+  type Checkpoint,
+  type FileCopies,
+  type FileImport,
+} from '../../storage/ledger/copy/file-copy.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { FrameBuffers } from '../link/network.ts';
 import type { SyncClient } from './client.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';
-import { openFolderEngine } from '../../ledger/folder/testing/store.ts';
-import { openLedger } from '../../ledger/open.ts';
-import { write } from '../../ledger/testing/world.ts';
-import { VolumeDisk } from '../../storage/testing/memory-volume.ts';
+import { VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';
+import { openFolderEngine } from '../../storage/ledger/folder/testing/store.ts';
+import { openLedger } from '../../storage/ledger/open.ts';
+import { write } from '../../storage/ledger/testing/world.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import { FileServer } from './file-server.ts';
 

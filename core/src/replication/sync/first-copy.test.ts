@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
-import { contents, open, tamper, write } from '../../ledger/testing/world.ts';
+import { contents, open, tamper, write } from '../../storage/ledger/testing/world.ts';
 import { SyncRequests } from './client.ts';
 import type { SyncRequest } from './frames.ts';
 import { newProgress } from './progress.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryDisk } from '../../storage/memory.ts';
+import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 import { World } from '../testing/world.ts';
 import type { SyncClient } from './client.ts';

@@ -1,7 +1,7 @@
 /** Finds the index at which two logs diverge, by record hashes: each hash covers everything before it. */
 import { assert } from '../../base/assert.ts';
-import type { Reading } from '../../ledger/ledger.ts';
-import { decodeRecord } from '../../ledger/record.ts';
+import type { Reading } from '../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import type { SyncClient } from './client.ts';
 
 const ZERO_HASH = '0'.repeat(64);

@@ -11,7 +11,7 @@ import {
   TRIE_NODES_MAX,
   TRIE_PATH_MAX,
 } from '../../base/limits.ts';
-import type { EncodedRecord, Head, TrieNode } from '../../ledger/ledger.ts';
+import type { EncodedRecord, Head, TrieNode } from '../../storage/ledger/ledger.ts';
 import type { FrameTable } from '../link/frames/codec.ts';
 import {
   type FrameReader,

@@ -2,7 +2,7 @@
  * What two histories have in common. Pure. A history is the list of epochs, each opened by one writer, and the head of the
  * log. Both are replicated with the data, so any two clusters of a set can compare them when they connect.
  */
-import type { Epoch, Head } from '../../ledger/ledger.ts';
+import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 
 export type History = { readonly epochs: readonly Epoch[]; readonly head: Head };
 

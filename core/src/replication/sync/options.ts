@@ -1,6 +1,7 @@
 /** What a sync works on. */
-import type { Ledger } from '../../ledger/ledger.ts';
-import type { Entry } from '../../storage/engine.ts';
+
+import type { Entry } from '../../storage/engine/engine.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
 import type { SyncClient } from './client.ts';
 import type { SyncProgress } from './progress.ts';
 

@@ -3,9 +3,9 @@
  * replicated entry, so the clusters that follow this WAL do the same.
  */
 import type { FilterPurge } from '@holdfast/api/performance-status';
-import type { BarrierControl } from '../../barrier/barrier.ts';
-import { getJson, putJson } from '../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../barrier/store.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Follower } from './retention.ts';
 
 type Purge = { readonly through: number };

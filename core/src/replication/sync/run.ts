@@ -14,7 +14,7 @@
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';
-import { Divergence, type Head } from '../../ledger/ledger.ts';
+import { Divergence, type Head } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import { FirstCopy } from './first-copy.ts';
 import type { SyncClass } from './frames.ts';

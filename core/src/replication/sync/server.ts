@@ -1,7 +1,7 @@
 /** The primary's side of a sync. Every response is bounded, whatever was requested (R20). */
 import { FETCH_KEYS_MAX, SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../base/limits.ts';
-import type { Ledger, Reading } from '../../ledger/ledger.ts';
-import type { Entry } from '../../storage/engine.ts';
+import type { Entry } from '../../storage/engine/engine.ts';
+import type { Ledger, Reading } from '../../storage/ledger/ledger.ts';
 import { pairsBelow } from './compare.ts';
 import { hashAt } from './fork.ts';
 import {

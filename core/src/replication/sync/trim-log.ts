@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
 import { LOG_RETAINED_RECORDS_MAX, SHIP_BYTES_MAX } from '../../base/limits.ts';
-import type { Committing, Reading } from '../../ledger/ledger.ts';
+import type { Committing, Reading } from '../../storage/ledger/ledger.ts';
 import { type Follower, retainFrom } from './retention.ts';
 
 /** Records at the end of the log from which the average record size is estimated. */

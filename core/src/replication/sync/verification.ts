@@ -2,7 +2,7 @@
  * After a Merkle sync, a secondary asks its primary to verify its own data. Each ping names the request by a number, and
  * pongs repeat it once a check that began afterwards has passed. Older versions send neither, so nothing counts as verified.
  */
-import type { Integrity, Passed } from '../../ledger/integrity.ts';
+import type { Integrity, Passed } from '../../storage/ledger/integrity/integrity.ts';
 import type { FrameReader, FrameWriter } from '../link/frames/wire.ts';
 
 export type Verified = Passed & { readonly request: number };

@@ -1,6 +1,6 @@
 /** A memory engine whose commits go another way. */
-import type { StorageEngine } from '../../storage/engine.ts';
-import { type MemoryDisk, memoryEngine } from '../../storage/memory.ts';
+import type { StorageEngine } from '../../storage/engine/engine.ts';
+import { type MemoryDisk, memoryEngine } from '../../storage/engine/memory.ts';
 
 /** An engine over `disk` that commits by `commit`, which is given the commit of the memory engine. */
 export function engineWithCommit(

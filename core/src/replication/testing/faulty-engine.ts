@@ -1,7 +1,7 @@
 /** A storage engine whose process dies at a chosen commit: before it, or right after it became durable. */
 import { Fault } from '../../base/refusal.ts';
-import type { StorageEngine } from '../../storage/engine.ts';
-import type { MemoryDisk } from '../../storage/memory.ts';
+import type { StorageEngine } from '../../storage/engine/engine.ts';
+import type { MemoryDisk } from '../../storage/engine/memory.ts';
 import { engineWithCommit } from './engine-with-commit.ts';
 
 export class Fuse {

@@ -1,5 +1,5 @@
 /** Epochs and histories of the clusters A, B and C of one replication set, and of an unrelated cluster X. */
-import type { Epoch, Head } from '../../ledger/ledger.ts';
+import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 import type { History } from '../sync/lineage.ts';
 
 const ZERO = '0'.repeat(64);

@@ -1,6 +1,6 @@
 /** A disk whose commits can be made to wait. */
-import type { StorageEngine } from '../../storage/engine.ts';
-import type { MemoryDisk } from '../../storage/memory.ts';
+import type { StorageEngine } from '../../storage/engine/engine.ts';
+import type { MemoryDisk } from '../../storage/engine/memory.ts';
 import { engineWithCommit } from './engine-with-commit.ts';
 
 export class SlowDisk {

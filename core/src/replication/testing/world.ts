@@ -2,18 +2,19 @@
  * A world of a few clusters in one process: real ledger, real barrier, real replication, over memory. The clock
  * is one for all and moves only while somebody waits for a condition.
  */
-import type { OpenDevice } from '../../audit/device.ts';
-import { createBarrier } from '../../barrier/aes-gcm-barrier.ts';
-import type { BarrierControl } from '../../barrier/barrier.ts';
+
 import { assert } from '../../base/assert.ts';
 import { text, toBase64Url, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { type TestEnv, testEnv, untilIdle } from '../../base/testing/env.ts';
-import type { Ledger } from '../../ledger/ledger.ts';
-import { openLedger } from '../../ledger/open.ts';
-import type { Json } from '../../logical/request.ts';
-import type { StorageEngine } from '../../storage/engine.ts';
-import { MemoryDisk, memoryEngine } from '../../storage/memory.ts';
+import type { OpenDevice } from '../../model/audit/device.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { createBarrier } from '../../storage/barrier/aes-gcm-barrier.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { StorageEngine } from '../../storage/engine/engine.ts';
+import { MemoryDisk, memoryEngine } from '../../storage/engine/memory.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { openLedger } from '../../storage/ledger/open.ts';
 import type { ReplicationControl, ReplicationLifecycle } from '../control.ts';
 import { type ConnectOptions, UnwrapRefused } from '../link/enroll/unwrap.ts';
 import type { HostFacts } from '../operations/deps.ts';

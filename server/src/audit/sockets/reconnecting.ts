@@ -1,6 +1,6 @@
 /** An audit device over a connection that may end. It reconnects once; if that fails, further attempts are the broker's. */
 import { messageOf } from '@holdfast/api/values';
-import { type AuditDevice, Unreachable } from '@holdfast/core/audit/device';
+import { type AuditDevice, Unreachable } from '@holdfast/core/model/audit/device';
 import type { Connect, Connection } from './connection.ts';
 
 /** Replaced connections that may still be delivering to a stalled collector. */

@@ -1,8 +1,8 @@
 /** The audit device of type `socket`, from its options. */
 import { isIP } from 'node:net';
-import type { AuditDevice } from '@holdfast/core/audit/device';
 import { badRequest } from '@holdfast/core/base/refusal';
 import { parseDuration } from '@holdfast/core/base/time';
+import type { AuditDevice } from '@holdfast/core/model/audit/device';
 import { systemAddresses } from '../../outside/dial.ts';
 import type { Rules } from '../place.ts';
 import type { Connect } from './connection.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Unreachable } from '@holdfast/core/audit/device';
+import { Unreachable } from '@holdfast/core/model/audit/device';
 import koffi from 'koffi';
 import { Collector } from '../../testing/collector.ts';
 import { auditDevices } from '../open-device.ts';

@@ -1,7 +1,7 @@
 /** The audit device of type `syslog`: messages to the local agent, in the form that syslog(3) gives them. */
 import { messageOf } from '@holdfast/api/values';
-import type { AuditDevice } from '@holdfast/core/audit/device';
 import { badRequest } from '@holdfast/core/base/refusal';
+import type { AuditDevice } from '@holdfast/core/model/audit/device';
 import type { Rules } from '../place.ts';
 import type { Connect, Connection } from './connection.ts';
 import { reconnectingDevice } from './reconnecting.ts';

@@ -1,8 +1,8 @@
 /** Nodes of one cluster as the edge knows them: a front, a listener and a cluster port each, and who is active. */
 
 import { testEnv } from '@holdfast/core/base/testing/env';
-import type { Elsewhere } from '@holdfast/core/kernel/answer';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
+import type { Elsewhere } from '@holdfast/core/requests/kernel/answer';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../cluster/port.ts';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';

@@ -5,7 +5,12 @@
 import type { TLSSocket } from 'node:tls';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { Answer, Configuration, LeaseNetwork, Question } from '@holdfast/core/ha/quorum/ports';
+import type {
+  Answer,
+  Configuration,
+  LeaseNetwork,
+  Question,
+} from '@holdfast/core/cluster/lease/quorum/ports';
 import type { FrameSocket } from '../../cluster/frame-socket.ts';
 import { votes } from '../member/registry.ts';
 import type { Roster } from '../member/roster.ts';

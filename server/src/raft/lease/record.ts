@@ -1,5 +1,5 @@
 /** The key in etcd that decides who holds the leader lease of a Raft cluster. */
-import type { LeaseRecord } from '@holdfast/core/ha/quorum/ports';
+import type { LeaseRecord } from '@holdfast/core/cluster/lease/quorum/ports';
 import { hasRevision, hasValue, type KeyValue } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { RAFT_PREFIX } from '../../storage/etcd/layout.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Timers } from '@holdfast/core/base/env';
 import { LEASE_MS, RAFT_LEASE_MS } from '@holdfast/core/base/limits';
 import { seededEntropy } from '@holdfast/core/base/testing/env';
-import { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
+import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import { withPrefix } from '../../storage/etcd/api.ts';
 import { etcdLeaser } from '../../storage/etcd/leaser.ts';
 import { EtcdWorld, HEALTHY, NO_ANSWER } from '../../storage/etcd/testing/world.ts';

@@ -7,8 +7,9 @@
  *   -    The quorum's lease is claimed only after that change, and after the last key lease has ended, or by its holder.
  */
 import { Mutex } from '@holdfast/core/base/mutex';
-import type { Echo, Lease, Leaser, Member, NodeInfo } from '@holdfast/core/ha/lease';
-import type { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
+import type { Lease, Leaser } from '@holdfast/core/cluster/lease/lease';
+import type { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
+import type { Echo, Member, NodeInfo } from '@holdfast/core/model/ha/nodes';
 import type { KeyValue } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { FencedError, NoRoom } from '@holdfast/core/storage/engine';
+import { FencedError, NoRoom } from '@holdfast/core/storage/engine/engine';
 import type { Request } from '../../storage/etcd/api.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { openEtcdEngine } from '../../storage/etcd/open.ts';

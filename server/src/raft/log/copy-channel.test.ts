@@ -7,7 +7,7 @@ import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
-import type { StoreCopy } from '@holdfast/core/ledger/replica/member-store';
+import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import { systemTimers } from '../../process/world.ts';
 import { EtcdWorld } from '../../storage/etcd/testing/world.ts';

@@ -7,10 +7,10 @@ import { type Bytes, EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import type { Signal, Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { createScope, withDeadline } from '@holdfast/core/base/scope';
-import type { CheckpointFile } from '@holdfast/core/ledger/file-copy';
-import type { StoreCopy } from '@holdfast/core/ledger/replica/member-store';
 import type { Connection } from '@holdfast/core/replication/link/network';
 import { PIECE_BYTES_MAX } from '@holdfast/core/replication/sync/file-frames';
+import type { CheckpointFile } from '@holdfast/core/storage/ledger/copy/file-copy';
+import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
 
 const HEARTBEAT_MS = 2000;
 /** How long a sender may be silent, ms. */

@@ -1,8 +1,8 @@
 /** Reads commits from etcd. Every range names both of its ends, because etcd walks a whole range whatever its limit. */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { LogConsistency, LogPage } from '@holdfast/core/ledger/replica/commit-log';
-import { DamagedData } from '@holdfast/core/storage/engine';
+import type { LogConsistency, LogPage } from '@holdfast/core/cluster/replica/commit-log';
+import { DamagedData } from '@holdfast/core/storage/engine/engine';
 import { type KeyValue, type Request, revisionOf } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { turnIn } from '../../storage/etcd/writer.ts';

@@ -1,6 +1,6 @@
 /** etcd exits when its disk is full, so the cluster refuses writes while a quorum of its voters still has a reserve. */
 import { statfs } from 'node:fs/promises';
-import type { Need } from '@holdfast/core/storage/engine';
+import type { Need } from '@holdfast/core/storage/engine/engine';
 import { sizesFor } from '../../storage/room.ts';
 import { quorumOf } from './registry.ts';
 

@@ -8,9 +8,9 @@ import {
   planRecovery,
   type RecoveryPlan,
   type Survivor,
-} from '@holdfast/core/ha/recovery-plan';
-import { isMemberStore } from '@holdfast/core/ledger/folder/member-store';
-import { summarizeLog, summarizeStore } from '@holdfast/core/ledger/replica/stopped';
+} from '@holdfast/core/cluster/membership/recovery-plan';
+import { summarizeLog, summarizeStore } from '@holdfast/core/cluster/replica/stopped';
+import { isMemberStore } from '@holdfast/core/storage/ledger/folder/member-store';
 import { etcdCommitLog } from '../log/commit-log.ts';
 import { formatOf } from '../log/format.ts';
 import { dataFolder } from './directory.ts';

@@ -1,7 +1,7 @@
 /** `RaftCluster`: changes of the registry, as core asks for them. */
 import { type Bytes, utf8 } from '@holdfast/core/base/bytes';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
-import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/ha/raft';
+import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/model/ha/raft';
 import type { MemberState } from './directory.ts';
 import { newCredentials, ownPin } from './identity.ts';
 import type { LogCheck } from './log-check.ts';

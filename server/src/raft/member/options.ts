@@ -1,9 +1,9 @@
 /** What a node needs to take part in a Raft cluster, and what it gets. */
 import type { Env } from '@holdfast/core/base/env';
-import type { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
-import type { RaftCandidate, RaftCluster } from '@holdfast/core/ha/raft';
-import type { Peers } from '@holdfast/core/ledger/replica/peers';
-import type { Need, StorageEngine } from '@holdfast/core/storage/engine';
+import type { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
+import type { Peers } from '@holdfast/core/cluster/replica/peers';
+import type { RaftCandidate, RaftCluster } from '@holdfast/core/model/ha/raft';
+import type { Need, StorageEngine } from '@holdfast/core/storage/engine/engine';
 import type { ClusterPort } from '../../cluster/port.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import type { EtcdProgram } from './find-etcd.ts';

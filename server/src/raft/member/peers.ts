@@ -11,7 +11,7 @@ import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import { text } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { StoreStatus } from '@holdfast/core/ha/store-status';
+import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import type { FrameSocket } from '../../cluster/frame-socket.ts';
 import { splitAddress } from '../../cluster/tls-network.ts';
 import { type Claim, isFork, OBJECTIONS, type Objection, objectionTo } from './claim.ts';

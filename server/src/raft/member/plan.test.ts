@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { storeAt } from '@holdfast/core/ha/testing/memory-raft';
+import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
 import { withOnlyMember } from './peers-file.ts';
 import { nextStep, progressOf, TRANSFER_AFTER_MS, type View } from './plan.ts';
 import { admitted, peerUrl, type Registry, withLeaving, withNewMember, withVote } from './registry.ts';

@@ -3,7 +3,7 @@
  * write, and follows from the state alone, so the reconciler may crash or move to another node between any two.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isCurrent, isLastResort, whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
+import { isCurrent, isLastResort, whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
 import type { EtcdMember } from '../../storage/etcd/api.ts';
 import {
   hasDamagedMember,

@@ -15,7 +15,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { rfc3339 } from '@holdfast/core/base/time';
-import type { Holdings, RecoveryPlan, Survivor } from '@holdfast/core/ha/recovery-plan';
+import type { Holdings, RecoveryPlan, Survivor } from '@holdfast/core/cluster/membership/recovery-plan';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { cutLog } from '../log/format.ts';
 import type { Dialler } from './dialler.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { storeAt } from '@holdfast/core/ha/testing/memory-raft';
+import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
 import {
   admitted,
   asRegistry,

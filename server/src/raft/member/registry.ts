@@ -9,9 +9,9 @@
  */
 import { isObject } from '@holdfast/api/values';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
-import type { RaftCandidate } from '@holdfast/core/ha/raft';
-import { whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
-import type { StoreStatus } from '@holdfast/core/ha/store-status';
+import { whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
+import type { RaftCandidate } from '@holdfast/core/model/ha/raft';
+import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { minorOf, versionProblem } from './versions.ts';
 
 const FORMAT = 1;

@@ -1,9 +1,9 @@
 /** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them going. */
 import type { Signal } from '@holdfast/core/base/env';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
-import { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
+import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import type { Listener } from '@holdfast/core/replication/link/network';
-import type { Need } from '@holdfast/core/storage/engine';
+import type { Need } from '@holdfast/core/storage/engine/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
 import { serveLease, TunnelNetwork } from '../lease/network.ts';

@@ -2,8 +2,8 @@
 import type { TLSSocket } from 'node:tls';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { Holdings } from '@holdfast/core/ha/recovery-plan';
-import type { StoreStatus } from '@holdfast/core/ha/store-status';
+import type { Holdings } from '@holdfast/core/cluster/membership/recovery-plan';
+import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import type { Claim, Objection } from './claim.ts';
 import type { Disk } from './disk-room.ts';

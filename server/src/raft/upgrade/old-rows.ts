@@ -1,5 +1,5 @@
-/** The rows that a cluster of 0.2.0 keeps in its etcd, for `core/src/raft/upgrade`. */
-import type { OldRows } from '@holdfast/core/raft/host';
+/** The rows that a cluster of 0.2.0 keeps in its etcd, for `core/src/cluster/raft/upgrade`. */
+import type { OldRows } from '@holdfast/core/cluster/raft/host';
 import { revisionOf, withPrefix } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import type { EtcdEngine } from '../../storage/etcd/engine.ts';

@@ -9,7 +9,7 @@ import {
   SealError,
   type SealErrorKind,
   type WrappedKey,
-} from '@holdfast/core/seal/key-wrapper';
+} from '@holdfast/core/storage/seal/key-wrapper';
 import { shortCalls } from '../../backup/s3/transport.ts';
 import { isSdkOutage } from '../../outside/aws/retries.ts';
 import { quoted } from '../../outside/configured.ts';

@@ -6,7 +6,7 @@ import {
   SealError,
   type SealErrorKind,
   type WrappedKey,
-} from '@holdfast/core/seal/key-wrapper';
+} from '@holdfast/core/storage/seal/key-wrapper';
 import { quoted } from '../../outside/configured.ts';
 import {
   fromBase64,

@@ -11,7 +11,7 @@ import {
   WorkloadIdentityCredential,
 } from '@azure/identity';
 import { messageOf } from '@holdfast/api/values';
-import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { askConfigured, quoted } from '../../outside/configured.ts';
 import { kindOfStatus } from '../http.ts';
 import type { AzureConfig } from './settings.ts';

@@ -1,6 +1,6 @@
 /** Encryption with the keys of a token, by each mechanism. */
 import { constants, createPublicKey, publicEncrypt, randomBytes, timingSafeEqual } from 'node:crypto';
-import { type KeyScope, SealError } from '@holdfast/core/seal/key-wrapper';
+import { type KeyScope, SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { covers, type Envelope } from './envelope.ts';
 import type { Key, KeyKind, MechanismCall, Session } from './session.ts';
 import {

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Mutex } from '@holdfast/core/base/mutex';
-import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/seal/key-wrapper';
+import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/storage/seal/key-wrapper';
 import { startProcess } from '../../threads/programs.ts';
 import type { KeyService } from '../key-service.ts';
 import { covers, parseEnvelope } from './envelope.ts';

@@ -4,7 +4,7 @@
  * On the 64-bit systems that we run on, every argument and every field that we pass is one word: a CK_ULONG or a pointer.
  */
 import { messageOf } from '@holdfast/api/values';
-import { SealError, type SealErrorKind } from '@holdfast/core/seal/key-wrapper';
+import { SealError, type SealErrorKind } from '@holdfast/core/storage/seal/key-wrapper';
 import koffi from 'koffi';
 
 /** A Buffer stands for its address. */

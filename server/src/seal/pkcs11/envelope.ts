@@ -1,7 +1,7 @@
 /** What a pkcs11 seal stores, as JSON: the ciphertext with all that its decryption needs. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { fieldOf, textAt } from '@holdfast/core/base/parsed';
-import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { jsonObjectOf } from '../../outside/configured.ts';
 import { isKeyOf, type KeyName, MECHANISMS, type Mechanism, OAEP_HASHES, type OaepHash } from './settings.ts';
 

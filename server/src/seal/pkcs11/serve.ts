@@ -6,7 +6,7 @@ import {
   SealError,
   type SealErrorKind,
   type WrappedKey,
-} from '@holdfast/core/seal/key-wrapper';
+} from '@holdfast/core/storage/seal/key-wrapper';
 import koffi from 'koffi';
 import { decrypt, encrypt } from './ciphers.ts';
 import { keyIdOf, parseEnvelope } from './envelope.ts';

@@ -1,6 +1,6 @@
 /** A logged-in session with a PKCS#11 token: its keys and single-part operations. */
 import { randomBytes } from 'node:crypto';
-import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { Cryptoki, WORD_BYTES, type Word, wordAt } from './cryptoki.ts';
 import type { KeyName, Pkcs11Config } from './settings.ts';
 

@@ -1,7 +1,7 @@
 /** AES-256-GCM with a key from the configuration. The ciphertext is nonce, encrypted value and tag. */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import type { KeyService } from '../key-service.ts';
 import type { StaticKey } from './settings.ts';
 

@@ -3,9 +3,14 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Log } from '@holdfast/core/base/env';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import type { KeyScope, KeyWrapper, SealErrorKind, WrappedKey } from '@holdfast/core/seal/key-wrapper';
-import { checkSeal } from '@holdfast/core/seal/seal-calls';
-import type { SealOutcome } from '@holdfast/core/seal/seal-checks';
+import type {
+  KeyScope,
+  KeyWrapper,
+  SealErrorKind,
+  WrappedKey,
+} from '@holdfast/core/storage/seal/key-wrapper';
+import { checkSeal } from '@holdfast/core/storage/seal/seal-calls';
+import type { SealOutcome } from '@holdfast/core/storage/seal/seal-checks';
 import type { Environment } from '../../config/assemble.ts';
 import { parseConfig } from '../../config/load.ts';
 import type { ServerConfig } from '../../config/server-config.ts';

@@ -6,7 +6,7 @@ import {
   SealError,
   type SealErrorKind,
   type WrappedKey,
-} from '@holdfast/core/seal/key-wrapper';
+} from '@holdfast/core/storage/seal/key-wrapper';
 import { jsonObjectOf } from '../../outside/configured.ts';
 import { fromBase64, type JsonReply, kindOfStatus, requiredText, toBase64 } from '../http.ts';
 import { decryptWithEither, type KeyService } from '../key-service.ts';

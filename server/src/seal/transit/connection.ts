@@ -1,7 +1,7 @@
 /** Requests to the server that has the transit engine. */
 import { readFile } from 'node:fs/promises';
 import { pastedText, withoutMark } from '@holdfast/api/text';
-import { SealError } from '@holdfast/core/seal/key-wrapper';
+import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { quoted } from '../../outside/configured.ts';
 import { type JsonReply, postJson } from '../http.ts';
 import type { TransitConfig } from './settings.ts';

@@ -11,7 +11,7 @@ import {
   type Key,
   type Need,
   type Range,
-} from '@holdfast/core/storage/engine';
+} from '@holdfast/core/storage/engine/engine';
 import {
   AWAY_MS_MAX,
   type Changes,

@@ -3,7 +3,7 @@
  * change, so another node is listed only after its first change.
  */
 import type { Clock } from '@holdfast/core/base/env';
-import type { Echo, Member } from '@holdfast/core/ha/lease';
+import type { Echo, Member } from '@holdfast/core/model/ha/nodes';
 import { hasRevision, type Operation } from './api.ts';
 import type { EtcdClient } from './client.ts';
 import type { Layout } from './layout.ts';

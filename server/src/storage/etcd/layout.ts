@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { Key } from '@holdfast/core/storage/engine';
+import type { Key } from '@holdfast/core/storage/engine/engine';
 import { type Operation, withPrefix } from './api.ts';
 
 /** The prefix in the etcd of a Raft cluster. */

@@ -6,7 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Clock } from '@holdfast/core/base/env';
 import { LEASE_MS } from '@holdfast/core/base/limits';
-import type { Lease, Leaser, NodeInfo } from '@holdfast/core/ha/lease';
+import type { Lease, Leaser } from '@holdfast/core/cluster/lease/lease';
+import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { hasRevision, hasValue, type KeyValue, type Response, revisionOf } from './api.ts';
 import type { EtcdClient } from './client.ts';
 import { Heartbeats } from './heartbeats.ts';

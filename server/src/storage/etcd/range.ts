@@ -3,7 +3,7 @@
  * loads every value to sort in descending order. So a large range is read in narrow windows, and backwards by bisection.
  */
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
-import type { Entry, Key, Range } from '@holdfast/core/storage/engine';
+import type { Entry, Key, Range } from '@holdfast/core/storage/engine/engine';
 import type { KeyValue, Request, Response } from './api.ts';
 import { inlineValue, keyIn, type Layout } from './layout.ts';
 import type { View } from './views.ts';

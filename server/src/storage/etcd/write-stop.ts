@@ -1,6 +1,6 @@
 /** Whether writes are being refused. The log hears once when that begins, and once when it ends. */
 import type { Log } from '@holdfast/core/base/env';
-import { NoRoom } from '@holdfast/core/storage/engine';
+import { NoRoom } from '@holdfast/core/storage/engine/engine';
 
 export class WriteStop {
   readonly #log: Log | undefined;

@@ -5,7 +5,7 @@
  */
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { FencedError } from '@holdfast/core/storage/engine';
+import { FencedError } from '@holdfast/core/storage/engine/engine';
 import { TAKE_OVERS_MAX, UNSURE_MS_MAX } from '../remote-engine.ts';
 import {
   decodeAnyTurn,

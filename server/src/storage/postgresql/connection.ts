@@ -9,7 +9,7 @@ import { isIP, type Socket } from 'node:net';
 import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
-import { pem, pemBlocks } from '@holdfast/core/x509/pem';
+import { pem, pemBlocks } from '@holdfast/core/base/x509/pem';
 import pg from 'pg';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
 import { dial, type TlsOptions, withName } from '../../outside/dial.ts';

@@ -1,5 +1,5 @@
 import { after, before } from 'node:test';
-import { engineConformance } from '@holdfast/core/storage/testing/conformance';
+import { engineConformance } from '@holdfast/core/storage/engine/testing/conformance';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import { openPostgresqlEngine } from './open.ts';
 

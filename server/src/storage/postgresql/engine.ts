@@ -16,7 +16,7 @@ import {
   type Key,
   NoRoom,
   type Range,
-} from '@holdfast/core/storage/engine';
+} from '@holdfast/core/storage/engine/engine';
 import {
   AWAY_MS_MAX,
   type Changes,

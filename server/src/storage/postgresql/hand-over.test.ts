@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { Conflict, type FollowingLedger } from '@holdfast/core/ledger/ledger';
-import { followLedger, openLedger } from '@holdfast/core/ledger/open';
-import { dice } from '@holdfast/core/ledger/testing/world';
-import { FencedError } from '@holdfast/core/storage/engine';
+import { FencedError } from '@holdfast/core/storage/engine/engine';
+import { Conflict, type FollowingLedger } from '@holdfast/core/storage/ledger/ledger';
+import { followLedger, openLedger } from '@holdfast/core/storage/ledger/open';
+import { dice } from '@holdfast/core/storage/ledger/testing/world';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import { openPostgresqlEngine } from './open.ts';
 

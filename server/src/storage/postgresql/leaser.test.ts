@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type AddressInfo, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { LEASE_MS } from '@holdfast/core/base/limits';
-import type { NodeInfo } from '@holdfast/core/ha/lease';
+import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { until } from '../../../../tools/cluster/node.ts';
 import { systemClock } from '../../process/world.ts';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { RowEngine } from '@holdfast/core/storage/engine';
+import type { RowEngine } from '@holdfast/core/storage/engine/engine';
 import type { PostgresqlConfig } from '../../config/database-stanza.ts';
 import type { SharedStorage } from '../../open-node.ts';
 import { Connection } from './connection.ts';

@@ -4,8 +4,8 @@
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { EMPTY } from '@holdfast/core/base/bytes';
-import type { Entry, Key, Range } from '@holdfast/core/storage/engine';
-import { compareKeys } from '@holdfast/core/storage/key-order';
+import type { Entry, Key, Range } from '@holdfast/core/storage/engine/engine';
+import { compareKeys } from '@holdfast/core/storage/engine/key-order';
 import type { Ask, Row } from './connection.ts';
 import { type Group, readKey, readLongRow, storedBound } from './row-key.ts';
 import type { Statements } from './statements.ts';

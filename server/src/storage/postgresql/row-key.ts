@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { concat, text, utf8 } from '@holdfast/core/base/bytes';
-import type { Key } from '@holdfast/core/storage/engine';
+import type { Key } from '@holdfast/core/storage/engine/engine';
 
 /** Code points, of at most four bytes each. */
 const SHORT_MAX = 512;

@@ -5,7 +5,7 @@
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { openLedger } from '@holdfast/core/ledger/open';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
 import { openEmbeddedStore } from '../embedded.ts';
 
 const [path = '', writers = '8'] = process.argv.slice(2);

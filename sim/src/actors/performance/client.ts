@@ -1,5 +1,5 @@
 /** A client of one region in a closed loop. It logs in, reads and writes shared secrets, and tries what it may not do. */
-import type { Json, Request } from '@holdfast/core/logical/request';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
 import { type Reply, shown, succeeded } from '../../world/api.ts';
 import type { Machine } from '../../world/machine.ts';
 import {

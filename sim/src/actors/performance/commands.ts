@@ -1,5 +1,5 @@
 /** What an operator does to a performance replication set, through the API. */
-import type { Json } from '@holdfast/core/logical/request';
+import type { Json } from '@holdfast/core/model/logical/request';
 import { dataOf, shown, succeeded } from '../../world/api.ts';
 import { KV_MOUNTS } from '../../world/image.ts';
 import type { Machine } from '../../world/machine.ts';

@@ -3,8 +3,8 @@
  * history is linearizable: each call must fit a commit between its start and its end.
  */
 import { type Bytes, text, utf8 } from '@holdfast/core/base/bytes';
-import { Conflict, type FollowingLedger } from '@holdfast/core/ledger/ledger';
-import { FencedError, NoRoom } from '@holdfast/core/storage/engine';
+import { FencedError, NoRoom } from '@holdfast/core/storage/engine/engine';
+import { Conflict, type FollowingLedger } from '@holdfast/core/storage/ledger/ledger';
 import type { BareNodes } from '../../world/raft/bare-nodes.ts';
 import type { Node } from '../../world/several-nodes.ts';
 import type { World } from '../../world/world.ts';

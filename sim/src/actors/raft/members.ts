@@ -1,8 +1,8 @@
 /** What happens to the disks and the membership of a Raft cluster. At most one disk is lost or damaged at a time. */
-import { isCurrent, whyNoStoreMajority } from '@holdfast/core/ha/store-quorum';
-import type { StoreStatus } from '@holdfast/core/ha/store-status';
-import { pathOf } from '@holdfast/core/ledger/folder/generation-store';
-import type { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
+import { isCurrent, whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
+import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
+import { pathOf } from '@holdfast/core/storage/ledger/folder/generation-store';
+import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { flipBitIn } from '../../world/faulty-volume.ts';
 import type { Random } from '../../world/random.ts';
 import type { SeveralNodes } from '../../world/several-nodes.ts';

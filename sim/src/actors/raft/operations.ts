@@ -1,6 +1,6 @@
 /** What restores, DR and maintenance ask of the active node's ledger, in a Raft cluster without vaults. */
 import { toHex } from '@holdfast/core/base/bytes';
-import type { Ledger } from '@holdfast/core/ledger/ledger';
+import type { Ledger } from '@holdfast/core/storage/ledger/ledger';
 import type { BareNodes } from '../../world/raft/bare-nodes.ts';
 import type { Random } from '../../world/random.ts';
 import type { World } from '../../world/world.ts';

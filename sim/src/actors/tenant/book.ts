@@ -2,7 +2,7 @@
  * What one tenant has done and what must follow from it. Every success is tied to the record that holds it, so
  * that what a cluster must answer follows from the history behind its head, whatever failovers there were.
  */
-import type { Json, Request } from '@holdfast/core/logical/request';
+import type { Json, Request } from '@holdfast/core/model/logical/request';
 import type { Reply } from '../../world/api.ts';
 import { succeeded } from '../../world/api.ts';
 import type { Fact } from '../../world/history.ts';

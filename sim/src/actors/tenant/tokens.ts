@@ -1,5 +1,5 @@
 /** Tokens of a tenant: trees of them, counted uses, revocation of one and of a tree, renewals, cubbyholes, logins. */
-import type { Json } from '@holdfast/core/logical/request';
+import type { Json } from '@holdfast/core/model/logical/request';
 import { succeeded } from '../../world/api.ts';
 import type { Fact } from '../../world/history.ts';
 import { TENANT_POLICY } from '../../world/image.ts';

@@ -1,5 +1,5 @@
 /** Versions of secrets: writes with and without check-and-set, deletion, undeletion, destruction, lists. */
-import type { Json } from '@holdfast/core/logical/request';
+import type { Json } from '@holdfast/core/model/logical/request';
 import { KV_MOUNTS, VERSIONS_MAX } from '../../world/image.ts';
 import { CANARY } from '../client.ts';
 import { type Event, inHistory, type Verdict } from './book.ts';

@@ -4,13 +4,13 @@
  */
 import { assert } from '@holdfast/core/base/assert';
 import { type Bytes, toHex } from '@holdfast/core/base/bytes';
-import type { HeadDocument } from '@holdfast/core/ledger/content';
-import { decodeRecord } from '@holdfast/core/ledger/record';
-import type { Command, Commit } from '@holdfast/core/ledger/replica/commit';
-import { CURRENT_ROW, encodeDocument, RowKeys } from '@holdfast/core/ledger/rows';
-import { HASH_BYTES } from '@holdfast/core/ledger/trie';
-import type { Key, Write } from '@holdfast/core/storage/engine';
-import { SortedMap } from '@holdfast/core/storage/sorted-map';
+import type { Command, Commit } from '@holdfast/core/cluster/replica/commit';
+import type { Key, Write } from '@holdfast/core/storage/engine/engine';
+import { SortedMap } from '@holdfast/core/storage/engine/sorted-map';
+import type { HeadDocument } from '@holdfast/core/storage/ledger/content';
+import { CURRENT_ROW, encodeDocument, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import { HASH_BYTES } from '@holdfast/core/storage/ledger/merkle/trie';
+import { decodeRecord } from '@holdfast/core/storage/ledger/wal/record';
 import { cheapHash } from '../cheap-hash.ts';
 import { SimDisk } from '../disk.ts';
 

@@ -1,9 +1,9 @@
 /** The disk of one Raft member, with the real embedded store. What a killed process has not synced, a later power loss may take. */
 import type { Env } from '@holdfast/core/base/env';
-import { FolderEngine } from '@holdfast/core/ledger/folder/engine';
-import { openMemberStore } from '@holdfast/core/ledger/folder/member-store';
-import type { MemberStore } from '@holdfast/core/ledger/replica/member-store';
-import type { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
+import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
+import { FolderEngine } from '@holdfast/core/storage/ledger/folder/engine';
+import { openMemberStore } from '@holdfast/core/storage/ledger/folder/member-store';
+import type { MemberStore } from '@holdfast/core/storage/ledger/member/store';
 import { commitTimeOf, type DiskKnobs } from '../disk.ts';
 import { FaultyVolume, SEGMENT_BYTES } from '../faulty-volume.ts';
 import type { Process } from '../process.ts';

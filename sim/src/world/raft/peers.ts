@@ -2,8 +2,8 @@
 import type { Signal, Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { withDeadline } from '@holdfast/core/base/scope';
-import type { StoreCopy } from '@holdfast/core/ledger/replica/member-store';
-import { type MemoryMembers, MemoryPeers } from '@holdfast/core/ledger/replica/testing/memory-peers';
+import { type MemoryMembers, MemoryPeers } from '@holdfast/core/cluster/replica/testing/memory-peers';
+import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
 
 const EXCHANGE_MS = 500;
 const STALL_MS = 4000;

@@ -4,15 +4,15 @@
  */
 import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { NodeInfo } from '@holdfast/core/ha/lease';
-import { QuorumLeaser } from '@holdfast/core/ha/quorum/leaser';
-import type { LeaseNetwork } from '@holdfast/core/ha/quorum/ports';
-import { decodeCommit } from '@holdfast/core/ledger/replica/commit';
-import type { MemberStore } from '@holdfast/core/ledger/replica/member-store';
-import { Replica } from '@holdfast/core/ledger/replica/replica';
-import type { LogLimits } from '@holdfast/core/ledger/replica/retention';
-import { MemoryMembers } from '@holdfast/core/ledger/replica/testing/memory-peers';
-import type { VolumeDisk } from '@holdfast/core/storage/testing/memory-volume';
+import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
+import type { LeaseNetwork } from '@holdfast/core/cluster/lease/quorum/ports';
+import { decodeCommit } from '@holdfast/core/cluster/replica/commit';
+import { Replica } from '@holdfast/core/cluster/replica/replica';
+import type { LogLimits } from '@holdfast/core/cluster/replica/retention';
+import { MemoryMembers } from '@holdfast/core/cluster/replica/testing/memory-peers';
+import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
+import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
+import type { MemberStore } from '@holdfast/core/storage/ledger/member/store';
 import { leaseRecord } from '@holdfast/server/raft/lease/record';
 import { etcdCommitLog } from '@holdfast/server/raft/log/commit-log';
 import { boundsIn, foundLog } from '@holdfast/server/raft/log/format';

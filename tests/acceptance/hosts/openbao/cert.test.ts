@@ -1,6 +1,6 @@
 /** Logins with client certificates answer as OpenBao's do, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
-import { certify, chainPem, revocationList, SERVER } from '@holdfast/core/x509/testing/authority';
+import { certify, chainPem, revocationList, SERVER } from '@holdfast/core/base/x509/testing/authority';
 import { answersBeside, BLAME, type Compared } from './beside.ts';
 
 const PLAINER = 'the sentence names the cause instead of the program that read it';

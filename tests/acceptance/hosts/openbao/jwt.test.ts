@@ -1,7 +1,7 @@
 /** JWT and Kubernetes logins answer as OpenBao's do, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
-import { signer } from '@holdfast/core/auth/jose/testing/issuer';
-import { testApiServer } from '@holdfast/core/auth/kubernetes/testing/api-server';
+import { signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
+import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../outside.ts';
 import { answersBeside, BLAME, type Compared } from './beside.ts';

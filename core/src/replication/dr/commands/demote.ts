@@ -1,8 +1,8 @@
 /** demote: writes stop, connected secondaries get the remaining WAL entries, then the role changes (R11). */
 import { assert } from '../../../base/assert.ts';
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
-import { Refusal } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
+import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import type { Dr } from '../dr.ts';
 import {
   findSecondary,
@@ -31,7 +31,7 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
     const was = dr.state.row();
     assert(was.mode === 'primary', 'only a primary is demoted');
     const primary = dr.roles.primary();
-    if (primary === undefined) throw new Refusal(503, 'Vault is sealed');
+    if (primary === undefined) throw sealedRefusal();
     await checkOnward(dr, onward);
     let behind: readonly string[] = [];
     await change({

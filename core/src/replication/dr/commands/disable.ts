@@ -1,7 +1,7 @@
 /** disable, on either side: this cluster leaves its replication set and keeps its data. */
 
-import type { Tx } from '../../../barrier/store.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
 import { labelOf, servingFacts, servingOf } from '../facts/serving.ts';

@@ -3,7 +3,7 @@
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { createSetCa } from '../../link/enroll/ca.ts';
 import { storeCertificate } from '../../link/enroll/credentials.ts';

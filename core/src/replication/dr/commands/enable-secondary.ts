@@ -2,7 +2,7 @@
 
 import { wipe } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import { connectRefusal } from '../../link/enroll/resolve.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';

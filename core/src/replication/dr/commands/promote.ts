@@ -1,12 +1,12 @@
 /** promote: the only way from secondary to primary, and always on an operator's command (R12). */
 
-import { putJson } from '../../../barrier/json-entry.ts';
-import type { Tx } from '../../../barrier/store.ts';
 import { assert } from '../../../base/assert.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { Epoch, Head, Ledger } from '../../../ledger/ledger.ts';
-import type { Response } from '../../../logical/request.ts';
-import { beginGrace } from '../../../tokens/grace.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { beginGrace } from '../../../model/tokens/grace.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import type { Epoch, Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { versionOf } from '../../link/program.ts';
 import { carryAdoption } from '../adopted-damage.ts';
 import type { Dr } from '../dr.ts';

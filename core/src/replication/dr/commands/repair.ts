@@ -1,9 +1,9 @@
 /** recover, and the repair of a secondary whose stored data is damaged. Both restart the role that the cluster has. */
 import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
-import type { Response } from '../../../logical/request.ts';
-import { DamagedData } from '../../../storage/engine.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { DamagedData } from '../../../storage/engine/engine.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { Dr } from '../dr.ts';
 import { WARNING } from '../texts.ts';
 import { accepted } from './answer.ts';

@@ -2,9 +2,9 @@
 
 import { paceOf } from '../../../base/pace.ts';
 import { rfc3339 } from '../../../base/time.ts';
-import { mountRequestPath } from '../../../mounts/mount.ts';
-import { MOUNT_TABLES } from '../../../mounts/part-search.ts';
-import { eachMountInCluster } from '../../../mounts/walk.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
+import { eachMountInCluster } from '../../../model/mounts/walk.ts';
 import { type History, relate } from '../../sync/lineage.ts';
 import type { DrContext } from '../context.ts';
 import { TEXT } from '../texts.ts';

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { Refusal } from '../../../base/refusal.ts';
 import { seededEntropy } from '../../../base/testing/env.ts';
 import { pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
+import { restore, type Snapshot, snapshotOf } from '../../testing/snapshot.ts';
 import type { Cluster } from '../../testing/world.ts';
-import { restore, type Snapshot, snapshotOf } from './testing/snapshot.ts';
 
 const WORLDS = 20;
 const STEPS = 14;

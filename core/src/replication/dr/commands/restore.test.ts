@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NoRoom } from '../../../storage/engine.ts';
-import { memoryEngine } from '../../../storage/memory.ts';
+import { NoRoom } from '../../../storage/engine/engine.ts';
+import { memoryEngine } from '../../../storage/engine/memory.ts';
 import { pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
+import { restore, snapshotOf } from '../../testing/snapshot.ts';
 import { World } from '../../testing/world.ts';
-import { restore, snapshotOf } from './testing/snapshot.ts';
 
 test('a primary goes back to its snapshot, its secondary follows, and what the snapshot lacks is kept', async () => {
   const { world, a, b } = await pairInSync();

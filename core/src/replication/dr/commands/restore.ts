@@ -12,18 +12,18 @@
  * secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap the snapshot's root key.
  */
 
-import type { ArchiveFile, ArchiveRead } from '../../../archive/archive.ts';
-import { readState, type StateRead } from '../../../archive/read.ts';
-import { type BarrierControl, SEALED_ROOT_KEY } from '../../../barrier/barrier.ts';
-import { isSetReadOnly } from '../../../barrier/set-keys.ts';
 import { type Bytes, equalConstantTime, toHex, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { EPOCHS_KEY, encodeEpochs } from '../../../ledger/epochs.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
-import { NO_CONTENT, type Response } from '../../../logical/request.ts';
-import { readSealConfig } from '../../../seal/seal-config.ts';
-import { keyAfter, prefixEnd } from '../../../storage/engine.ts';
+import { badRequest, Refusal, sealedRefusal } from '../../../base/refusal.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { ArchiveFile, ArchiveRead } from '../../../storage/archive/archive.ts';
+import { readState, type StateRead } from '../../../storage/archive/read.ts';
+import { type BarrierControl, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
+import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
+import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
+import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
+import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
 import { unwrapArchived } from '../archived-seal.ts';
@@ -130,7 +130,7 @@ async function restore(dr: Dr, options: Restore): Promise<Response> {
   } finally {
     if (!isAdopted) await barrier.ledger.discard(ledger);
   }
-  if (!isAdopted) throw new Refusal(503, 'Vault is sealed');
+  if (!isAdopted) throw sealedRefusal();
   const lacking = await dr.keys.sharesLackedBy();
   return lacking?.length ? { warnings: [KEY_TEXT.restoredShares(lacking)] } : NO_CONTENT;
 }

@@ -1,5 +1,5 @@
 /** revoke-secondary: deletes the enrolment and closes its connection at once. */
-import { NO_CONTENT, type Response } from '../../../logical/request.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
 import type { Dr } from '../dr.ts';
 import { findSecondary, removeSecondary } from '../known-secondaries.ts';

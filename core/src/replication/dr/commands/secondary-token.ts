@@ -1,7 +1,8 @@
 /** The activation token of a DR secondary. */
-import type { Tx } from '../../../barrier/store.ts';
+
 import { badRequest } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/issue.ts';
 import type { DrContext } from '../context.ts';
 import { addSecondary } from '../known-secondaries.ts';

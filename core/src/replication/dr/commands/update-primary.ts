@@ -2,7 +2,7 @@
 
 import { assert } from '../../../base/assert.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { connectRefusal } from '../../link/enroll/resolve.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';

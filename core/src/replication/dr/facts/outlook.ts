@@ -1,7 +1,7 @@
 /** What a promotion of this cluster would do now: which cluster it fences, and what would be missing. Pure. */
 
-import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { decide, isAllowed, type Refused, type Role } from '../role.ts';
 import type { SecondaryView } from '../secondary/view.ts';
 import { hearsPrimary, labelOf, type Serving } from './serving.ts';

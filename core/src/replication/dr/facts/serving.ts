@@ -1,7 +1,7 @@
 /** Which cluster is the active primary of this replication set, as far as this one knows. Pure. */
 
 import { HEARTBEAT_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
-import type { Epoch, Ledger } from '../../../ledger/ledger.ts';
+import type { Epoch, Ledger } from '../../../storage/ledger/ledger.ts';
 import { shownAddress } from '../../link/enroll/address.ts';
 import { primaryAddresses } from '../../link/primary-link.ts';
 import type { DrContext } from '../context.ts';

@@ -3,7 +3,6 @@
  * primary fences itself before it answers.
  */
 
-import type { BarrierControl } from '../../../barrier/barrier.ts';
 import type { Env, Log, Signal } from '../../../base/env.ts';
 import {
   ANNOUNCE_MS,
@@ -12,7 +11,8 @@ import {
   RECONNECT_REFUSED_MS,
 } from '../../../base/limits.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import type { Reading } from '../../../ledger/ledger.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import { addressesOf } from '../../link/primary-link.ts';

@@ -1,6 +1,6 @@
 /** The state of a fenced primary, and what it tells clients. Pure; fencer.ts raises the fence. */
 import { Refusal } from '../../../base/refusal.ts';
-import type { Epoch } from '../../../ledger/ledger.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import type { FencedState, Peer, Successor } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import type { Threat } from './threat.ts';

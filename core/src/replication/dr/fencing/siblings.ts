@@ -4,11 +4,12 @@
  * presents the certificate that it had there. Two that were both promoted find out this way, and the total order of epochs
  * fences exactly one.
  */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
+
 import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX, STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
 import { createScope } from '../../../base/scope.ts';
-import type { Epoch } from '../../../ledger/ledger.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
-import { MemoryDisk } from '../../../storage/memory.ts';
+import { MemoryDisk } from '../../../storage/engine/memory.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
 import { CONNECT, World } from '../../testing/world.ts';

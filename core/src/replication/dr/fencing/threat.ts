@@ -1,5 +1,5 @@
 /** Decides from two histories whether a primary must fence itself. Pure. */
-import type { Epoch } from '../../../ledger/ledger.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 
 /** Whether a history has reached `epoch`, or a later one. */

@@ -3,13 +3,17 @@
  * root key, so the stored result of the ceremony is valid on each of them. No share travels.
  */
 
-import { type BarrierControl, SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../barrier/barrier.ts';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
 import { assert } from '../../../base/assert.ts';
 import { EMPTY, equalConstantTime, fromHex, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { copyRekeyBackup, type RekeyBackup, readRekeyBackup } from '../../../seal/ceremonies/rekey-backup.ts';
-import { readSealConfig, replacing, type SealConfig } from '../../../seal/seal-config.ts';
+import { type BarrierControl, SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import {
+  copyRekeyBackup,
+  type RekeyBackup,
+  readRekeyBackup,
+} from '../../../storage/seal/ceremonies/rekey-backup.ts';
+import { readSealConfig, replacing, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import { loadBytes } from '../../link/enroll/credentials.ts';
 import { listSecondaries, saveSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';

@@ -1,8 +1,8 @@
 /** Key material and the secondaries, through whole vaults. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BACKENDS } from '../../../backends.ts';
-import type { Json } from '../../../logical/request.ts';
+import { BACKENDS } from '../../../backends/backends.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { type Answer, DR, type Site, Sites } from '../../../testing/sites.ts';
 import type { SafetySettings } from '../safety/settings.ts';
 import { NOTES_MAX } from './notes.ts';

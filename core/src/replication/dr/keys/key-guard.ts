@@ -6,11 +6,12 @@
  *   R34  A key counts as unconfirmed from before its commit, so whoever has read it finds it here. In synchronous mode
  *        `beforeUse` lets no answer pass that rests on such a key.
  */
-import { type BarrierControl, SEALED_ROOT_KEY } from '../../../barrier/barrier.ts';
-import type { Store, Tx } from '../../../barrier/store.ts';
-import { type Touched, TrackedTx } from '../../../barrier/tracked-tx.ts';
+
 import type { Env } from '../../../base/env.ts';
-import type { Backend } from '../../../logical/backend.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import { type BarrierControl, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
+import type { Store, Tx } from '../../../storage/barrier/store.ts';
+import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import { readRole } from '../role-store.ts';

@@ -2,10 +2,10 @@
  * Stores when a quorum last used the current key shares, because a cluster with an auto seal restarts without one. The row is
  * the cluster's own and in no WAL entry, so a returning primary writes no history by storing it.
  */
-import { SEAL_CONFIG_KEY } from '../../../barrier/barrier.ts';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { KeyProof } from '../../../seal/key-proofs.ts';
-import type { SealConfig } from '../../../seal/seal-config.ts';
+import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { KeyProof } from '../../../storage/seal/key-proofs.ts';
+import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { sealReportOf } from '../own-seal.ts';
 

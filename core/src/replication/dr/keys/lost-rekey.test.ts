@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SEAL_CONFIG_KEY } from '../../../barrier/barrier.ts';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import { readSealConfig, type SealConfig } from '../../../seal/seal-config.ts';
+import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import { type Answer, DR, type Site, Sites } from '../../../testing/sites.ts';
 import { ABILITIES } from '../../link/program.ts';
-import { fileOf, type Snapshot, snapshotOf } from '../commands/testing/snapshot.ts';
+import { fileOf, type Snapshot, snapshotOf } from '../../testing/snapshot.ts';
 
 const LOST = `${DR}/lost-rekey`;
 const ONE = { secret_shares: 1, secret_threshold: 1 };

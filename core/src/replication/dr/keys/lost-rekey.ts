@@ -5,13 +5,14 @@
  * Invariants
  *   R35  A cluster gives up its key shares only for their successors, or after a quorum of the other shares was shown.
  */
-import { SEAL_CONFIG_KEY } from '../../../barrier/barrier.ts';
-import { getJson, parseJsonEntry, putJson } from '../../../barrier/json-entry.ts';
+
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { badRequest, Fault } from '../../../base/refusal.ts';
-import { readSealConfig, type SealConfig } from '../../../seal/seal-config.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
+import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { DrContext } from '../context.ts';

@@ -1,13 +1,13 @@
 /** Which stored entries are key material: their loss cannot be repaired by writing them again. Engines declare their own. */
 
-import { KEYRING_KEY, SEALED_ROOT_KEY, SET_KEYRING_KEY } from '../../../barrier/barrier.ts';
-import { isSetReadOnly } from '../../../barrier/set-keys.ts';
-import type { ReadTx } from '../../../barrier/store.ts';
-import type { Backend } from '../../../logical/backend.ts';
-import { backendAt } from '../../../mounts/catalog.ts';
-import { durabilityOf } from '../../../mounts/durability.ts';
-import { mountRequestPath } from '../../../mounts/mount.ts';
-import { mountAt, mountByUuid } from '../../../mounts/table.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import { durabilityOf } from '../../../model/mounts/durability.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { mountAt, mountByUuid } from '../../../model/mounts/table.ts';
+import { KEYRING_KEY, SEALED_ROOT_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
+import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Demand } from '../safety/write-guard.ts';
 
 export type StoredKey = {

@@ -4,10 +4,11 @@
  *
  *   own/replication/dr/unconfirmed/<id>
  */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
+
 import { EMPTY } from '../../../base/bytes.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
 import type { Demand } from '../safety/write-guard.ts';
 
 export type Note = {

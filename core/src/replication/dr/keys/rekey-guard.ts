@@ -1,6 +1,6 @@
 /** What a rekey needs of the other clusters. Each opens with the old shares until it has the rekey. */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
-import type { RekeyGuard } from '../../../seal/ceremonies.ts';
+import type { RekeyGuard } from '../../../storage/seal/ceremonies.ts';
 import type { DrParts } from '../parts.ts';
 import { Uncovered } from '../safety/write-guard.ts';
 import { BRIEF_WAIT_MS, type Member } from './key-guard.ts';

@@ -1,11 +1,12 @@
 /** A restore that brings back earlier key shares is a rekey like any other, for this cluster and for its secondaries. */
-import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../barrier/barrier.ts';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { Store } from '../../../barrier/store.ts';
+
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
-import type { Reading } from '../../../ledger/ledger.ts';
-import { readSealConfig, replacing, type SealConfig } from '../../../seal/seal-config.ts';
+import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
+import { readSealConfig, replacing, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import { putNote, SHARES_ID } from './notes.ts';
 
 /** Makes the shares in `restored` the successors of those in `present`, under a new nonce. */

@@ -5,9 +5,9 @@
 import type { LostRekey } from '@holdfast/api/lost-rekey';
 import { type Bytes, wipe } from '../../../base/bytes.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { wrongShareLimit } from '../../../seal/ceremonies/address-limit.ts';
-import { createShareCollection } from '../../../seal/share-collection.ts';
-import { checkShareLength } from '../../../seal/share-text.ts';
+import { wrongShareLimit } from '../../../storage/seal/ceremonies/address-limit.ts';
+import { createShareCollection } from '../../../storage/seal/share-collection.ts';
+import { checkShareLength } from '../../../storage/seal/share-text.ts';
 import { reasonOf, timeOrNull } from '../facts/words.ts';
 import type { DrParts } from '../parts.ts';
 import { askOver, type CarriedRekey, Declined } from '../peer-rpc.ts';

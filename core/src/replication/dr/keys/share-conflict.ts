@@ -1,5 +1,5 @@
 /** The stored state of a lost rekey. */
-import type { SealConfig } from '../../../seal/seal-config.ts';
+import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { Link } from '../rows.ts';
 
 /** The last time that this cluster met a primary with other key shares. */

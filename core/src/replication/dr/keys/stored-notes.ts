@@ -2,9 +2,10 @@
  * Unconfirmed key material as a standby node sees it. Only the active node hears the secondaries, so whatever has a stored
  * note counts as unconfirmed here (R34). A note is stored in the commit of its keys, and the WAL announces that commit.
  */
-import type { Store } from '../../../barrier/store.ts';
+
 import { Reloader } from '../../../base/reloader.ts';
-import type { Backend } from '../../../logical/backend.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
 import { mayBeKeyMaterial } from './material.ts';
 import { getNote, type Note, noteIds } from './notes.ts';
 

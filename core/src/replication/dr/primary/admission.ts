@@ -1,6 +1,6 @@
 /** Decides whether a primary admits the sender of a hello. Pure, so that every refusal is tested. */
 
-import { type Features, unsupported } from '../../../ledger/features.ts';
+import { type Features, unsupported } from '../../../storage/ledger/features.ts';
 import { AUTO_UNSEAL_FORMAT, abilitiesOf, tooOldText } from '../../link/program.ts';
 import type { History } from '../../sync/lineage.ts';
 import { type Threat, threatOf } from '../fencing/threat.ts';

@@ -1,7 +1,8 @@
 /** What the primary's side of the protocol needs from its role. */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
+
 import type { Env } from '../../../base/env.ts';
-import type { KeyProofs } from '../../../seal/key-proofs.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
 import type { AlternateIdentity, ReplicationNetwork } from '../../link/network.ts';
 import type { Threat } from '../fencing/threat.ts';
 import type { KeyGuard } from '../keys/key-guard.ts';

@@ -2,7 +2,7 @@
 import type { Log, Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import type { Head } from '../../../ledger/ledger.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import { ConnectionLimits } from '../../link/connection-limits.ts';
 import { peerPin } from '../../link/dial.ts';
 import { loadCertificate } from '../../link/enroll/credentials.ts';

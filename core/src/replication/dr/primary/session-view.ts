@@ -1,5 +1,5 @@
 /** A snapshot of one secondary's session, for status and for the primary's quorums. */
-import type { Head } from '../../../ledger/ledger.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { Abilities } from '../../link/program.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../../base/scope.ts';
-import { open, write } from '../../../ledger/testing/world.ts';
+import { open, write } from '../../../storage/ledger/testing/world.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { Shipper } from './shipper.ts';
 

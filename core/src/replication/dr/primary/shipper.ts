@@ -9,7 +9,7 @@ import type { Metrics, Signal } from '../../../base/env.ts';
 import { SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Reading } from '../../../ledger/ledger.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Records } from '../protocol/stream.ts';
 

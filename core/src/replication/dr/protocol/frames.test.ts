@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededEntropy } from '../../../base/testing/env.ts';
-import type { Epoch, Head } from '../../../ledger/ledger.ts';
+import type { Epoch, Head } from '../../../storage/ledger/ledger.ts';
 import { setChecksum, withoutChecksum } from '../../link/frames/checksum.ts';
 import { FrameReader, FrameWriter, MalformedFrame } from '../../link/frames/wire.ts';
 import { decodeFrame, encodeFrame, type Frame, type FrameKind } from './frames.ts';

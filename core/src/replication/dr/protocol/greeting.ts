@@ -1,7 +1,8 @@
 /** Builds the hello and the welcome of a handshake from the local ledger. */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
+
 import type { Env } from '../../../base/env.ts';
-import type { Head } from '../../../ledger/ledger.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { Identity } from '../../link/identity.ts';
 import { ABILITIES } from '../../link/program.ts';
 import type { Peer } from '../rows.ts';

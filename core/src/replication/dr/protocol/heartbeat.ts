@@ -4,8 +4,8 @@
  */
 
 import { SECONDARY_ADDRESSES_MAX } from '../../../base/limits.ts';
-import type { Head } from '../../../ledger/ledger.ts';
-import type { KeyProof } from '../../../seal/key-proofs.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
+import type { KeyProof } from '../../../storage/seal/key-proofs.ts';
 import { readNames, writeNames } from '../../link/frames/abilities.ts';
 import {
   type FrameReader,

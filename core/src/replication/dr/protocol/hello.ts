@@ -2,7 +2,7 @@
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { EPOCHS_MAX, SECONDARY_ADDRESSES_MAX } from '../../../base/limits.ts';
-import type { Epoch, Head } from '../../../ledger/ledger.ts';
+import type { Epoch, Head } from '../../../storage/ledger/ledger.ts';
 import { readAbilities, writeAbilities } from '../../link/frames/abilities.ts';
 import {
   type FrameReader,

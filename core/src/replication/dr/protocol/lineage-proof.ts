@@ -5,8 +5,9 @@
  * The statement under the MAC names its sender, so a proof cannot be moved to another secondary's connection. It needs no
  * challenge: a replayed statement still proves that the other writer, or that record, exists.
  */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
+
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { FrameWriter, writeEpoch, writeHead } from '../../link/frames/wire.ts';
 import type { Hello } from './hello.ts';
 import type { Welcome } from './welcome.ts';

@@ -1,6 +1,6 @@
 /** The one request that a primary makes: the rows of the stranded sets that a secondary keeps. Values stay encrypted. */
 import { FRAME_KEY_BYTES_MAX } from '../../../base/limits.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
 import type { FrameReader, FrameWriter } from '../../link/frames/wire.ts';
 
 export const STRANDED_ROWS_MAX = 128;

@@ -1,5 +1,5 @@
 /** WAL streaming: the start position, the records, and their acknowledgement. */
-import type { EncodedRecord, Head } from '../../../ledger/ledger.ts';
+import type { EncodedRecord, Head } from '../../../storage/ledger/ledger.ts';
 import {
   type FrameReader,
   type FrameWriter,

@@ -1,6 +1,6 @@
 /** The field in which a fenced primary names its successor. Frames of an earlier release end before it. */
 import { SECONDARY_ADDRESSES_MAX } from '../../../base/limits.ts';
-import type { Epoch } from '../../../ledger/ledger.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import {
   type FrameReader,
   type FrameWriter,

@@ -7,11 +7,11 @@
  *   R33  `confirm` looks at the write lease after the commit. So an acknowledged record is older than the end of the lease.
  */
 
-import type { BarrierControl } from '../../../barrier/barrier.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { Head } from '../../../ledger/ledger.ts';
-import { durabilityText, synchronousMounts } from '../../../mounts/durability.ts';
+import { durabilityText, synchronousMounts } from '../../../model/mounts/durability.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import type { RoleStore } from '../role-store.ts';

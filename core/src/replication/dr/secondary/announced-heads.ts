@@ -5,8 +5,8 @@
  * announces is no older than the request. Under constant writes the secondary never holds that head on arrival, so the
  * announcement is queued and counts once the head is durable here.
  */
-import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
-import type { Reading } from '../../../ledger/ledger.ts';
+import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
 import type { Freshness } from './view.ts';
 
 /** One announcement arrives per heartbeat. When the lag outgrows the queue, it is overstated and never understated. */

@@ -1,5 +1,5 @@
 /** Decides how a secondary catches up with the primary that it has just connected to. Pure. */
-import type { Epoch } from '../../../ledger/ledger.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 
 export type CatchUp =

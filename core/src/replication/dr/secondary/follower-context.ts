@@ -1,7 +1,8 @@
 /** What a follower needs from its role, and what its connections share. */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
+
 import type { Env, Log } from '../../../base/env.ts';
-import type { KeyProofs } from '../../../seal/key-proofs.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';
 import type { SyncClient } from '../../sync/client.ts';

@@ -8,7 +8,7 @@ import { AssertionError } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { createScope, orAborted, type Scope, ScopeEnded } from '../../../base/scope.ts';
-import { Divergence } from '../../../ledger/ledger.ts';
+import { Divergence } from '../../../storage/ledger/ledger.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { NotConverging } from '../../sync/run.ts';
 import { dialPrimary, RefusedByPrimary } from '../protocol/dial.ts';

@@ -1,7 +1,7 @@
 /** One connection of a new secondary's initial sync, which stages the primary's data and leaves the cluster's own data alone. */
 
 import type { Signal } from '../../../base/env.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import { helloOf, NO_HEAD } from '../protocol/greeting.ts';

@@ -1,9 +1,10 @@
 /** Reloads the barrier's keyring after replication has changed the stored one. */
-import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../barrier/barrier.ts';
+
 import { wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { Divergence } from '../../../ledger/ledger.ts';
+import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
+import { Divergence } from '../../../storage/ledger/ledger.ts';
 import { loadPair, type StoredKeyPair } from '../../link/enroll/credentials.ts';
 import { openBox } from '../../link/enroll/sealed-box.ts';
 import type { PrimaryConnection } from './primary-connection.ts';

@@ -9,7 +9,7 @@ import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX, HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
-import type { Head, Ledger } from '../../../ledger/ledger.ts';
+import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { type SyncClient, SyncRequests } from '../../sync/client.ts';
 import type { FileRequest } from '../../sync/file-frames.ts';

@@ -6,12 +6,12 @@
  *   R10  The ledger is frozen before the follower starts, so a secondary appends no WAL entry of its own.
  */
 
-import { putJson } from '../../../barrier/json-entry.ts';
 import { IDLE_SAVE_MS, RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import { FEATURES } from '../../../ledger/features.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { FEATURES } from '../../../storage/ledger/features.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { successorOf } from '../fencing/fence.ts';
 import { askSiblings, promotionOf } from '../fencing/siblings.ts';

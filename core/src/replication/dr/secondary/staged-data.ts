@@ -4,7 +4,7 @@
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { FileCopy, FileCopyInterrupted, type FileCopyOptions } from '../../sync/file-copy.ts';
 import { runSync } from '../../sync/run.ts';

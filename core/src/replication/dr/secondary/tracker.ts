@@ -9,7 +9,7 @@
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/env.ts';
-import type { Head } from '../../../ledger/ledger.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import { newProgress, type SyncProgress } from '../../sync/progress.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Contact } from '../rows.ts';

@@ -2,8 +2,8 @@
  * Whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. The row is committed
  * with the data and outlasts restarts and role changes, until a check of every entry has passed.
  */
-import { putJson } from '../../../barrier/json-entry.ts';
-import type { Store, Tx } from '../../../barrier/store.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Store, Tx } from '../../../storage/barrier/store.ts';
 import { UNVERIFIED_KEY } from '../rows.ts';
 
 /** In entries. Both are 0 until the verification starts. */

@@ -1,8 +1,8 @@
 /** A snapshot of what a secondary knows about its connection and its primary, for status, health and the next promotion. */
 
-import { getJson } from '../../../barrier/json-entry.ts';
-import type { Store } from '../../../barrier/store.ts';
 import type { Clock } from '../../../base/env.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
 import type { Abilities } from '../../link/program.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import type { SealReport } from '../protocol/seal-report.ts';

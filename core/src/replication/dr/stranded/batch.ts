@@ -1,7 +1,7 @@
 /** Collects the rows of a stranded set into commits of bounded size. */
 import type { Bytes } from '../../../base/bytes.ts';
 import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
 
 /** Rows that one commit adds to a set. */
 const ROWS_MAX = 128;

@@ -2,9 +2,10 @@
  * Saves this cluster's writes that its new primary lacks, before the initial sync replaces all local data. Both the local
  * data and the staged copy of the primary's are available at that point.
  */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
+
 import { FETCH_KEYS_MAX } from '../../../base/limits.ts';
-import type { Reading } from '../../../ledger/ledger.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';

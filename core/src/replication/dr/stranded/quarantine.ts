@@ -6,13 +6,13 @@
  * holds only outdated values.
  */
 
-import type { BarrierControl } from '../../../barrier/barrier.ts';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { Tx } from '../../../barrier/store.ts';
 import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
 import type { Verified } from '../../sync/verification.ts';
 import {
   dropStranded,

@@ -3,7 +3,7 @@ import type { Signal, Timers } from '../../../base/env.ts';
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { StrandedRequest } from '../protocol/stranded.ts';
 

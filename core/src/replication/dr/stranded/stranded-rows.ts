@@ -1,12 +1,13 @@
 /** Reading a stranded set page by page, the same way from this cluster's storage and from a connected secondary. */
-import type { ReadTx, Store } from '../../../barrier/store.ts';
-import { viewOf } from '../../../barrier/view.ts';
+
 import { type Bytes, concat, text, utf8 } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
-import type { LogRecord } from '../../../ledger/ledger.ts';
-import { decodeRecord } from '../../../ledger/record.ts';
-import type { Entry } from '../../../storage/engine.ts';
-import { compareKeys } from '../../../storage/key-order.ts';
+import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
+import { compareKeys } from '../../../storage/engine/key-order.ts';
+import type { LogRecord } from '../../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { STRANDED_ROWS_MAX } from '../protocol/stranded.ts';
 import { STRANDED_PREFIX } from '../rows.ts';
 import { STRANDED_VERSION, type StrandedSet } from './stranded.ts';

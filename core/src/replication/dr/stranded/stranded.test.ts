@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
-import { damageRecord } from '../../../ledger/testing/world.ts';
+import { damageRecord } from '../../../storage/ledger/testing/world.ts';
 import { World } from '../../testing/world.ts';
 import { STRANDED_PREFIX } from '../rows.ts';
 import {

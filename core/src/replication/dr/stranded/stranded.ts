@@ -10,19 +10,19 @@
  *   <prefix><id>/entry/<n>          an entry that was replaced, when the log no longer reached back to the fork
  */
 
-import { type BarrierControl, KEYRING_KEY } from '../../../barrier/barrier.ts';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import { isReplicatedEntry } from '../../../barrier/set-keys.ts';
-import type { ReadTx, Store, Tx } from '../../../barrier/store.ts';
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, concat, text, utf8 } from '../../../base/bytes.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import { SHIP_BYTES_MAX, STRANDED_EXPORT_BYTES_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
-import type { EncodedRecord, Epoch, LogRecord, Position, Reading } from '../../../ledger/ledger.ts';
-import { decodeRecord } from '../../../ledger/record.ts';
-import type { MountSet } from '../../../mounts/mount-set.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import type { MountSet } from '../../../model/mounts/mount-set.ts';
+import { type BarrierControl, KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { isReplicatedEntry } from '../../../storage/barrier/set-keys.ts';
+import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
+import type { EncodedRecord, Epoch, LogRecord, Position, Reading } from '../../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { STRANDED_PREFIX } from '../rows.ts';
 import { Batch } from './batch.ts';
 

@@ -1,5 +1,5 @@
 /** How many stranded sets and records of DR this cluster keeps. Status and heartbeats read it without touching storage. */
-import type { Store } from '../../../barrier/store.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
 import { listStranded, type StrandedSet } from './stranded.ts';
 
 export class StrandedTally {

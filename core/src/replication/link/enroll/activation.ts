@@ -16,7 +16,7 @@ import {
 import type { Certificate, Crypto, P521Jwk } from '../../../base/crypto.ts';
 import { SECONDARY_ADDRESSES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import type { PrimaryLink } from '../primary-link.ts';
 import { dialAddress } from './address.ts';
 import { type KeyPair, storeCertificate, storeKeyPair } from './credentials.ts';

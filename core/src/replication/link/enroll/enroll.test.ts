@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { testEnv } from '../../../base/testing/env.ts';
-import { mapStore } from '../../../storage/testing/map-store.ts';
+import { mapStore } from '../../../storage/engine/testing/map-store.ts';
 import {
   activationPayload,
   addressOfJwt,

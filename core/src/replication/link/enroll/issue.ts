@@ -2,7 +2,7 @@
 import { toBase64, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Json, Response } from '../../../logical/request.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
 import { activationPayload, sealActivation } from './activation.ts';
 import { shownAddress } from './address.ts';
 import { createSecondaryLeaf } from './ca.ts';

@@ -2,10 +2,11 @@
  * The TLS material with which the nodes of one cluster forward requests to each other: one certificate for all of them, under
  * a CA that signs nothing else. Only an unsealed node of this cluster can read it.
  */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { Store } from '../../../barrier/store.ts';
+
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
 import type { TlsMaterial } from '../network.ts';
 import { createNodeCa } from './ca.ts';
 import { loadBytes, loadCertificate, type StoredCertificate, storeCertificate } from './credentials.ts';

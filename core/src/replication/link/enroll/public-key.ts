@@ -1,9 +1,10 @@
 /** The key pair to which a cluster has its activation token encrypted. The caller names the storage `key` of the pair. */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Store } from '../../../barrier/store.ts';
+
 import { type Bytes, concat, fromBase64Lines, toBase64 } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import { type KeyPair, loadPair, type StoredKeyPair, storeKeyPair } from './credentials.ts';
 import { ENROLL_TEXT } from './texts.ts';
 

@@ -2,11 +2,12 @@
  * The secondaries that a primary has enrolled, one row each. A row is created with the activation token, so it exists
  * before the secondary first connects, and is deleted when the ID is revoked.
  */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
+
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { ENROLL_TEXT } from './texts.ts';
 
 export type EnrolledSecondary = {

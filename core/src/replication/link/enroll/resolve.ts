@@ -1,11 +1,11 @@
 /** From an activation token to a link: unwrapped at the primary's API, or opened with this cluster's own key. */
 
 import { isPassingStatus } from '@holdfast/api/retry';
-import type { Store } from '../../../barrier/store.ts';
 import type { Env } from '../../../base/env.ts';
 import { OUTAGE_STATUS, statusAfterCheck } from '../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
 import { HandshakeRefused } from '../dial.ts';
 import type { PrimaryLink } from '../primary-link.ts';
 import { addressOfJwt, isJwt, linkOfPayload, openActivation } from './activation.ts';

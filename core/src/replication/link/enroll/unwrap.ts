@@ -1,5 +1,5 @@
 /** How a cluster unwraps an activation token at its primary's API. */
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
 
 /** An activation token, and how to reach and trust the primary's API. */
 export type ConnectOptions = {

@@ -7,7 +7,7 @@
 import { brief, briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, EMPTY, fromHex, text, toHex } from '../../../base/bytes.ts';
 import { FRAME_TEXT_BYTES_MAX, SHIP_RECORDS_MAX } from '../../../base/limits.ts';
-import type { EncodedRecord, Epoch, Head } from '../../../ledger/ledger.ts';
+import type { EncodedRecord, Epoch, Head } from '../../../storage/ledger/ledger.ts';
 import type { FrameBuffers } from '../network.ts';
 
 /** A frame that does not decode, or violates the protocol. Its connection is closed. */

@@ -3,7 +3,7 @@
 import { utc } from '@holdfast/api/time';
 import type { Clock } from '../../../base/env.ts';
 import { goDuration } from '../../../base/time.ts';
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import {
   type Finding,
   type Findings,

@@ -2,7 +2,7 @@
 
 import type { Check } from '@holdfast/api/failover';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Json, Response } from '../../../logical/request.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
 import { resolveToken } from '../../dr/commands/resolve-token.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { canWrap, hasAutoSeal, sealReportOf } from '../../dr/own-seal.ts';

@@ -1,6 +1,6 @@
 /** What the doctor asks of the network. The edge reports facts; the files beside this one judge them. */
 
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 
 /** How the primary's API is reached and trusted. */

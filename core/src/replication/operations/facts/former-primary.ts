@@ -4,9 +4,9 @@
  * stranded set. Status shows only what is stored.
  */
 
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx } from '../../../barrier/store.ts';
 import type { Signal } from '../../../base/env.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { PROMOTION_KEY, type Promotion, type RoleRow } from '../../dr/rows.ts';

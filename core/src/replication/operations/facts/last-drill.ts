@@ -1,7 +1,7 @@
 /** The result of the latest drill on this cluster. */
 
-import { getJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx } from '../../../barrier/store.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 
 export const LAST_DRILL_KEY = 'own/drill/last';
 

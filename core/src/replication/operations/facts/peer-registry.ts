@@ -3,11 +3,11 @@
  * point to them. The status shows them without a token anyway, and no decision depends on them.
  */
 
-import { PEERS_KEY } from '../../../barrier/barrier.ts';
 import { text, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
-import type { Reading } from '../../../ledger/ledger.ts';
+import { PEERS_KEY } from '../../../storage/barrier/barrier.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
 import { servingOf } from '../../dr/facts/serving.ts';
 import { askOver } from '../../dr/peer-rpc.ts';
 import type { Peer } from '../../dr/rows.ts';

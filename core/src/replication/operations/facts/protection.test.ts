@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Head } from '../../../ledger/ledger.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { ABILITIES } from '../../link/program.ts';
 import { protectionOf, protectionView } from './protection.ts';

@@ -2,7 +2,7 @@
 
 import type { ProtectionStatus } from '@holdfast/api/dr-status';
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
-import type { Head, Ledger } from '../../../ledger/ledger.ts';
+import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { SILENT_MS_MAX } from '../../dr/facts/serving.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import type { Snapshot } from './snapshot.ts';

@@ -1,6 +1,6 @@
 /** Vault's status fields of this cluster's Merkle tree. Pure. */
 import type { ReindexStatus, TreeStatus } from '@holdfast/api/dr-status';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 
 /** Go's zero time, in Unix seconds. */

@@ -1,7 +1,7 @@
 /** The events of this cluster, in the order it observed them. One row, below the history's prefix, holds the most recent ones. */
 
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
 export type EventLevel = 'info' | 'warn' | 'error';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewOf } from '../../../barrier/view.ts';
 import { IDLE_SAVE_MS } from '../../../base/limits.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
 import { pairInSync, promote } from '../../testing/pair.ts';
 import { type Cluster, World } from '../../testing/world.ts';
 import { EVENTS_MAX } from './events.ts';

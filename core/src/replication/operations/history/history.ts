@@ -3,11 +3,11 @@
  * has it when its primary is gone. Memory holds only what is not stored yet. No command or request waits for a history write.
  */
 
-import type { ReadTx, Store } from '../../../barrier/store.ts';
-import { viewOf } from '../../../barrier/view.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
+import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
 import { Tasks } from '../tasks.ts';
 import {
   type Change,

@@ -1,7 +1,7 @@
 /** The highest lag for each minute and secondary. A row holds an hour, and the rows form a ring: nothing needs trimming. */
 
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
 export type LagPoint = {
   /** The start of its step by the wall clock, ms since 1970. */

@@ -2,8 +2,8 @@
 import { messageOf } from '@holdfast/api/values';
 import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { entriesOf } from '../../../ledger/record.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
+import { entriesOf } from '../../../storage/ledger/wal/record.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { setOfEntries } from '../../dr/stranded/quarantine.ts';
 import { keepReplaced, keyringOf, putStrandedSet, type StrandedSet } from '../../dr/stranded/stranded.ts';

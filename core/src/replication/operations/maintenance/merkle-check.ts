@@ -1,9 +1,9 @@
 /** `merkle-check`: compares all data with the Merkle index, has what differs repaired, and stores the result. */
 
-import { putJson } from '../../../barrier/json-entry.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { repairFromPrimary } from '../../dr/commands/repair.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';

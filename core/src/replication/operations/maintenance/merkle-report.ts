@@ -2,8 +2,8 @@
 
 import { fromHex, toBase64 } from '../../../base/bytes.ts';
 import { rfc3339 } from '../../../base/time.ts';
-import type { Head, Ledger } from '../../../ledger/ledger.ts';
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { ROOT_BYTES } from '../../sync/shown-root.ts';
 
 type Verification = Awaited<ReturnType<Ledger['verify']>>;

@@ -5,7 +5,7 @@ import type { Signal } from '../../../base/env.ts';
 import { parseBuiltinUuid } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import { noteAdoption } from '../../dr/adopted-damage.ts';
 import { accepted } from '../../dr/commands/answer.ts';
 import type { Dr } from '../../dr/dr.ts';

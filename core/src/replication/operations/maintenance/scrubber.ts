@@ -5,15 +5,15 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { CheckStep } from '../../../ledger/ledger.ts';
+import { DamagedData } from '../../../storage/engine/engine.ts';
 import {
   FIRST_SCRUB_MS,
   PAUSE_MS_MAX,
   PROGRESS_LOG_MS,
   SLEEP_MS_MAX,
   scrubPace,
-} from '../../../ledger/scrub-pace.ts';
-import { DamagedData } from '../../../storage/engine.ts';
+} from '../../../storage/ledger/integrity/scrub-pace.ts';
+import type { CheckStep } from '../../../storage/ledger/ledger.ts';
 import { adoptedAt } from '../../dr/adopted-damage.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { performanceStatus, Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';

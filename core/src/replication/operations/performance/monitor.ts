@@ -4,8 +4,8 @@ import type { PerformanceCheckName, PerformanceReadiness } from '@holdfast/api/p
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import type { Signal } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
-import type { Response } from '../../../logical/request.ts';
-import { lackingMounts } from '../../../mounts/hidden.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { lackingMounts } from '../../../model/mounts/hidden.ts';
 import type { PromoteOptions } from '../../performance/commands/promote.ts';
 import type { Performance } from '../../performance/performance.ts';
 import type { OperationsDeps } from '../deps.ts';

@@ -11,7 +11,7 @@ import {
   RETAINED_REMEDY,
   RETAINED_TEXT,
 } from '@holdfast/api/performance-status';
-import type { DeviceState } from '../../../audit/broker.ts';
+import type { DeviceState } from '../../../model/audit/broker.ts';
 import { durationText, timeOrNull } from '../../dr/facts/words.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';

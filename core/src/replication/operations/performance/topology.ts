@@ -8,9 +8,9 @@ import type {
   ReplicationTopology,
   TopologyCluster,
 } from '@holdfast/api/history';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import { MEMBERS_KEY } from '../../../barrier/set-keys.ts';
-import type { Store } from '../../../barrier/store.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { MEMBERS_KEY } from '../../../storage/barrier/set-keys.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
 import type { LinkedCluster } from '../../performance/deps.ts';
 import { ownMember, remembered, type SetMember } from '../../performance/members.ts';
 import type { RoleMachine } from '../../performance/role-machine.ts';

@@ -1,10 +1,10 @@
 /** Gathers the inputs of the readiness checks, and owns the background probes that supply them. `readiness.ts` evaluates them. */
 import type { Check, Readiness } from '@holdfast/api/failover';
-import { SEAL_CONFIG_KEY } from '../../../barrier/barrier.ts';
-import { getJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx } from '../../../barrier/store.ts';
 import type { Signal } from '../../../base/env.ts';
-import type { SealConfig } from '../../../seal/seal-config.ts';
+import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';

@@ -3,10 +3,10 @@
  * once in the background, and then each one that changes. It runs only during an upgrade, while a secondary cannot read that format.
  */
 
-import { formatOfEntry } from '../../../barrier/json-entry.ts';
-import type { ReadTx } from '../../../barrier/store.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
+import { formatOfEntry } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { Tasks } from '../tasks.ts';
 

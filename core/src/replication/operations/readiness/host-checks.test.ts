@@ -1,9 +1,9 @@
 /** A standby tries what it will need before anybody depends on it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addAuditEntry, newAuditEntry } from '../../../audit/table.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { TestEnv } from '../../../base/testing/env.ts';
+import { addAuditEntry, newAuditEntry } from '../../../model/audit/table.ts';
 import { pairInSync, promote } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 import type { HostFacts } from '../deps.ts';

@@ -3,13 +3,13 @@
  * stays open. An audit device is closed again, and what it creates (a folder, an empty file) is what a promotion would create.
  */
 
-import { listAuditEntries } from '../../../audit/table.ts';
-import { putJson } from '../../../barrier/json-entry.ts';
 import { wipe } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
+import { listAuditEntries } from '../../../model/audit/table.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReplicationDeps } from '../../dr/deps.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { Role } from '../../dr/role.ts';

@@ -1,8 +1,8 @@
 /** Readiness checks and report notices for key material that another cluster lacks. */
 
 import type { Check } from '@holdfast/api/failover';
-import { publicPath } from '../../../mounts/public-path.ts';
-import { readSealConfig } from '../../../seal/seal-config.ts';
+import { publicPath } from '../../../model/mounts/public-path.ts';
+import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { canCarryOver, loadConflict, presentConflict } from '../../dr/keys/lost-rekey.ts';

@@ -1,6 +1,6 @@
 /** Whether the key shares are still available. A server can only know when a quorum last used them. */
 import type { Check } from '@holdfast/api/failover';
-import type { SealConfig } from '../../../seal/seal-config.ts';
+import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import { counted, daysAgo, daysSince } from '../facts/words.ts';
 import { go, warn } from './check.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CHECK_NAMES } from '@holdfast/api/failover';
-import { putJson } from '../../../barrier/json-entry.ts';
 import type { TestEnv } from '../../../base/testing/env.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { enable, pairInSync, promote } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 import { LAST_DRILL_KEY } from '../facts/last-drill.ts';

@@ -1,7 +1,7 @@
 /** Failover readiness: whether this cluster can take over, and up to when its data is complete. One failed check means no. Pure. */
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
-import type { SealConfig } from '../../../seal/seal-config.ts';
+import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { lagRecords, lagUnknownSince, missingRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../dr/facts/words.ts';

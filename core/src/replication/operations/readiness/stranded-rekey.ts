@@ -3,12 +3,12 @@
  * stranded sets for a rekey. The search runs in the background: a readiness check never waits for the network.
  */
 import type { Check } from '@holdfast/api/failover';
-import { SEAL_CONFIG_KEY } from '../../../barrier/barrier.ts';
-import { parseJsonEntry } from '../../../barrier/json-entry.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
-import { readSealConfig, type SealConfig } from '../../../seal/seal-config.ts';
+import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { canCarryOver, haveSameShares } from '../../dr/keys/lost-rekey.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BACKENDS } from '../../../backends.ts';
-import { putJson } from '../../../barrier/json-entry.ts';
+import { BACKENDS } from '../../../backends/backends.ts';
 import { UNPACED } from '../../../base/pace.ts';
-import type { MountEntry } from '../../../mounts/mount.ts';
-import { changePart } from '../../../mounts/stored-table.ts';
-import { DEFAULT_CONFIG } from '../../../mounts/table.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { changePart } from '../../../model/mounts/stored-table.ts';
+import { DEFAULT_CONFIG } from '../../../model/mounts/table.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { ABILITIES, abilitiesOf, softwareOf } from '../../link/program.ts';
 import { pairInSync } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';

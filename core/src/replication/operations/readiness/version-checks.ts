@@ -4,10 +4,10 @@
  */
 
 import type { Check } from '@holdfast/api/failover';
-import type { ReadTx } from '../../../barrier/store.ts';
-import { MOUNT_TABLES } from '../../../mounts/part-search.ts';
-import { itemsBehind, smallTable } from '../../../mounts/stored-table.ts';
-import { type MountTable, mountByUuid } from '../../../mounts/table.ts';
+import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
+import { itemsBehind, smallTable } from '../../../model/mounts/stored-table.ts';
+import { type MountTable, mountByUuid } from '../../../model/mounts/table.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { hearsPrimary, SILENT_MS_MAX, servingFacts } from '../../dr/facts/serving.ts';
 import { utc } from '../../dr/facts/words.ts';

@@ -22,8 +22,8 @@ import type {
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import type { Readiness } from '@holdfast/api/failover';
 import { rfc3339 } from '../../../base/time.ts';
-import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
-import type { Epoch } from '../../../ledger/ledger.ts';
+import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { detailFor } from '../../dr/facts/detail.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 import {

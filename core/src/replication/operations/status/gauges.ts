@@ -1,7 +1,7 @@
 /** Publishes the replication gauges that the alert rules read, and records an event when failover readiness changes. */
 import { CHECK_NAMES, type CheckState, type Readiness } from '@holdfast/api/failover';
 import type { Metrics, Signal } from '../../../base/env.ts';
-import { durableIndex } from '../../../ledger/inbox/durable-index.ts';
+import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lagRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
 import { silentMs } from '../../dr/facts/serving.ts';

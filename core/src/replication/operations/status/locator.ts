@@ -5,7 +5,7 @@ import type { TopologyCluster } from '@holdfast/api/history';
 import { sightingOf, statusOfHealth, whoServes } from '@holdfast/api/who-serves';
 import { text } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
-import { Refusal } from '../../../base/refusal.ts';
+import { sealedRefusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import { hearsPrimary, servingOf } from '../../dr/facts/serving.ts';
 import type { Peer } from '../../dr/rows.ts';
@@ -62,7 +62,7 @@ export class PrimaryLocator {
   async topology(): Promise<readonly TopologyCluster[]> {
     const { clusters } = await this.locate();
     // The other clusters may have taken seconds to respond.
-    if (this.#dr.deps.identity() === undefined) throw new Refusal(503, 'Vault is sealed');
+    if (this.#dr.deps.identity() === undefined) throw sealedRefusal();
     return topologyOf(snapshotOf(this.#dr), this.#peers.known(), clusters);
   }
 

@@ -1,7 +1,7 @@
 /** Gathers the inputs of `dr/status` and `sys/health`. It only reads. */
 
 import type { DrStatus, TreeStatus } from '@holdfast/api/dr-status';
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';

@@ -1,7 +1,7 @@
 /** The write lease and synchronous mode of a primary in its status. */
 import type { DurabilityStatus, SafetyStatus, WriteLeaseStatus } from '@holdfast/api/dr-status';
 import { rfc3339 } from '../../../base/time.ts';
-import { durabilityText } from '../../../mounts/durability.ts';
+import { durabilityText } from '../../../model/mounts/durability.ts';
 import type { WriteGuard, WriteLease } from '../../dr/safety/write-guard.ts';
 
 export async function safetyStatus(guard: WriteGuard): Promise<SafetyStatus> {

@@ -1,7 +1,7 @@
 /** Vault's `secondary/promote`: a promotion outside any workflow. It has Vault's few checks, and is journalled as a failover. */
 import { CHECKS_THAT_REFUSE_PROMOTE, type Check } from '@holdfast/api/failover';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import { type Preflight, promote } from '../../dr/commands/promote.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { TEXT } from '../../dr/texts.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getJson } from '../../../barrier/json-entry.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { pairInSync, promote } from '../../testing/pair.ts';
 import { loadRuns } from './journal.ts';
 

@@ -4,9 +4,9 @@
  */
 
 import type { Workflow } from '@holdfast/api/failover';
-import { getJson, putJson, renamed } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
+import { getJson, putJson, renamed } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Hello } from '../../dr/protocol/hello.ts';
 import { type Peer, PROMOTION_KEY, type Promotion } from '../../dr/rows.ts';

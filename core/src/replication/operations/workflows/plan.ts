@@ -2,7 +2,7 @@
 
 import type { CheckName, Plan, Readiness, Sighting, Workflow } from '@holdfast/api/failover';
 import { splitBrainText, writersIn } from '@holdfast/api/who-serves';
-import { Refusal } from '../../../base/refusal.ts';
+import { sealedRefusal } from '../../../base/refusal.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { lossText, outlookOf } from '../../dr/facts/outlook.ts';
 import { SILENT_MS_MAX, servingOf } from '../../dr/facts/serving.ts';
@@ -51,7 +51,7 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
   const writers = asksPeers ? writersIn((await parts.locator.locate()).clusters) : [];
   const readiness = await parts.readiness.current();
   const midSwitchover = dr.deps.identity() !== undefined && (await isMidSwitchover(dr, workflow));
-  if (dr.deps.identity() === undefined) throw new Refusal(503, 'Vault is sealed');
+  if (dr.deps.identity() === undefined) throw sealedRefusal();
   const snapshot = snapshotOf(dr);
   const [self, primary] = [peerOf(snapshot.self), otherOf(snapshot)];
   const [here, there] = [nameOf(self), nameOf(primary)];

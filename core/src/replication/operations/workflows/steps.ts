@@ -5,7 +5,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Signal, Timers } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { badRequest, Fault } from '../../../base/refusal.ts';
-import type { Head } from '../../../ledger/ledger.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import { demote } from '../../dr/commands/demote.ts';
 import { type Preflight, promote } from '../../dr/commands/promote.ts';
 import { followLink } from '../../dr/commands/update-primary.ts';

@@ -16,7 +16,7 @@ import type { Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { badRequest, Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
-import type { Head } from '../../../ledger/ledger.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { reasonOf } from '../../dr/facts/words.ts';

@@ -10,7 +10,7 @@
 import type { Plan, Report, Workflow } from '@holdfast/api/failover';
 import { assert } from '../../../base/assert.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { badRequest, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import { checkClusterAddr } from '../../dr/commands/enable-primary.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { reasonOf } from '../../dr/facts/words.ts';
@@ -78,7 +78,7 @@ export class Workflows {
     const { dr, readiness } = this.#parts;
     const { workflow } = request;
     const signal = dr.state.signal();
-    if (signal.aborted) throw new Refusal(503, 'Vault is sealed');
+    if (signal.aborted) throw sealedRefusal();
     checkCluster(selfOf(dr), request.cluster);
     checkClusterAddr(request.primaryClusterAddr);
     if (request.id !== '') checkSecondaryId(request.id);

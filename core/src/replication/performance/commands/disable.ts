@@ -2,8 +2,8 @@
 
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
-import { holdNewMounts } from '../../../mounts/hidden.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { holdNewMounts } from '../../../model/mounts/hidden.ts';
 import { accepted } from '../../dr/commands/answer.ts';
 import { deleteAll } from '../../dr/rows.ts';
 import { TEXT, WARNING } from '../../dr/texts.ts';

@@ -1,8 +1,9 @@
 /** What the commands need to know of the migration of cluster-local data, which `primary/enable` begins. */
-import type { ReadTx } from '../../../barrier/store.ts';
+
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
-import { loadMigration } from '../../../mounts/layout.ts';
+import { loadMigration } from '../../../model/mounts/layout.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 

@@ -1,11 +1,11 @@
 /** The commands of a performance primary. */
 
-import type { Tx } from '../../../barrier/store.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
-import { beginMigration } from '../../../mounts/layout.ts';
-import { allFilters, findFilter } from '../../../mounts/paths-filter.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { beginMigration } from '../../../model/mounts/layout.ts';
+import { allFilters, findFilter } from '../../../model/mounts/paths-filter.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import { accepted } from '../../dr/commands/answer.ts';
 import { checkClusterAddr, createCertificates } from '../../dr/commands/enable-primary.ts';
 import { TEXT, WARNING } from '../../dr/texts.ts';

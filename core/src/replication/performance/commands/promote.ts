@@ -2,9 +2,9 @@
 
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
-import { holdNewMounts } from '../../../mounts/hidden.ts';
-import { ALL_MOUNTS, heldMounts, sameMounts } from '../../../mounts/mount-set.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { holdNewMounts } from '../../../model/mounts/hidden.ts';
+import { ALL_MOUNTS, heldMounts, sameMounts } from '../../../model/mounts/mount-set.ts';
 import { accepted } from '../../dr/commands/answer.ts';
 import { TEXT, WARNING } from '../../dr/texts.ts';
 import {

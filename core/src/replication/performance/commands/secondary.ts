@@ -2,7 +2,7 @@
 import { wipe } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { Response } from '../../../logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import { accepted } from '../../dr/commands/answer.ts';
 import { hasAutoSeal, mustBeAbleToWrap } from '../../dr/own-seal.ts';
 import { deleteAll } from '../../dr/rows.ts';

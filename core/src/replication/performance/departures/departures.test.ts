@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
-import { AclServer } from '../../../engines/database/testing/world.ts';
-import { localPrefix } from '../../../mounts/mount.ts';
-import { findMount } from '../../../mounts/table.ts';
-import type { MemoryDisk } from '../../../storage/memory.ts';
+import { localPrefix } from '../../../model/mounts/mount.ts';
+import { findMount } from '../../../model/mounts/table.ts';
+import type { MemoryDisk } from '../../../storage/engine/memory.ts';
+import { AclServer } from '../../../testing/backends/database.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { DEPARTURES_PREFIX } from './rows.ts';

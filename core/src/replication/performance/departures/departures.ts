@@ -8,8 +8,6 @@
  *   -    Replication waits for no external system, and goes on when a step fails.
  */
 import { messageOf } from '@holdfast/api/values';
-import { isInSet } from '../../../barrier/set-keys.ts';
-import type { Tx } from '../../../barrier/store.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { Scope } from '../../../base/scope.ts';
@@ -19,7 +17,9 @@ import {
   includesMount,
   intersection,
   sameMounts,
-} from '../../../mounts/mount-set.ts';
+} from '../../../model/mounts/mount-set.ts';
+import { isInSet } from '../../../storage/barrier/set-keys.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps, PerformanceHooks } from '../deps.ts';
 import { loadProgress } from '../rows.ts';
 import { departuresBy, droppedUnordered, type ReplicatedCommit } from './detect.ts';

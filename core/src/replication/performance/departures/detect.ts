@@ -1,15 +1,13 @@
 /** Which shared mounts a replicated commit may take from their paths. It is asked before that commit, and writes nothing. */
-import { SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
-import { joinKept } from '../../../barrier/kept-keyrings.ts';
-import type { ReadTx } from '../../../barrier/store.ts';
+
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { SHARED_ORDERS } from '../../../mounts/deletions.ts';
-import { hasRevision } from '../../../mounts/filter-revisions.ts';
-import { isHidden } from '../../../mounts/hidden.ts';
-import { type MountEntry, mountRequestPath, slotOf } from '../../../mounts/mount.ts';
+import { SHARED_ORDERS } from '../../../model/mounts/deletions.ts';
+import { hasRevision } from '../../../model/mounts/filter-revisions.ts';
+import { isHidden } from '../../../model/mounts/hidden.ts';
+import { type MountEntry, mountRequestPath, slotOf } from '../../../model/mounts/mount.ts';
 import {
   ALL_MOUNTS,
   difference,
@@ -18,10 +16,13 @@ import {
   intersection,
   type MountSet,
   mountSet,
-} from '../../../mounts/mount-set.ts';
-import { sharedMountsIn } from '../../../mounts/part-search.ts';
-import { findFilter, type PathsFilter } from '../../../mounts/paths-filter.ts';
-import { mountsIn, partOfKey } from '../../../mounts/stored-table.ts';
+} from '../../../model/mounts/mount-set.ts';
+import { sharedMountsIn } from '../../../model/mounts/part-search.ts';
+import { findFilter, type PathsFilter } from '../../../model/mounts/paths-filter.ts';
+import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
+import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { joinKept } from '../../../storage/barrier/kept-keyrings.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { loadProgress } from '../rows.ts';
 import { mountOfKey } from '../selection.ts';

@@ -1,13 +1,13 @@
 /** What has become of a shared mount that may have left. Only a disable, a filter or an operator ends its local data. */
 
-import type { ReadTx } from '../../../barrier/store.ts';
 import { parseBuiltinUuid } from '../../../base/namespace.ts';
-import { isHidden } from '../../../mounts/hidden.ts';
-import type { MountEntry } from '../../../mounts/mount.ts';
-import { heldMounts, includesMount } from '../../../mounts/mount-set.ts';
-import { ofPartWith } from '../../../mounts/part-search.ts';
-import { isDiscarded } from '../../../mounts/retained.ts';
-import { hasTombstone, isNamespaceDeleted } from '../../../mounts/tombstones.ts';
+import { isHidden } from '../../../model/mounts/hidden.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { heldMounts, includesMount } from '../../../model/mounts/mount-set.ts';
+import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { isDiscarded } from '../../../model/mounts/retained.ts';
+import { hasTombstone, isNamespaceDeleted } from '../../../model/mounts/tombstones.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { ownFilter } from '../withheld.ts';
 import { type Departure, sharedId } from './rows.ts';
 

@@ -1,15 +1,15 @@
 /** Local data below shared objects that a restore or a promotion loses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { putJson } from '../../../barrier/json-entry.ts';
 import { createScope } from '../../../base/scope.ts';
-import { mountAt } from '../../../mounts/table.ts';
-import { expireTombstones, TOMBSTONES } from '../../../mounts/tombstones.ts';
+import { mountAt } from '../../../model/mounts/table.ts';
+import { expireTombstones, TOMBSTONES } from '../../../model/mounts/tombstones.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { addDrSecondary, restore, statusOf } from '../../../testing/performance/steps.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { entriesOf, Team } from '../../../testing/teams.ts';
-import { snapshotOf } from '../../dr/commands/testing/snapshot.ts';
-import { addDrSecondary, restore, statusOf } from '../testing/steps.ts';
+import { snapshotOf } from '../../testing/snapshot.ts';
 
 const RETAINED = `${PERFORMANCE}/retained`;
 const FILTER = `${PERFORMANCE}/primary/paths-filter/b`;

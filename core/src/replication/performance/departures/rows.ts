@@ -1,10 +1,11 @@
 /** The stored list of shared mounts that have left their path on this cluster, or may be about to, and what is left to do. */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
+
 import type { Pace } from '../../../base/pace.ts';
-import type { MountId } from '../../../mounts/mount.ts';
-import { type MountSet, mountSet } from '../../../mounts/mount-set.ts';
-import type { MountOwner } from '../../../tokens/owner.ts';
+import type { MountId } from '../../../model/mounts/mount.ts';
+import { type MountSet, mountSet } from '../../../model/mounts/mount-set.ts';
+import type { MountOwner } from '../../../model/tokens/owner.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
 export const DEPARTURES_PREFIX = 'local/core/mount-departures/';
 

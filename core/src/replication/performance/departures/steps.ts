@@ -1,20 +1,20 @@
 /** The work on one departure, in steps that each fit a transaction. */
 
-import { putJson } from '../../../barrier/json-entry.ts';
-import { isSetReadOnly } from '../../../barrier/set-keys.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
 import type { Env } from '../../../base/env.ts';
 import { REVOCATION_LEASES_INLINE_MAX } from '../../../base/limits.ts';
 import { namespaceId, parseBuiltinUuid } from '../../../base/namespace.ts';
-import { needsStorage, ownsAnyBelow } from '../../../leases/owned.ts';
-import type { Reading } from '../../../ledger/ledger.ts';
-import { type MountEntry, mountPrefix, mountRequestPath, slotIn } from '../../../mounts/mount.ts';
-import { heldMounts, includesMount } from '../../../mounts/mount-set.ts';
-import { MOUNT_TABLES, ofPartInTheWay, ofPartWith } from '../../../mounts/part-search.ts';
-import { retain, unlistRetained, unlistRetainedIn } from '../../../mounts/retained.ts';
-import { tenantKey } from '../../../tokens/keys.ts';
-import { revokedPrefixes } from '../../../tokens/revoked-prefixes.ts';
-import { endSuspension, suspendTokens } from '../../../tokens/suspension.ts';
+import { needsStorage, ownsAnyBelow } from '../../../model/leases/owned.ts';
+import { type MountEntry, mountPrefix, mountRequestPath, slotIn } from '../../../model/mounts/mount.ts';
+import { heldMounts, includesMount } from '../../../model/mounts/mount-set.ts';
+import { MOUNT_TABLES, ofPartInTheWay, ofPartWith } from '../../../model/mounts/part-search.ts';
+import { retain, unlistRetained, unlistRetainedIn } from '../../../model/mounts/retained.ts';
+import { tenantKey } from '../../../model/tokens/keys.ts';
+import { revokedPrefixes } from '../../../model/tokens/revoked-prefixes.ts';
+import { endSuspension, suspendTokens } from '../../../model/tokens/suspension.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
 import { requestPurge } from '../../sync/purge.ts';
 import type { PerformanceHooks } from '../deps.ts';
 import { fateOf, isFiltered } from './fate.ts';

@@ -2,8 +2,9 @@
  * The claim that an epoch of a replication set exists. It counts only with a MAC under a key from the set keyring, so a
  * certificate alone fences nobody. It needs no challenge: a replayed claim is still true.
  */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
+
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { FrameWriter } from '../../link/frames/wire.ts';
 import type { SetEpoch } from '../rows.ts';
 

@@ -4,8 +4,8 @@
  * Invariant: the commit that stores a newer epoch on a primary also makes its shared data read-only, and comes before any
  * answer. The cluster is then stored as a secondary without a primary, so all its local work goes on.
  */
-import type { BarrierControl } from '../../../barrier/barrier.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Announce, EpochReport, Hello } from '../frames.ts';
 import { greetingOf } from '../greeting.ts';

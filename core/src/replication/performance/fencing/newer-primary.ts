@@ -1,6 +1,6 @@
 /** The newest epoch that this cluster has learned of without following it. */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../barrier/store.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { compareEpochs, currentEpoch, loadProgress, type SetEpoch } from '../rows.ts';
 import type { NamedEpoch } from './claim.ts';
 

@@ -1,6 +1,6 @@
 /** What a promotion may lose, and the stored record of this cluster's last one. */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import type { ReadTx, Store, Tx } from '../../../barrier/store.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 import { durationText } from '../../dr/facts/words.ts';
 import { compareEpochs, type WalPoint } from '../rows.ts';
 import type { NamedEpoch } from './claim.ts';

@@ -6,13 +6,13 @@
  * DR secondary for an activation token that is unused.
  */
 
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import { ABSENCES_KEY } from '../../../barrier/set-keys.ts';
-import type { Tx } from '../../../barrier/store.ts';
 import type { Signal } from '../../../base/env.ts';
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { EPOCHS_KEY } from '../../../ledger/epochs.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { ABSENCES_KEY } from '../../../storage/barrier/set-keys.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { EPOCHS_KEY } from '../../../storage/ledger/epochs.ts';
 import { PROMOTION_KEY, type Promotion } from '../../dr/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { openGap, timelineOf } from '../gap.ts';

@@ -1,10 +1,10 @@
 /** Whether a primary accepts a hello. The first one that it accepts binds the activation token to that secondary. */
 
-import type { Tx } from '../../../barrier/store.ts';
 import { toBase64 } from '../../../base/bytes.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
-import { unsupportedInSet } from '../../../ledger/features.ts';
-import { loadMigration } from '../../../mounts/layout.ts';
+import { loadMigration } from '../../../model/mounts/layout.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { unsupportedInSet } from '../../../storage/ledger/features.ts';
 import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import { tooOldText } from '../../link/program.ts';
 import type { PerformanceDeps } from '../deps.ts';

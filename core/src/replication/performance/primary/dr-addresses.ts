@@ -2,7 +2,7 @@
  * Where the DR secondaries of a performance primary listen once they are promoted. The addresses are stored, so one that is
  * down when this node starts is still advertised.
  */
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { ADDRESSES_MAX } from '../frames.ts';
 

@@ -10,9 +10,9 @@
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Head } from '../../../ledger/ledger.ts';
-import { mountRequestPath } from '../../../mounts/mount.ts';
-import { mountByUuid } from '../../../mounts/table.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { mountByUuid } from '../../../model/mounts/table.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
 import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import type { Demand } from '../../dr/safety/write-guard.ts';
 import type { PerformanceDeps } from '../deps.ts';

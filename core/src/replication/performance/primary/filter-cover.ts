@@ -5,8 +5,8 @@
  *   every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`)
  */
 import { Refusal } from '../../../base/refusal.ts';
-import { isOpen } from '../../../mounts/merged-filters.ts';
-import { findFilter } from '../../../mounts/paths-filter.ts';
+import { isOpen } from '../../../model/mounts/merged-filters.ts';
+import { findFilter } from '../../../model/mounts/paths-filter.ts';
 import { holding } from '../../dr/safety/quorum.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { guardsFilters } from '../paused-links.ts';

@@ -1,7 +1,6 @@
 /** A performance primary: it listens on the cluster port, admits secondaries, and runs one session for each. */
 
 import { messageOf } from '@holdfast/api/values';
-import type { Tx } from '../../../barrier/store.ts';
 import { EMPTY, wipe } from '../../../base/bytes.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import {
@@ -13,8 +12,9 @@ import {
 import { Fault } from '../../../base/refusal.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import { heldMounts } from '../../../mounts/mount-set.ts';
-import { readSealConfig } from '../../../seal/seal-config.ts';
+import { heldMounts } from '../../../model/mounts/mount-set.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import type { StrandedRows } from '../../dr/stranded/stranded-rows.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { sealTo } from '../../link/enroll/sealed-box.ts';

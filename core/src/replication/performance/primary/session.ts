@@ -12,8 +12,8 @@ import {
 import { Mutex } from '../../../base/mutex.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import type { Json } from '../../../logical/request.ts';
-import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../mounts/mount-set.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../model/mounts/mount-set.ts';
 import { StrandedRequests } from '../../dr/stranded/stranded-requests.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { VerificationRequests } from '../../sync/verification.ts';

@@ -9,25 +9,25 @@
  *   -    Damaged data serves no repair. If its Merkle index is lost too, nothing is sent.
  */
 
-import { SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { LINK_SILENCE_MS_MAX, RECORD_OPS_MAX, SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { unsupportedInSet } from '../../../ledger/features.ts';
-import type { Head, Position, Reading } from '../../../ledger/ledger.ts';
-import type { Selection } from '../../../ledger/partial-index.ts';
-import { decodeRecord } from '../../../ledger/record.ts';
 import {
   ALL_MOUNTS,
   heldMounts,
   intersection,
   type MountSet,
   sameMounts,
-} from '../../../mounts/mount-set.ts';
-import { findFilter } from '../../../mounts/paths-filter.ts';
+} from '../../../model/mounts/mount-set.ts';
+import { findFilter } from '../../../model/mounts/paths-filter.ts';
+import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { unsupportedInSet } from '../../../storage/ledger/features.ts';
+import type { Head, Position, Reading } from '../../../storage/ledger/ledger.ts';
+import type { Selection } from '../../../storage/ledger/merkle/partial-index.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { TEXT } from '../../dr/texts.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { tooOldText } from '../../link/program.ts';

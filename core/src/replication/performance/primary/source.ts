@@ -1,9 +1,10 @@
 /** What the sessions of a primary share: the index of its last shared write, and one Merkle index for each distinct filter. */
-import { isSetKey } from '../../../barrier/set-keys.ts';
+
 import type { Env } from '../../../base/env.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
-import { PartialIndex } from '../../../ledger/partial-index.ts';
-import type { MountSet } from '../../../mounts/mount-set.ts';
+import type { MountSet } from '../../../model/mounts/mount-set.ts';
+import { isSetKey } from '../../../storage/barrier/set-keys.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
+import { PartialIndex } from '../../../storage/ledger/merkle/partial-index.ts';
 import { RisingIndex } from '../rising-index.ts';
 import { selectionOf } from '../selection.ts';
 

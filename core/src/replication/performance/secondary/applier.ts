@@ -5,19 +5,19 @@
  * them at the stored position.
  */
 
-import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
-import { isSetKey } from '../../../barrier/set-keys.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX, SECONDARIES_MAX } from '../../../base/limits.ts';
-import { opBytesMax } from '../../../ledger/record.ts';
 import {
   heldMounts,
   includesMount,
   type MountSet,
   sameMounts,
   storeHeldMounts,
-} from '../../../mounts/mount-set.ts';
-import type { PathsFilter } from '../../../mounts/paths-filter.ts';
+} from '../../../model/mounts/mount-set.ts';
+import type { PathsFilter } from '../../../model/mounts/paths-filter.ts';
+import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { isSetKey } from '../../../storage/barrier/set-keys.ts';
+import { opBytesMax } from '../../../storage/ledger/wal/record.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Departures } from '../departures/departures.ts';
 import type { Mark } from '../frames.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FILTER, isOnDisk, mount, SECRET } from '../../../testing/performance/filters.ts';
+import { addDrSecondary, put, reopen, statusOf } from '../../../testing/performance/steps.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE } from '../../../testing/sites.ts';
-import { FILTER, isOnDisk, mount, SECRET } from '../testing/filters.ts';
-import { addDrSecondary, put, reopen, statusOf } from '../testing/steps.ts';
 
 /** `b` has begun its initial sync, and cannot reach `a`. `c` is the DR secondary of `a`. */
 async function interrupted() {

@@ -5,15 +5,15 @@
  */
 
 import { messageOf } from '@holdfast/api/values';
-import type { BarrierControl } from '../../../barrier/barrier.ts';
 import { type Bytes, wipe } from '../../../base/bytes.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
-import type { Ledger } from '../../../ledger/ledger.ts';
-import { storeSplit } from '../../../mounts/layout.ts';
-import { mountSet, storeHeldMounts } from '../../../mounts/mount-set.ts';
+import { storeSplit } from '../../../model/mounts/layout.ts';
+import { mountSet, storeHeldMounts } from '../../../model/mounts/mount-set.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { hasAutoSeal, sealRowsFor } from '../../dr/own-seal.ts';
 import { carryOwnRows } from '../../dr/secondary/carry-own-rows.ts';
 import { putOwn } from '../../dr/snapshot.ts';

@@ -1,7 +1,7 @@
 /** The calls that a secondary has made over one connection. None is ever sent twice. */
 import { isObject } from '@holdfast/api/values';
 import { Refusal } from '../../../base/refusal.ts';
-import type { Json } from '../../../logical/request.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { CallBodies } from '../call-bodies.ts';
 import type { Part, Reply } from '../frames.ts';

@@ -1,9 +1,9 @@
 /** The secondary's side of the handshake. */
 
-import type { BarrierControl } from '../../../barrier/barrier.ts';
 import type { Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
-import { readSealConfig } from '../../../seal/seal-config.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { mayBecomeStrict } from '../../dr/own-seal.ts';
 import { dialStaggered, HandshakeRefused } from '../../link/dial.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';

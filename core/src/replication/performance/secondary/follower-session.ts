@@ -5,16 +5,20 @@
  * sends to those that this cluster holds. So a mount appears only when all its data is here.
  */
 
-import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX, SYNC_ROUNDS_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import { type IndexSnapshot, PartialIndex, type Selection } from '../../../ledger/partial-index.ts';
-import type { Json } from '../../../logical/request.ts';
-import { complement, intersection, type MountSet, mountSet, union } from '../../../mounts/mount-set.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { complement, intersection, type MountSet, mountSet, union } from '../../../model/mounts/mount-set.ts';
+import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import {
+  type IndexSnapshot,
+  PartialIndex,
+  type Selection,
+} from '../../../storage/ledger/merkle/partial-index.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { SyncRequests } from '../../sync/client.ts';

@@ -1,10 +1,10 @@
 /** Keeps one connection to the primary, for a secondary or for its initial sync. */
 
 import { messageOf } from '@holdfast/api/values';
-import type { BarrierControl } from '../../../barrier/barrier.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { createScope } from '../../../base/scope.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import { NotConverging } from '../../sync/run.ts';

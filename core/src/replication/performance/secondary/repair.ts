@@ -6,13 +6,14 @@
  * touched since the request is as it is at the current position, and for any other the stream has brought the right value.
  * One round therefore repairs every difference, however fast the primary writes.
  */
-import type { StoredWrite } from '../../../barrier/barrier.ts';
+
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { SYNC_QUESTIONS_MAX, TRIE_NODES_MAX } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
-import type { Reading, TrieNode } from '../../../ledger/ledger.ts';
-import type { IndexSnapshot } from '../../../ledger/partial-index.ts';
+import type { StoredWrite } from '../../../storage/barrier/barrier.ts';
+import type { Reading, TrieNode } from '../../../storage/ledger/ledger.ts';
+import type { IndexSnapshot } from '../../../storage/ledger/merkle/partial-index.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { compareAt } from '../../sync/compare.ts';
 import type { TrieRequest, TrieResponse } from '../../sync/frames.ts';

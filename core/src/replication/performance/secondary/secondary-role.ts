@@ -1,9 +1,9 @@
 /** A performance secondary: it follows its primary, if it has one, and takes calls to it. A former primary is one without. */
 
 import { createScope, type Scope } from '../../../base/scope.ts';
-import { PartialIndex } from '../../../ledger/partial-index.ts';
-import type { Json } from '../../../logical/request.ts';
-import { ALL_MOUNTS } from '../../../mounts/mount-set.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { ALL_MOUNTS } from '../../../model/mounts/mount-set.ts';
+import { PartialIndex } from '../../../storage/ledger/merkle/partial-index.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import { ClusterPort, type ServePeer, sendLast } from '../cluster-port.ts';
 import type { PerformanceDeps } from '../deps.ts';

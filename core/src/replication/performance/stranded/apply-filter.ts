@@ -1,11 +1,11 @@
 /** A mount that a filter takes from this cluster also leaves its stranded and quarantined sets. */
 
-import type { ReadTx, Store } from '../../../barrier/store.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
-import { encodeRecord } from '../../../ledger/record.ts';
-import { mountPrefix } from '../../../mounts/mount.ts';
-import { ALL_MOUNTS, type MountSet, sameMounts } from '../../../mounts/mount-set.ts';
-import { MOUNT_TABLES, sharedMountsIn } from '../../../mounts/part-search.ts';
+import { mountPrefix } from '../../../model/mounts/mount.ts';
+import { ALL_MOUNTS, type MountSet, sameMounts } from '../../../model/mounts/mount-set.ts';
+import { MOUNT_TABLES, sharedMountsIn } from '../../../model/mounts/part-search.ts';
+import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
+import { encodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { Batch } from '../../dr/stranded/batch.ts';
 import {
   deleteReplaced,

@@ -1,5 +1,5 @@
 /** Which writes of the replication set a primary has. Pure. */
-import type { Epoch } from '../../../ledger/ledger.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { compareEpochs, type SetEpoch, type StoredEpoch, type WalPoint } from '../rows.ts';
 
 /** Of each list in a history. Older epochs count as contained. */

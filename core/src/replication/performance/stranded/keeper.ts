@@ -5,18 +5,18 @@
  * replication set can open it, and reading it over the link moves nothing local.
  */
 
-import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../barrier/barrier.ts';
-import { getJson, putJson } from '../../../barrier/json-entry.ts';
-import { joinKept } from '../../../barrier/kept-keyrings.ts';
-import type { ReadTx } from '../../../barrier/store.ts';
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { encodeRecord } from '../../../ledger/record.ts';
-import type { MountSet } from '../../../mounts/mount-set.ts';
-import type { Entry } from '../../../storage/engine.ts';
+import type { MountSet } from '../../../model/mounts/mount-set.ts';
+import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { joinKept } from '../../../storage/barrier/kept-keyrings.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
+import { encodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { STRANDED_ROWS_MAX, type StrandedRequest } from '../../dr/protocol/stranded.ts';
 import { Batch } from '../../dr/stranded/batch.ts';
 import { Quarantine } from '../../dr/stranded/quarantine.ts';

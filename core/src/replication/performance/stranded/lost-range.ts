@@ -4,12 +4,13 @@
  * An entry that this cluster wrote as the primary is its own origin. One that it committed as a secondary holds the progress
  * row, which names the origin of its last write.
  */
-import { parseJsonEntry } from '../../../barrier/json-entry.ts';
-import { isSetKey, PROGRESS_KEY } from '../../../barrier/set-keys.ts';
+
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
-import type { LogRecord, Position, Reading } from '../../../ledger/ledger.ts';
-import { decodeRecord } from '../../../ledger/record.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { isSetKey, PROGRESS_KEY } from '../../../storage/barrier/set-keys.ts';
+import type { LogRecord, Position, Reading } from '../../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { EPOCHS_KEY, type Progress, type SetEpoch } from '../rows.ts';
 import { contains, type History, type Origin } from './history.ts';
 

@@ -1,7 +1,7 @@
 /** Both ends of a store's copy, in memory. */
 import assert from 'node:assert/strict';
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
-import type { StoreCopy } from '@holdfast/core/ledger/replica/member-store';
+import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
 
 export class MemoryCopy implements StoreCopy {
   readonly files: StoreCopy['files'];

@@ -1,5 +1,5 @@
 /** Registries for tests of the decisions. A node's pin and member ID are its ID. */
-import type { RaftCandidate } from '@holdfast/core/ha/raft';
+import type { RaftCandidate } from '@holdfast/core/model/ha/raft';
 import { firstRegistry, type NodeRecord, type Registry } from '../registry.ts';
 
 export function candidate(id: string, etcdVersion = '3.4.23'): RaftCandidate {

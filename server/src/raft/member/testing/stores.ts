@@ -3,12 +3,12 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { createScope } from '@holdfast/core/base/scope';
-import { becomeMemberStore, openMemberStore } from '@holdfast/core/ledger/folder/member-store';
-import { openLedger } from '@holdfast/core/ledger/open';
-import type { CommitLog } from '@holdfast/core/ledger/replica/commit-log';
-import { Replica } from '@holdfast/core/ledger/replica/replica';
-import { MemoryMembers } from '@holdfast/core/ledger/replica/testing/memory-peers';
-import { write } from '@holdfast/core/ledger/testing/world';
+import type { CommitLog } from '@holdfast/core/cluster/replica/commit-log';
+import { Replica } from '@holdfast/core/cluster/replica/replica';
+import { MemoryMembers } from '@holdfast/core/cluster/replica/testing/memory-peers';
+import { becomeMemberStore, openMemberStore } from '@holdfast/core/storage/ledger/folder/member-store';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
+import { write } from '@holdfast/core/storage/ledger/testing/world';
 import { openEmbeddedStore, STORE_FOLDERS } from '../../../storage/embedded.ts';
 
 /** What the stores of `writeStores` hold, after the commits 2 and 4. */

@@ -1,5 +1,5 @@
 import { after } from 'node:test';
-import { engineConformance } from '@holdfast/core/storage/testing/conformance';
+import { engineConformance } from '@holdfast/core/storage/engine/testing/conformance';
 import { needBundledEtcd, needEtcd } from '../../../../../tools/need.ts';
 import { memberFlags } from '../flags.ts';
 import { openEtcdEngine } from '../open.ts';

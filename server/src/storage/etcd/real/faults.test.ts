@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { NoRoom } from '@holdfast/core/storage/engine';
+import { NoRoom } from '@holdfast/core/storage/engine/engine';
 import { needEtcd } from '../../../../../tools/need.ts';
 import { systemClock } from '../../../process/world.ts';
 import { EtcdClient } from '../client.ts';

@@ -1,6 +1,6 @@
 /** A model of etcd's key-value store: revisions, transactions, compaction and limits. For fast tests and the simulation. */
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { SortedMap } from '@holdfast/core/storage/sorted-map';
+import { SortedMap } from '@holdfast/core/storage/engine/sorted-map';
 import {
   type Compare,
   type KeyValue,

@@ -1,0 +1,132 @@
+/** The access key with which a mount calls AWS. It is key material, so it has an entry of its own. */
+
+import { AwsFailure, type AwsKeys, awsFailedAs } from '../../base/aws.ts';
+import { type AwsAccess, type AwsClient, awsClient } from '../../model/logical/aws-client.ts';
+import {
+  copyRows,
+  type LostRows,
+  type Mending,
+  type PutBack,
+  type PutBackPlan,
+  type Restrictions,
+  sameJson,
+} from '../../model/logical/lost-writes.ts';
+import { getFrozenJson, parseJsonEntry, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { AT_ONCE, setPlan } from './agenda.ts';
+
+export type RootKey = {
+  /** Both are empty for the server's own credentials. */
+  readonly keys: AwsKeys;
+  /** When it was stored, ms since 1970. */
+  readonly time: number;
+  /** A rotation may have created a key that is not stored, for `user` and at about `time`. */
+  readonly pending?: { readonly user: string; readonly time: number };
+  /** Serves while AWS refuses `keys`. With `user` a rotation has replaced it, and it has yet to be deleted. */
+  readonly previous?: { readonly keys: AwsKeys; readonly user?: string };
+};
+
+/** Also the name of its task. */
+export const ROOT_KEY = 'root/key';
+
+export const NO_ROOT_KEY: RootKey = { keys: { accessKeyId: '', secretAccessKey: '' }, time: 0 };
+
+export async function getRootKey(view: ReadTx): Promise<RootKey> {
+  return (await getFrozenJson<RootKey>(view, ROOT_KEY)) ?? NO_ROOT_KEY;
+}
+
+export function hasOwnKey({ keys }: RootKey): boolean {
+  return keys.accessKeyId !== '' && keys.secretAccessKey !== '';
+}
+
+/** Typed clients send an empty text for a field that they leave out, and a rotated key has no other copy. */
+export function changedKeys(
+  {
+    access_key,
+    secret_key,
+  }: { readonly access_key: string | undefined; readonly secret_key: string | undefined },
+  old: AwsKeys,
+): AwsKeys {
+  return {
+    accessKeyId: access_key ?? old.accessKeyId,
+    secretAccessKey: secret_key || (access_key === '' ? '' : old.secretAccessKey),
+  };
+}
+
+/** Stores an operator's key, and gives the warnings. */
+export function setRootKey(
+  view: Tx,
+  { keys: before, previous }: RootKey,
+  keys: AwsKeys,
+  time: number,
+): readonly string[] {
+  if (sameJson(keys, before)) return [];
+  putJson(view, ROOT_KEY, { keys, time } satisfies RootKey);
+  if (previous?.user === undefined || previous.keys.accessKeyId === keys.accessKeyId) return [];
+  return [`Delete the access key ${previous.keys.accessKeyId} in AWS: a rotation had yet to.`];
+}
+
+/**
+ * A rotation may overtake a request, and AWS accepts a new key only after some seconds: both keys get their turn. `latest` reads
+ * the stored key again.
+ */
+export function withRootKey(
+  world: Parameters<typeof awsClient>[0],
+  root: RootKey,
+  access: Omit<AwsAccess, 'keys'>,
+  latest: () => Promise<RootKey>,
+): AwsClient {
+  if (root.keys.accessKeyId === '' && root.keys.secretAccessKey === '')
+    return awsClient(world, { ...access, keys: undefined });
+  return async (...asked) => {
+    if (!hasOwnKey(root))
+      throw new AwsFailure('refused', 'the configuration needs both access_key and secret_key');
+    const call = (keys: AwsKeys) => awsClient(world, { ...access, keys })(...asked);
+    return call(root.keys).catch(async (error: unknown) => {
+      if (!awsFailedAs(error, 'denied')) throw error;
+      const stored = await latest();
+      const other = stored.keys.accessKeyId === root.keys.accessKeyId ? stored.previous?.keys : stored.keys;
+      if (!other?.secretAccessKey) throw error;
+      return call(other);
+    });
+  };
+}
+
+/** The put-back rule of the key together with the entry `settings`, which is also the API path of both. */
+export function rootKeyRows(settings: string, ofSettings: Restrictions): PutBack {
+  return {
+    kind: 'config',
+    withMount: true,
+    pathOf: (key) => (key === settings || key === ROOT_KEY ? settings : undefined),
+    plan: planRoot,
+    restrictions: async (at, rows, plan) => (rows.has(settings) ? ofSettings(at, rows, plan) : []),
+  };
+}
+
+/** This cluster's key serves until AWS has accepted the lost one. */
+async function planRoot(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+  const { view, env } = at;
+  const row = rows.get(ROOT_KEY);
+  const lost = row && parseJsonEntry<RootKey>(row);
+  const here = await getRootKey(view);
+  const settings = await copyRows(at, new Map([...rows].filter(([key]) => key !== ROOT_KEY)));
+  const isOtherKey = lost !== undefined && !sameJson(lost.keys, here.keys);
+  return {
+    action: 'write',
+    state: isOtherKey ? (at.untouched ? 'ready' : 'conflict') : settings.state,
+    async apply() {
+      await settings.apply();
+      await setPlan(view, ROOT_KEY, AT_ONCE);
+      if (!isOtherKey) return;
+      const replaced = sameJson(lost.previous?.keys, here.keys) ? lost.previous : undefined;
+      const previous = hasOwnKey(lost) && hasOwnKey(here) && { previous: replaced ?? { keys: here.keys } };
+      putJson(view, ROOT_KEY, { keys: lost.keys, time: env.clock.now(), ...previous } satisfies RootKey);
+    },
+  };
+}
+
+/** The credentials that sign requests after a write, unless that write has brought them. */
+export function keptCredentials(secretKey: string | undefined, keys: AwsKeys): readonly string[] {
+  if (secretKey) return [];
+  return [keys.secretAccessKey === '' ? 'its own AWS credentials' : 'the stored access key'];
+}

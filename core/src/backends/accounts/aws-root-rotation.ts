@@ -1,0 +1,199 @@
+/**
+ * Rotates the root access key. AWS chooses the new key, so no other cluster can compute it
+ * (docs/decisions/0078-aws-keys-through-a-failover.md).
+ *
+ * Invariant: the previous key is deleted only by a call that the new key signs, and only after a DR secondary has the new key.
+ */
+
+import { AwsFailure, type AwsKeys, awsFailedAs, hasAwsCode } from '../../base/aws.ts';
+import { textAt } from '../../base/parsed.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { hasElapsed } from '../../base/steady-clock.ts';
+import type { AwsClient } from '../../model/logical/aws-client.ts';
+import { sameJson } from '../../model/logical/lost-writes.ts';
+import { reaching, type World } from '../../model/logical/reach.ts';
+import { putJson } from '../../storage/barrier/json-entry.ts';
+import { setPlan } from './agenda.ts';
+import { createKey, deleteKey, explained, listKeys, refusedAs } from './aws-iam.ts';
+import { getRootKey, hasOwnKey, ROOT_KEY, type RootKey } from './aws-root-key.ts';
+import { failure } from './failure.ts';
+import { mayLag } from './lag.ts';
+import { exclusively } from './locks.ts';
+
+/** IAM at the endpoint of the mount. */
+type IamAs = (keys: AwsKeys) => AwsClient;
+
+/** What a rotation needs of the settings of a mount. */
+export type RotationSettings = {
+  readonly iamAs: IamAs;
+  /** When a schedule rotates this key; absent or undefined for never. */
+  readonly rotationTime?: (root: RootKey) => Promise<number | undefined>;
+};
+
+type ReadSettings = (world: World) => Promise<RotationSettings>;
+
+const PAUSE_MS_MIN = 1000;
+const PAUSE_MS_MAX = 60_000;
+/** A request waits this long for AWS to accept the new key. The job takes over after that. */
+const REQUEST_PAUSES_MAX = 10;
+/** A key that AWS still refuses by then is given up for the previous one. */
+const ACCEPTANCE_MS_MAX = 300_000;
+/** A request that has timed out is no longer carried out by then, and IAM lists its key. */
+const PENDING_MS = 35_000;
+/** AWS refuses a signature from a clock that differs more. */
+const CLOCK_SKEW_MS = 900_000;
+
+/** A warning while a rotation has yet to delete the previous key. */
+export function stillValid({ previous }: RootKey): readonly string[] {
+  if (previous?.user === undefined) return [];
+  return [
+    `The previous access key ${previous.keys.accessKeyId} is still valid. It is deleted as soon as AWS accepts the new key and a DR secondary has it.`,
+  ];
+}
+
+/** Finishes what a rotation has left, and rotates when the schedule says so. Gives the time at which it is due again. */
+export function attendRootKey(world: World, readSettings: ReadSettings): Promise<number | undefined> {
+  const { clock } = world.env;
+  return exclusively(world, ROOT_KEY, async () => {
+    const { iamAs, rotationTime } = await readSettings(world);
+    const dueTime = async (root: RootKey) => {
+      if (root.pending !== undefined) return clock.now() + PENDING_MS;
+      if (root.previous !== undefined)
+        return clock.now() + Math.min(Math.max(clock.now() - root.time, PAUSE_MS_MIN), PAUSE_MS_MAX);
+      return hasOwnKey(root) ? rotationTime?.(root) : undefined;
+    };
+    const root = await settled(world, iamAs, await world.read(getRootKey));
+    const due = await dueTime(root);
+    if (due === undefined || due > clock.now()) return due;
+    return dueTime(await settled(world, iamAs, await withNewKey(world, iamAs, root)));
+  });
+}
+
+/** The handler of config/rotate-root. */
+export function rotatingRootKey(readSettings: ReadSettings) {
+  return reaching({
+    ask: async () => undefined,
+    reach: (_nothing, world) =>
+      exclusively(world, ROOT_KEY, async () => rotate(world, (await readSettings(world)).iamAs)).catch(
+        refusedAs(failure),
+      ),
+    handle: async (_call, root: RootKey) => ({
+      data: { access_key: root.keys.accessKeyId },
+      warnings: stillValid(root),
+    }),
+  });
+}
+
+async function rotate(world: World, iamAs: IamAs): Promise<RootKey> {
+  const before = await settled(world, iamAs, await world.read(getRootKey));
+  if (!hasOwnKey(before))
+    throw badRequest('Cannot call config/rotate-root when either access_key or secret_key is empty');
+  if (before.previous !== undefined)
+    throw failure(['The last change of the root key is not finished.', ...stillValid(before)].join(' '));
+  let root = await withNewKey(world, iamAs, before);
+  for (let pauses = 0; pauses < REQUEST_PAUSES_MAX && (await world.areKeysReplicated()); pauses++) {
+    try {
+      root = await settled(world, iamAs, root);
+    } catch (error) {
+      // The rotation has happened. The job retries the deletion, and reports why it fails.
+      if (error instanceof AwsFailure) break;
+      throw error;
+    }
+    if (root.previous === undefined) break;
+    await world.env.timers.sleep(PAUSE_MS_MIN, world.signal);
+  }
+  return root;
+}
+
+async function withNewKey(world: World, iamAs: IamAs, root: RootKey): Promise<RootKey> {
+  const { keys, time } = root;
+  const iam = iamAs(keys);
+  const user = textAt(await iam('GetUser').catch(explained('error calling GetUser')), 'User', 'UserName');
+  if (user === '') throw badRequest('the root key belongs to no IAM user, so it cannot be rotated');
+  // Vault needs no permission to list keys. Without it, a key that a crash leaves has to be deleted by hand.
+  const listed = await listKeys(iam, user).catch((error: unknown) =>
+    awsFailedAs(error, 'refused') ? undefined : Promise.reject(error),
+  );
+  const other = listed?.find(({ id }) => id !== keys.accessKeyId);
+  if (other !== undefined) {
+    throw failure(
+      `the IAM user ${user} has a second access key, ${other.id}, and AWS allows no third: delete it, or put back the rotation that a failover has lost`,
+    );
+  }
+  const pending = listed && { pending: { user, time: world.env.clock.now() } };
+  const intended = await replace(world, root, { keys, time, ...pending }, PENDING_MS);
+  const created = await createKey(iam, user, listed && [keys.accessKeyId]).catch(async (error: unknown) => {
+    // The key of an earlier attempt may still turn up.
+    if (error instanceof AwsFailure && error.kind !== 'lost') await replace(world, intended, root);
+    return explained('error calling CreateAccessKey')(error);
+  });
+  const next = { keys: created, time: world.env.clock.now(), previous: { keys, user } };
+  return replace(world, intended, next, PAUSE_MS_MIN);
+}
+
+/** Ends as much of an unfinished change as it can now. */
+async function settled(world: World, iamAs: IamAs, root: RootKey): Promise<RootKey> {
+  const { keys, time, pending, previous } = root;
+  const iam = iamAs(keys);
+  if (pending !== undefined) {
+    // A much later key is an operator's.
+    const lost = (await listKeys(iam, pending.user)).find(
+      ({ id, createTime }) => id !== keys.accessKeyId && createTime < pending.time + CLOCK_SKEW_MS,
+    );
+    const isOver =
+      lost === undefined
+        ? hasElapsed(pending.time, PENDING_MS, world.env.clock.now())
+        : await deleteKey(iam, pending.user, lost.id);
+    return isOver ? replace(world, root, { keys, time }) : root;
+  }
+  if (previous === undefined || !(await world.areKeysReplicated())) return root;
+  try {
+    if (previous.user === undefined) await checkKnown(iam);
+    else if (
+      !(await deleteKey(iam, previous.user, previous.keys.accessKeyId)) &&
+      mayLag(world.env, time) &&
+      (await isAccepted(iamAs(previous.keys)))
+    )
+      return root;
+  } catch (error) {
+    if (!awsFailedAs(error, 'denied')) throw error;
+    return world.env.clock.now() < time + ACCEPTANCE_MS_MAX ? root : reverted(world, iamAs, root, previous);
+  }
+  return replace(world, root, { keys, time });
+}
+
+async function reverted(
+  world: World,
+  iamAs: IamAs,
+  root: RootKey,
+  { keys }: NonNullable<RootKey['previous']>,
+) {
+  await checkKnown(iamAs(keys));
+  world.env.log.named('aws').write('warn', 'AWS refuses the new root key; using the previous one again', {
+    refused: root.keys.accessKeyId,
+  });
+  return replace(world, root, { keys, time: world.env.clock.now() });
+}
+
+function isAccepted(iam: AwsClient): Promise<boolean> {
+  return checkKnown(iam).then(
+    () => true,
+    (error: unknown) => (awsFailedAs(error, 'denied') ? false : Promise.reject(error)),
+  );
+}
+
+/** A refusal for want of permission also shows that AWS knows the key. */
+async function checkKnown(iam: AwsClient): Promise<void> {
+  await iam('GetUser').catch((error: unknown) => hasAwsCode(error, 'AccessDenied') || Promise.reject(error));
+}
+
+/** An operator's write in between wins. The job comes by after `dueInMs`, in case this node stops. */
+function replace(world: World, before: RootKey, root: RootKey, dueInMs?: number): Promise<RootKey> {
+  return world.write(async (view) => {
+    if (!sameJson((await getRootKey(view)).keys, before.keys))
+      throw failure('another request changed the root key concurrently; try again');
+    putJson(view, ROOT_KEY, root);
+    if (dueInMs !== undefined) await setPlan(view, ROOT_KEY, { time: world.env.clock.now() + dueInMs });
+    return root;
+  });
+}

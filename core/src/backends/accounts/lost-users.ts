@@ -1,0 +1,220 @@
+/**
+ * Finds the users that a former primary made and this cluster has no lease of, by the marks in their names, and gives each a
+ * lease. Applications are using them, so they end when their own leases would have ended, and no earlier.
+ */
+
+import type { Bytes } from '../../base/bytes.ts';
+import { type Pace, paceOf } from '../../base/pace.ts';
+import { registerOrphanLease } from '../../model/leases/register.ts';
+import type { World } from '../../model/logical/reach.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names/mark.ts';
+import { AFTERMATH_MS, getSeed } from './seed.ts';
+import {
+  getSeries,
+  isAccountedFor,
+  noteFound,
+  putSeries,
+  type SeriesId,
+  setUserState,
+  type UserId,
+} from './serials.ts';
+
+/** When a connection was last searched, and how many users all searches found. */
+export type Findings = { readonly time: number; readonly count: number };
+
+/** A user as the other system lists it. */
+type Listed = { readonly name: string };
+
+/** A user whose name has the beginning of a mark in it. */
+export type Suspect<Found> = { readonly id: UserId; readonly hash: Bytes; readonly found: Found };
+
+/** `user` becomes the `internal` of a lease below `creds/<role>`. */
+export type LostUser = {
+  readonly user: UserId & Json & { readonly name: string; readonly role: string };
+  readonly expireTime: number;
+};
+
+/** Undefined for a name that only begins like a mark. */
+export type Identify<Found> = (suspect: Suspect<Found>) => Promise<LostUser | undefined>;
+
+/** What an engine contributes to the search of one connection. */
+export type Finder<Found extends Listed> = {
+  /** Names the log and the metric. */
+  readonly engine: string;
+  readonly connection: string;
+  readonly list: () => Promise<readonly Found[]>;
+  /** `madeBy` is the latest time at which the former primary made or renewed the users, ms since 1970. */
+  readonly identifier: (madeBy: number, pace: Pace) => Promise<Identify<Found>>;
+};
+
+type Search<Found extends Listed> = Pick<Finder<Found>, 'engine' | 'connection'> & {
+  readonly world: World;
+  readonly mount: MountEntry;
+  readonly pace: Pace;
+  readonly identify: Identify<Found>;
+  /** By every run of letters in their names that could begin a mark. */
+  readonly users: ReadonlyMap<string, Found>;
+  adopted: number;
+};
+
+/** A search ends after so many serial numbers in a row without a user; a repeated one after one for each SERIAL_MS since. */
+const GAP_MAX = 20_000;
+const SERIAL_MS = 10;
+/** Their new leases are one record. */
+const SERIALS_PER_STEP = 128;
+/** On a busy node a search takes several tasks, each well within the deadline. */
+const TASK_MS_MAX = 10_000;
+/** Below the last reservation: its block, and the requests that were under way. */
+const LOOK_BACK = 5000;
+const EPOCHS_MAX = 8;
+/** A first search that begins so soon after a promotion sees the users as they were at the promotion. */
+const PROMPT_MS = 10_000;
+/** The pause between two searches is as long as the failover is past, within these bounds. */
+const PAUSE_MS_MIN = 5000;
+const PAUSE_MS_MAX = 3_600_000;
+
+export function getFindings(view: ReadTx, connection: string): Promise<Findings | undefined> {
+  return getJson(view, `findings/${connection}`);
+}
+
+/** Gives the time of the next search; undefined when none is needed. */
+export async function searchLost<Found extends Listed>(
+  world: World,
+  mount: MountEntry,
+  { engine, connection, list, identifier }: Finder<Found>,
+): Promise<number | undefined> {
+  const open = await openSeries(world, connection);
+  if (open.length === 0) return undefined;
+  const pace = paceOf(world.env);
+  const begun = world.env.clock.now();
+  const users = await indexed(await list(), pace);
+  const promotion = world.epochs().at(-1)?.time ?? 0;
+  const listed = world.env.clock.now();
+  const isFirst = ((await world.read((view) => getFindings(view, connection)))?.time ?? 0) <= promotion;
+  const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
+  const identify = await identifier(madeBy, pace);
+  const search = { engine, connection, world, mount, pace, users, identify, adopted: 0 };
+  const deadline = world.env.clock.monotonic() + TASK_MS_MAX;
+  for (const id of open) {
+    if (!(await searchSeries(search, id, deadline))) return world.env.clock.now();
+  }
+  const now = world.env.clock.now();
+  await world.write((view) => addFindings(view, connection, now, 0));
+  return now + Math.min(Math.max(now - promotion, PAUSE_MS_MIN), PAUSE_MS_MAX);
+}
+
+/** The past epochs that no search has seen after their aftermath, the longest unsearched first. */
+async function openSeries(world: World, connection: string): Promise<readonly SeriesId[]> {
+  const epochs = world.epochs().slice(-EPOCHS_MAX - 1);
+  const open: (readonly [SeriesId, number])[] = [];
+  for (const [at, next] of epochs.slice(1).entries()) {
+    const id = { connection, epoch: epochs[at]?.id ?? '' };
+    const { searchTime = 0 } = await world.read((view) => getSeries(view, id));
+    if (searchTime < next.time + AFTERMATH_MS) open.unshift([id, searchTime]);
+  }
+  return open.sort((a, b) => a[1] - b[1]).map(([id]) => id);
+}
+
+async function indexed<Found extends Listed>(
+  users: readonly Found[],
+  pace: Pace,
+): Promise<Map<string, Found>> {
+  const index = new Map<string, Found>();
+  for (const user of users) {
+    for (const run of user.name.toLowerCase().split(/[^a-z0-9]/)) {
+      for (let at = 0; at + MARK_LENGTH_MIN <= run.length; at++) {
+        const letters = run.slice(at, at + MARK_LENGTH_MIN);
+        // Statements may derive the names of further roles from that of the user.
+        if (user.name.length <= (index.get(letters) ?? user).name.length) index.set(letters, user);
+      }
+    }
+    await pace();
+  }
+  return index;
+}
+
+/** False when the time ran out. */
+async function searchSeries<Found extends Listed>(
+  search: Search<Found>,
+  series: SeriesId,
+  deadline: number,
+): Promise<boolean> {
+  const { world, users, pace } = search;
+  const { crypto, clock } = world.env;
+  const hashOf = serialHasher(crypto, await world.read(getSeed), series.connection, series.epoch);
+  const { searchTime = 0, ...stored } = await world.read((view) => getSeries(view, series));
+  const gap = Math.min(GAP_MAX, Math.max(PAUSE_MS_MIN, clock.now() - searchTime) / SERIAL_MS);
+  let { reserved, resumeAt: serial = Math.max(0, reserved - LOOK_BACK) } = stored;
+  const isDone = () => users.size === 0 || serial >= reserved + gap;
+  while (!isDone() && clock.monotonic() < deadline && !world.signal.aborted) {
+    const suspects: Suspect<Found>[] = [];
+    for (const end = serial + SERIALS_PER_STEP; serial < end; serial++) {
+      const hash = hashOf(serial);
+      const [ofRandom, ofUuid] = markBeginnings(hash);
+      const found = users.get(ofRandom) ?? users.get(ofUuid);
+      if (found !== undefined) suspects.push({ id: { ...series, serial }, hash, found });
+    }
+    if (suspects.length > 0) {
+      await adoptUnknown(search, suspects);
+      reserved = Math.max(reserved, serial);
+    }
+    await pace();
+  }
+  const progress = isDone() ? { searchTime: clock.now() } : { searchTime, resumeAt: serial };
+  await world.write(async (view) => putSeries(view, series, { reserved, ...progress }));
+  return isDone();
+}
+
+async function adoptUnknown<Found extends Listed>(
+  search: Search<Found>,
+  suspects: readonly Suspect<Found>[],
+): Promise<void> {
+  const { engine, world, mount, connection } = search;
+  const { env } = world;
+  const storage = world.instance.prefix;
+  const known = await world.read((view) => Promise.all(suspects.map(({ id }) => isAccountedFor(view, id))));
+  const lost: LostUser[] = [];
+  for (const suspect of suspects.filter((_, at) => !known[at])) {
+    const identified = await search.identify(suspect);
+    if (identified !== undefined) lost.push(identified);
+  }
+  if (lost.length === 0) return;
+  const adopted = await world.writeAll(async (tx) => {
+    const view = await world.instance.view(tx);
+    const origin = { mountPath: mountRequestPath(mount), mountType: mount.type, storage };
+    // A lease may have been put back meanwhile.
+    const leased = await Promise.all(lost.map(({ user }) => isAccountedFor(view, user)));
+    const unleased = lost.filter((_, at) => !leased[at]);
+    for (const [at, { user, expireTime }] of unleased.entries()) {
+      setUserState(view, user, 'leased');
+      const lease = registerOrphanLease(
+        tx,
+        env,
+        { ...origin, path: `${mount.path}creds/${user.role}`, internal: user },
+        // Many get the same end. A millisecond between them has the oldest dropped first.
+        expireTime + search.adopted + at,
+      );
+      noteFound(view, user, lease.id);
+    }
+    await addFindings(view, connection, env.clock.now(), unleased.length);
+    return unleased;
+  });
+  search.adopted += adopted.length;
+  env.metrics.increment(`holdfast.${engine}.recovered_users`, adopted.length);
+  for (const { user } of adopted) {
+    env.log.named(engine).write('warn', 'found a user whose lease was lost, and created a new lease', {
+      username: user.name,
+      role: user.role,
+      mount: mountRequestPath(mount),
+    });
+  }
+}
+
+async function addFindings(view: Tx, connection: string, time: number, count: number): Promise<void> {
+  const before = await getFindings(view, connection);
+  putJson(view, `findings/${connection}`, { time, count: (before?.count ?? 0) + count } satisfies Findings);
+}

@@ -1,0 +1,125 @@
+/** Runs a template for names or documents, with the functions that Vault documents. */
+import { toBase64, toHex, utf8 } from '../../../base/bytes.ts';
+import type { Crypto } from '../../../base/crypto.ts';
+import { goTime } from './go-time.ts';
+import { type Node, type Operand, parseTemplate, TemplateError, type Value } from './template-syntax.ts';
+
+export type TemplateInput = {
+  /** By their names without the dot. */
+  readonly variables: Readonly<Record<string, Value>>;
+  /** Beside those of Go and Vault. */
+  readonly functions?: Functions;
+  /** Of the template and of each text that it produces. Absent: that of names. */
+  readonly lengthMax?: number;
+  readonly now: number;
+  readonly crypto: Crypto;
+  readonly random: (length: number) => string;
+  readonly uuid: () => string;
+};
+
+/** Of every text on the way. No database takes a name of a tenth of it. */
+const TEXT_LENGTH_MAX = 2048;
+const HASH_LETTERS = 8;
+
+export type Functions = Readonly<Record<string, (...values: Value[]) => Value>>;
+
+/** Throws TemplateError. */
+export function render(source: string, input: TemplateInput): string {
+  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(input), ...input.functions };
+  const { lengthMax = TEXT_LENGTH_MAX } = input;
+  const variables = new Map(Object.entries(input.variables).map(([name, value]) => [`.${name}`, value]));
+  const known = [...variables.keys()].join(', ').replace(/, (?=\S+$)/, ' and ');
+
+  function evaluate(operand: Operand): Value {
+    if (operand.kind === 'constant') return operand.value;
+    const { name } = operand;
+    if (operand.kind === 'variable')
+      return variables.get(name) ?? wrong(`${name} is unknown; there are ${known}`);
+    const called =
+      (Object.hasOwn(functions, name) && functions[name]) || wrong(`function "${name}" not defined`);
+    if (operand.operands.length < called.length)
+      wrong(`wrong number of args for ${name}: want ${called.length}`);
+    return bounded(called(...operand.operands.map(evaluate)), lengthMax);
+  }
+
+  function output(node: Node): string {
+    const value = evaluate(node.operand);
+    if (node.kind === 'print') return String(value);
+    if (node.kind === 'if') return (value ? node.yes : node.no).map(output).join('');
+    variables.set(node.name, value);
+    return '';
+  }
+
+  return bounded(parseTemplate(source, lengthMax).map(output).join(''), lengthMax);
+}
+
+const GO_FUNCTIONS: Functions = {
+  printf,
+  print: (...values) => values.join(''),
+  len: (text) => String(text).length,
+  slice: (text, ...ends) => String(text).slice(...ends.map(Number)),
+  not: (value) => !value,
+  and: (first, ...more) => more.reduce((all, next) => all && next, first),
+  or: (first, ...more) => more.reduce((any, next) => any || next, first),
+  eq: (value, ...others) => others.includes(value),
+  ne: (a, b) => a !== b,
+  lt: (a, b) => a < b,
+  le: (a, b) => a <= b,
+  gt: (a, b) => a > b,
+  ge: (a, b) => a >= b,
+};
+
+function vaultFunctions({ now, crypto, random, uuid }: TemplateInput): Functions {
+  const sha256 = (text: Value) => toHex(crypto.sha256(utf8(String(text))));
+  return {
+    random: (length) => random(lengthOf(length)),
+    uuid,
+    truncate: (length, text) => String(text).slice(0, lengthOf(length)),
+    truncate_sha256(length, value) {
+      const text = String(value);
+      const kept = lengthOf(length, HASH_LETTERS + 1) - HASH_LETTERS;
+      return text.length <= kept + HASH_LETTERS
+        ? text
+        : text.slice(0, kept) + sha256(text.slice(kept)).slice(0, HASH_LETTERS);
+    },
+    uppercase: (text) => String(text).toUpperCase(),
+    lowercase: (text) => String(text).toLowerCase(),
+    replace: (old, by, text) => String(text).replaceAll(String(old), () => String(by)),
+    sha256,
+    base64: (text) => toBase64(utf8(String(text))),
+    hex: (text) => toHex(utf8(String(text))),
+    unix_time: () => String(Math.floor(now / 1000)),
+    unix_time_millis: () => String(Math.floor(now)),
+    timestamp: (layout) => goTime(String(layout), now),
+  };
+}
+
+function printf(format: Value, ...values: Value[]): string {
+  return String(format).replace(
+    /%([-0]?)(\d{0,3})(?:\.(\d+))?(.?)/g,
+    (_all, flag: string, width: string, precision: string | undefined, verb: string) => {
+      if (verb === '%') return verb;
+      if (!/[sdvq]/.test(verb)) wrong(`printf supports %s, %d, %v and %q, but not %${verb}`);
+      // Its use is Active Directory's unicodePwd, in which Go's backslashes would change the password.
+      if (verb === 'q') return `"${values.shift() ?? ''}"`;
+      const text = String(values.shift() ?? `%!${verb}(MISSING)`).slice(
+        0,
+        Number(precision ?? TEXT_LENGTH_MAX),
+      );
+      return flag === '-' ? text.padEnd(Number(width)) : text.padStart(Number(width), flag || ' ');
+    },
+  );
+}
+
+function lengthOf(value: Value, least = 1): number {
+  const fits = typeof value === 'number' && value >= least && value <= TEXT_LENGTH_MAX;
+  return fits ? value : wrong(`a length must be a number from ${least} to ${TEXT_LENGTH_MAX}`);
+}
+
+function bounded<T extends Value>(value: T, lengthMax: number): T {
+  return String(value).length <= lengthMax ? value : wrong(`it produces more than ${lengthMax} characters`);
+}
+
+function wrong(why: string): never {
+  throw new TemplateError(why);
+}

@@ -1,0 +1,96 @@
+/** The stored password of a root user or a static role, and the rules for new ones. */
+
+import type { Bytes } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
+import type { Entropy } from '../../base/env.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import type { World } from '../../model/logical/reach.ts';
+import {
+  type PasswordPolicy,
+  parsePasswordPolicy,
+  passwordPolicyText,
+} from '../../model/policy/password-policy.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { Task } from './agenda.ts';
+import { failure } from './failure.ts';
+import { currentEpoch, derivedEntropy } from './seed.ts';
+
+export type Password = {
+  /** '' while the engine knows none. */
+  readonly current: string;
+  /** Stored before the other system is told: it may have either of the two. */
+  readonly pending?: string;
+  /** Of a rotation that was given up although the other system may have stored it, where an engine needs it. */
+  readonly abandoned?: string;
+  /** The one before the last rotation, where an engine needs it. */
+  readonly previous?: string;
+  /** Keeps a static role that is created again from repeating its passwords. */
+  readonly salt: string;
+  /** When it was given or rotated, ms since 1970. */
+  readonly time: number;
+  readonly isRotated: boolean;
+  /** The last epoch in which it was known to be the one that the other system has. */
+  readonly epoch: string;
+};
+
+export function getPassword(view: ReadTx, owner: Task): Promise<Password | undefined> {
+  return getJson(view, `password/${owner}`);
+}
+
+export function putPassword(view: Tx, owner: Task, password: Password): void {
+  putJson(view, `password/${owner}`, password);
+}
+
+export function deletePassword(view: Tx, owner: Task): void {
+  view.delete(`password/${owner}`);
+}
+
+/** The other system may have another password than the stored one. */
+export function isInDoubt(world: Pick<World, 'epochs'>, password: Password): boolean {
+  return password.pending !== undefined || password.epoch !== currentEpoch(world);
+}
+
+export function rotated(world: World, { salt }: Password, current: string): Password {
+  return { current, salt, time: world.env.clock.now(), isRotated: true, epoch: currentEpoch(world) };
+}
+
+/** An operator's write in between wins. */
+export function replacePassword(
+  world: World,
+  owner: Task,
+  before: Password,
+  after: Password,
+): Promise<Password> {
+  return world.write(async (view) => {
+    if ((await getPassword(view, owner))?.current !== before.current) {
+      throw failure('another request changed or deleted the password concurrently; try again');
+    }
+    putPassword(view, owner, after);
+    return after;
+  });
+}
+
+/** For the password after this one. The derivation is a stored format: both sides of a pair have to arrive at the same. */
+export function derivedPasswordEntropy(
+  crypto: Crypto,
+  seed: Bytes,
+  { owner, name }: { readonly owner: Task; readonly name: string },
+  { salt, current }: Password,
+): Entropy {
+  return derivedEntropy(crypto, seed, JSON.stringify([owner, name, salt, current]));
+}
+
+/** Vault's default for ''. `tx` is the whole store. */
+export async function passwordPolicy(tx: ReadTx, name: string): Promise<PasswordPolicy> {
+  if (name === '') {
+    const charsets = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', '0123456789', '-'];
+    return { length: 20, rules: charsets.map((charset) => ({ charset: [...charset], minChars: 1 })) };
+  }
+  try {
+    return parsePasswordPolicy(await passwordPolicyText(tx, name));
+  } catch (failure) {
+    if (!(failure instanceof Refusal) || failure.status !== 404) throw failure;
+    throw badRequest(`failed to generate password: password policy ${JSON.stringify(name)} does not exist`);
+  }
+}

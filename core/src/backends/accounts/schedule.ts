@@ -1,0 +1,89 @@
+/** When a password is rotated: after a period, or on the dates of a cron schedule. */
+
+import type { Slot } from '../../base/memory.ts';
+import { RecentlyUsed } from '../../base/recently-used.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { isAhead } from '../../base/steady-clock.ts';
+import type { World } from '../../model/logical/reach.ts';
+
+export type Schedule = {
+  /** 0 and '' where they are not in use. */
+  readonly periodMs: number;
+  readonly cron: string;
+  readonly windowMs: number;
+  /** Dates before this time are none of its own, ms since 1970. */
+  readonly since: number;
+};
+
+type Asked = {
+  readonly rotation_period: number | undefined;
+  readonly rotation_schedule: string | undefined;
+  readonly rotation_window: number | undefined;
+};
+
+type Mount = Pick<World, 'env' | 'instance'>;
+
+const NEVER: Schedule = { periodMs: 0, cron: '', windowMs: 0, since: 0 };
+
+/** Vault's bounds. */
+const PERIOD_MS_MIN = 5000;
+const WINDOW_MS_MIN = 3_600_000;
+const CRON_LENGTH_MAX = 512;
+
+/** A period replaces a schedule, and the other way round. Refusal 400 for a mistake. */
+export async function changedSchedule(at: Mount, asked: Asked, old: Schedule = NEVER): Promise<Schedule> {
+  const now = at.env.clock.now();
+  const periodMs = asked.rotation_period ?? (asked.rotation_schedule ? 0 : old.periodMs);
+  const cron = asked.rotation_schedule?.trim() ?? (asked.rotation_period ? '' : old.cron);
+  const windowMs = asked.rotation_window ?? (cron === '' ? 0 : old.windowMs);
+  if (periodMs !== 0 && cron !== '') {
+    throw badRequest(
+      'mutually exclusive fields rotation_period and rotation_schedule were both specified; only one of them can be provided',
+    );
+  }
+  if (periodMs !== 0 && periodMs < PERIOD_MS_MIN)
+    throw badRequest('rotation_period must be 5 seconds or more');
+  if (windowMs !== 0 && cron === '')
+    throw badRequest('rotation_window is invalid with use of rotation_period; it needs a rotation_schedule');
+  if (windowMs !== 0 && windowMs < WINDOW_MS_MIN)
+    throw badRequest('rotation_window must be 3600 seconds or more');
+  if (cron !== '') await nextDate(at, cron, now);
+  return { periodMs, cron, windowMs, since: cron === old.cron ? old.since : now };
+}
+
+/** ms since 1970, in the past for a rotation that is due. Undefined is never. */
+export async function nextRotation(
+  at: Mount,
+  { periodMs, cron, windowMs, since }: Schedule,
+  last: number,
+): Promise<number | undefined> {
+  const now = at.env.clock.now();
+  // After a wrong clock the age of the password is unknown. A period is then over, and a schedule keeps to its dates.
+  const past = (time: number) => (isAhead(time, now) ? now - (periodMs || WINDOW_MS_MIN) : time);
+  if (cron === '') return periodMs === 0 ? undefined : past(last) + periodMs;
+  return nextDate(at, cron, Math.max(past(last), past(since), windowMs === 0 ? 0 : now - windowMs));
+}
+
+export function seconds(ms: number): number {
+  return Math.floor(ms / 1000);
+}
+
+/** By schedule: a stretch of time without a date, and the date at its end. Each read of a static password asks for it. */
+const GAPS: Slot<RecentlyUsed<{ readonly after: number; readonly date: number }>> = {
+  create: () => new RecentlyUsed(1024),
+};
+
+async function nextDate({ env, instance }: Mount, cron: string, after: number): Promise<number> {
+  const gaps = instance.memory(GAPS);
+  const gap = gaps.get(cron);
+  if (gap !== undefined && gap.after <= after && after < gap.date) return gap.date;
+  const [, timezone, pattern = ''] = /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(cron) ?? [];
+  // The library reads a text with a colon as a single date.
+  const date =
+    cron.length > CRON_LENGTH_MAX || pattern.includes(':')
+      ? 'it needs five fields, such as "0 3 * * SAT"'
+      : await env.libraries.nextCronDate(pattern, timezone, after);
+  if (typeof date === 'string') throw badRequest(`could not parse rotation_schedule: ${date}`);
+  gaps.set(cron, { after, date });
+  return date;
+}

@@ -1,0 +1,47 @@
+/**
+ * One secret of a mount, stored with its first connection. Names of users and rotated passwords derive from it, so a
+ * promoted cluster can compute what the former primary did last (docs/decisions/0047-databases-through-a-failover.md).
+ */
+
+import { assert } from '../../base/assert.ts';
+import { type Bytes, utf8 } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
+import type { Entropy } from '../../base/env.ts';
+import type { World } from '../../model/logical/reach.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+
+const KEY = 'seed';
+
+/** For so long after a failover the engine reckons with a former primary that still acts. */
+export const AFTERMATH_MS = 7 * 24 * 3_600_000;
+
+export async function ensureSeed(view: Tx, entropy: Entropy): Promise<void> {
+  if ((await view.get(KEY)) === undefined) view.put(KEY, entropy.bytes(32));
+}
+
+export function findSeed(view: ReadTx): Promise<Bytes | undefined> {
+  return view.get(KEY);
+}
+
+export async function getSeed(view: ReadTx): Promise<Bytes> {
+  const seed = await findSeed(view);
+  assert(seed !== undefined, 'a mount with a connection has a seed');
+  return seed;
+}
+
+/** HMAC in counter mode: the same bytes for the same secret and purpose, and unpredictable without the secret. */
+export function derivedEntropy(crypto: Crypto, secret: Bytes, purpose: string): Entropy {
+  const key = crypto.macKey(secret);
+  const unused: number[] = [];
+  let block = 0;
+  return {
+    bytes(length) {
+      while (unused.length < length) unused.push(...key.mac(utf8(`${block++}/${purpose}`)));
+      return Uint8Array.from(unused.splice(0, length));
+    },
+  };
+}
+
+export function currentEpoch({ epochs }: Pick<World, 'epochs'>): string {
+  return epochs().at(-1)?.id ?? '';
+}

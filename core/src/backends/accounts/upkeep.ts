@@ -1,0 +1,188 @@
+/**
+ * The job of an engine that manages accounts: works off the agenda of each mount. A new epoch puts every task on it, and so
+ * does a clock that was set back. A performance secondary rotates nothing, and searches only for the users that its own DR
+ * failovers have lost.
+ */
+
+import { toHex, utf8 } from '../../base/bytes.ts';
+import type { StepBack } from '../../base/env.ts';
+import type { Slot } from '../../base/memory.ts';
+import { isAhead } from '../../base/steady-clock.ts';
+import type { BackendJob } from '../../model/logical/backend.ts';
+import type { JobContext } from '../../model/logical/instance.ts';
+import { type World, writesMount } from '../../model/logical/reach.ts';
+import type { MountEntry } from '../../model/mounts/mount.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { AT_ONCE, agendaOf, dueTasks, getPlan, LAST_CLAIM, type Plan, setPlan, type Task } from './agenda.ts';
+import { reasonOf } from './failure.ts';
+import { currentEpoch } from './seed.ts';
+
+export type Duty = {
+  /** Each entry below it has such a task, named by the rest of its key. */
+  readonly prefix: string;
+  readonly runsOnSecondary?: true;
+  /** Gives the time at which it is due again. It is retried when it throws. */
+  readonly run: (world: World, name: string, mount: MountEntry) => Promise<number | undefined>;
+};
+
+export type Upkeep = {
+  /** Names the log and the metric. */
+  readonly engine: string;
+  /** By the kind of task. */
+  readonly duties: Readonly<Record<string, Duty>>;
+  /** Between two looks at the agenda of a mount. Absent: a second. */
+  readonly intervalMs?: number;
+  /** Runs at the start of each step. */
+  readonly before?: (world: World) => Promise<void>;
+};
+
+type Duties = readonly (readonly [kind: string, duty: Duty])[];
+
+const INTERVAL_MS = 1000;
+/** Without a mount of this type. No rotation period is shorter. */
+const IDLE_INTERVAL_MS = 5000;
+const RUNNING_OF_MOUNT_MAX = 64;
+/** A task that began is due again after this time. If it still runs then, its claim is renewed. */
+const CLAIM_MS = 35_000;
+const RETRY_FIRST_MS = 2000;
+const RETRY_MS_MAX = 60_000;
+const PLANS_PER_RECORD_MAX = 100;
+const EPOCH_KEY = 'planned-epoch';
+
+type Run = { readonly task: Task; claim: Plan };
+
+const RUNNING: Slot<Set<Run>> = { create: () => new Set() };
+/** The step of the clock after which the agenda was last planned anew. */
+const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after: undefined }) };
+
+export function upkeepJob(upkeep: Upkeep): BackendJob {
+  return {
+    what: `${upkeep.engine} maintenance`,
+    intervalMs: IDLE_INTERVAL_MS,
+    runs: 'everywhere',
+    async step({ instance, reach, spawn, spawnRoom, isWritable }) {
+      const running = instance.memory(RUNNING);
+      const due = await reach(async (world) => {
+        await upkeep.before?.(world);
+        return claimDue(
+          upkeep,
+          world,
+          isWritable,
+          Math.min(RUNNING_OF_MOUNT_MAX - running.size, spawnRoom()),
+        );
+      });
+      for (const run of due) {
+        running.add(run);
+        // The job waits for no other system. A task whose outcome cannot be stored is due again when its claim ends.
+        spawn((job) => carryOut(upkeep, job, run).finally(() => running.delete(run)));
+      }
+      return upkeep.intervalMs ?? INTERVAL_MS;
+    },
+  };
+}
+
+async function claimDue(
+  upkeep: Upkeep,
+  world: World,
+  isWritable: boolean,
+  limit: number,
+): Promise<readonly Run[]> {
+  if (!isWritable && world.epochs().length <= 1) return [];
+  const duties = Object.entries(upkeep.duties).filter(([, duty]) => isWritable || duty.runsOnSecondary);
+  const occasion = isWritable ? currentEpoch(world) : await occasionOfSecondary(world, duties);
+  const [planned, step] = [world.instance.memory(PLANNED), world.env.clock.stepBack?.()];
+  const isStale = await world.read(async (view) => {
+    const agenda = agendaOf(view, isWritable);
+    const { time = 0 } = (await getJson<Plan>(agenda, LAST_CLAIM)) ?? {};
+    return (await getJson(agenda, EPOCH_KEY)) !== occasion || isAhead(time, world.env.clock.now());
+  });
+  if (isStale || planned.after !== step) await planEverything(world, duties, isWritable, occasion);
+  planned.after = step;
+  const now = world.env.clock.now();
+  if (limit === 0 || (await world.read((view) => dueTasks(agendaOf(view, isWritable), now, 1))).length === 0)
+    return [];
+  return world.write(async (view) => {
+    const agenda = agendaOf(view, isWritable);
+    const claimed: Run[] = [];
+    for (const task of await dueTasks(agenda, now, limit)) {
+      const plan = await getPlan(agenda, task);
+      const claim = { ...plan, time: now + CLAIM_MS };
+      await setPlan(agenda, task, claim);
+      const slow = [...world.instance.memory(RUNNING)].find(
+        (run) => run.task === task && run.claim.time === plan?.time,
+      );
+      if (slow === undefined) claimed.push({ task, claim });
+      else
+        view.afterCommit(() => {
+          slow.claim = claim;
+        });
+    }
+    putJson(agenda, LAST_CLAIM, { time: now } satisfies Plan);
+    return claimed;
+  });
+}
+
+/** No handler plans a search there for a connection that arrives after the failover, so that is a reason to plan too. */
+async function occasionOfSecondary(world: World, duties: Duties): Promise<string> {
+  const names = (
+    await world.read((view) => Promise.all(duties.map(([, { prefix }]) => view.list(prefix))))
+  ).flat();
+  return `${currentEpoch(world)}/${toHex(world.env.crypto.sha256(utf8(names.join('/'))))}`;
+}
+
+async function planEverything(
+  world: World,
+  duties: Duties,
+  isWritable: boolean,
+  occasion: string,
+): Promise<void> {
+  for (const [kind, { prefix }] of duties) {
+    for (let last: string | undefined = ''; last !== undefined; ) {
+      const after: string = last;
+      last = await world.write(async (view) => {
+        const keys = await view.scan(prefix, PLANS_PER_RECORD_MAX, after || undefined);
+        for (const key of keys)
+          await setPlan(agendaOf(view, isWritable), `${kind}/${key.slice(prefix.length)}`, AT_ONCE);
+        return keys.at(-1);
+      });
+    }
+  }
+  await world.write(async (view) => {
+    const agenda = agendaOf(view, isWritable);
+    putJson(agenda, EPOCH_KEY, occasion);
+    putJson(agenda, LAST_CLAIM, { time: world.env.clock.now() } satisfies Plan);
+  });
+}
+
+async function carryOut(
+  { engine, duties }: Upkeep,
+  { reach, mount, isWritable }: JobContext,
+  run: Run,
+): Promise<void> {
+  const { task } = run;
+  const [kind = ''] = task.split('/');
+  const outcome = await reach(async (world) =>
+    duties[kind]?.run(world, task.slice(kind.length + 1), mount),
+  ).catch(reasonOf);
+  await reach(async (world) => {
+    if (world.signal.aborted || (isWritable && !(await writesMount(world)))) return;
+    const next = typeof outcome === 'number' ? { time: outcome } : undefined;
+    const plan =
+      typeof outcome === 'string' ? retry(world, engine, mount.path + task, run.claim, outcome) : next;
+    await world.write(async (view) => {
+      const agenda = agendaOf(view, isWritable);
+      // A request that planned it anew meanwhile knows better.
+      if ((await getPlan(agenda, task))?.time === run.claim.time) await setPlan(agenda, task, plan);
+    });
+  });
+}
+
+function retry({ env }: World, engine: string, task: string, { failures = 0 }: Plan, error: string): Plan {
+  env.metrics.increment(`holdfast.${engine}.upkeep_failures`);
+  env.log.named(engine).write('error', 'a rotation or search failed; retrying', { task, reason: error });
+  return {
+    time: env.clock.now() + Math.min(RETRY_FIRST_MS * 2 ** failures, RETRY_MS_MAX),
+    failures: failures + 1,
+    error,
+  };
+}

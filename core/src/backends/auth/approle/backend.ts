@@ -1,0 +1,20 @@
+/** Logins of machines with a role id and a secret id. */
+
+import type { Backend } from '../../../model/logical/backend.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { orphanedSecretIds, secretIdExpiry } from './expiry.ts';
+import { approlePutBack } from './put-back.ts';
+import { approleRenewal } from './renewal.ts';
+import { approleRoutes } from './routes.ts';
+
+export const approleBackend: Backend = {
+  name: 'approle',
+  kind: 'auth',
+  version: CORE_PLUGIN_VERSION,
+  routes: approleRoutes,
+  roleOfToken: ({ metadata }) => metadata['role_name'],
+  renewedTimes: approleRenewal,
+  userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),
+  jobs: [secretIdExpiry, orphanedSecretIds],
+  putBack: approlePutBack,
+};

@@ -1,0 +1,67 @@
+/** Clearing away secret ids whose time is over or whose role is gone, in bounded steps. They are dead before. */
+
+import { paceOf } from '../../../base/pace.ts';
+import type { BackendJob } from '../../../model/logical/backend.ts';
+import { localPrefix } from '../../../model/mounts/mount.ts';
+import { heldMounts, includesMount } from '../../../model/mounts/mount-set.ts';
+import { isDiscarded, retain, retainableOf, unlistRetained } from '../../../model/mounts/retained.ts';
+import { hasTombstone } from '../../../model/mounts/tombstones.ts';
+import { loadProgress } from '../../../replication/performance/rows.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
+import { getRole, ROLES } from './role.ts';
+import { clearSecretIds, hasDeadSecretIds, removeSecretIdsOf, rolesWithSecretIds } from './secret-id.ts';
+
+/** A secret id is three rows. */
+const SECRET_IDS_PER_STEP_MAX = 500;
+
+export const secretIdExpiry: BackendJob = {
+  what: 'secret ID cleanup',
+  intervalMs: 1000,
+  runs: 'everywhere',
+  async step({ mount, instance, env, signal, isWritable }) {
+    const { store } = instance;
+    // With many mounts the next round is far off, so this one clears everything that has expired by now.
+    const now = env.clock.now();
+    let cleared = 0;
+    for (const prefix of new Set([localPrefix(mount), ...(isWritable ? [instance.prefix] : [])])) {
+      while (!signal.aborted && (await store.read((tx) => hasDeadSecretIds(viewOf(tx, prefix), now)))) {
+        cleared += await store.transact((tx) =>
+          clearSecretIds(viewOf(tx, prefix), now, SECRET_IDS_PER_STEP_MAX),
+        );
+      }
+    }
+    return cleared > 0 ? 0 : undefined;
+  },
+};
+
+/** The performance primary deletes a role without knowing the local secret IDs that it has here. A role that is only absent keeps them. */
+export const orphanedSecretIds: BackendJob = {
+  what: 'cleanup of the local secret IDs of deleted roles',
+  intervalMs: 60_000,
+  runs: 'in-set',
+  async step({ mount, instance, env }) {
+    await instance.store.transact(async (tx) => {
+      const ids = viewOf(tx, localPrefix(mount));
+      const orphaned = new Set(mount.local ? [] : await rolesWithSecretIds(ids));
+      const item = retainableOf('secret-ids', mount);
+      if (orphaned.size === 0) return unlistRetained(tx, item);
+      if ((await loadProgress(tx)).partial) return;
+      const view = await instance.view(tx);
+      const pace = paceOf(env);
+      for (const name of await view.list(ROLES)) {
+        orphaned.delete((await getRole(view, name))?.uuid ?? '');
+        if (orphaned.size === 0) break;
+        await pace();
+      }
+      // A filter may be taking the roles away. The mount's removal clears its local data then.
+      if (!includesMount(await heldMounts(tx), mount.uuid)) return;
+      const discards = await isDiscarded(tx, item);
+      for (const uuid of orphaned) {
+        if (!discards && !(await hasTombstone(tx, 'approle', uuid))) continue;
+        removeSecretIdsOf(ids, { uuid });
+        orphaned.delete(uuid);
+      }
+      await (orphaned.size > 0 ? retain(tx, env, item) : unlistRetained(tx, item));
+    });
+  },
+};

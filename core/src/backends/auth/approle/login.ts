@@ -1,0 +1,79 @@
+/**
+ * auth/<mount>/login.
+ *
+ * Reads three entries of the mount: the way from the role id to the role, the role, the secret id. The login and the use
+ * that it takes off the secret id are one record, so uses are counted exactly and a refused login takes none. On a performance
+ * secondary that use is a shared write, so the primary serves such a login, unless the role has local secret IDs.
+ */
+
+import { approleLogin } from '@holdfast/api/endpoints/approle';
+import { inRanges, shortRange } from '../../../base/cidr.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, type RoleCall, route, withRole, withSubject } from '../../../model/logical/context.ts';
+import { isWritable } from '../../../model/mounts/layout.ts';
+import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
+import { WrongCredentials } from '../lockout/wrong-credentials.ts';
+import { checkWithin } from './options.ts';
+import { type Role, roleOfId } from './role.ts';
+import { findSecretId, type SecretId, secretIdsOf, spendSecretId, subjectOfSecretIds } from './secret-id.ts';
+
+type Call = Context<typeof approleLogin>;
+
+const login = route(approleLogin, {
+  update: async (call) => {
+    const { view, fields, env, request } = call;
+    const { role_id: roleId = '' } = fields;
+    if (roleId === '') throw badRequest('missing role_id');
+    const role = await roleOfId(view, env, roleId);
+    if (role === undefined) throw badRequest('invalid role or secret ID');
+    const secretId = role.bindSecretId ? await spend(call, role) : undefined;
+    checkAddress(request.remoteAddress, role.secretIdBoundCidrs, 'role');
+
+    const { token } = role;
+    // Last, so that no secret id can call itself another role.
+    const metadata = { ...secretId?.metadata, role_name: role.name };
+    const ownRanges = (secretId?.tokenBoundCidrs ?? []).map(shortRange);
+    return {
+      grant: {
+        ...token,
+        boundCidrs: ownRanges.length > 0 ? ownRanges : token.boundCidrs,
+        displayName: '',
+        metadata,
+        renewable: true,
+        alias: { name: role.roleId, metadata },
+      },
+    };
+  },
+});
+
+async function roleOf({ view, env, fields }: RoleCall<typeof approleLogin>): Promise<string> {
+  return (await roleOfId(view, env, fields.role_id ?? ''))?.name ?? '';
+}
+
+export const loginRoute = withSubject(withRole(login, roleOf), async ({ view, env, fields }: Call) =>
+  subjectOfSecretIds(await roleOfId(view, env, fields.role_id ?? '')),
+);
+
+/** The secret id of the request, with this use taken off it. */
+async function spend(call: Call, role: Role): Promise<SecretId> {
+  const { fields, env, request } = call;
+  const { secret_id: text = '' } = fields;
+  if (text === '') throw badRequest('missing secret_id');
+  const ids = secretIdsOf(call, role);
+  const found = await findSecretId(ids, env, role, text);
+  if (found === undefined) throw new WrongCredentials('invalid role or secret ID', true);
+  const { cidrList } = found.secretId;
+  // The role may have become narrower than its secret ids.
+  checkWithin(cidrList, role.secretIdBoundCidrs);
+  checkAddress(request.remoteAddress, cidrList, 'secret ID');
+  // Said here, so that a first login takes one round trip for the use and the entity together.
+  if (found.secretId.numUses > 0 && !role.localSecretIds && !(await isWritable(call.tx, call.mount)))
+    throw new SharedWrite();
+  spendSecretId(ids, env, role, found);
+  return found.secretId;
+}
+
+function checkAddress(address: string, ranges: readonly string[], whose: 'role' | 'secret ID'): void {
+  if (ranges.length === 0 || inRanges(address, ranges)) return;
+  throw badRequest(`source address "${address}" unauthorized by CIDR restrictions on the ${whose}`);
+}

@@ -1,0 +1,64 @@
+/** The metadata of a secret id, in every form that Vault takes. */
+import { fromBase64Lines, text } from '../../../base/bytes.ts';
+import { badRequest } from '../../../base/refusal.ts';
+
+/**
+ * A JSON object of texts, or `name=value,name=value`, either also in base64. Refusal 400 with Vault's text for
+ * anything else.
+ */
+export function parseMetadata(given: string): Readonly<Record<string, string>> {
+  const trimmed = given.trim();
+  if (trimmed === '') return {};
+  const input = decoded(trimmed) ?? trimmed;
+  const metadata = input.startsWith('{') ? objectOf(input) : pairsOf(input);
+  for (const [name, value] of Object.entries(metadata)) {
+    if (name !== '' && value === '') throw unparsable(`invalid value for key "${name}"`);
+  }
+  return metadata;
+}
+
+function unparsable(why: string): Error {
+  return badRequest(`failed to parse metadata: failed to parse the input: ${why}`);
+}
+
+/** The text behind base64, or undefined when there is none. */
+function decoded(input: string): string | undefined {
+  const bytes = fromBase64Lines(input);
+  if (bytes === undefined) return undefined;
+  try {
+    return text(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+function objectOf(input: string): Readonly<Record<string, string>> {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(input);
+  } catch {
+    throw unparsable('invalid JSON object');
+  }
+  const entries = Object.entries(parsed as object).map(([name, value]) => [name, value ?? '']);
+  if (entries.some(([, value]) => typeof value !== 'string')) {
+    throw unparsable('the values of the JSON object must be strings');
+  }
+  return Object.fromEntries(entries);
+}
+
+function pairsOf(input: string): Readonly<Record<string, string>> {
+  const pairs = input
+    .split(',')
+    .map((pair) => pair.trim())
+    .filter((pair) => pair !== '')
+    .map((pair) => {
+      const at = pair.indexOf('=');
+      if (at < 0) throw unparsable('invalid <key,value> format');
+      const [name, value] = [pair.slice(0, at).trim(), pair.slice(at + 1).trim()];
+      if (name === '' || value === '') {
+        throw unparsable(`invalid <key,value> pair: key: "${name}" value: "${value}"`);
+      }
+      return [name, value];
+    });
+  return Object.fromEntries(pairs);
+}

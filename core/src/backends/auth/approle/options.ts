@@ -1,0 +1,106 @@
+/** What a request may change of a role, and how a role shows it. */
+import { isCidr, isWithin } from '../../../base/cidr.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { goDuration } from '../../../base/time.ts';
+import { sanitizePolicies } from '../../../model/tokens/policies.ts';
+import { shownOldNames } from '../old-token-fields.ts';
+import {
+  type GivenTokenFields,
+  NO_PARAMETERS,
+  seconds,
+  shownTokenFields,
+  withTokenFields,
+} from '../token-parameters.ts';
+import type { OldName, Role, RoleOptions } from './role.ts';
+
+export const NO_OPTIONS: RoleOptions = {
+  bindSecretId: true,
+  secretIdBoundCidrs: [],
+  secretIdNumUses: 0,
+  secretIdTtlMs: 0,
+  token: NO_PARAMETERS,
+  oldNames: [],
+};
+
+/** A member that is undefined keeps what was there. */
+export type GivenOptions = GivenTokenFields & {
+  readonly bind_secret_id?: boolean | undefined;
+  readonly secret_id_bound_cidrs?: readonly string[] | undefined;
+  readonly bound_cidr_list?: readonly string[] | undefined;
+  readonly secret_id_num_uses?: number | undefined;
+  readonly secret_id_ttl?: number | undefined;
+  readonly policies?: readonly string[] | undefined;
+  readonly period?: number | undefined;
+};
+
+/** `before` with what was given. Refusal 400 with Vault's text for values that cannot be. */
+export function withOptions(before: RoleOptions, given: GivenOptions, maxLeaseTtlMs: number): RoleOptions {
+  const { secret_id_num_uses: uses, secret_id_ttl: ttlMs, policies, period } = given;
+  const cidrs = given.secret_id_bound_cidrs ?? given.bound_cidr_list;
+  if (cidrs !== undefined) checkRanges('CIDR blocks', cidrs);
+  if (uses !== undefined && uses < 0) throw badRequest('secret_id_num_uses cannot be negative');
+  if (ttlMs !== undefined) checkDuration('secret_id_ttl', ttlMs);
+  const token = withTokenFields(before.token, {
+    ...given,
+    token_policies: given.token_policies ?? (policies && sanitizePolicies(policies, false)),
+    token_period: given.token_period ?? period,
+  });
+  if (period !== undefined) checkPeriod(token.periodMs, maxLeaseTtlMs);
+  return {
+    bindSecretId: given.bind_secret_id ?? before.bindSecretId,
+    secretIdBoundCidrs: cidrs ?? before.secretIdBoundCidrs,
+    secretIdNumUses: uses ?? before.secretIdNumUses,
+    secretIdTtlMs: ttlMs ?? before.secretIdTtlMs,
+    token,
+    oldNames: OLD_NAMES.filter(
+      (name) =>
+        given[name] !== undefined || (before.oldNames.includes(name) && given[`token_${name}`] === undefined),
+    ),
+  };
+}
+
+/** Refusal 400 for a period that the mount does not allow. */
+export function checkPeriod(periodMs: number, maxLeaseTtlMs: number): void {
+  if (periodMs <= maxLeaseTtlMs) return;
+  const [period, max] = [periodMs, maxLeaseTtlMs].map(goDuration);
+  throw badRequest(`period of "${period}" is greater than the backend's maximum lease TTL of "${max}"`);
+}
+
+/** Refusal 400 when one of `ranges` is none. `what` they are is part of Vault's text. */
+export function checkRanges(what: string, ranges: readonly string[]): void {
+  const wrong = ranges.find((range) => !isCidr(range));
+  if (wrong !== undefined) throw badRequest(`failed to validate ${what}: invalid CIDR address: ${wrong}`);
+}
+
+/** Refusal 400 when a range of a secret id reaches beyond those of its role. */
+export function checkWithin(ranges: readonly string[], ofRole: readonly string[]): void {
+  if (ofRole.length === 0 || ranges.every((range) => isWithin(range, ofRole))) return;
+  const [outer, inner] = [ofRole, ranges].map((list) => JSON.stringify(list));
+  throw badRequest(
+    `failed to verify subset relationship between CIDR blocks on the role ${outer} and CIDR blocks on the secret ID ${inner}`,
+  );
+}
+
+/** Refusal 400 for a duration below 0. */
+export function checkDuration(field: string, ms: number): void {
+  if (ms >= 0) return;
+  throw badRequest(
+    `error converting input for field "${field}": cannot provide negative value '${seconds(ms)}'`,
+  );
+}
+
+/** Every option as a read of the role shows it, with the old names that are in use. */
+export function shownOptions(role: Role): Readonly<Record<string, unknown>> {
+  const { token, oldNames } = role;
+  return {
+    bind_secret_id: role.bindSecretId,
+    local_secret_ids: role.localSecretIds,
+    secret_id_bound_cidrs: role.secretIdBoundCidrs.length === 0 ? null : role.secretIdBoundCidrs,
+    secret_id_num_uses: role.secretIdNumUses,
+    secret_id_ttl: seconds(role.secretIdTtlMs),
+    ...shownTokenFields(token),
+    ...shownOldNames(oldNames, token),
+  };
+}
+
+const OLD_NAMES: readonly OldName[] = ['policies', 'period'];

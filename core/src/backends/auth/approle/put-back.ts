@@ -1,0 +1,140 @@
+/**
+ * Lost roles, with their role ids, and lost secret ids. The way from a role id to its role is made anew: each cluster may have
+ * made its own salt.
+ */
+
+import type { Slot } from '../../../base/memory.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import {
+  bookkeeping,
+  copyRows,
+  grantingRows,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  onlyRow,
+  type PutBackPlan,
+  usesLeft,
+} from '../../../model/logical/lost-writes.ts';
+import { mountPrefix } from '../../../model/mounts/mount.ts';
+import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
+import { deleteRole, putRole, ROLES, type Role } from './role.ts';
+import {
+  addSecretId,
+  findByHash,
+  isClearingSecretIdsOf,
+  removeSecretId,
+  removeSecretIdsEverywhere,
+  type SecretId,
+  secretIdsOf,
+} from './secret-id.ts';
+
+const SECRET_ID = /^secret-id\/([^/]+)\/id\/(.+)$/;
+
+/** The names of roles by uuid, for the lost rows of one mount as one request has read them. */
+const ROLE_NAMES: Slot<{ names?: Promise<ReadonlyMap<string, string>> }> = { create: () => ({}) };
+
+export const approlePutBack: readonly LostRule[] = [
+  {
+    ...grantingRows('role', ROLES, 'role/'),
+    plan: async (at, rows) => ({
+      ...(await copyRows(at, rows)),
+      async apply() {
+        const [key, lost] = onlyRow(rows);
+        await replaceRole(at, await getJson<Role>(at.view, key), lost && parseJsonEntry<Role>(lost));
+      },
+    }),
+  },
+  {
+    kind: 'secret-id',
+    needs: [ROLES],
+    withMount: true,
+    pathOf: (key) => (SECRET_ID.test(key) ? key : undefined),
+    locate: async (at, rows) => `role/${(await roleNameOf(at, rows)) ?? '-'}/secret-id`,
+    plan: planSecretId,
+    otherwise: 'The role of these secret IDs was deleted.',
+    restrictions: async (at, rows) =>
+      (await at.view.get(onlyRow(rows)[0])) === undefined ? [] : [{ isCertain: true }],
+  },
+  bookkeeping(/^(?:salt$|role-id\/|secret-id\/|secret-id-expires\/|removed-role\/)/, 'role'),
+];
+
+async function replaceRole(at: Mending, here: Role | undefined, lost: Role | undefined): Promise<void> {
+  // Those that are left would work again.
+  if (lost !== undefined && (await isClearingSecretIdsOf(secretIdsOf(at, lost), lost)))
+    throw badRequest('this cluster is still removing the secret IDs of the deleted role; try again');
+  if (here !== undefined && here.uuid !== lost?.uuid) await removeSecretIdsEverywhere(at, here);
+  if (lost !== undefined) await putRole(at.view, at.env, lost, here);
+  else if (here !== undefined) await deleteRole(at.view, at.env, here);
+}
+
+/** Logins on both clusters count against the uses of a secret id. */
+async function planSecretId(at: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
+  const { view, env, untouched } = at;
+  const [key, stored] = onlyRow(rows);
+  const [, uuid = '', hash = ''] = SECRET_ID.exec(key) ?? [];
+  const lost = stored && parseJsonEntry<SecretId>(stored);
+  const found = await findByHash(view, env, { uuid }, hash);
+  const here = found?.secretId;
+  const name = (lost ?? here)?.accessor;
+  const remove = () => found && removeSecretId(view, { uuid }, found);
+  const same = { action: lost ? 'write' : 'delete', state: 'same', name, apply() {} } as const;
+  if (lost === undefined || (lost.expirationTime ?? Number.POSITIVE_INFINITY) <= env.clock.now())
+    return here === undefined ? same : { action: 'delete', state: 'ready', name, apply: remove };
+  if (await isClearingSecretIdsOf(view, { uuid })) return undefined;
+  const roleName = await roleNameOf(at, rows);
+  if (roleName === undefined) return undefined;
+  const store = async (secretId: SecretId) => {
+    if ((await getJson<Role>(rolesOf(at), ROLES + roleName))?.uuid !== uuid)
+      throw badRequest(`this cluster lacks its role: put back the role "${roleName}" first`);
+    remove();
+    await addSecretId(view, env, { uuid }, { hash, secretId });
+  };
+  // What this cluster has destroyed or used up never comes back.
+  if (here === undefined && !untouched) return same;
+  if (here?.accessor !== lost.accessor)
+    return { action: 'write', state: untouched ? 'ready' : 'conflict', name, apply: () => store(lost) };
+  const first = at.firsts.get(key);
+  const numUses = usesLeft(
+    here.numUses,
+    (first ? parseJsonEntry<SecretId>(first) : lost).numUses,
+    lost.numUses,
+  );
+  if (at.wasPutBack || lost.numUses === 0 || at.isNew) return same;
+  return {
+    action: 'write',
+    state: 'ready',
+    name,
+    apply: () => (numUses > 0 ? store({ ...here, numUses }) : remove()),
+  };
+}
+
+/** Local secret ids stand apart from their role. */
+function rolesOf({ tx, mount }: Mending) {
+  return viewOf(tx, mountPrefix(mount));
+}
+
+async function roleNameOf(at: Mending, rows: LostRows): Promise<string | undefined> {
+  const known = at.related.memory.of(ROLE_NAMES);
+  known.names ??= readRoleNames(at);
+  return (await known.names).get(SECRET_ID.exec(onlyRow(rows)[0])?.[1] ?? '');
+}
+
+async function readRoleNames(at: Mending): Promise<ReadonlyMap<string, string>> {
+  const view = rolesOf(at);
+  const pace = paceOf(at.env);
+  const names = new Map<string, string>();
+  for (const stored of at.related.values()) {
+    const role = stored && parseJsonEntry<Role>(stored);
+    if (role !== undefined) names.set(role.uuid, role.name);
+    await pace();
+  }
+  for (const name of await view.list(ROLES)) {
+    const role = await getJson<Role>(view, ROLES + name);
+    if (role !== undefined) names.set(role.uuid, role.name);
+    await pace();
+  }
+  return names;
+}

@@ -1,0 +1,116 @@
+/**
+ * A role as it is stored, below the mount's own storage:
+ *   salt                                      key of the HMAC of role ids: without bind_secret_id they are secrets
+ *   role/<name>                               Role
+ *   role-id/<HMAC of the role id>             name of the role
+ * Its secret ids stand beside it, or on this cluster alone (secret-id.ts).
+ */
+
+import { fromBase64, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { lowerUuid, uuid } from '../../../base/ids.ts';
+import { CREDENTIAL_BYTES_MAX } from '../../../base/limits.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { roleName } from '../role-name.ts';
+import { formatOf, type TokenParameters } from '../token-parameters.ts';
+
+/** Old names of fields, shown again only to those who used them. */
+export type OldName = 'policies' | 'period';
+
+export type RoleOptions = {
+  readonly bindSecretId: boolean;
+  readonly secretIdBoundCidrs: readonly string[];
+  /** 0 sets no limit. */
+  readonly secretIdNumUses: number;
+  /** ms; 0 sets no limit. */
+  readonly secretIdTtlMs: number;
+  readonly token: TokenParameters;
+  readonly oldNames: readonly OldName[];
+};
+
+export type Role = RoleOptions & {
+  /** In lower case. */
+  readonly name: string;
+  /** Names the rows of its secret ids: a later role of the same name has others. */
+  readonly uuid: string;
+  readonly roleId: string;
+  /** Key of the HMAC of its secret ids, base64. */
+  readonly key: string;
+  /** Its secret ids stand below `local/`. */
+  readonly localSecretIds: boolean;
+};
+
+export const ROLES = 'role/';
+const ROLE_IDS = 'role-id/';
+const SALT = 'salt';
+const KEY_BYTES = 32;
+
+/** The role `given` (in any case), or undefined. */
+export function getRole(view: ReadTx, given: string): Promise<Role | undefined> {
+  return getJson<Role>(view, ROLES + roleName(given));
+}
+
+/** The role that logins name by `roleId`, or undefined. */
+export async function roleOfId(view: ReadTx, env: Env, roleId: string): Promise<Role | undefined> {
+  const salt = await getJson<string>(view, SALT);
+  if (salt === undefined) return undefined;
+  const nameOf = (id: string) => getJson<string>(view, ROLE_IDS + keyedHash(env, salt, id));
+  // An id that somebody chose stands as it was chosen.
+  const name = (await nameOf(roleId)) ?? (await nameOf(lowerUuid(roleId)));
+  return name === undefined ? undefined : getJson<Role>(view, ROLES + name);
+}
+
+/** What makes a role this one and no other. */
+export function newIdentity(env: Env): Pick<Role, 'uuid' | 'key'> {
+  return { uuid: uuid(env.entropy), key: toBase64(env.entropy.bytes(KEY_BYTES)) };
+}
+
+/**
+ * Stores `role`, and the way from its role id to it. Refusal 400 when anybody could log in by it, and for a role id
+ * that another role has.
+ */
+export async function putRole(view: Tx, env: Env, role: Role, before: Role | undefined): Promise<void> {
+  const { bindSecretId, secretIdBoundCidrs, token, roleId } = role;
+  if (!bindSecretId && secretIdBoundCidrs.length === 0 && token.boundCidrs.length === 0) {
+    throw badRequest('at least one constraint should be enabled on the role');
+  }
+  if (roleId !== before?.roleId) {
+    checkCredential('role_id', roleId);
+    const salt = await ensureSalt(view, env);
+    const key = ROLE_IDS + keyedHash(env, salt, roleId);
+    const holder = await getJson<string>(view, key);
+    if (holder !== undefined && holder !== role.name) throw badRequest('role_id already in use');
+    if (before !== undefined) view.delete(ROLE_IDS + keyedHash(env, salt, before.roleId));
+    putJson(view, key, role.name);
+  }
+  putJson(view, ROLES + role.name, role, formatOf(role.token));
+}
+
+export async function deleteRole(view: Tx, env: Env, role: Role): Promise<void> {
+  view.delete(ROLE_IDS + keyedHash(env, await ensureSalt(view, env), role.roleId));
+  view.delete(ROLES + role.name);
+}
+
+/** Refusal 400 for a text that is too long to be a role id or a secret id. */
+export function checkCredential(field: string, text: string): void {
+  if (utf8(text).length > CREDENTIAL_BYTES_MAX) {
+    throw badRequest(`${field} is longer than maximum of ${CREDENTIAL_BYTES_MAX} bytes`);
+  }
+}
+
+/** Hex HMAC-SHA-256 of `text` with a stored key. */
+export function keyedHash(env: Env, key: string, text: string): string {
+  const bytes = fromBase64(key);
+  if (bytes === undefined) throw new Error('a key of the approle auth method is damaged');
+  return toHex(env.crypto.macKey(bytes).mac(utf8(text)));
+}
+
+async function ensureSalt(view: Tx, env: Env): Promise<string> {
+  const stored = await getJson<string>(view, SALT);
+  if (stored !== undefined) return stored;
+  const salt = toBase64(env.entropy.bytes(KEY_BYTES));
+  putJson(view, SALT, salt);
+  return salt;
+}

@@ -1,0 +1,217 @@
+/**
+ * A secret id as it is stored: by a keyed hash, so that nobody can read it from the disk. Below the mount's storage, or
+ * for a role with local secret ids below that of the same mount under `local/`:
+ *   secret-id/<uuid of the role>/id/<hash>             SecretId
+ *   secret-id/<uuid of the role>/accessor/<accessor>   the hash
+ *   secret-id-expires/<ms>/<uuid of the role>/<hash>   empty: the order in which they end
+ *   removed-role/<uuid of the role>                    empty: a role that is gone, whose secret ids are to be cleared away
+ *
+ * A login reads by the hash alone. A secret id whose time is over, or whose role is gone, is dead before it is cleared.
+ */
+
+import { EMPTY } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { lowerUuid } from '../../../base/ids.ts';
+import { mustSpendHere } from '../../../base/single-use.ts';
+import { nowFor } from '../../../base/steady-clock.ts';
+import { LOCAL_SUBJECT, SHARED_SUBJECT, type Subject } from '../../../model/logical/subject.ts';
+import { localPrefix, type MountEntry } from '../../../model/mounts/mount.ts';
+import { addTombstone } from '../../../model/mounts/tombstones.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
+import { keyedHash, type Role } from './role.ts';
+
+export type SecretId = {
+  readonly accessor: string;
+  /** Logins that are left; 0 sets no limit. */
+  readonly numUses: number;
+  /** As it was asked for, ms; 0 sets no limit. */
+  readonly ttlMs: number;
+  /** ms since 1970. */
+  readonly creationTime: number;
+  readonly lastUpdatedTime: number;
+  /** Absent: never. */
+  readonly expirationTime?: number;
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly cidrList: readonly string[];
+  readonly tokenBoundCidrs: readonly string[];
+};
+
+/** One secret id of a role: what it is, and under which hash it stands. */
+export type FoundSecretId = { readonly hash: string; readonly secretId: SecretId };
+
+const SECRET_IDS = 'secret-id/';
+const EXPIRES = 'secret-id-expires/';
+const REMOVED_ROLES = 'removed-role/';
+
+/** The storage that the secret ids of `role` are in. */
+export function secretIdsOf(
+  { tx, view, mount }: { readonly tx: Tx; readonly view: Tx; readonly mount: MountEntry },
+  role: Role,
+): Tx {
+  return role.localSecretIds ? viewOf(tx, localPrefix(mount)) : view;
+}
+
+export function subjectOfSecretIds(role: Role | undefined): Subject {
+  return role?.localSecretIds ? LOCAL_SUBJECT : SHARED_SUBJECT;
+}
+
+/** The UUIDs of the roles that have secret IDs in `ids`. */
+export async function rolesWithSecretIds(ids: ReadTx): Promise<readonly string[]> {
+  return (await ids.list(SECRET_IDS)).map((folder) => folder.slice(0, -1));
+}
+
+/** The live secret id `text` of `role`, or undefined. */
+export async function findSecretId(
+  ids: ReadTx,
+  env: Env,
+  role: Role,
+  text: string,
+): Promise<FoundSecretId | undefined> {
+  const find = (one: string) => findByHash(ids, env, role, keyedHash(env, role.key, one));
+  // One that somebody chose stands as it was chosen.
+  return (await find(text)) ?? find(lowerUuid(text));
+}
+
+/** The live secret id of `role` with that accessor, or undefined. */
+export async function findByAccessor(
+  ids: ReadTx,
+  env: Env,
+  role: Role,
+  accessor: string,
+): Promise<FoundSecretId | undefined> {
+  const hash = await getJson<string>(ids, accessorKey(role.uuid, lowerUuid(accessor)));
+  return hash === undefined ? undefined : findByHash(ids, env, role, hash);
+}
+
+export async function findByHash(
+  ids: ReadTx,
+  env: Env,
+  role: Pick<Role, 'uuid'>,
+  hash: string,
+): Promise<FoundSecretId | undefined> {
+  const secretId = await getJson<SecretId>(ids, idKey(role.uuid, hash));
+  if (
+    secretId === undefined ||
+    (secretId.expirationTime ?? Number.POSITIVE_INFINITY) <= nowFor(env.clock, secretId.creationTime)
+  ) {
+    return undefined;
+  }
+  return { hash, secretId };
+}
+
+/** Accessors of the secret ids of `role`. */
+export function listAccessors(
+  ids: ReadTx,
+  role: Role,
+  page: { readonly after?: string; readonly limit?: number },
+): Promise<readonly string[]> {
+  return ids.list(accessorKey(role.uuid, ''), page);
+}
+
+/** Stores a new secret id. False when a live one has the same text. */
+export async function addSecretId(
+  ids: Tx,
+  env: Env,
+  role: Pick<Role, 'uuid'>,
+  added: FoundSecretId,
+): Promise<boolean> {
+  const { hash, secretId } = added;
+  if ((await findByHash(ids, env, role, hash)) !== undefined) return false;
+  // One that is over may still be there, with rows that lead to it.
+  await removeAt(ids, role.uuid, hash);
+  putJson(ids, idKey(role.uuid, hash), secretId);
+  putJson(ids, accessorKey(role.uuid, secretId.accessor), hash);
+  const { expirationTime } = secretId;
+  if (expirationTime !== undefined) ids.put(expiryKey(expirationTime, role.uuid, hash), EMPTY);
+  return true;
+}
+
+/** Takes one login off a secret id that counts them; the last one ends it. */
+export function spendSecretId(ids: Tx, env: Env, role: Role, found: FoundSecretId): void {
+  const { hash, secretId } = found;
+  if (secretId.numUses === 0) return;
+  mustSpendHere(env, 'a secret ID with limited uses', secretId.creationTime);
+  if (secretId.numUses === 1) {
+    removeSecretId(ids, role, found);
+    return;
+  }
+  const spent = { ...secretId, numUses: secretId.numUses - 1, lastUpdatedTime: env.clock.now() };
+  putJson(ids, idKey(role.uuid, hash), spent);
+}
+
+export function removeSecretId(ids: Tx, role: Pick<Role, 'uuid'>, { hash, secretId }: FoundSecretId): void {
+  ids.delete(idKey(role.uuid, hash));
+  ids.delete(accessorKey(role.uuid, secretId.accessor));
+  const { expirationTime } = secretId;
+  if (expirationTime !== undefined) ids.delete(expiryKey(expirationTime, role.uuid, hash));
+}
+
+/** Orders that the secret ids of a role be cleared away, which may be many. Without the role they are dead at once. */
+export function removeSecretIdsOf(ids: Tx, role: Pick<Role, 'uuid'>): void {
+  ids.put(REMOVED_ROLES + role.uuid, EMPTY);
+}
+
+/** The same for a role that is being deleted, on every cluster that has secret IDs of it. */
+export async function removeSecretIdsEverywhere(
+  at: Parameters<typeof secretIdsOf>[0],
+  role: Role,
+): Promise<void> {
+  removeSecretIdsOf(secretIdsOf(at, role), role);
+  if (role.localSecretIds && !at.mount.local) await addTombstone(at.tx, 'approle', role.uuid);
+}
+
+export async function isClearingSecretIdsOf(ids: ReadTx, role: Pick<Role, 'uuid'>): Promise<boolean> {
+  return (await ids.get(REMOVED_ROLES + role.uuid)) !== undefined;
+}
+
+/**
+ * Clears away at most `idsMax` secret ids whose role is gone or whose time is over by `now`. Returns how many rows
+ * it looked at; 0 when nothing is to be done.
+ */
+export async function clearSecretIds(ids: Tx, now: number, idsMax: number): Promise<number> {
+  const [removed] = await ids.scan(REMOVED_ROLES, 1);
+  if (removed !== undefined) {
+    const uuid = removed.slice(REMOVED_ROLES.length);
+    const keys = await ids.scan(idKey(uuid, ''), idsMax);
+    for (const key of keys) await removeAt(ids, uuid, key.slice(idKey(uuid, '').length));
+    if (keys.length < idsMax) ids.delete(removed);
+    return keys.length + 1;
+  }
+  let cleared = 0;
+  for (const key of await ids.scan(EXPIRES, idsMax)) {
+    const [time = '', uuid = '', hash = ''] = key.slice(EXPIRES.length).split('/');
+    if (Number(time) > now) break;
+    await removeAt(ids, uuid, hash);
+    // Its secret id went with its role.
+    ids.delete(key);
+    cleared += 1;
+  }
+  return cleared;
+}
+
+/** Whether `clearSecretIds` has something to do. */
+export async function hasDeadSecretIds(ids: ReadTx, now: number): Promise<boolean> {
+  if ((await ids.scan(REMOVED_ROLES, 1)).length > 0) return true;
+  const [first] = await ids.scan(EXPIRES, 1);
+  return first !== undefined && Number(first.slice(EXPIRES.length).split('/')[0]) <= now;
+}
+
+async function removeAt(ids: Tx, uuid: string, hash: string): Promise<void> {
+  const secretId = await getJson<SecretId>(ids, idKey(uuid, hash));
+  if (secretId !== undefined) removeSecretId(ids, { uuid }, { hash, secretId });
+}
+
+function idKey(roleUuid: string, hash: string): string {
+  return `${SECRET_IDS}${roleUuid}/id/${hash}`;
+}
+
+function accessorKey(roleUuid: string, accessor: string): string {
+  return `${SECRET_IDS}${roleUuid}/accessor/${accessor}`;
+}
+
+/** 15 digits of milliseconds reach the year 33658, so text order is time order. */
+function expiryKey(time: number, roleUuid: string, hash: string): string {
+  return `${EXPIRES}${String(Math.floor(time)).padStart(15, '0')}/${roleUuid}/${hash}`;
+}

@@ -1,0 +1,217 @@
+/** The secret ids of a role: making, listing, showing and ending them, by themselves and by their accessors. */
+
+import {
+  approleCustomSecretId,
+  approleSecretId,
+  approleSecretIdAccessorDestroy,
+  approleSecretIdAccessorLookup,
+  approleSecretIdDestroy,
+  approleSecretIdLookup,
+} from '@holdfast/api/endpoints/approle';
+import { uuid } from '../../../base/ids.ts';
+import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
+import { rfc3339, ZERO_TIME } from '../../../base/time.ts';
+import { type Context, route, withSubject } from '../../../model/logical/context.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { Subject } from '../../../model/logical/subject.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { seconds } from '../token-parameters.ts';
+import { parseMetadata } from './metadata.ts';
+import { checkDuration, checkRanges, checkWithin } from './options.ts';
+import { checkCredential, getRole, keyedHash, type Role } from './role.ts';
+import {
+  addSecretId,
+  findByAccessor,
+  findSecretId,
+  listAccessors,
+  removeSecretId,
+  type SecretId,
+  secretIdsOf,
+  subjectOfSecretIds,
+} from './secret-id.ts';
+
+type Asked = {
+  readonly role_name: string;
+  readonly metadata: string | undefined;
+  readonly cidr_list: readonly string[] | undefined;
+  readonly token_bound_cidrs: readonly string[] | undefined;
+  readonly num_uses: number | undefined;
+  readonly ttl: number | undefined;
+};
+
+type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
+type Making = Omit<Context, 'fields'> & { readonly fields: Asked };
+
+export const secretIdRoute = withSubject(
+  route(approleSecretId, {
+    update: (call) => make(call, uuid(call.env.entropy)),
+    list: async (call) => {
+      const { role, ids } = await roleOf(call, 400);
+      return { data: { keys: await listAccessors(ids, role, pageOf(call.fields)) } };
+    },
+  }),
+  subject,
+);
+
+export const customSecretIdRoute = withSubject(
+  route(approleCustomSecretId, {
+    update: (call) => make(call, required('secret_id', call.fields.secret_id)),
+  }),
+  subject,
+);
+
+export const lookupRoute = withSubject(
+  route(approleSecretIdLookup, {
+    update: async (call) => {
+      const text = required('secret_id', call.fields.secret_id);
+      const { role, ids } = await roleOf(call, 400);
+      const found = await findSecretId(ids, call.env, role, text);
+      return found === undefined ? NO_CONTENT : { data: shown(found.secretId) };
+    },
+  }),
+  subject,
+);
+
+async function destroy(call: Context<typeof approleSecretIdDestroy>): Promise<Response> {
+  const text = required('secret_id', call.fields.secret_id);
+  const { role, ids } = await roleOf(call, 400);
+  const found = await findSecretId(ids, call.env, role, text);
+  if (found !== undefined) removeSecretId(ids, role, found);
+  return NO_CONTENT;
+}
+
+export const destroyRoute = withSubject(
+  route(approleSecretIdDestroy, { update: destroy, delete: destroy }),
+  subject,
+);
+
+export const accessorLookupRoute = withSubject(
+  route(approleSecretIdAccessorLookup, {
+    update: async (call) => {
+      const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
+      // Terraform drops a secret id of a deleted role from its state only after Vault's 500.
+      const { role, ids } = await roleOf(call, 500);
+      const found = await findByAccessor(ids, call.env, role, accessor);
+      // Not a refusal but an answer, as in Vault: clients look for the text in its data.
+      return found === undefined
+        ? { status: 404, data: { error: unknownAccessor(accessor) } }
+        : { data: shown(found.secretId) };
+    },
+  }),
+  subject,
+);
+
+async function destroyByAccessor(call: Context<typeof approleSecretIdAccessorDestroy>): Promise<Response> {
+  const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
+  const { role, ids } = await roleOf(call, 400);
+  const found = await findByAccessor(ids, call.env, role, accessor);
+  if (found === undefined) throw new Refusal(404, unknownAccessor(accessor));
+  removeSecretId(ids, role, found);
+  return NO_CONTENT;
+}
+
+export const accessorDestroyRoute = withSubject(
+  route(approleSecretIdAccessorDestroy, {
+    update: destroyByAccessor,
+    delete: destroyByAccessor,
+  }),
+  subject,
+);
+
+async function subject({ view, fields }: Call): Promise<Subject> {
+  return subjectOfSecretIds(await getRole(view, fields.role_name));
+}
+
+function required(field: string, given: string | undefined): string {
+  if (given === undefined || given === '') throw badRequest(`missing ${field}`);
+  checkCredential(field, given);
+  return given;
+}
+
+function unknownAccessor(accessor: string): string {
+  return `failed to find accessor entry for secret_id_accessor: ${JSON.stringify(accessor)}`;
+}
+
+/** The role of the path and the storage of its secret ids. Refusal with `status` when there is no such role. */
+async function roleOf(
+  call: Call,
+  status: 400 | 404 | 500,
+): Promise<{ readonly role: Role; readonly ids: Tx }> {
+  const role = await getRole(call.view, call.fields.role_name);
+  if (role === undefined) {
+    const why = `role ${JSON.stringify(call.fields.role_name)} does not exist`;
+    throw new Refusal(status, status === 500 ? errorList([why]) : why);
+  }
+  return { role, ids: secretIdsOf(call, role) };
+}
+
+async function make(call: Making, text: string): Promise<Response> {
+  const { env, maxLeaseTtlMs } = call;
+  const { role, ids } = await roleOf(call, 404);
+  if (!role.bindSecretId) throw badRequest('bind_secret_id is not set on the role');
+  const now = env.clock.now();
+  const wanted = wantedOf(call.fields, role);
+  const ttlMs = Math.min(wanted.ttlMs, maxLeaseTtlMs);
+  const secretId: SecretId = {
+    ...wanted,
+    accessor: uuid(env.entropy),
+    creationTime: now,
+    lastUpdatedTime: now,
+    ...(ttlMs > 0 && { expirationTime: now + ttlMs }),
+  };
+  if (!(await addSecretId(ids, env, role, { hash: keyedHash(env, role.key, text), secretId }))) {
+    throw badRequest('failed to store secret_id: SecretID is already registered');
+  }
+  return {
+    data: {
+      secret_id: text,
+      secret_id_accessor: secretId.accessor,
+      secret_id_num_uses: secretId.numUses,
+      secret_id_ttl: seconds(ttlMs),
+    },
+    wrappedAccessor: secretId.accessor,
+  };
+}
+
+/** What is asked for, within the limits of the role. Refusal 400 beyond them. */
+function wantedOf(
+  fields: Asked,
+  role: Role,
+): Pick<SecretId, 'numUses' | 'ttlMs' | 'metadata' | 'cidrList' | 'tokenBoundCidrs'> {
+  const { cidr_list: cidrList = [], token_bound_cidrs: tokenBoundCidrs = [] } = fields;
+  checkRanges('CIDR blocks', cidrList);
+  checkWithin(cidrList, role.secretIdBoundCidrs);
+  checkRanges('token CIDR blocks', tokenBoundCidrs);
+  checkWithin(tokenBoundCidrs, role.token.boundCidrs);
+  const { num_uses: numUses = role.secretIdNumUses, ttl: ttlMs = role.secretIdTtlMs } = fields;
+  if (numUses < 0) throw badRequest('num_uses cannot be negative');
+  if (exceeds(numUses, role.secretIdNumUses)) {
+    throw badRequest("num_uses cannot be higher than the role's secret_id_num_uses");
+  }
+  checkDuration('ttl', ttlMs);
+  if (exceeds(ttlMs, role.secretIdTtlMs)) {
+    throw badRequest("ttl cannot be longer than the role's secret_id_ttl");
+  }
+  return { numUses, ttlMs, metadata: parseMetadata(fields.metadata ?? ''), cidrList, tokenBoundCidrs };
+}
+
+/** Whether `asked` is more than `limit`; 0 stands for no limit on both sides. */
+function exceeds(asked: number, limit: number): boolean {
+  return limit > 0 && (asked === 0 || asked > limit);
+}
+
+function shown(secretId: SecretId): Json {
+  const { expirationTime } = secretId;
+  return {
+    cidr_list: secretId.cidrList,
+    creation_time: rfc3339(secretId.creationTime),
+    expiration_time: expirationTime === undefined ? ZERO_TIME : rfc3339(expirationTime),
+    last_updated_time: rfc3339(secretId.lastUpdatedTime),
+    metadata: secretId.metadata,
+    secret_id_accessor: secretId.accessor,
+    secret_id_num_uses: secretId.numUses,
+    secret_id_ttl: seconds(secretId.ttlMs),
+    token_bound_cidrs: secretId.tokenBoundCidrs,
+  };
+}

@@ -1,0 +1,78 @@
+/**
+ * The identity access list, and auth/<mount>/identity-accesslist. Every process on an instance can read its identity document,
+ * so the first login fixes a nonce that later ones must repeat. Each cluster of a performance replication set has its own list.
+ */
+import { awsAuthAccessEntry, awsAuthAccessList } from '@holdfast/api/endpoints/aws-auth';
+import { equalConstantTime, utf8 } from '../../../base/bytes.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Route, routes } from '../../../model/logical/context.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+
+export type AccessEntry = {
+  readonly role: string;
+  /** Secret. Empty when the instance may not log in again. */
+  readonly nonce: string;
+  readonly isSingleLogin: boolean;
+  /** Of the newest identity document that has logged in. */
+  readonly pendingTime: string;
+  /** ms since 1970. An entry counts until a tidy removes it, also after it has expired. */
+  readonly creationTime: number;
+  readonly lastUpdatedTime: number;
+  readonly expirationTime: number;
+};
+
+export const ACCESS_LIST = 'identity-accesslist/';
+
+export function getAccessEntry(view: ReadTx, instanceId: string): Promise<AccessEntry | undefined> {
+  return getJson<AccessEntry>(view, ACCESS_LIST + instanceId);
+}
+
+export function putAccessEntry(view: Tx, instanceId: string, entry: AccessEntry): void {
+  putJson(view, ACCESS_LIST + instanceId, entry);
+}
+
+/** Refusal 400 unless the instance of `entry` may log in again with this nonce and document. */
+export function checkReauthentication(
+  entry: AccessEntry,
+  given: { readonly nonce: string; readonly pendingTime: string },
+  allowMigration: boolean,
+): void {
+  if (entry.isSingleLogin || entry.nonce === '') throw badRequest('reauthentication is disabled');
+  const newerByMs = Date.parse(given.pendingTime) - Date.parse(entry.pendingTime);
+  if (!equalConstantTime(utf8(given.nonce), utf8(entry.nonce))) {
+    if (!allowMigration) throw badRequest('client nonce mismatch');
+    if (!(newerByMs > 0)) throw badRequest('client nonce mismatch and instance meta-data incorrect');
+  }
+  if (newerByMs < 0) throw badRequest('instance meta-data is older than the one used for previous login');
+}
+
+export const accessListRoutes: readonly Route[] = [
+  ...routes(awsAuthAccessList, () => ({
+    list: async ({ view, fields }) => ({ data: { keys: await view.list(ACCESS_LIST, pageOf(fields)) } }),
+  })),
+  ...routes(awsAuthAccessEntry, () => ({
+    async read({ view, fields }) {
+      const entry = await getAccessEntry(view, fields.instance_id);
+      if (entry === undefined) return {};
+      return {
+        data: {
+          role: entry.role,
+          client_nonce: entry.nonce,
+          disallow_reauthentication: entry.isSingleLogin,
+          pending_time: entry.pendingTime,
+          creation_time: rfc3339(entry.creationTime),
+          last_updated_time: rfc3339(entry.lastUpdatedTime),
+          expiration_time: rfc3339(entry.expirationTime),
+        },
+      };
+    },
+    async delete({ view, fields }) {
+      view.delete(ACCESS_LIST + fields.instance_id);
+      return NO_CONTENT;
+    },
+  })),
+];

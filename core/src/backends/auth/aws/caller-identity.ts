@@ -1,0 +1,77 @@
+/**
+ * Asks STS who has signed a request. The whole answer must be one GetCallerIdentityResponse: a lenient XML parser would also
+ * find one inside text that the caller had STS repeat (CVE-2020-16250).
+ */
+
+import { isPassingStatus } from '@holdfast/api/retry';
+import { AwsFailure } from '../../../base/aws.ts';
+import { Unreached } from '../../../base/outage.ts';
+import type { HttpQuestion, HttpReply } from '../../../base/outside.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { latin } from '../../../base/x509/values.ts';
+import { withAwsRetries } from '../../../model/logical/aws-client.ts';
+import { type Asking, answerOnce } from '../jose/answer.ts';
+import { type Arn, parseArn } from './arn.ts';
+
+export type Principal = Arn & {
+  /** As STS gave it. */
+  readonly arn: string;
+  /** Of the user, or of the role of a session. */
+  readonly uniqueId: string;
+};
+
+const REPLY_BYTES_MAX = 16 * 1024;
+
+const METADATA = '(?:<ResponseMetadata>\\s*<RequestId>[\\w-]*</RequestId>\\s*</ResponseMetadata>\\s*)?';
+const RESPONSE = new RegExp(
+  `^\\s*(?:<\\?xml [\\w =".'-]*\\?>\\s*)?<GetCallerIdentityResponse(?: xmlns="[\\w:/.-]*")?>\\s*${METADATA}` +
+    `<GetCallerIdentityResult>((?:\\s*<\\w+>[^<>&]*</\\w+>)*)\\s*</GetCallerIdentityResult>\\s*${METADATA}` +
+    '</GetCallerIdentityResponse>\\s*$',
+);
+
+/** Throws Fault or AwsFailure with a reason that the client may see. */
+export async function callerIdentity(
+  world: Asking,
+  question: HttpQuestion,
+  retriesMax: number,
+): Promise<Principal> {
+  const reply = await withAwsRetries(world, retriesMax, () => askSts(world, question));
+  const isXml = /^(?:text|application)\/xml\s*(?:;|$)/i.test(reply.headers['content-type'] ?? '');
+  const result = (isXml && RESPONSE.exec(latin(reply.body))?.[1]) || '';
+  const [arn, userId, accountId] = ['Arn', 'UserId', 'Account'].map((name) => onlyElement(result, name));
+  if (!arn || !userId || !accountId) throw new Fault('body of GetCallerIdentity is invalid');
+  const parsed = parseArn(arn);
+  if (typeof parsed === 'string') throw new Fault(`error parsing arn "${arn}": ${parsed}`);
+  const [uniqueId = ''] = userId.split(':');
+  if (parsed.accountId !== accountId || uniqueId === '')
+    throw new Fault('body of GetCallerIdentity is invalid');
+  return { ...parsed, arn, uniqueId };
+}
+
+/** Keys that STS refuses are the caller's, so that is final. */
+async function askSts(world: Asking, question: HttpQuestion): Promise<HttpReply> {
+  const reply = await answerOnce(world, { ...question, replyBytesMax: REPLY_BYTES_MAX }).catch(
+    (failure: unknown) => {
+      throw failure instanceof Unreached ? new AwsFailure('unreached', failure.message) : failure;
+    },
+  );
+  const { status, headers } = reply;
+  if (status === 200) return reply;
+  const error = errorIn(reply);
+  const isThrottled = status === 429 || /^: (?:Throttling|RequestLimitExceeded)/.test(error);
+  const kind = isThrottled ? 'throttled' : isPassingStatus(status) ? 'lost' : 'refused';
+  throw new AwsFailure(kind, `received error code ${status} from STS${error}`, '', headers['retry-after']);
+}
+
+function onlyElement(xml: string, name: string): string | undefined {
+  const [only, ...others] = xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, 'g'));
+  return others.length === 0 ? only?.[1] : undefined;
+}
+
+/** Only the first line of an error of STS: the rest repeats the request, and another server's page is not for clients. */
+function errorIn({ body }: HttpReply): string {
+  const xml = latin(body);
+  const code = xml.includes('<ErrorResponse') ? /<Code>([\w.]{1,64})<\/Code>/.exec(xml)?.[1] : undefined;
+  if (code === undefined) return '';
+  return `: ${code}: ${/<Message>([ -;=-~]{0,300})/.exec(xml)?.[1] ?? ''}`;
+}

@@ -1,0 +1,163 @@
+/** The EC2 login: AWS has signed the identity of an instance, EC2 says that it runs, and its nonce says that it is the same client. */
+import { uuid } from '../../../base/ids.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { goDuration } from '../../../base/time.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import type { Grant } from '../../../model/logical/request.ts';
+import type { Asking } from '../jose/answer.ts';
+import { checkReauthentication, getAccessEntry, putAccessEntry } from './access-list.ts';
+import { type Account, accountIn, explained, type Instance, runningInstance } from './account.ts';
+import { getDeniedTag } from './deny-list.ts';
+import { aliasOf } from './identity-config.ts';
+import { type IdentityDocument, type SignedDocument, verifiedDocument } from './identity-document.ts';
+import { checkInstance } from './instance-bounds.ts';
+import { checkCurrent, roleForLogin } from './login-role.ts';
+import type { Role } from './role.ts';
+import { isWithinRole, type RoleTag, verifiedTag } from './role-tag.ts';
+
+export type Ec2Question = {
+  readonly type: 'ec2';
+  /** Empty for the AMI ID. */
+  readonly roleName: string;
+  readonly remoteAddress: string;
+  readonly signed: SignedDocument;
+};
+
+/** What a token keeps for its renewals. */
+export type Ec2Login = {
+  readonly type: 'ec2';
+  readonly roleName: string;
+  readonly document: IdentityDocument;
+  /** 0 sets no limit. */
+  readonly tagMaxTtlMs: number;
+  /** The mount's maximum TTL at the login. */
+  readonly leaseMaxMs: number;
+};
+
+export type Ec2Finding = Pick<Ec2Login, 'type' | 'roleName' | 'document'> & {
+  readonly role: Role;
+  readonly account: Account;
+  /** Of the instance, under the key that the role names. */
+  readonly tagValue: string | undefined;
+};
+
+type Call = Pick<Context, 'view' | 'env' | 'maxLeaseTtlMs'>;
+
+const NONCE_LENGTH_MAX = 128;
+
+export async function verifyEc2(question: Ec2Question, world: World): Promise<Ec2Finding> {
+  const document = await verifiedDocument(world, question.signed);
+  const roleName = question.roleName || document.imageId;
+  const { role, account } = await world.read(async (view) => ({
+    role: await roleForLogin(view, 'ec2', roleName, question.remoteAddress),
+    account: await accountIn(view, document.accountId),
+  }));
+  const { tags } = await admittedInstance(world, account, { roleName, document }, role);
+  return { type: 'ec2', roleName, document, role, account, tagValue: tags.get(role.tagKey) };
+}
+
+/** Refusal 400 unless the instance runs and satisfies the role. */
+export async function admittedInstance(
+  world: Asking,
+  account: Account,
+  { roleName, document: { region, instanceId, pendingTime } }: Pick<Ec2Login, 'roleName' | 'document'>,
+  role: Role,
+): Promise<Instance> {
+  const instance = await explained(
+    'failed to verify instance ID',
+    runningInstance(world, account, region, instanceId, Date.parse(pendingTime)),
+  );
+  await explained('Error validating instance', checkInstance(world, account, instance, roleName, role));
+  return instance;
+}
+
+/** The lesser of the role's and the tag's. 0 sets no limit. */
+export function maxTtlOf({ token }: Role, { tagMaxTtlMs }: Ec2Login): number {
+  return token.maxTtlMs && tagMaxTtlMs
+    ? Math.min(token.maxTtlMs, tagMaxTtlMs)
+    : token.maxTtlMs || tagMaxTtlMs;
+}
+
+/** When the access list entry of a login or a renewal at `now` expires: not before the token. */
+export function entryExpiry({ token }: Role, { tagMaxTtlMs, leaseMaxMs }: Ec2Login, now: number): number {
+  return now + Math.max(token.maxTtlMs, tagMaxTtlMs, leaseMaxMs);
+}
+
+/** The token and the access list entry are one transaction, so only one of two first logins succeeds. */
+export async function grantEc2(
+  call: Call,
+  finding: Ec2Finding,
+  givenNonce: string | undefined,
+): Promise<Grant> {
+  const { view, env } = call;
+  const { roleName, document, role, account } = finding;
+  await checkCurrent(view, roleName, role, account);
+  const tag = role.tagKey === '' ? undefined : await tagOf(call, finding);
+  const login: Ec2Login = {
+    type: 'ec2',
+    roleName,
+    document,
+    tagMaxTtlMs: tag?.maxTtlMs ?? 0,
+    leaseMaxMs: call.maxLeaseTtlMs,
+  };
+  const { instanceId, imageId, pendingTime } = document;
+  const nonce = givenNonce ?? uuid(env.entropy);
+  const before = await getAccessEntry(view, instanceId);
+  if (before !== undefined)
+    checkReauthentication(
+      before,
+      { nonce, pendingTime },
+      role.allowMigration && (tag?.allowMigration ?? true),
+    );
+  const isSingleLogin = nonce === '' || role.isSingleLogin || tag?.isSingleLogin === true;
+  if (!isSingleLogin && nonce.length > NONCE_LENGTH_MAX)
+    throw badRequest(`client nonce exceeding the limit of ${NONCE_LENGTH_MAX} characters`);
+  const now = env.clock.now();
+  putAccessEntry(view, instanceId, {
+    role: roleName,
+    nonce: isSingleLogin ? '' : nonce,
+    isSingleLogin,
+    pendingTime,
+    creationTime: before?.creationTime ?? now,
+    lastUpdatedTime: now,
+    expirationTime: Math.max(before?.expirationTime ?? 0, entryExpiry(role, login, now)),
+  });
+  const alias = await aliasOf(
+    view,
+    'ec2',
+    { role_id: role.id, instance_id: instanceId, image_id: imageId },
+    { account_id: document.accountId, ami_id: imageId, instance_id: instanceId, region: document.region },
+  );
+  return {
+    ...role.token,
+    policies: tag?.policies ?? role.token.policies,
+    maxTtlMs: maxTtlOf(role, login),
+    displayName: '',
+    metadata: {
+      ...alias.metadata,
+      role: roleName,
+      role_tag_max_ttl: goDuration(login.tagMaxTtlMs),
+      ...(givenNonce === undefined && !isSingleLogin && { nonce }),
+    },
+    renewable: true,
+    alias,
+    internal: login,
+  };
+}
+
+async function tagOf(
+  { view, env }: Call,
+  { roleName, document, role, tagValue }: Ec2Finding,
+): Promise<RoleTag> {
+  if (!tagValue) throw badRequest(`missing tag with key "${role.tagKey}" on the instance`);
+  const tag = await verifiedTag(view, env, tagValue);
+  if (tag.roleName !== roleName.toLowerCase())
+    throw badRequest('role on the tag is not matching the role supplied');
+  if (tag.instanceId !== '' && tag.instanceId !== document.instanceId)
+    throw badRequest('role tag is being used by an unauthorized instance');
+  if ((await getDeniedTag(view, tagValue)) !== undefined) throw badRequest('role tag is deny listed');
+  if (!isWithinRole(tag.policies ?? [], role))
+    throw badRequest('policies on the role tag must be subset of policies on the role');
+  return tag;
+}

@@ -1,0 +1,87 @@
+/** The IAM login: STS says who has signed a request, and the role says whether that principal may log in. */
+import type { HttpQuestion } from '../../../base/outside.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import type { Grant } from '../../../model/logical/request.ts';
+import { type Account, accountIn, explained } from './account.ts';
+import { canonicalArn } from './arn.ts';
+import { callerIdentity, type Principal } from './caller-identity.ts';
+import { type ClientConfig, getClientConfig } from './client-config.ts';
+import { aliasOf } from './identity-config.ts';
+import { checkCurrent, checkUnchanged, roleForLogin } from './login-role.ts';
+import { checkPrincipal } from './principal-bounds.ts';
+import type { Role } from './role.ts';
+import { INFERRED_TYPE } from './role-fields.ts';
+import { type SignedFields, stsQuestion } from './signed-request.ts';
+
+export type IamQuestion = {
+  readonly type: 'iam';
+  /** Empty for the name of the principal. */
+  readonly roleName: string;
+  readonly remoteAddress: string;
+  readonly config: ClientConfig;
+  readonly request: HttpQuestion;
+};
+
+/** What a token keeps for its renewals. */
+export type IamLogin = { readonly type: 'iam'; readonly roleName: string; readonly principal: Principal };
+
+export type IamFinding = IamLogin & { readonly role: Role; readonly account: Account };
+
+type Call = Pick<Context, 'view' | 'request'>;
+
+export async function askIam(
+  { view, request }: Call,
+  roleName: string,
+  signed: SignedFields,
+): Promise<IamQuestion> {
+  const { remoteAddress } = request;
+  const config = await getClientConfig(view);
+  return { type: 'iam', roleName, remoteAddress, config, request: stsQuestion(signed, config) };
+}
+
+export async function verifyIam(question: IamQuestion, world: World): Promise<IamFinding> {
+  const principal = await explained(
+    'error making upstream request',
+    callerIdentity(world, question.request, question.config.retriesMax),
+  );
+  const roleName = question.roleName || principal.name;
+  const { role, account } = await world.read(async (view) => ({
+    role: await roleForLogin(view, 'iam', roleName, question.remoteAddress),
+    account: await accountIn(view, principal.accountId),
+  }));
+  checkUnchanged(question.config, account.config);
+  await checkPrincipal(world, account, principal, roleName, role);
+  return { type: 'iam', roleName, principal, role, account };
+}
+
+export async function grantIam({ view }: Call, { role, account, ...login }: IamFinding): Promise<Grant> {
+  const { principal, roleName } = login;
+  await checkCurrent(view, roleName, role, account);
+  const { arn, uniqueId, name, session } = principal;
+  const canonical = canonicalArn(principal);
+  const alias = await aliasOf(
+    view,
+    'iam',
+    { role_id: role.id, unique_id: uniqueId, full_arn: arn, canonical_arn: canonical },
+    {
+      account_id: principal.accountId,
+      canonical_arn: canonical,
+      client_arn: arn,
+      client_user_id: uniqueId,
+      ...(role.inferredRegion !== '' && {
+        inferred_aws_region: role.inferredRegion,
+        inferred_entity_id: session,
+        inferred_entity_type: INFERRED_TYPE,
+      }),
+    },
+  );
+  return {
+    ...role.token,
+    displayName: session === '' ? name : `${name}/${session}`,
+    metadata: { ...alias.metadata, role_id: role.id },
+    renewable: true,
+    alias,
+    internal: login,
+  };
+}

@@ -1,0 +1,35 @@
+/** The role that a login asks for. */
+
+import { inRanges } from '../../../base/cidr.ts';
+import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { sameJson } from '../../../model/logical/lost-writes.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { type Account, accountIn } from './account.ts';
+import { type AuthType, getRole, type Role } from './role.ts';
+
+/** Refusal 400 unless it is there and takes this type of login, and 403 for an address that it excludes. */
+export async function roleForLogin(
+  view: ReadTx,
+  type: AuthType,
+  name: string,
+  remoteAddress: string,
+): Promise<Role> {
+  const role = await getRole(view, name);
+  if (role === undefined) throw badRequest(`entry for role ${type === 'ec2' ? `"${name}"` : name} not found`);
+  const { boundCidrs } = role.token;
+  if (boundCidrs.length > 0 && !inRanges(remoteAddress, boundCidrs)) throw permissionDenied();
+  if (role.authType !== type) throw badRequest(`auth method ${type} not allowed for role ${name}`);
+  return role;
+}
+
+/** Refusal 503 when what a login was checked against has changed since. */
+export function checkUnchanged(checked: unknown, now: unknown): void {
+  if (!sameJson(checked, now))
+    throw new Refusal(503, 'role or configuration were changed during the login; try again');
+}
+
+/** The same for all that is stored. A rotation of the access key does not count. */
+export async function checkCurrent(view: ReadTx, name: string, role: Role, account: Account): Promise<void> {
+  const { config, stsRole } = await accountIn(view, account.id);
+  checkUnchanged([role, account.config, account.stsRole], [await getRole(view, name), config, stsRole]);
+}

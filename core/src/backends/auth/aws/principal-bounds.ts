@@ -1,0 +1,85 @@
+/** Whether a role admits an IAM principal. Logins and renewals ask the same. */
+import { badRequest, Fault } from '../../../base/refusal.ts';
+import { pooledCache } from '../../../model/logical/instance.ts';
+import type { Asking } from '../jose/answer.ts';
+import { type Account, describePrincipal, explained, runningInstance } from './account.ts';
+import { accountPrefix, canonicalArn, isWildcard, matchesArn } from './arn.ts';
+import type { Principal } from './caller-identity.ts';
+import { checkInstance } from './instance-bounds.ts';
+import type { Role } from './role.ts';
+
+/** The ARN of an IAM role never changes while its unique ID exists. */
+const roleArnsOf = pooledCache<string>(10_000);
+
+/** Whether the role admits the principal without a call to AWS. */
+export function isAdmittedAtOnce(role: Role, principal: Principal): boolean {
+  return role.inferredRegion === '' && isNamed(role, principal);
+}
+
+/** Refusal 400 unless the role admits the principal. */
+export async function checkPrincipal(
+  world: Asking,
+  account: Account,
+  principal: Principal,
+  name: string,
+  role: Role,
+): Promise<void> {
+  // Such a role has constraints on the instance.
+  const admitsAll = role.boundPrincipalArns.length === 0 && role.inferredRegion !== '';
+  if (!admitsAll && !isNamed(role, principal) && !(await matchesAfterLookup(world, account, principal, role)))
+    throw badRequest(`IAM Principal "${principal.arn}" does not belong to the role "${name}"`);
+  const { inferredRegion: region } = role;
+  if (region === '') return;
+  const { session } = principal;
+  const failed = `failed to verify ${session || principal.arn} as a valid EC2 instance in region ${region}`;
+  if (!session.startsWith('i-')) throw badRequest(`${failed}: the session name is not an instance ID`);
+  const instance = await explained(failed, runningInstance(world, account, region, session));
+  await explained('error validating instance', checkInstance(world, account, instance, name, role));
+}
+
+/** STS gives a user's ARN with its path, and a role's without. */
+function knownPrefix(principal: Principal): string {
+  return principal.type === 'user' ? principal.arn : `${accountPrefix(principal)}role/`;
+}
+
+function isNamed(
+  { boundPrincipalArns: arns, boundPrincipalIds, resolvesIds }: Role,
+  principal: Principal,
+): boolean {
+  const isExact = resolvesIds
+    ? boundPrincipalIds.includes(principal.uniqueId)
+    : arns.includes(canonicalArn(principal)) || (principal.type === 'user' && arns.includes(principal.arn));
+  const ofAccount = arns.filter((arn) => isWildcard(arn) && arn.startsWith(accountPrefix(principal)));
+  return isExact || matchesArn(ofAccount, knownPrefix(principal));
+}
+
+/**
+ * For wildcards in the path or name of a role, and for those that leave the account open. The lookup succeeds only in an
+ * account that the mount has credentials for, so "*" does not admit all of AWS.
+ */
+async function matchesAfterLookup(
+  world: Asking,
+  account: Account,
+  principal: Principal,
+  role: Role,
+): Promise<boolean> {
+  const known = knownPrefix(principal);
+  const candidates = role.boundPrincipalArns
+    .filter(isWildcard)
+    .filter((arn) => matchesArn([arn], known) || (principal.type !== 'user' && arn.startsWith(known)));
+  if (candidates.length === 0) return false;
+  const isOfAccount = candidates.every((arn) => arn.startsWith(known));
+  const arns = roleArnsOf(world.instance);
+  const key = `${known}${principal.uniqueId}`;
+  const arn =
+    (isOfAccount ? arns.get(key) : undefined) ??
+    (await explained(`error looking up full ARN of "${principal.arn}"`, fullArn(world, account, principal)));
+  arns.set(key, arn, 1);
+  return matchesArn(candidates, arn);
+}
+
+async function fullArn(world: Asking, account: Account, principal: Principal): Promise<string> {
+  const { id, arn } = await describePrincipal(world, account, principal);
+  if (id !== principal.uniqueId) throw new Fault('the principal was deleted, and another one has its name');
+  return arn;
+}

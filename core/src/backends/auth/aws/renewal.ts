@@ -1,0 +1,56 @@
+/** A token is renewed while its role admits its principal or its running instance. */
+
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { getAccessEntry, putAccessEntry } from './access-list.ts';
+import { accountIn } from './account.ts';
+import { admittedInstance, type Ec2Login, entryExpiry, maxTtlOf } from './ec2-login.ts';
+import type { IamLogin } from './iam-login.ts';
+import { checkPrincipal, isAdmittedAtOnce } from './principal-bounds.ts';
+import { getRole, type Role } from './role.ts';
+
+const FAILED = 'failed to renew entry';
+
+export const awsRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {
+  const { login, role } = await loginOf(view, token);
+  if (login.type === 'iam' && isAdmittedAtOnce(role, login.principal)) return undefined;
+  const account = await accountIn(view, (login.type === 'iam' ? login.principal : login.document).accountId);
+  return async (ofTokens) => {
+    const world = { ...ofTokens, instance };
+    try {
+      if (login.type === 'iam') await checkPrincipal(world, account, login.principal, login.roleName, role);
+      else await admittedInstance(world, account, login, role);
+    } catch (failure) {
+      throw failure instanceof Refusal && failure.status === 400
+        ? badRequest(`${FAILED}: ${failure.message}`)
+        : failure;
+    }
+  };
+};
+
+export const awsRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { env }) => {
+  const { login, role } = await loginOf(view, token);
+  const { ttlMs, maxTtlMs, periodMs } = role.token;
+  if (login.type === 'iam') return { ttlMs, maxTtlMs, periodMs };
+  const { instanceId } = login.document;
+  const entry = await getAccessEntry(view, instanceId);
+  if (entry === undefined)
+    throw badRequest(
+      `${FAILED}: failed to verify the access list identity entry for instance ID: "${instanceId}"`,
+    );
+  const now = env.clock.now();
+  const expirationTime = Math.max(entry.expirationTime, entryExpiry(role, login, now));
+  putAccessEntry(view, instanceId, { ...entry, lastUpdatedTime: now, expirationTime });
+  return { ttlMs, maxTtlMs: maxTtlOf(role, login), periodMs };
+};
+
+async function loginOf(view: ReadTx, token: TokenEntry): Promise<{ login: IamLogin | Ec2Login; role: Role }> {
+  // The grant of this backend has stored it.
+  const login = token.internal as IamLogin | Ec2Login | undefined;
+  const role = login && (await getRole(view, login.roleName));
+  if (login === undefined || role?.authType !== login.type)
+    throw badRequest(`${FAILED}: role entry not found`);
+  return { login, role };
+}

@@ -1,0 +1,114 @@
+/** auth/<mount>/role and auth/<mount>/role/{role}. */
+import { awsAuthRole, awsAuthRoles } from '@holdfast/api/endpoints/aws-auth';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { type Context, type Route, route, routes } from '../../../model/logical/context.ts';
+import { sameJson } from '../../../model/logical/lost-writes.ts';
+import { listNames } from '../../../model/logical/page.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { shownOldNames } from '../old-token-fields.ts';
+import { seconds, shownTokenFields } from '../token-parameters.ts';
+import { accountIn, describePrincipal, explained } from './account.ts';
+import { isWildcard, parseArn } from './arn.ts';
+import { getRole, INSTANCE_BOUNDS, putRole, ROLES, type Role } from './role.ts';
+import { INFERRED_TYPE, roleAfter } from './role-fields.ts';
+
+type Call = Context<typeof awsAuthRole>;
+type Resolved = { readonly arns: readonly string[]; readonly ids: readonly string[] };
+
+export const rolesRoutes: readonly Route[] = routes(awsAuthRoles, () => ({
+  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, ROLES, fields) } }),
+}));
+
+export const roleRoute = route(
+  awsAuthRole,
+  {
+    read,
+    update: reaching({
+      ask: async (call: Call) => (await planOf(call)).unresolved ?? [],
+      reach: resolve,
+      handle: store,
+      atOnce: async (call) =>
+        (await planOf(call)).unresolved?.length ? undefined : store(call, { arns: [], ids: [] }),
+    }),
+    async delete({ view, fields }) {
+      view.delete(ROLES + fields.role.toLowerCase());
+      return NO_CONTENT;
+    },
+  },
+  async ({ view, fields }) => (await getRole(view, fields.role)) !== undefined,
+);
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const role = await getRole(view, fields.role);
+  if (role === undefined) return {};
+  return {
+    data: {
+      role_id: role.id,
+      auth_type: role.authType,
+      bound_iam_principal_arn: role.boundPrincipalArns,
+      bound_iam_principal_id: role.boundPrincipalIds,
+      resolve_aws_unique_ids: role.resolvesIds,
+      inferred_entity_type: role.inferredRegion && INFERRED_TYPE,
+      inferred_aws_region: role.inferredRegion,
+      ...Object.fromEntries(INSTANCE_BOUNDS.map((name) => [name, role[name]])),
+      ...(role.bound_ec2_instance_id.length === 0 && { bound_ec2_instance_id: null }),
+      role_tag: role.tagKey,
+      allow_instance_migration: role.allowMigration,
+      disallow_reauthentication: role.isSingleLogin,
+      ...shownTokenFields(role.token),
+      ...shownOldNames(role.oldNames, role.token),
+    },
+  };
+}
+
+/** `unresolved` is undefined when the role keeps its unique IDs: only a write of the ARNs binds it to recreated principals. */
+async function planOf(call: Call): Promise<{ role: Role; unresolved: readonly string[] | undefined }> {
+  const { view, fields } = call;
+  const before = await getRole(view, fields.role);
+  const role = roleAfter(before, fields, call);
+  const keepsIds = !role.resolvesIds || (before?.resolvesIds && fields.bound_iam_principal_arn === undefined);
+  return {
+    role,
+    unresolved: keepsIds ? undefined : role.boundPrincipalArns.filter((arn) => !isWildcard(arn)),
+  };
+}
+
+async function resolve(arns: readonly string[], world: World): Promise<Resolved> {
+  const ids: string[] = [];
+  for (const text of arns) {
+    const failed = `unable to resolve ARN "${text}" to internal ID`;
+    const arn = parseArn(text);
+    if (typeof arn === 'string') throw badRequest(`${failed}: ${arn}`);
+    if (arn.type === 'assumed-role') throw badRequest(`${failed}: use the ARN of the role, not of a session`);
+    const account = await world.read((view) => accountIn(view, arn.accountId));
+    ids.push((await explained(failed, describePrincipal(world, account, arn))).id);
+  }
+  return { arns, ids };
+}
+
+async function store(call: Call, { arns, ids }: Resolved): Promise<Response> {
+  const { role, unresolved } = await planOf(call);
+  if (unresolved !== undefined && !sameJson(unresolved, arns))
+    throw new Refusal(503, 'the role was changed during this request; try again');
+  putRole(call.view, call.fields.role, unresolved ? { ...role, boundPrincipalIds: ids } : role);
+  const warnings = warningsOf(role, call.maxLeaseTtlMs);
+  return warnings.length === 0 ? NO_CONTENT : { warnings };
+}
+
+function warningsOf(role: Role, maxLeaseTtlMs: number): readonly string[] {
+  const patterns = [
+    ...role.boundPrincipalArns,
+    ...role.bound_iam_role_arn,
+    ...role.bound_iam_instance_profile_arn,
+  ];
+  const warnings = patterns
+    .filter((pattern) => pattern.slice(0, -1).includes('*'))
+    .map((pattern) => `"${pattern}" matches nothing: only a "*" at the end is a wildcard`);
+  if (role.token.maxTtlMs > maxLeaseTtlMs) {
+    warnings.push(
+      `Given max ttl of ${seconds(role.token.maxTtlMs)} seconds greater than current mount/system default of ${seconds(maxLeaseTtlMs)} seconds; max ttl will be capped at login time`,
+    );
+  }
+  return warnings;
+}

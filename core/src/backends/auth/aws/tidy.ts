@@ -1,0 +1,132 @@
+/** Removes the expired entries of the access list and the deny list: auth/<mount>/tidy, its settings and its job. */
+
+import {
+  awsAuthAccessListSettings,
+  awsAuthDenyListSettings,
+  awsAuthTidyAccessList,
+  awsAuthTidyDenyList,
+} from '@holdfast/api/endpoints/aws-auth';
+import { paceOf } from '../../../base/pace.ts';
+import { TIDY_STARTED } from '../../../model/leases/tidy.ts';
+import type { BackendJob } from '../../../model/logical/backend.ts';
+import { type Context, type Handler, type Route, routes } from '../../../model/logical/context.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { seconds } from '../token-parameters.ts';
+import { ACCESS_LIST } from './access-list.ts';
+import { DENY_LIST } from './deny-list.ts';
+
+type Settings = { readonly bufferMs: number; readonly isDisabled: boolean };
+type List = { readonly entries: string; readonly settings: string; readonly defaultBufferMs: number };
+type SettingsEndpoint = (typeof awsAuthAccessListSettings)[0];
+type TidyCall = Context<(typeof awsAuthTidyAccessList)[0]>;
+
+const HOUR_MS = 3_600_000;
+const ENTRIES_PER_STEP_MAX = 200;
+
+export const ACCESS_TIDY: List = {
+  entries: ACCESS_LIST,
+  settings: 'config/tidy/identity-accesslist',
+  defaultBufferMs: 72 * HOUR_MS,
+};
+export const DENY_TIDY: List = {
+  entries: DENY_LIST,
+  settings: 'config/tidy/roletag-denylist',
+  defaultBufferMs: 180 * 24 * HOUR_MS,
+};
+
+export const tidyRoutes: readonly Route[] = [
+  ...routes(awsAuthAccessListSettings, () => settingsHandlers(ACCESS_TIDY)).map(withExistence(ACCESS_TIDY)),
+  ...routes(awsAuthDenyListSettings, () => settingsHandlers(DENY_TIDY)).map(withExistence(DENY_TIDY)),
+  ...routes(awsAuthTidyAccessList, () => ({ update: tidying(ACCESS_TIDY) })),
+  ...routes(awsAuthTidyDenyList, () => ({ update: tidying(DENY_TIDY) })),
+];
+
+export const tidyJob: BackendJob = {
+  what: 'tidy of the AWS access list and deny list',
+  intervalMs: HOUR_MS,
+  runs: 'everywhere',
+  async step(job) {
+    const { instance, isWritable } = job;
+    for (const list of isWritable ? [ACCESS_TIDY, DENY_TIDY] : [ACCESS_TIDY]) {
+      const settings = await instance.store.read(async (tx) => settingsOf(await instance.view(tx), list));
+      if (!settings.isDisabled) await sweep(job, list, settings.bufferMs);
+    }
+  },
+};
+
+async function settingsOf(view: ReadTx, list: List): Promise<Settings> {
+  return (
+    (await getJson<Settings>(view, list.settings)) ?? { bufferMs: list.defaultBufferMs, isDisabled: false }
+  );
+}
+
+function withExistence(list: List): (base: Route) => Route {
+  return (base) => ({ ...base, exists: async ({ view }) => (await view.get(list.settings)) !== undefined });
+}
+
+function settingsHandlers(list: List): Record<'read' | 'update' | 'delete', Handler<SettingsEndpoint>> {
+  return {
+    async read({ view }) {
+      const stored = await getJson<Settings>(view, list.settings);
+      if (stored === undefined) return {};
+      return {
+        data: { safety_buffer: seconds(stored.bufferMs), disable_periodic_tidy: stored.isDisabled },
+      };
+    },
+    async update({ view, fields }) {
+      const before = await settingsOf(view, list);
+      const settings: Settings = {
+        bufferMs: checkedBuffer(fields.safety_buffer ?? before.bufferMs),
+        isDisabled: fields.disable_periodic_tidy ?? before.isDisabled,
+      };
+      putJson(view, list.settings, settings);
+      return NO_CONTENT;
+    },
+    async delete({ view }) {
+      view.delete(list.settings);
+      return NO_CONTENT;
+    },
+  };
+}
+
+function checkedBuffer(ms: number): number {
+  checkDuration('safety_buffer', ms);
+  return ms;
+}
+
+function tidying(list: List) {
+  return reaching({
+    ask: async ({ fields }: TidyCall) => checkedBuffer(fields.safety_buffer),
+    reach: (bufferMs, world) => sweep(world, list, bufferMs),
+    handle: async () => ({ status: 202, warnings: [TIDY_STARTED] }),
+  });
+}
+
+async function sweep(
+  { instance, env, signal }: Pick<World, 'instance' | 'env' | 'signal'>,
+  { entries }: List,
+  bufferMs: number,
+): Promise<void> {
+  const pace = paceOf(env);
+  const before = env.clock.now() - bufferMs;
+  for (let after: string | undefined = ''; after !== undefined && !signal.aborted; await pace()) {
+    const page: { after: string; limit: number } = { after, limit: ENTRIES_PER_STEP_MAX };
+    const names: readonly string[] = await instance.store.read(async (tx) =>
+      (await instance.view(tx)).list(entries, pageOf(page)),
+    );
+    if (names.length === 0) return;
+    await instance.store.transact(async (tx) => {
+      const view = await instance.view(tx);
+      for (const name of names) {
+        const entry = await getJson<{ expirationTime: number }>(view, entries + name);
+        if (entry !== undefined && entry.expirationTime < before) view.delete(entries + name);
+      }
+    });
+    after = names.at(-1);
+  }
+}

@@ -1,0 +1,20 @@
+/** Logins with a certificate of TLS. */
+
+import type { Backend } from '../../../model/logical/backend.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { newerListsJob } from './newer-lists.ts';
+import { certPutBack } from './put-back.ts';
+import { certRenewal, certRenewalCheck } from './renewal.ts';
+import { certRoutes } from './routes.ts';
+
+export const certBackend: Backend = {
+  name: 'cert',
+  kind: 'auth',
+  version: CORE_PLUGIN_VERSION,
+  routes: certRoutes,
+  roleOfToken: ({ metadata }) => metadata['cert_name'],
+  renewedTimes: certRenewal,
+  renewalCheck: certRenewalCheck,
+  jobs: [newerListsJob],
+  putBack: certPutBack,
+};

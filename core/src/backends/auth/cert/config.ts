@@ -1,0 +1,55 @@
+/** auth/<mount>/config, and the configuration as it is stored: `config` in the mount's own storage. */
+import { certConfig } from '@holdfast/api/endpoints/cert';
+import { badRequest } from '../../../base/refusal.ts';
+import { route } from '../../../model/logical/context.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+export type Config = {
+  readonly disableBinding: boolean;
+  readonly aliasMetadata: boolean;
+  /** Sizes as they were given, 0 where nobody said anything. */
+  readonly verdicts: number;
+  readonly roles: number;
+};
+
+export const CONFIG = 'config';
+const NOTHING_SAID: Config = { disableBinding: false, aliasMetadata: false, verdicts: 0, roles: 0 };
+const VERDICTS_MAX = 100_000;
+const ROLES_MAX = 10_000;
+
+export async function getConfig(view: ReadTx): Promise<Config> {
+  return (await getJson<Config>(view, CONFIG)) ?? NOTHING_SAID;
+}
+
+export const configRoute = route(certConfig, {
+  read: async ({ view }) => {
+    const config = await getConfig(view);
+    return {
+      data: {
+        disable_binding: config.disableBinding,
+        enable_identity_alias_metadata: config.aliasMetadata,
+        ocsp_cache_size: config.verdicts,
+        role_cache_size: config.roles,
+      },
+    };
+  },
+  update: async ({ view, fields }) => {
+    const before = await getConfig(view);
+    const { ocsp_cache_size: verdicts, role_cache_size: roles } = fields;
+    if (verdicts !== undefined && (verdicts < 2 || verdicts > VERDICTS_MAX)) {
+      throw badRequest(`invalid ocsp cache size, must be >= 2 and <= ${VERDICTS_MAX}`);
+    }
+    if (roles !== undefined && (roles < -1 || roles > ROLES_MAX)) {
+      throw badRequest(`invalid role cache size, must be <= ${ROLES_MAX} or -1 to disable role caching`);
+    }
+    putJson(view, CONFIG, {
+      disableBinding: fields.disable_binding ?? before.disableBinding,
+      aliasMetadata: fields.enable_identity_alias_metadata ?? before.aliasMetadata,
+      verdicts: verdicts ?? before.verdicts,
+      roles: roles ?? before.roles,
+    } satisfies Config);
+    return NO_CONTENT;
+  },
+});

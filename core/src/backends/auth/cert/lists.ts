@@ -1,0 +1,205 @@
+/**
+ * Revocation lists as they are stored, in the mount's own storage: `crl/<name>` says where a list is from, and
+ * `serials/<group>/<name>` has its serial numbers of one group, each an INTEGER in DER.
+ */
+import { hasDamagedBlock, isCertificate, pemBlocks, pemText, pkcs7Pem, rawBlocks } from '@holdfast/api/pem';
+import { type Bytes, concat, fromBase64 } from '../../../base/bytes.ts';
+import { elementsIn, SEQUENCE } from '../../../base/der.ts';
+import { statusFault } from '../../../base/outage.ts';
+import { shownUrl } from '../../../base/outside.ts';
+import { type Pace, paceOf } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { readCertificate } from '../../../base/x509/certificate.ts';
+import {
+  eachSerial,
+  groupOf,
+  joinedLists,
+  type RevocationList,
+  readRevocationList,
+  type Serials,
+} from '../../../base/x509/revocation-list.ts';
+import { wholeNumber } from '../../../base/x509/values.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { type Asking, answerOf } from '../jose/answer.ts';
+
+export type Origin = {
+  /** Undefined for a list that came as text. */
+  readonly url?: string;
+  /** ms since 1970, as the list says. */
+  readonly nextUpdate?: number;
+  /** Of its serial numbers. */
+  readonly groups: readonly string[];
+};
+
+export const LISTS = 'crl/';
+const SERIALS = 'serials/';
+
+function serialsKey(group: string, name: string): string {
+  return `${SERIALS}${group}/${name}`;
+}
+
+/** Where the list `name` (in lower case) is from; undefined when there is none. */
+export function getOrigin(view: ReadTx, name: string): Promise<Origin | undefined> {
+  return getJson<Origin>(view, LISTS + name);
+}
+
+/** Its serial numbers as people write them, but for what is above `max`. */
+export async function serialsOf(view: ReadTx, name: string, max: number): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const group of (await getOrigin(view, name))?.groups ?? []) {
+    for (const serial of eachSerial((await view.get(serialsKey(group, name))) ?? new Uint8Array(0))) {
+      if (found.length === max) return found;
+      found.push(wholeNumber(serial).toString());
+    }
+  }
+  return found;
+}
+
+/** Most bytes of serial numbers that one transaction stores: a larger one holds up all other requests. */
+const STORED_BYTES_MAX = 128 * 1024;
+
+/** A transaction over the storage of the mount. */
+export type Write = <T>(work: (view: Tx) => Promise<T>) => Promise<T>;
+
+/**
+ * Stores a list in place of the one before, group by group: meanwhile each certificate is looked for in the old list or in the
+ * new one. It counts as out of date until it is whole. When it is deleted or comes from elsewhere meanwhile, nothing more of it
+ * is stored.
+ */
+export async function putList(
+  write: Write,
+  name: string,
+  { nextUpdate, serials }: RevocationList,
+  url: string | undefined,
+): Promise<void> {
+  const groups = [...serials.keys()];
+  const from = url === undefined ? {} : { url };
+  /** Whether the list is still this one. */
+  const change = (work: (view: Tx, now: Origin) => void) =>
+    write(async (view) => {
+      const now = await getOrigin(view, name);
+      if (now === undefined || now.url !== url) return false;
+      work(view, now);
+      return true;
+    });
+  await write(async (view) => {
+    const before = (await getOrigin(view, name))?.groups ?? [];
+    putJson(view, LISTS + name, { ...from, groups: [...new Set([...before, ...groups])] } satisfies Origin);
+  });
+  for (const part of partsOf(serials)) {
+    const isThere = await change((view) => {
+      for (const [group, bytes] of part) view.put(serialsKey(group, name), bytes);
+    });
+    if (!isThere) return;
+  }
+  await change((view, now) => {
+    for (const group of now.groups) if (!serials.has(group)) view.delete(serialsKey(group, name));
+    putJson(view, LISTS + name, {
+      ...from,
+      ...(nextUpdate !== undefined && { nextUpdate }),
+      groups,
+    } satisfies Origin);
+  });
+}
+
+function partsOf(serials: Serials): readonly (readonly (readonly [string, Bytes])[])[] {
+  const parts: (readonly [string, Bytes])[][] = [];
+  let room = 0;
+  for (const entry of serials) {
+    room -= entry[1].length;
+    if (room < 0) {
+      parts.push([]);
+      room = STORED_BYTES_MAX - entry[1].length;
+    }
+    parts.at(-1)?.push(entry);
+  }
+  return parts;
+}
+
+export function deleteList(view: Tx, name: string, { groups }: Origin): void {
+  view.delete(LISTS + name);
+  for (const group of groups) view.delete(serialsKey(group, name));
+}
+
+/** Whether one of `wanted` stands in any list. */
+export async function isListed(view: ReadTx, wanted: readonly bigint[]): Promise<boolean> {
+  for (const one of wanted) {
+    const group = groupOf(one);
+    for (const name of await view.list(`${SERIALS}${group}/`)) {
+      const serials = (await view.get(serialsKey(group, name))) ?? new Uint8Array(0);
+      for (const serial of eachSerial(serials)) {
+        // Their last bytes tell most of them apart, which is much faster than making numbers.
+        if (Number(one & 0xffn) === serial.at(-1) && wholeNumber(serial) === one) return true;
+      }
+    }
+  }
+  return false;
+}
+
+/** All CRLs in DER, PEM, PKCS#7 or base64, as one list. Undefined when there is none, or when one is damaged. */
+export async function listIn(given: Bytes, pace: Pace): Promise<RevocationList | undefined> {
+  const lists: RevocationList[] = [];
+  for await (const der of documentsIn(given, pace)) {
+    const list = der && (await readRevocationList(der, pace));
+    if (list === undefined) return undefined;
+    lists.push(list);
+    await pace();
+  }
+  return lists.length > 1 ? joinedLists(lists, pace) : lists[0];
+}
+
+/** Undefined stands for a damaged one. Certificates beside the CRLs are passed over. */
+async function* documentsIn(given: Bytes, pace: Pace): AsyncGenerator<Bytes | undefined> {
+  if (given[0] === SEQUENCE) return yield* documentsInDer(given);
+  const text = pemText(given);
+  await pace();
+  if (hasDamagedBlock(text)) yield undefined;
+  await pace();
+  const blocks = [...rawBlocks(text)];
+  for (const block of blocks.length > 0 ? blocks : [{ label: '', base64: text.replaceAll(/\\[nr]/g, '') }]) {
+    const der = await decoded(block.base64, pace);
+    if (der === undefined) yield undefined;
+    else if (readCertificate(der) === undefined) yield* documentsInDer(der);
+  }
+}
+
+function* documentsInDer(der: Bytes): Generator<Bytes | undefined> {
+  const bundle = pkcs7Pem(der);
+  if (bundle === undefined) yield* elementsIn(der)?.map(({ whole }) => whole) ?? [undefined];
+  else for (const block of pemBlocks(bundle)) if (!isCertificate(block)) yield fromBase64(block.base64);
+}
+
+/** Letters that are decoded at once; their lines end anywhere. */
+const SLICE_LETTERS = 65_536;
+
+async function decoded(letters: string, pace: Pace): Promise<Bytes | undefined> {
+  const parts: Bytes[] = [];
+  let rest = '';
+  for (let at = 0; at < letters.length; at += SLICE_LETTERS) {
+    const slice = rest + letters.slice(at, at + SLICE_LETTERS).replaceAll(/\s/g, '');
+    const whole = at + SLICE_LETTERS < letters.length ? slice.length - (slice.length % 4) : slice.length;
+    const part = fromBase64(slice.slice(0, whole));
+    if (part === undefined) return undefined;
+    parts.push(part);
+    rest = slice.slice(whole);
+    await pace();
+  }
+  return concat(...parts);
+}
+
+/** The largest authorities publish lists of up to 20 MB; what one holds has to fit into one log record. */
+const LIST_BYTES_MAX: number = 24 * 1024 * 1024;
+/** Longest wait for a list, ms. */
+const LIST_MS_MAX = 25_000;
+
+/** The list at `url`. Throws Fault with why there is none. */
+export async function fetchedList(world: Asking, url: string): Promise<RevocationList> {
+  const question = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
+  const { status, body } = await answerOf(world, question, LIST_MS_MAX);
+  if (status !== 200)
+    throw statusFault(status, `unexpected response code ${status} fetching CRL from ${shownUrl(url)}`);
+  const list = await listIn(body, paceOf(world.env));
+  if (list === undefined) throw new Fault(`the CRL at ${shownUrl(url)} is missing or damaged`);
+  return list;
+}

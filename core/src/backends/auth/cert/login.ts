@@ -1,0 +1,111 @@
+/**
+ * auth/<mount>/login.
+ *
+ * The handshake proved that the client has the key of its certificate; whose certificate it is, and whether it is good, is
+ * found out beforehand. Role and revocation lists have the last word within the transaction of the login.
+ */
+import { certLogin } from '@holdfast/api/endpoints/cert';
+import { inRanges } from '../../../base/cidr.ts';
+import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { reasonOf } from '../jose/answer.ts';
+import { type Config, getConfig } from './config.ts';
+import { isListed } from './lists.ts';
+import {
+  aliasName,
+  type Match,
+  matchingRole,
+  metadataOf,
+  type NamedRole,
+  type Presented,
+  presented,
+} from './matching.ts';
+import { memoryOf, verdictsMax } from './memory.ts';
+import { isRevoked } from './responders.ts';
+import { getRole, ROLES } from './role.ts';
+
+type Call = Context<typeof certLogin>;
+
+type Question = {
+  readonly shown: Presented;
+  readonly roles: readonly NamedRole[];
+  readonly config: Config;
+};
+
+export const loginRoute = withRole(route(certLogin, { update: reaching({ ask, reach, handle }) }), roleOf);
+
+/** For quotas. It asks no responder, so a revoked certificate has a role too. */
+async function roleOf({ view, fields, request, instance, env }: RoleCall<typeof certLogin>): Promise<string> {
+  if (fields.name) return fields.name;
+  const shown = presented(request.clientCertificates);
+  const [roles, config] = [await rolesOf(view, ''), await getConfig(view)];
+  const judge = { reasonOf, isRevoked: async () => false };
+  return (await matchingRole(env, shown, roles, judge, memoryOf(instance), config)).name;
+}
+
+async function ask({ view, fields, request }: Call): Promise<Question> {
+  const shown = presented(request.clientCertificates);
+  const config = await getConfig(view);
+  return { shown, roles: await rolesOf(view, fields.name ?? ''), config };
+}
+
+/** The role `name`, or all when it is empty. */
+async function rolesOf(view: ReadTx, name: string): Promise<readonly NamedRole[]> {
+  const names = name === '' ? await view.list(ROLES) : [name.toLowerCase()];
+  const found: NamedRole[] = [];
+  for (const one of names) {
+    const role = await getRole(view, one);
+    if (role !== undefined) found.push({ name: one, role });
+  }
+  return found;
+}
+
+async function reach({ shown, roles, config }: Question, world: World): Promise<Match> {
+  const memory = memoryOf(world.instance);
+  const judge = {
+    reasonOf,
+    isRevoked: async (chain: Match['chain'], { ocsp }: Match['role']) => {
+      const serials = chain.map(({ serial }) => serial);
+      if (await world.read((view) => isListed(view, serials))) return true;
+      return ocsp.enabled && isRevoked(world, chain, ocsp, memory, verdictsMax(config));
+    },
+  };
+  return matchingRole(world.env, shown, roles, judge, memory, config);
+}
+
+async function handle({ view, request }: Call, { name, role, chain }: Match): Promise<Response> {
+  const now = await getRole(view, name);
+  if (JSON.stringify(now) !== JSON.stringify(role)) {
+    throw new Refusal(503, 'the role was changed during the login; try again');
+  }
+  const [certificate] = chain;
+  const revoked = await isListed(
+    view,
+    chain.map(({ serial }) => serial),
+  );
+  if (certificate === undefined || revoked) {
+    throw badRequest('no chain matching all constraints could be found for this login certificate');
+  }
+  const { boundCidrs } = role.token;
+  if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw permissionDenied();
+  const metadata = metadataOf(name, role, certificate);
+  const alias = aliasName(role, certificate);
+  // Vault's words, and what is the matter.
+  if (alias === undefined)
+    throw badRequest(
+      'missing name in alias: the certificate has no common name, and no URI, DNS or email SAN',
+    );
+  const { aliasMetadata } = await getConfig(view);
+  return {
+    grant: {
+      ...role.token,
+      displayName: role.displayName,
+      metadata,
+      renewable: true,
+      alias: { name: alias, ...(aliasMetadata && { metadata }) },
+    },
+  };
+}

@@ -1,0 +1,189 @@
+/** Which role lets a certificate in. */
+import { equalConstantTime, toHex } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { matchesAny } from '../../../base/glob.ts';
+import { statusAfter } from '../../../base/outage.ts';
+import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
+import { type Certificate, extensionText, readCertificate } from '../../../base/x509/certificate.ts';
+import { type Chain, clientChains, isSame, type Pool } from '../../../base/x509/chain.ts';
+import { isSignedAnyhowBy } from '../../../base/x509/signature.ts';
+import type { Config } from './config.ts';
+import { type Memory, rememberedCertificates } from './memory.ts';
+import { certificatesIn, type Role } from './role.ts';
+
+export type NamedRole = { readonly name: string; readonly role: Role };
+
+export type Presented = { readonly certificate: Certificate; readonly others: readonly Certificate[] };
+
+/** A role, and the chain that it let in. */
+export type Match = NamedRole & { readonly chain: Chain };
+
+export type Judge = {
+  /** Whether somebody revoked the first certificate of the chain, or one above it. Throws Fault when it cannot be said. */
+  readonly isRevoked: (chain: Chain, role: Role) => Promise<boolean>;
+  /** Why no answer came, for a Fault; undefined for everything else. */
+  readonly reasonOf: (failure: unknown) => string | undefined;
+};
+
+/** What a client showed in the handshake. Refusal 400 when it showed nothing. */
+export function presented(certificates: readonly Uint8Array[] | undefined): Presented {
+  if (certificates === undefined) throw badRequest('tls connection required');
+  const [first, ...others] = certificates.map(readCertificate);
+  if (certificates.length === 0) throw badRequest('client certificate must be supplied');
+  if (first === undefined) throw noMatch();
+  return { certificate: first, others: others.filter((one) => one !== undefined) };
+}
+
+function noMatch(): Refusal {
+  return badRequest('invalid certificate or no client certificate supplied');
+}
+
+/** The first role that fits. Refusal 400 with Vault's texts when there is none, or 500 when an outage leaves that open. */
+export async function matchingRole(
+  env: Env,
+  { certificate, others }: Presented,
+  roles: readonly NamedRole[],
+  judge: Judge,
+  memory: Memory,
+  config: Config,
+): Promise<Match> {
+  const read = roles.map((one) => ({
+    ...one,
+    certificates: rememberedCertificates(memory, one.role.certificate, config),
+  }));
+  const isOfAuthority = ({ certificates: [first] }: (typeof read)[number]) => first?.isAuthority === true;
+  const authorities = read.filter(isOfAuthority);
+  const trusted = authorities.flatMap(({ certificates }) => certificates);
+  const validated = async (pool: Pool) => {
+    const { chains, wrong } = await clientChains(env, certificate, pool);
+    if (wrong !== undefined) throw badRequest(`failed to verify client's certificate: x509: ${wrong}`);
+    return chains;
+  };
+  const chains = await validated({ others, trusted });
+  // On its own, a certificate must still be in its validity period and have no unknown critical extension.
+  const isSound = chains.length > 0 || (await validated({ others: [], trusted: [certificate] })).length > 0;
+
+  const reasons = new Set<string>();
+  let status = 400;
+  async function lets(role: Role, chain: Chain): Promise<boolean> {
+    if (!allowsNames(role, certificate) || !hasExtensions(role, certificate)) return false;
+    try {
+      return !(await judge.isRevoked(chain, role));
+    } catch (failure) {
+      const reason = judge.reasonOf(failure);
+      if (reason === undefined) throw failure;
+      reasons.add(reason);
+      status = statusAfter(failure, status);
+      return false;
+    }
+  }
+
+  for (const { name, role, certificates } of isSound ? read : []) {
+    const [pinned, ...rest] = certificates;
+    if (pinned === undefined || pinned.isAuthority || !isSame(pinned, certificate)) continue;
+    // Its issuer is known when the role names it: that one signs what responders say.
+    const known = [...rest, ...certificatesIn(role.ocsp.authorities)];
+    const chain = [certificate, ...(await issuerAmong(env, certificate, known))];
+    if (await lets(role, chain)) return { name, role, chain };
+  }
+  for (const { name, role, certificates } of authorities) {
+    for (const chain of chains) {
+      if (!chain.some((one) => certificates.some((trust) => isSame(trust, one)))) continue;
+      if (await lets(role, chain)) return { name, role, chain };
+    }
+  }
+  const refused =
+    chains.length === 0
+      ? 'invalid certificate or no client certificate supplied'
+      : 'no chain matching all constraints could be found for this login certificate';
+  throw new Refusal(
+    status,
+    reasons.size === 0
+      ? refused
+      : `${refused}; additionally got errors during verification: ${errorList([...reasons])}`,
+  );
+}
+
+async function issuerAmong(
+  env: Env,
+  certificate: Certificate,
+  candidates: readonly Certificate[],
+): Promise<Chain> {
+  for (const one of candidates) {
+    const isNamed = equalConstantTime(one.subject, certificate.issuer);
+    if (isNamed && (await isSignedAnyhowBy(env, certificate, one.publicKey))) return [one];
+  }
+  return [];
+}
+
+function allowsNames({ allowed }: Role, { subjectNames, alternativeNames }: Certificate): boolean {
+  const { commonName, organizations, organizationalUnits } = subjectNames;
+  const { dnsNames, emailAddresses, uris } = alternativeNames;
+  const fits = (patterns: readonly string[] | null, names: readonly string[]) =>
+    patterns === null || patterns.length === 0 || names.some((name) => matchesAny(patterns, name));
+  return (
+    fits(allowed.any, [commonName, ...dnsNames, ...emailAddresses]) &&
+    fits(allowed.commonNames, [commonName]) &&
+    fits(allowed.dnsNames, dnsNames) &&
+    fits(allowed.emailAddresses, emailAddresses) &&
+    fits(allowed.uris, uris) &&
+    fits(allowed.organizations ?? null, organizations) &&
+    fits(allowed.organizationalUnits, organizationalUnits)
+  );
+}
+
+function hasExtensions({ requiredExtensions }: Role, { extensions }: Certificate): boolean {
+  return (requiredExtensions ?? []).every((required) => {
+    const [, hex, id = '', pattern = ''] = /^(hex:)?([\d.]+):(.*)$/s.exec(required) ?? [];
+    const found = extensions.get(id);
+    if (found === undefined) return false;
+    return matchesAny([pattern], hex === undefined ? extensionText(found) : toHex(found.value));
+  });
+}
+
+/**
+ * The name of the alias: the common name, or else an alternative name, as with SPIFFE. A name that the role has checked goes
+ * before the others, so that an unchecked one cannot choose the entity.
+ */
+export function aliasName(
+  { allowed }: Role,
+  { subjectNames, alternativeNames }: Certificate,
+): string | undefined {
+  if (subjectNames.commonName !== '') return subjectNames.commonName;
+  const { uris, dnsNames, emailAddresses } = alternativeNames;
+  const fitting = (names: readonly string[], patterns: readonly string[] | null) =>
+    names.filter((name) => matchesAny(patterns ?? [], name));
+  return [
+    ...fitting(uris, allowed.uris),
+    ...fitting(dnsNames, allowed.dnsNames),
+    ...fitting(emailAddresses, allowed.emailAddresses),
+    ...fitting([...dnsNames, ...emailAddresses], allowed.any),
+    ...fitting(uris, ['spiffe://*']),
+    ...uris,
+    ...dnsNames,
+    ...emailAddresses,
+  ].find((name) => name !== '');
+}
+
+const COLON_HEX = /..(?=.)/g;
+
+/** What tokens, and aliases if that is wished, know of a certificate. */
+export function metadataOf(
+  name: string,
+  { metadataExtensions }: Role,
+  certificate: Certificate,
+): Readonly<Record<string, string>> {
+  const shown = (bytes: Uint8Array) => toHex(bytes).replaceAll(COLON_HEX, '$&:');
+  const more = (metadataExtensions ?? []).flatMap((id) => {
+    const extension = certificate.extensions.get(id);
+    return extension === undefined ? [] : [[id.replaceAll('.', '-'), extensionText(extension)] as const];
+  });
+  return {
+    cert_name: name,
+    common_name: certificate.subjectNames.commonName,
+    serial_number: certificate.serial.toString(),
+    subject_key_id: shown(certificate.subjectKeyId),
+    authority_key_id: shown(certificate.authorityKeyId),
+    ...Object.fromEntries(more),
+  };
+}

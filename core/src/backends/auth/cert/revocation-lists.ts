@@ -1,0 +1,92 @@
+/** auth/<mount>/crls and auth/<mount>/crls/{name}. */
+import { certRevocationList, certRevocationLists } from '@holdfast/api/endpoints/cert';
+import { utf8 } from '../../../base/bytes.ts';
+import { statusAfterCheck } from '../../../base/outage.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
+import type { RevocationList } from '../../../base/x509/revocation-list.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { listNames } from '../../../model/logical/page.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { roleName } from '../role-name.ts';
+import { deleteList, fetchedList, getOrigin, LISTS, listIn, putList, serialsOf } from './lists.ts';
+
+type Call = Context<typeof certRevocationList>;
+
+export const listsRoute = route(certRevocationLists, {
+  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, LISTS, fields) } }),
+});
+
+export const listRoute = route(certRevocationList, {
+  read,
+  update: reaching({ ask, reach, handle: async () => NO_CONTENT }),
+  delete: remove,
+});
+
+/** Serial numbers in an answer. */
+const SHOWN_MAX = 10_000;
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const name = roleName(fields.name);
+  const origin = await getOrigin(view, name);
+  if (origin === undefined) throw badRequest(`no such CRL ${name}`);
+  const serials = await serialsOf(view, name, SHOWN_MAX + 1);
+  const shown = serials.slice(0, SHOWN_MAX);
+  const { url, nextUpdate } = origin;
+  return {
+    ...(serials.length > SHOWN_MAX && {
+      warnings: [`The list has more serial numbers than the ${SHOWN_MAX} that are shown.`],
+    }),
+    data: {
+      ...(shown.length > 0 && { serials: Object.fromEntries(shown.map((serial) => [serial, {}])) }),
+      ...(url !== undefined && { cdp: { url, valid_until: shownTime(nextUpdate) } }),
+    },
+  };
+}
+
+/** Go's form, and its first moment where nobody said one. */
+function shownTime(ms: number | undefined): string {
+  return ms === undefined ? '0001-01-01T00:00:00Z' : `${new Date(ms).toISOString().slice(0, 19)}Z`;
+}
+
+/** Where the list is: in the text, or at the address. */
+type Given = { readonly name: string } & ({ readonly text: string } | { readonly url: string });
+
+async function ask({ fields }: Call): Promise<Given> {
+  const name = roleName(fields.name);
+  const { crl, url } = fields;
+  if (crl !== undefined) return { name, text: crl };
+  if (url === undefined) throw badRequest("one of 'crl' or 'url' must be provided");
+  if (url.trim() === '') throw badRequest('empty CRL url');
+  return { name, url: url.trim() };
+}
+
+async function reach(given: Given, world: World): Promise<void> {
+  if ('url' in given) {
+    await putList(world.write, given.name, await published(world, given.url), given.url);
+    return;
+  }
+  const list = await listIn(utf8(given.text.trim()), paceOf(world.env));
+  if (list === undefined)
+    throw badRequest('failed to parse CRL: the text is not a PEM CRL, or one of its blocks is damaged');
+  await putList(world.write, given.name, list, undefined);
+}
+
+/** Refusal 400 when the address has no list. */
+async function published(world: World, url: string): Promise<RevocationList> {
+  try {
+    return await fetchedList(world, url);
+  } catch (failure) {
+    if (failure instanceof Fault) throw new Refusal(statusAfterCheck(failure), failure.message);
+    throw failure;
+  }
+}
+
+async function remove({ view, fields }: Call): Promise<Response> {
+  const name = roleName(fields.name);
+  const origin = await getOrigin(view, name);
+  if (origin === undefined) throw badRequest(`no such CRL ${name}`);
+  deleteList(view, name, origin);
+  return NO_CONTENT;
+}

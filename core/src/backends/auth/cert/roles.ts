@@ -1,0 +1,164 @@
+/** auth/<mount>/certs and auth/<mount>/certs/{name}. */
+import { certCertificate, certCertificates } from '@holdfast/api/endpoints/cert';
+import { badRequest } from '../../../base/refusal.ts';
+import { allowsClients } from '../../../base/x509/chain.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
+import { listNames } from '../../../model/logical/page.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
+import { roleName } from '../role-name.ts';
+import { NO_PARAMETERS, seconds, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
+import { certificatesIn, getRole, hasDamagedCertificate, putRole, ROLES, type Role } from './role.ts';
+
+type Call = Context<typeof certCertificate>;
+type Given = Call['fields'];
+
+const NEW_ROLE: Role = {
+  certificate: '',
+  displayName: '',
+  allowed: {
+    any: null,
+    commonNames: null,
+    dnsNames: null,
+    emailAddresses: null,
+    uris: null,
+    organizationalUnits: null,
+  },
+  requiredExtensions: null,
+  metadataExtensions: null,
+  ocsp: {
+    enabled: false,
+    authorities: '',
+    servers: null,
+    failOpen: false,
+    askAll: false,
+    ageMsMax: 0,
+    retriesMax: 4,
+  },
+  token: NO_PARAMETERS,
+  oldNames: [],
+};
+
+export const rolesRoute = route(certCertificates, {
+  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, ROLES, fields) } }),
+});
+
+export const roleRoute = route(certCertificate, { read, update, delete: remove });
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const role = await getRole(view, roleName(fields.name));
+  if (role === undefined) return {};
+  const { allowed, ocsp, token } = role;
+  return {
+    data: {
+      certificate: role.certificate,
+      display_name: role.displayName,
+      allowed_names: allowed.any,
+      allowed_common_names: allowed.commonNames,
+      allowed_dns_sans: allowed.dnsNames,
+      allowed_email_sans: allowed.emailAddresses,
+      allowed_uri_sans: allowed.uris,
+      allowed_organizations: allowed.organizations ?? null,
+      allowed_organizational_units: allowed.organizationalUnits,
+      required_extensions: role.requiredExtensions,
+      allowed_metadata_extensions: role.metadataExtensions,
+      ocsp_ca_certificates: ocsp.authorities,
+      ocsp_enabled: ocsp.enabled,
+      ocsp_servers_override: ocsp.servers,
+      ocsp_fail_open: ocsp.failOpen,
+      ocsp_query_all_servers: ocsp.askAll,
+      ocsp_this_update_max_age: seconds(ocsp.ageMsMax),
+      ocsp_max_retries: ocsp.retriesMax,
+      ...shownTokenFields(token),
+      ...shownOldNames(role.oldNames, token),
+    },
+  };
+}
+
+async function update({ view, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Call): Promise<Response> {
+  const name = roleName(fields.name);
+  const role = roleOf(name, (await getRole(view, name)) ?? NEW_ROLE, fields);
+  putRole(view, name, role);
+  const warnings = lateTimes(role.token, defaultLeaseTtlMs, maxLeaseTtlMs);
+  return warnings.length === 0 ? NO_CONTENT : { warnings };
+}
+
+async function remove({ view, fields }: Call): Promise<Response> {
+  view.delete(ROLES + roleName(fields.name));
+  return NO_CONTENT;
+}
+
+/** `before` with what was given. Refusal 400 with Vault's text for what cannot be. */
+function roleOf(name: string, before: Role, given: Given): Role {
+  const { allowed, ocsp } = before;
+  // The oldest name counts when neither of the newer ones is there.
+  const isOldest = given.lease !== undefined && given.token_ttl === undefined;
+  const ttl = given.ttl ?? (isOldest ? (given.lease ?? 0) * 1000 : undefined);
+  // As they were written, which is how this method shows them; tokens get them in lower case.
+  const policies = given.token_policies ?? given.policies ?? before.token.policies;
+  const token = { ...tokenAfter(before.token, { ...given, ttl }), policies };
+  const role: Role = {
+    certificate: given.certificate ?? before.certificate,
+    displayName: (given.display_name ?? before.displayName) || name,
+    allowed: {
+      any: given.allowed_names ?? allowed.any,
+      commonNames: given.allowed_common_names ?? allowed.commonNames,
+      dnsNames: given.allowed_dns_sans ?? allowed.dnsNames,
+      emailAddresses: given.allowed_email_sans ?? allowed.emailAddresses,
+      uris: given.allowed_uri_sans ?? allowed.uris,
+      organizations: given.allowed_organizations ?? allowed.organizations ?? null,
+      organizationalUnits: given.allowed_organizational_units ?? allowed.organizationalUnits,
+    },
+    requiredExtensions: given.required_extensions ?? before.requiredExtensions,
+    metadataExtensions: given.allowed_metadata_extensions ?? before.metadataExtensions,
+    ocsp: {
+      enabled: given.ocsp_enabled ?? ocsp.enabled,
+      authorities: given.ocsp_ca_certificates ?? ocsp.authorities,
+      servers: given.ocsp_servers_override ?? ocsp.servers,
+      failOpen: given.ocsp_fail_open ?? ocsp.failOpen,
+      askAll: given.ocsp_query_all_servers ?? ocsp.askAll,
+      ageMsMax: given.ocsp_this_update_max_age ?? ocsp.ageMsMax,
+      retriesMax: given.ocsp_max_retries ?? ocsp.retriesMax,
+    },
+    token,
+    oldNames: oldNamesAfter(before.oldNames, { ...given, ttl }),
+  };
+  check(role);
+  for (const field of ['certificate', 'ocsp_ca_certificates'] as const) {
+    if (hasDamagedCertificate(given[field] ?? '')) {
+      throw badRequest(`failed to parse certificate: a PEM block of "${field}" is damaged`);
+    }
+  }
+  return role;
+}
+
+function check({ certificate, requiredExtensions, ocsp }: Role): void {
+  checkDuration('ocsp_this_update_max_age', ocsp.ageMsMax);
+  if (ocsp.retriesMax < 0) throw badRequest('ocsp_max_retries can not be a negative number');
+  const unclear = requiredExtensions?.find((one) => !/^(?:hex:)?\d+(?:\.\d+)+:/.test(one));
+  if (unclear !== undefined) {
+    throw badRequest(`required_extensions has to be OID:TEXT or hex:OID:DIGITS, not "${unclear}"`);
+  }
+  const [first] = certificatesIn(certificate);
+  if (first === undefined) throw badRequest('failed to parse certificate');
+  if (!first.isAuthority && !allowsClients(first)) {
+    throw badRequest('nonCA certificates should have TLS client authentication set as an extended key usage');
+  }
+}
+
+/** What the limits of the mount will cut off, in Vault's words. */
+function lateTimes(token: TokenParameters, defaultMs: number, maxMs: number): readonly string[] {
+  const warnings: string[] = [];
+  const warn = (what: string, ms: number, limitMs: number, limit: string) => {
+    if (ms > limitMs) {
+      warnings.push(
+        `Given ${what} of ${seconds(ms)} seconds is greater than ${limit} of ${seconds(limitMs)} seconds`,
+      );
+    }
+  };
+  warn('ttl', token.ttlMs, defaultMs, 'current mount/system default');
+  warn('max_ttl', token.maxTtlMs, maxMs, 'current mount/system default');
+  warn('period', token.periodMs, maxMs, "the backend's maximum TTL");
+  return warnings;
+}

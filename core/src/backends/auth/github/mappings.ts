@@ -1,0 +1,77 @@
+/** auth/<mount>/map/teams and map/users, and the mappings as they are stored: below those paths, by lowercased name. */
+import { githubTeam, githubTeams, githubUser, githubUsers } from '@holdfast/api/endpoints/github';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
+import { listNames } from '../../../model/logical/page.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { unsupportedPath } from '../role-name.ts';
+
+/** Both as they were written. */
+export type Mapping = { readonly key: string; readonly value?: string | undefined };
+
+type Call = Context<typeof githubTeam>;
+
+export const TEAMS = 'map/teams/';
+export const USERS = 'map/users/';
+
+/** Applies to every login. */
+const DEFAULT = 'default';
+const NAME = /^[\w-]+$/;
+
+export const mappingRoutes: readonly Route[] = [
+  route(githubTeams, listing(TEAMS)),
+  route(githubTeam, handlers(TEAMS), exists(TEAMS)),
+  route(githubUsers, listing(USERS)),
+  route(githubUser, handlers(USERS), exists(USERS)),
+];
+
+/** The policies that the mappings in `folder` assign to `names`. */
+export async function mappedPolicies(
+  view: ReadTx,
+  folder: string,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  // The test comes first: lowercasing turns some other characters into ASCII letters.
+  const keys = [DEFAULT, ...names].filter((name) => NAME.test(name)).map((name) => name.toLowerCase());
+  const mappings: (Mapping | undefined)[] = [];
+  for (const key of new Set(keys)) mappings.push(await getJson<Mapping>(view, folder + key));
+  return mappings.flatMap(policiesIn);
+}
+
+export function policiesIn(mapping: Mapping | undefined): readonly string[] {
+  const names = (mapping?.value ?? '').split(',');
+  return names.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
+}
+
+function listing(folder: string) {
+  const list = async ({ view, fields }: Context<typeof githubTeams>) => ({
+    data: { keys: await listNames(view, folder, fields) },
+  });
+  return { read: list, list };
+}
+
+function handlers(folder: string) {
+  return {
+    // Clients rely on Vault's 200 without data for a missing mapping.
+    read: async (call: Call) => ({ data: (await getJson<Mapping>(call.view, keyOf(folder, call))) ?? null }),
+    async update(call: Call) {
+      const { key, value } = call.fields;
+      putJson(call.view, keyOf(folder, call), { key, value } satisfies Mapping);
+      return NO_CONTENT;
+    },
+    async delete(call: Call) {
+      call.view.delete(keyOf(folder, call));
+      return NO_CONTENT;
+    },
+  };
+}
+
+function exists(folder: string) {
+  return async (call: Call) => (await call.view.get(keyOf(folder, call))) !== undefined;
+}
+
+function keyOf(folder: string, { fields: { key } }: Call): string {
+  if (!NAME.test(key)) throw unsupportedPath();
+  return folder + key.toLowerCase();
+}

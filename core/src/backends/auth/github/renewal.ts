@@ -1,0 +1,31 @@
+/** A renewal repeats the login with its GitHub token, so a user who has left the organization keeps no token alive. */
+import { badRequest } from '../../../base/refusal.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import { checkPolicies } from '../role-renewal.ts';
+import { configFor, type Membership, membershipOf, NoMember, rightsOf } from './membership.ts';
+
+/** `internal` of a token: the secret of the login, and the server that it is meant for. */
+export type Credential = { readonly token: string; readonly baseUrl: string };
+
+/** Refusal 400 when GitHub says no; 500, after which clients try again, when it is unavailable. */
+export const githubRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { request }) => {
+  const config = await configFor(view, request);
+  // Only logins of this method create tokens at its path.
+  const credential = token.internal as Credential | undefined;
+  // Otherwise an administrator of the mount could collect the GitHub tokens of past logins.
+  if (credential?.baseUrl !== config.baseUrl)
+    throw badRequest('failed to renew entry: base_url has changed since the login, not renewing');
+  return (world) =>
+    membershipOf(world, config, credential.token).catch((failure: unknown) => {
+      throw failure instanceof NoMember ? badRequest(`failed to renew entry: ${failure.message}`) : failure;
+    });
+};
+
+export const githubRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, call) => {
+  // The check above runs before every renewal.
+  const member = call.checked as Membership;
+  const { config, policies } = await rightsOf(view, call.request, member);
+  checkPolicies(policies, token);
+  const { ttlMs, maxTtlMs, periodMs } = config.token;
+  return { ttlMs, maxTtlMs, periodMs, groupAliases: member.teams };
+};

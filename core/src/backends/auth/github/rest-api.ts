@@ -1,0 +1,101 @@
+/**
+ * Calls to GitHub's REST API. Each throws Fault with a reason that may be shown. A list is complete or fails: a missing team
+ * may be the one whose policy denies something.
+ */
+import { type Bytes, text } from '../../../base/bytes.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { type Asking, answerOf, membersOf } from '../jose/answer.ts';
+
+/** `baseUrl` ends in a slash, or is empty for github.com. `token` is secret; empty for an anonymous call. */
+export type Client = { readonly world: Asking; readonly baseUrl: string; readonly token: string };
+
+export type Account = { readonly id: number; readonly login: string };
+export type Team = { readonly name: string; readonly slug: string; readonly organizationId: number };
+
+/** GitHub does not know the token, or no longer. */
+export class BadCredentials extends Fault {}
+
+const PUBLIC_API = 'https://api.github.com/';
+/** Of 100 entries each, which is GitHub's largest page. */
+const PAGES_MAX = 50;
+const MESSAGE_LENGTH_MAX = 200;
+
+export async function getOrganization(client: Client, name: string): Promise<Account> {
+  return accountOf((await get(client, `orgs/${encodeURIComponent(name)}`)).document);
+}
+
+/** The owner of the token. */
+export async function getUser(client: Client): Promise<Account> {
+  return accountOf((await get(client, 'user')).document);
+}
+
+export function listOrganizations(client: Client): Promise<readonly Account[]> {
+  return list(client, 'user/orgs', accountOf);
+}
+
+/** In all of the user's organizations. */
+export function listTeams(client: Client): Promise<readonly Team[]> {
+  return list(client, 'user/teams', teamOf);
+}
+
+async function list<T>(client: Client, path: string, parse: (item: unknown) => T): Promise<readonly T[]> {
+  const items: T[] = [];
+  // The address of the next page is built here: the token never goes where a header points.
+  for (let page = 1; page <= PAGES_MAX; page++) {
+    const query = `${page === 1 ? '' : `page=${page}&`}per_page=100`;
+    const { document = [], hasNext } = await get(client, `${path}?${query}`);
+    if (!Array.isArray(document)) throw new Fault(`the response of GitHub for ${path} is not a list`);
+    for (const item of document) items.push(parse(item));
+    if (!hasNext) return items;
+  }
+  throw new Fault(`the response of GitHub for ${path} has more than ${PAGES_MAX} pages`);
+}
+
+async function get({ world, baseUrl, token }: Client, path: string) {
+  const url = (baseUrl || PUBLIC_API) + path;
+  const headers = {
+    accept: 'application/vnd.github.v3+json',
+    ...(token !== '' && { authorization: `Bearer ${token}` }),
+  };
+  const reply = await answerOf(world, { method: 'GET', url, headers });
+  const document = documentIn(reply.body);
+  if (reply.status === 200)
+    return { document, hasNext: /;\s*rel="?next\b/.test(reply.headers['link'] ?? '') };
+  const { message } = membersOf(document);
+  const told = typeof message === 'string' && (token === '' || !message.includes(token)) ? message : '';
+  const reason = `GET ${url}: ${reply.status} ${told.slice(0, MESSAGE_LENGTH_MAX)}`.trim();
+  throw reply.status === 401 ? new BadCredentials(reason) : new Fault(reason);
+}
+
+/**
+ * Undefined for an empty body, which Vault takes for an empty list; null for one that is not JSON. A page of teams repeats the
+ * whole organization in each, and may have more fields than the parser of requests allows.
+ */
+function documentIn(body: Bytes): unknown {
+  try {
+    return body.length === 0 ? undefined : JSON.parse(text(body));
+  } catch {
+    return null;
+  }
+}
+
+function accountOf(item: unknown): Account {
+  const { id, login } = membersOf(item);
+  if (isId(id) && isName(login)) return { id, login };
+  throw new Fault('the response of GitHub lacks the ID or the name of an account');
+}
+
+function teamOf(item: unknown): Team {
+  const { name, slug, organization } = membersOf(item);
+  const { id: organizationId } = membersOf(organization);
+  if (isName(name) && isName(slug) && isId(organizationId)) return { name, slug, organizationId };
+  throw new Fault('the response of GitHub lacks the name, the slug or the organization of a team');
+}
+
+function isId(value: unknown): value is number {
+  return Number.isSafeInteger(value) && Number(value) > 0;
+}
+
+function isName(value: unknown): value is string {
+  return typeof value === 'string' && value !== '';
+}

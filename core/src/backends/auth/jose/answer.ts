@@ -1,0 +1,121 @@
+/** Waits for servers outside of this cluster, each for its own time at most. */
+
+import { isPassingStatus, retryAfterMs } from '@holdfast/api/retry';
+import { isObject } from '@holdfast/api/values';
+import type { Signal } from '../../../base/env.ts';
+import { JSON_BODY_LIMITS, parseJsonBody } from '../../../base/json.ts';
+import { Outage, pauseMs, statusFault, Unreached } from '../../../base/outage.ts';
+import { type HttpQuestion, type HttpReply, shownUrl } from '../../../base/outside.ts';
+import { Fault, Refusal } from '../../../base/refusal.ts';
+import { createScope, orAborted } from '../../../base/scope.ts';
+import type { World } from '../../../model/logical/reach.ts';
+
+/** Longest wait for one answer with its retries, ms: below what a whole login has. */
+export const ANSWER_MS_MAX = 25_000;
+/** They take 4 to 6 s. */
+const RETRIES_MAX = 4;
+
+export type Asking = Pick<World, 'instance' | 'env' | 'outside' | 'signal'>;
+
+type Attempt = (signal: Signal) => Promise<HttpReply>;
+
+/**
+ * The answer to a question that may be repeated; after the last retry it may still have a passing status. Throws Fault with a
+ * reason that may be shown, also when it takes longer than `ms`.
+ */
+export function answerOf(world: Asking, question: HttpQuestion, ms = ANSWER_MS_MAX): Promise<HttpReply> {
+  return despiteStatus(world, ms, isPassingStatus, (signal) =>
+    asked(world, question, signal).catch((failure: unknown) =>
+      failure instanceof Unreached ? asked(world, question, signal) : Promise.reject(failure),
+    ),
+  );
+}
+
+/** The same for a question that works only once. It is repeated only when the server has turned it away. */
+export function answerOfSingleUse(world: Asking, question: HttpQuestion): Promise<HttpReply> {
+  return despiteStatus(
+    world,
+    ANSWER_MS_MAX,
+    (status) => status === 429 || status === 503,
+    (signal) => asked(world, question, signal),
+  );
+}
+
+/** One attempt, for callers whose retries are a setting. */
+export function answerOnce(world: Asking, question: HttpQuestion, ms = ANSWER_MS_MAX): Promise<HttpReply> {
+  return within(world, ms, (signal) => asked(world, question, signal));
+}
+
+function despiteStatus(
+  world: Asking,
+  ms: number,
+  isRetried: (status: number) => boolean,
+  attempt: Attempt,
+): Promise<HttpReply> {
+  const { clock, timers } = world.env;
+  const end = clock.monotonic() + ms;
+  return within(world, ms, async (signal) => {
+    for (let retry = 0; ; retry++) {
+      const reply = await attempt(signal);
+      if (retry === RETRIES_MAX || !isRetried(reply.status)) return reply;
+      const waitMs = Math.max(
+        pauseMs(world, retry),
+        retryAfterMs(reply.headers['retry-after'], clock.now()) ?? 0,
+      );
+      if (clock.monotonic() + waitMs >= end) return reply;
+      await timers.sleep(waitMs, signal);
+    }
+  });
+}
+
+async function within(world: Asking, ms: number, work: Attempt): Promise<HttpReply> {
+  const scope = createScope(world.signal);
+  const never = new Promise<never>(() => undefined);
+  const late = world.env.timers.sleep(ms, scope.signal).then(
+    () => {
+      throw new Outage(`no response within ${ms / 1000} s`);
+    },
+    () => never,
+  );
+  try {
+    return await Promise.race([work(scope.signal), late]);
+  } finally {
+    await scope.end();
+  }
+}
+
+async function asked({ outside }: Asking, question: HttpQuestion, signal: Signal): Promise<HttpReply> {
+  const { caPem, ...others } = question;
+  const reply = outside.http({ ...others, ...(caPem && { caPem }) }, signal).catch((failure: unknown) => {
+    const isFinal = failure instanceof Refusal || (failure instanceof Fault && !(failure instanceof Outage));
+    throw isFinal ? failure : new Unreached(failure instanceof Error ? failure.message : 'no response');
+  });
+  return orAborted(reply, signal);
+}
+
+/** The JSON document of an answer. Throws Fault when it is none. */
+export function documentOf(reply: HttpReply): unknown {
+  try {
+    return parseJsonBody(reply.body, JSON_BODY_LIMITS);
+  } catch (failure) {
+    if (failure instanceof Refusal) throw new Fault('the response is not a JSON document');
+    throw failure;
+  }
+}
+
+/** The members of a JSON object; none of anything else. */
+export function membersOf(value: unknown): Readonly<Record<string, unknown>> {
+  return isObject(value) ? { ...value } : {};
+}
+
+/** The document at an address. Throws Fault with why there is none. */
+export async function documentAt(world: Asking, url: string, caPem: string, ms?: number): Promise<unknown> {
+  const reply = await answerOf(world, { method: 'GET', url, caPem }, ms);
+  if (reply.status !== 200) throw statusFault(reply.status, `status ${reply.status} from ${shownUrl(url)}`);
+  return documentOf(reply);
+}
+
+/** Why something failed, for people; undefined for what is no failure of the world outside. */
+export function reasonOf(failure: unknown): string | undefined {
+  return failure instanceof Fault ? failure.message : undefined;
+}

@@ -1,0 +1,87 @@
+/**
+ * JSON Web Tokens (RFC 7519) in the compact form of signatures (RFC 7515).
+ *
+ * Only signatures by public keys count: there is no "none" here and no HMAC, so no public key can pass for a shared secret.
+ * An algorithm takes keys of its own kind alone (RFC 7518, section 3.4).
+ */
+import { type Bytes, fromBase64, utf8 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { exactNumberText, JSON_BODY_LIMITS } from '../../../base/json.ts';
+import { jsonObject, WAYS } from '../../../base/jws.ts';
+import type { KeyKind } from '../../../base/keys.ts';
+import { JSON_STRING_BYTES_MAX } from '../../../base/limits.ts';
+
+/** Longest token that is read, bytes: the longest string of a request. Some issuers list thousands of groups. */
+export const SIGNED_TOKEN_BYTES_MAX: number = JSON_STRING_BYTES_MAX;
+
+/** Names of the algorithms (RFC 7518, RFC 8037). */
+export const ALGORITHMS: ReadonlySet<string> = new Set(WAYS.keys());
+
+export type Claims = Readonly<Record<string, unknown>>;
+
+export type SignedToken = {
+  /** As the token says, so perhaps none of ALGORITHMS. */
+  readonly algorithm: string;
+  readonly keyId: string | undefined;
+  readonly claims: Claims;
+  readonly message: Bytes;
+  readonly signature: Bytes;
+};
+
+/** The token in `text`, not yet verified, or why it is none. */
+export function readToken(text: string): SignedToken | string {
+  if (text.length > SIGNED_TOKEN_BYTES_MAX) return `the token is longer than ${SIGNED_TOKEN_BYTES_MAX} bytes`;
+  const parts = text.split('.');
+  const [head = '', payload = '', signed = ''] = parts;
+  if (parts.length !== 3) return 'compact JWS format must have three parts';
+  const header = jsonObject(head);
+  if (header === undefined) return 'the header is not a JSON object in base64url';
+  // Extensions that must be understood (RFC 7515, section 4.1.11): none are.
+  if (header['crit'] !== undefined) return 'the header has critical extensions, which are not supported';
+  const claims = claimsIn(payload);
+  if (claims === undefined) return 'the payload is not a JSON object in base64url';
+  const signature = fromBase64(signed);
+  if (signature === undefined) return 'the signature is not in base64url';
+  const { alg, kid } = header;
+  return {
+    algorithm: typeof alg === 'string' ? alg : '',
+    keyId: typeof kid === 'string' && kid !== '' ? kid : undefined,
+    claims,
+    message: utf8(`${head}.${payload}`),
+    signature,
+  };
+}
+
+/** Large numeric IDs keep their digits. Times are numbers of any size. */
+function claimsIn(payload: string): Claims | undefined {
+  const claims = jsonObject(payload, { ...JSON_BODY_LIMITS, exactNumbers: 'large-integers' });
+  for (const name of ['exp', 'nbf', 'iat']) {
+    const digits = exactNumberText(claims?.[name]);
+    if (claims && digits !== undefined) Object.assign(claims, { [name]: Number(digits) });
+  }
+  return claims;
+}
+
+export type PublicKey = {
+  /** Undefined when its publisher gave it no name: then it may be any. */
+  readonly keyId: string | undefined;
+  readonly kind: KeyKind;
+  /** SubjectPublicKeyInfo DER. */
+  readonly der: Bytes;
+};
+
+/** Whether one of `keys` signed the token. */
+export async function isSignedBy(
+  env: Pick<Env, 'crypto'>,
+  token: SignedToken,
+  keys: readonly PublicKey[],
+): Promise<boolean> {
+  const way = WAYS.get(token.algorithm);
+  if (way === undefined) return false;
+  for (const { keyId, kind, der } of keys) {
+    if (kind !== way.kind || (token.keyId !== undefined && keyId !== undefined && keyId !== token.keyId))
+      continue;
+    if (await env.crypto.keys.verify(der, way.scheme, token.message, token.signature)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,82 @@
+/** Claims by name or by JSON pointer (RFC 6901), and whether they are what a role asks for. */
+
+import { matchesAny } from '../../../base/glob.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Claims } from '../jose/signed-token.ts';
+
+type Scalar = string | number | boolean;
+
+/** The claim that `name` names: by itself, or with a slash at its begin as a pointer. Undefined also for null. */
+export function claimAt(claims: Claims, name: string): unknown {
+  let found: unknown = claims;
+  for (const part of pathOf(name)) {
+    const within = typeof found === 'object' && found !== null && Object.hasOwn(found, part);
+    found = within ? (found as Claims)[part] : undefined;
+  }
+  return found ?? undefined;
+}
+
+/**
+ * The end of a message about the missing claim `name`, when the token says that it was left out for its size; otherwise empty.
+ * Entra ID then sends a distributed claim (OpenID Connect Core, section 5.6.2) or `hasgroups`.
+ */
+export function overageOf(claims: Claims, name: string): string {
+  const [first = ''] = pathOf(name);
+  const isDistributed = Object.hasOwn(Object(claims['_claim_names']), first);
+  if (!isDistributed && !(first === 'groups' && String(claims['hasgroups']) === 'true')) return '';
+  return ': the issuer left it out because the user is in too many groups (Entra ID groups overage); have it send only the groups assigned to the application, or use app roles';
+}
+
+/** The claims with another value at `name`, which is there. */
+export function withClaim(claims: Claims, name: string, value: unknown): Claims {
+  const replace = (inside: unknown, [first, ...rest]: readonly string[]): unknown => {
+    if (first === undefined) return value;
+    const members = inside as Claims;
+    return { ...members, [first]: replace(members[first], rest) };
+  };
+  return replace(claims, pathOf(name)) as Claims;
+}
+
+function pathOf(name: string): readonly string[] {
+  if (!name.startsWith('/')) return [name];
+  const parts = name.slice(1).split('/');
+  return parts.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
+}
+
+/** A text, number or truth value as a list of one; undefined for what is no list either. */
+export function listOf(value: unknown): readonly unknown[] | undefined {
+  if (Array.isArray(value)) return value;
+  return isScalar(value) ? [value] : undefined;
+}
+
+export function isScalar(value: unknown): value is Scalar {
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
+}
+
+/** Refusal 400 with Vault's text for the first claim that is not what the role asks for. */
+export function checkBoundClaims(bound: Claims, type: 'string' | 'glob', claims: Claims): void {
+  for (const [name, wanted] of Object.entries(bound)) {
+    const found = claimAt(claims, name);
+    if (found === undefined) throw wrongClaims(`claim "${name}" is missing${overageOf(claims, name)}`);
+    const values = listOf(found);
+    if (values === undefined) throw wrongClaims(`claim "${name}" is not a string, bool, int or list`);
+    const allowed = listOf(wanted) ?? [];
+    if (!values.some((value) => isAllowed(value, allowed, type))) {
+      throw wrongClaims(`claim "${name}" does not match any associated bound claim values`);
+    }
+  }
+}
+
+function wrongClaims(reason: string) {
+  return badRequest(`error validating claims: ${reason}`);
+}
+
+function isAllowed(value: unknown, allowed: readonly unknown[], type: 'string' | 'glob'): boolean {
+  if (type === 'glob') {
+    const patterns = allowed.filter((pattern) => typeof pattern === 'string');
+    return typeof value === 'string' && matchesAny(patterns, value);
+  }
+  // Larger numbers are not told apart from their neighbours.
+  if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) return false;
+  return isScalar(value) && allowed.includes(value);
+}

@@ -1,0 +1,80 @@
+/** The configuration as it is stored: `config` in the mount's own storage. It says whose tokens are good. */
+
+import type { MountInstance } from '../../../model/logical/instance.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { baseUrl } from '../jose/base-url.ts';
+import { certificatesIn } from '../jose/pem.ts';
+import type { Page } from '../jose/published.ts';
+
+export type Config = {
+  readonly discoveryUrl: string;
+  readonly discoveryCaPem: string;
+  readonly clientId: string;
+  /** Secret: never shown. */
+  readonly clientSecret: string;
+  readonly responseMode: string;
+  readonly responseTypes: readonly string[];
+  readonly jwksUrl: string;
+  readonly jwksCaPem: string;
+  readonly jwksPairs: readonly JwksPair[];
+  readonly publicKeys: readonly string[];
+  /** Empty allows every algorithm that there is, for logins by browser RS256. */
+  readonly algorithms: readonly string[];
+  readonly boundIssuer: string;
+  readonly defaultRole: string;
+  readonly providerConfig: Json;
+  readonly namespaceInState: boolean;
+};
+
+export type JwksPair = { readonly jwks_url: string; readonly jwks_ca_pem: string };
+
+/** Where the keys of the issuer come from. */
+export type KeySource =
+  | { readonly kind: 'static'; readonly pems: readonly string[] }
+  | { readonly kind: 'published'; readonly pages: readonly Page[] }
+  | { readonly kind: 'discovered'; readonly issuer: Page };
+
+export const CONFIG = 'config';
+/** Behind the address of an issuer (OpenID Connect Discovery 1.0, section 4). */
+export const DISCOVERY_PATH = '/.well-known/openid-configuration';
+
+export function getConfig(view: ReadTx): Promise<Config | undefined> {
+  return getJson<Config>(view, CONFIG);
+}
+
+export function putConfig(view: Tx, config: Config): void {
+  putJson(view, CONFIG, config);
+}
+
+export function keySourceOf(instance: MountInstance, config: Config): KeySource {
+  if (config.publicKeys.length > 0) return { kind: 'static', pems: config.publicKeys };
+  if (config.discoveryUrl !== '') return { kind: 'discovered', issuer: issuerOf(instance, config) };
+  const pairs = config.jwksPairs.map(({ jwks_url, jwks_ca_pem }) => pageAt(instance, jwks_url, jwks_ca_pem));
+  return {
+    kind: 'published',
+    pages: pairs.length > 0 ? pairs : [pageAt(instance, config.jwksUrl, config.jwksCaPem)],
+  };
+}
+
+/** The issuer's address as people paste it: with a slash at its end, or with the path of the discovery document. */
+export function issuerOf(instance: MountInstance, { discoveryUrl, discoveryCaPem }: Config): Page {
+  const url = baseUrl(discoveryUrl);
+  const issuer = url.endsWith(DISCOVERY_PATH) ? baseUrl(url.slice(0, -DISCOVERY_PATH.length)) : url;
+  return pageAt(instance, issuer, discoveryCaPem);
+}
+
+function pageAt(instance: MountInstance, url: string, caPem: string): Page {
+  return { url: url.trim(), caPem: certificatesIn(instance, caPem) ?? '' };
+}
+
+/** Whether people log in by their browser here. */
+export function hasBrowserLogins({ discoveryUrl, clientId, clientSecret }: Config): boolean {
+  return discoveryUrl !== '' && clientId !== '' && clientSecret !== '';
+}
+
+/** Whether two reads found the same configuration. */
+export function isSameConfig(one: Config, other: Config | undefined): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}

@@ -1,0 +1,176 @@
+/** auth/<mount>/config. A write asks the issuer once, so that a wrong address is noticed by who gave it. */
+
+import { jwtConfig } from '@holdfast/api/endpoints/jwt';
+import { statusAfterCheck } from '../../../base/outage.ts';
+import { shownUrl } from '../../../base/outside.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type Response, warned } from '../../../model/logical/request.ts';
+import { membersOf, reasonOf } from '../jose/answer.ts';
+import { checkKeySet } from '../jose/key-set.ts';
+import { certificatesIn } from '../jose/pem.ts';
+import { ALGORITHMS } from '../jose/signed-token.ts';
+import { staticKeys } from '../jose/static-keys.ts';
+import { type Config, getConfig, type JwksPair, keySourceOf, putConfig } from './config.ts';
+import { discoverNow } from './discovery.ts';
+import { checkProvider, shownProvider } from './provider.ts';
+
+type Call = Context<typeof jwtConfig>;
+
+export const configRoute = route(jwtConfig, {
+  read: async ({ view }) => {
+    const config = await getConfig(view);
+    return config === undefined ? {} : { data: shown(config) };
+  },
+  update: reaching({ ask, reach, handle }),
+});
+
+async function ask(call: Call): Promise<Config> {
+  const config = configOf(call.fields);
+  check(config, call);
+  return config;
+}
+
+async function reach(config: Config, world: World): Promise<void> {
+  const source = keySourceOf(world.instance, config);
+  if (source.kind === 'static') return;
+  if (source.kind === 'discovered') {
+    await reached('error checking oidc discovery URL', () => discoverNow(world, source.issuer));
+    return;
+  }
+  await Promise.all(
+    source.pages.map((page) =>
+      reached(`error checking jwks URL ${shownUrl(page.url)}`, () => checkKeySet(world, page)),
+    ),
+  );
+}
+
+async function reached(what: string, work: () => Promise<unknown>): Promise<void> {
+  try {
+    await work();
+  } catch (failure) {
+    const reason = reasonOf(failure);
+    throw reason === undefined ? failure : new Refusal(statusAfterCheck(failure), `${what}: ${reason}`);
+  }
+}
+
+async function handle({ view, fields }: Call): Promise<Response> {
+  const before = await getConfig(view);
+  const namespaceInState = fields.namespace_in_state ?? before?.namespaceInState ?? true;
+  putConfig(view, { ...configOf(fields), namespaceInState });
+  const losesClient = Boolean(before?.clientId) && fields.oidc_client_id === undefined;
+  return warned(
+    losesClient
+      ? [
+          'oidc_client_id and oidc_client_secret were removed, which ends OIDC logins: a write replaces the whole configuration.',
+        ]
+      : [],
+  );
+}
+
+function configOf(given: Call['fields']): Config {
+  return {
+    discoveryUrl: given.oidc_discovery_url ?? '',
+    discoveryCaPem: given.oidc_discovery_ca_pem ?? '',
+    clientId: given.oidc_client_id ?? '',
+    clientSecret: given.oidc_client_secret ?? '',
+    responseMode: given.oidc_response_mode ?? '',
+    responseTypes: given.oidc_response_types ?? [],
+    jwksUrl: given.jwks_url ?? '',
+    jwksCaPem: given.jwks_ca_pem ?? '',
+    jwksPairs: pairsOf(given.jwks_pairs ?? []),
+    publicKeys: given.jwt_validation_pubkeys ?? [],
+    algorithms: given.jwt_supported_algs ?? [],
+    boundIssuer: given.bound_issuer ?? '',
+    defaultRole: (given.default_role ?? '').toLowerCase(),
+    providerConfig: given.provider_config ?? {},
+    namespaceInState: true,
+  };
+}
+
+function pairsOf(given: unknown): readonly JwksPair[] {
+  const pairs = Array.isArray(given) ? given.map(membersOf) : [{}];
+  return pairs.map(({ jwks_url: url, jwks_ca_pem: caPem = '' }) => {
+    if (typeof url === 'string' && typeof caPem === 'string') return { jwks_url: url, jwks_ca_pem: caPem };
+    throw badRequest(
+      'invalid jwks_pairs: jwks_pairs must be provided as a list of json objects with the fields jwks_url and jwks_ca_pem',
+    );
+  });
+}
+
+/** Refusal 400 with Vault's text for what cannot work together. */
+function check(config: Config, call: Call): void {
+  const { discoveryUrl, publicKeys, jwksUrl, jwksPairs, clientId, clientSecret } = config;
+  const ways = [discoveryUrl !== '', publicKeys.length > 0, jwksUrl !== '', jwksPairs.length > 0];
+  if (ways.filter((given) => given).length !== 1) {
+    throw badRequest(
+      "exactly one of 'jwt_validation_pubkeys', 'jwks_url', 'jwks_pairs' or 'oidc_discovery_url' must be set",
+    );
+  }
+  if ((clientId === '') !== (clientSecret === '')) {
+    throw badRequest("both 'oidc_client_id' and 'oidc_client_secret' must be set for OIDC");
+  }
+  if (clientId !== '' && discoveryUrl === '') throw badRequest("'oidc_discovery_url' must be set for OIDC");
+  checkPairs(config, call);
+  if (staticKeys(call, publicKeys) === undefined) {
+    throw badRequest('error parsing public key: data does not contain any valid public keys');
+  }
+  const unknown = config.algorithms.find((algorithm) => !ALGORITHMS.has(algorithm));
+  if (unknown !== undefined) {
+    throw badRequest(`invalid jwt_supported_algs: unsupported signing algorithm "${unknown}"`);
+  }
+  checkResponse(config);
+  checkProvider(config.providerConfig);
+}
+
+function checkPairs({ jwksPairs, jwksCaPem, discoveryCaPem, boundIssuer }: Config, { instance }: Call): void {
+  if (jwksPairs.length > 0 && jwksCaPem !== '') {
+    throw badRequest("CA PEMs must be provided as part of the 'jwks_pairs' when using multiple JWKS URLs");
+  }
+  if (jwksPairs.length > 0 && boundIssuer !== '') {
+    throw badRequest("Bound issuer is not supported for use with 'jwks_pairs'");
+  }
+  const pems = { oidc_discovery_ca_pem: discoveryCaPem, jwks_ca_pem: jwksCaPem };
+  for (const [name, pem] of [
+    ...Object.entries(pems),
+    ...jwksPairs.map((pair) => ['jwks_ca_pem', pair.jwks_ca_pem] as const),
+  ]) {
+    if (pem.trim() !== '' && certificatesIn(instance, pem) === undefined) {
+      throw badRequest(`error checking ${name}: could not parse CA PEM value successfully`);
+    }
+  }
+}
+
+function checkResponse({ responseTypes, responseMode }: Config): void {
+  if (responseTypes.some((type) => type !== 'code' && type !== 'id_token')) {
+    throw badRequest(
+      `invalid response_types [${responseTypes.join(' ')}]. 'code' and 'id_token' are allowed`,
+    );
+  }
+  if (responseMode !== '' && responseMode !== 'query' && responseMode !== 'form_post') {
+    throw badRequest(`invalid response_mode: "${responseMode}"`);
+  }
+  if (responseMode !== 'form_post' && responseTypes.includes('id_token')) {
+    throw badRequest('query response_mode may not be used with an id_token response_type');
+  }
+}
+
+function shown(config: Config): Readonly<Record<string, unknown>> {
+  return {
+    oidc_discovery_url: config.discoveryUrl,
+    oidc_discovery_ca_pem: config.discoveryCaPem,
+    oidc_client_id: config.clientId,
+    oidc_response_mode: config.responseMode,
+    oidc_response_types: config.responseTypes,
+    default_role: config.defaultRole,
+    jwt_validation_pubkeys: config.publicKeys,
+    jwt_supported_algs: config.algorithms,
+    jwks_url: config.jwksUrl,
+    jwks_pairs: config.jwksPairs,
+    jwks_ca_pem: config.jwksCaPem,
+    bound_issuer: config.boundIssuer,
+    provider_config: shownProvider(config.providerConfig),
+    namespace_in_state: config.namespaceInState,
+  };
+}

@@ -1,0 +1,70 @@
+/** From claims that are proven to what a login gets: who it is, its groups, its metadata and its token. */
+import { exactNumberText } from '../../../base/json.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Grant, Json } from '../../../model/logical/request.ts';
+import type { Claims } from '../jose/signed-token.ts';
+import { checkBoundClaims, claimAt, isScalar, listOf, overageOf } from './claims.ts';
+import { withGroupList } from './provider.ts';
+import type { Role } from './role.ts';
+
+/** Refusal 400 with Vault's text when the claims are not what the role asks for. */
+export function grantFor(name: string, role: Role, proven: Claims, providerConfig: Json): Grant {
+  const claims = withGroupList(proven, role.groupsClaim, providerConfig);
+  const user = userOf(role, claims);
+  const metadata = { ...mapped(role.claimMappings ?? {}, claims), role: name };
+  const groupAliases = groupsOf(role, claims);
+  checkBoundClaims(role.boundClaims ?? {}, role.boundClaimsType, claims);
+  return {
+    ...role.token,
+    displayName: user,
+    metadata,
+    renewable: true,
+    alias: { name: user, metadata },
+    ...(groupAliases && { groupAliases }),
+  };
+}
+
+function userOf({ userClaim, userClaimIsPointer }: Role, claims: Claims): string {
+  const user = userClaimIsPointer ? claimAt(claims, userClaim) : (claims[userClaim] ?? undefined);
+  if (user === undefined) throw badRequest(`claim "${userClaim}" not found in token`);
+  if (typeof user !== 'string') throw badRequest(`claim "${userClaim}" could not be converted to string`);
+  if (user === '') throw badRequest(`claim "${userClaim}" is empty`);
+  return user;
+}
+
+function mapped(
+  mappings: Readonly<Record<string, string>>,
+  claims: Claims,
+): Readonly<Record<string, string>> {
+  const found = Object.entries(mappings).flatMap(([claim, name]) => {
+    const value = claimAt(claims, claim);
+    if (value === undefined) return [];
+    // A rounded number could be the ID of somebody else.
+    const isRounded = typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
+    const text = isScalar(value) && !isRounded ? String(value) : exactNumberText(value);
+    if (text === undefined) throw badRequest(`error converting claim '${claim}' to string`);
+    return [[name, text] as const];
+  });
+  return Object.fromEntries(found);
+}
+
+function groupsOf(
+  { groupsClaim: claim, groupsClaimOptional }: Role,
+  claims: Claims,
+): readonly string[] | undefined {
+  if (claim === '') return undefined;
+  const found = claimAt(claims, claim);
+  if (found === undefined) {
+    // With an overage the user is in groups, and their policies may hold denials.
+    const overage = overageOf(claims, claim);
+    if (groupsClaimOptional && overage === '') return [];
+    throw badRequest(`failed to fetch groups: "${claim}" claim not found in token${overage}`);
+  }
+  const groups = listOf(found);
+  if (groups === undefined) throw badRequest(`"${claim}" claim could not be converted to string list`);
+  const other = groups.find((group) => typeof group !== 'string');
+  if (other !== undefined) {
+    throw badRequest(`value ${JSON.stringify(other)} in groups claim could not be parsed as string`);
+  }
+  return (groups as readonly string[]).filter((group) => group !== '');
+}

@@ -1,0 +1,123 @@
+/**
+ * auth/<mount>/oidc/auth_url.
+ *
+ * Anybody may ask, so an unfit redirect URI gives an empty address, as in Vault, and an outage a bare 500; the log says why.
+ */
+import { jwtOidcAuthUrl } from '@holdfast/api/endpoints/jwt';
+import { toBase64Url, utf8 } from '../../../../base/bytes.ts';
+import type { Env } from '../../../../base/env.ts';
+import { OUTAGE_STATUS, Outage } from '../../../../base/outage.ts';
+import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
+import { type Context, route, withRole } from '../../../../model/logical/context.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import type { Response } from '../../../../model/logical/request.ts';
+import { reasonOf } from '../../jose/answer.ts';
+import { type Config, hasBrowserLogins, issuerOf } from '../config.ts';
+import { discover } from '../discovery.ts';
+import { configOf, namedRole, requestedRole } from '../login.ts';
+import type { Role } from '../role.ts';
+import { encodeForm, isAllowedRedirect, parseAddress } from './address.ts';
+import { begin, unguessable } from './started.ts';
+
+type Question = {
+  readonly config: Config;
+  readonly name: string;
+  readonly role: Role;
+  readonly redirectUri: string;
+  readonly clientNonce: string;
+  readonly remoteAddress: string;
+};
+
+/** Longest client nonce, characters; Vault's command line sends 20. */
+const CLIENT_NONCE_MAX = 256;
+
+export const authUrlRoute = withRole(
+  route(jwtOidcAuthUrl, { update: reaching({ ask, reach, handle }) }),
+  requestedRole,
+);
+
+async function ask({ view, fields, request }: Context<typeof jwtOidcAuthUrl>): Promise<Question> {
+  const config = await configOf(view);
+  if (!hasBrowserLogins(config)) throw badRequest('OIDC login is not configured for this mount');
+  const { redirect_uri: redirectUri = '', client_nonce: clientNonce = '' } = fields;
+  if ((fields.role || config.defaultRole) === '') throw badRequest('missing role');
+  if (redirectUri === '') throw badRequest('missing redirect_uri');
+  if (clientNonce.length > CLIENT_NONCE_MAX) {
+    throw badRequest(`client_nonce is longer than ${CLIENT_NONCE_MAX} characters`);
+  }
+  const { name, role } = await namedRole(view, config, fields.role);
+  const { remoteAddress } = request;
+  return { config, name, role, redirectUri, clientNonce, remoteAddress };
+}
+
+async function reach(question: Question, world: World): Promise<string> {
+  try {
+    return await addressFor(question, world);
+  } catch (failure) {
+    const reason = reasonOf(failure);
+    if (reason === undefined) throw failure;
+    const fields = { role: question.name, reason };
+    world.env.log.named('auth.oidc').write('warn', 'could not start an OIDC login', fields);
+    if (failure instanceof Outage)
+      throw new Refusal(OUTAGE_STATUS, 'the OIDC provider is unavailable; try again');
+    return '';
+  }
+}
+
+async function handle(_call: Context<typeof jwtOidcAuthUrl>, address: string): Promise<Response> {
+  return { data: { auth_url: address } };
+}
+
+/** Throws Fault when the role does not allow the redirect URI, or the issuer is not known. */
+async function addressFor(question: Question, world: World): Promise<string> {
+  const { config, role, name, clientNonce, remoteAddress } = question;
+  const { env } = world;
+  const { bare, namespace } = withoutNamespace(question);
+  if (!isAllowedRedirect(bare, role.allowedRedirectUris ?? [])) {
+    throw new Fault(`allowed_redirect_uris of the role lacks ${bare.slice(0, 200)}`);
+  }
+  // The web interface names its own page; a posted answer has to come to this server.
+  const redirectUri = config.responseMode === 'form_post' ? bare.replace('ui/vault', 'v1') : bare;
+  const { authorizationEndpoint } = await discover(world, issuerOf(world.instance, config));
+  if (authorizationEndpoint === '') {
+    // Vault answers with the parameters alone, and there are clients that look for them.
+    const reason = 'the discovery document has no authorization_endpoint';
+    env.log
+      .named('auth.oidc')
+      .write('warn', 'the OIDC login has no authorization URL', { role: name, reason });
+  }
+  const implicit = config.responseTypes.includes('id_token');
+  const [nonce, verifier] = [unguessable(env), implicit ? '' : unguessable(env)];
+  const loggedInSince = role.maxAgeMs === 0 ? 0 : env.clock.now() - role.maxAgeMs;
+  const known = { role: name, redirectUri, clientNonce, remoteAddress };
+  const state = begin(world, { ...known, nonce, verifier, loggedInSince });
+  const parameters = encodeForm({
+    client_id: config.clientId,
+    code_challenge: verifier && challengeOf(env, verifier),
+    code_challenge_method: verifier && 'S256',
+    max_age: role.maxAgeMs === 0 ? '' : String(Math.trunc(role.maxAgeMs / 1000)),
+    nonce,
+    redirect_uri: redirectUri,
+    response_mode: config.responseMode === 'form_post' ? 'form_post' : '',
+    response_type: implicit ? 'id_token' : 'code',
+    scope: [...new Set(['openid', ...(role.oidcScopes ?? [])])].join(' '),
+    state: namespace === '' ? state : `${state},ns=${namespace}`,
+  });
+  return authorizationEndpoint + (authorizationEndpoint.includes('?') ? '&' : '?') + parameters;
+}
+
+function challengeOf({ crypto }: Pick<Env, 'crypto'>, verifier: string): string {
+  return toBase64Url(crypto.sha256(utf8(verifier)));
+}
+
+/** A namespace may travel in the state instead of the redirect URI, so that issuers need to know one address only. */
+function withoutNamespace({ config, redirectUri }: Question): {
+  readonly bare: string;
+  readonly namespace: string;
+} {
+  const address = parseAddress(redirectUri);
+  const namespace = (config.namespaceInState && address?.searchParams.get('namespace')) || '';
+  if (address === undefined || namespace === '') return { bare: redirectUri, namespace: '' };
+  address.searchParams.delete('namespace');
+  return { bare: address.href, namespace };
+}

@@ -1,0 +1,171 @@
+/**
+ * auth/<mount>/oidc/callback.
+ *
+ * The client that began the login asks with what the issuer gave to the browser. With response mode "form_post" the browser
+ * brings that here first, and then tells the page that began the login to ask.
+ */
+import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
+import { Outage, statusAfter } from '../../../../base/outage.ts';
+import { badRequest, Refusal } from '../../../../base/refusal.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import type { Response } from '../../../../model/logical/request.ts';
+import { reasonOf } from '../../jose/answer.ts';
+import type { Claims } from '../../jose/signed-token.ts';
+import { claimAt } from '../claims.ts';
+import { type Config, getConfig, hasBrowserLogins, issuerOf } from '../config.ts';
+import { type Discovery, discover } from '../discovery.ts';
+import { grantFor } from '../identity.ts';
+import { checkAddress, checkUnchanged } from '../login.ts';
+import { getRole, type Role } from '../role.ts';
+import { exchange, userInfo } from './exchange.ts';
+import { provenClaims } from './id-token.ts';
+import { errorPage, postedPage } from './pages.ts';
+import { end, post, resume, type StartedLogin } from './started.ts';
+
+type Call = Context<typeof jwtOidcCallback>;
+
+/** Stands for the code that a browser posted before. */
+const POSTED = 'no_code';
+const NO_STATE =
+  'Expired or missing OAuth state. A login attempt is single-use, and expires after 10 minutes or when the server restarts or fails over: start it again.';
+
+export const callbackRoute = route(jwtOidcCallback, {
+  read: reaching({ ask, reach, handle }),
+  update: reaching({ ask: askPosted, reach: reachPosted, handle: handlePosted }),
+});
+
+type Question = {
+  readonly config: Config;
+  readonly state: string;
+  readonly code: string;
+  readonly clientNonce: string;
+  readonly remoteAddress: string;
+};
+
+/** Claims that the issuer of this configuration proved. */
+type Finding = { readonly config: Config; readonly name: string; readonly claims: Claims };
+
+function failed(reason: string, status = 400): Refusal {
+  return new Refusal(status, `Vault login failed. ${reason}`);
+}
+
+function exchangeFailed(reason: string, status = 400): Refusal {
+  return failed(`Error exchanging oidc code: "${reason}".`, status);
+}
+
+async function ask({ view, fields, request }: Call): Promise<Question> {
+  const config = await getConfig(view);
+  if (config === undefined) throw failed('Could not load configuration');
+  const { state = '', code = '', client_nonce: clientNonce = '' } = fields;
+  const { remoteAddress } = request;
+  return { config, state, code, clientNonce, remoteAddress };
+}
+
+async function reach(question: Question, world: World): Promise<Finding> {
+  const { config, state, clientNonce, remoteAddress } = question;
+  const login = end(world, state);
+  if (login === undefined || !hasBrowserLogins(config)) throw failed(NO_STATE);
+  if (login.clientNonce !== '' && login.clientNonce !== clientNonce) throw badRequest('invalid client_nonce');
+  const role = await world.read((view) => getRole(view, login.role));
+  if (role === undefined) throw failed('Role could not be found');
+  checkAddress(role, remoteAddress);
+  try {
+    const discovery = await discover(world, issuerOf(world.instance, config));
+    const claims = await claimsOf(world, question, login, role, discovery);
+    return { config, name: login.role, claims };
+  } catch (failure) {
+    const reason = reasonOf(failure);
+    // Clients repeat the request after a 500.
+    if (failure instanceof Outage) resume(world, state, login);
+    throw reason === undefined ? failure : exchangeFailed(reason, statusAfter(failure));
+  }
+}
+
+async function claimsOf(
+  world: World,
+  { config, code: given }: Question,
+  login: StartedLogin,
+  role: Role,
+  discovery: Discovery,
+): Promise<Claims> {
+  const code = given === POSTED ? (login.posted?.code ?? '') : given;
+  const posted = login.posted?.idToken ?? '';
+  if (code === '' && posted === '') throw failed('No code or id_token received.');
+  if (code !== '' && login.redeemed?.code !== code)
+    login.redeemed = { code, ...(await exchange(world, config, discovery, login, code)) };
+  const { idToken, accessToken } = (code !== '' && login.redeemed) || { idToken: posted, accessToken: '' };
+  const claims = await provenClaims(world, idToken, { config, discovery, role, login, accessToken, code });
+  if (typeof claims === 'string') {
+    throw code === '' ? badRequest(`Token verification failed. ${claims}`) : exchangeFailed(claims);
+  }
+  const { nonce: _, ...proven } = claims;
+  const all = { ...proven, ...(await moreClaims(world, discovery, accessToken, claims, role)) };
+  if (role.verboseLogging) {
+    world.env.log.named('auth.oidc').write('debug', 'claims of a login', { claims: JSON.stringify(all) });
+  }
+  return all;
+}
+
+/** A login does without what the issuer says besides, unless an outage withholds a claim that the role needs. */
+async function moreClaims(
+  world: World,
+  discovery: Discovery,
+  accessToken: string,
+  claims: Claims,
+  role: Role,
+): Promise<Claims> {
+  if (discovery.userinfoEndpoint === '' || accessToken === '') return {};
+  try {
+    return await userInfo(world, discovery, accessToken, claims['sub']);
+  } catch (failure) {
+    const reason = reasonOf(failure);
+    if (reason === undefined) throw failure;
+    world.env.log.named('auth.oidc').write('warn', 'the issuer returned no user info', { reason });
+    if (failure instanceof Outage && lacksClaim(role, claims)) throw failure;
+    return {};
+  }
+}
+
+function lacksClaim({ userClaim, groupsClaim, boundClaims, claimMappings }: Role, claims: Claims): boolean {
+  const needed = [userClaim, groupsClaim, ...Object.keys({ ...boundClaims, ...claimMappings })];
+  return needed.some((name) => name !== '' && claimAt(claims, name) === undefined);
+}
+
+async function handle({ view, request }: Call, { config: found, name, claims }: Finding): Promise<Response> {
+  const config = await getConfig(view);
+  if (config === undefined) throw failed('Could not load configuration');
+  checkUnchanged(config, found);
+  const role = await getRole(view, name);
+  if (role === undefined) throw failed('Role could not be found');
+  checkAddress(role, request.remoteAddress);
+  if (role.boundSubject !== '' && role.boundSubject !== claims['sub']) {
+    throw failed('sub claim does not match bound subject');
+  }
+  return { grant: grantFor(name, role, claims, config.providerConfig) };
+}
+
+type Posted = {
+  readonly state: string;
+  readonly code: string;
+  readonly idToken: string;
+};
+
+async function askPosted({ view, fields }: Call): Promise<Posted> {
+  const config = await getConfig(view);
+  if (config === undefined) throw failed('Could not load configuration.');
+  if (config.responseMode !== 'form_post') throw new Refusal(405, []);
+  const { state = '', code = '', id_token: idToken = '' } = fields;
+  return { state, code, idToken };
+}
+
+async function reachPosted({ state, code, idToken }: Posted, world: World): Promise<boolean> {
+  return post(world, state, { code, idToken });
+}
+
+async function handlePosted({ mount, fields }: Call, taken: boolean): Promise<Response> {
+  const page = taken
+    ? postedPage({ path: mount.path.replace(/\/$/, ''), code: POSTED, state: fields.state ?? '' })
+    : errorPage('Vault login failed.', NO_STATE);
+  return { status: taken ? 200 : 400, raw: { contentType: 'text/html', bytes: page } };
+}

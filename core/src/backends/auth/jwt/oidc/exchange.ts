@@ -1,0 +1,133 @@
+/** Asks the issuer for what a browser brought a code for (RFC 6749, section 4.1.3), and what else it knows of the person. */
+
+import { isPassingStatus } from '@holdfast/api/retry';
+import { toBase64, utf8 } from '../../../../base/bytes.ts';
+import { Outage, statusFault } from '../../../../base/outage.ts';
+import { type HttpQuestion, type HttpReply, shownUrl } from '../../../../base/outside.ts';
+import { Fault } from '../../../../base/refusal.ts';
+import { type Asking, answerOf, answerOfSingleUse, documentOf, membersOf } from '../../jose/answer.ts';
+import type { Claims } from '../../jose/signed-token.ts';
+import type { Config } from '../config.ts';
+import type { Discovery } from '../discovery.ts';
+import { encodeForm } from './address.ts';
+import type { StartedLogin } from './started.ts';
+
+export type Exchanged = { readonly idToken: string; readonly accessToken: string };
+
+type Refused = { readonly reason: string; readonly mayBeTheProof: boolean };
+
+/** Most logins can do without it. */
+const USER_INFO_MS_MAX = 10_000;
+
+/**
+ * Throws Fault with why the issuer gives nothing for the code.
+ *
+ * Discovery names the proofs of all clients, and an issuer may allow this client just one. So the secret goes the other way when
+ * the first was refused, as from Vault.
+ */
+export async function exchange(
+  world: Asking,
+  config: Config,
+  discovery: Discovery,
+  login: StartedLogin,
+  code: string,
+): Promise<Exchanged> {
+  const { clientProofs } = discovery;
+  const onlyInForm =
+    clientProofs.includes('client_secret_post') && !clientProofs.includes('client_secret_basic');
+  const grant = {
+    grant_type: 'authorization_code',
+    code,
+    redirect_uri: login.redirectUri,
+    code_verifier: login.verifier,
+  };
+  const reasons = new Set<string>();
+  for (const inForm of onlyInForm ? [true, false] : [false, true]) {
+    const reply = await answerOfSingleUse(world, questionFor(config, discovery, grant, inForm));
+    const answer = tokensIn(reply);
+    if ('idToken' in answer) return answer;
+    if (isPassingStatus(reply.status)) throw new Outage(`the issuer returned ${answer.reason}`);
+    reasons.add(answer.reason);
+    if (!answer.mayBeTheProof) break;
+  }
+  throw new Fault(`the issuer returned ${[...reasons].join(', then with ')}`);
+}
+
+function questionFor(
+  { clientId, clientSecret }: Config,
+  discovery: Discovery,
+  grant: Readonly<Record<string, string>>,
+  inForm: boolean,
+): HttpQuestion {
+  return {
+    method: 'POST',
+    url: discovery.tokenEndpoint,
+    hasSecretBody: inForm,
+    caPem: discovery.keys.caPem,
+    headers: {
+      'content-type': 'application/x-www-form-urlencoded',
+      ...(!inForm && {
+        authorization: `Basic ${toBase64(utf8(`${encoded(clientId)}:${encoded(clientSecret)}`))}`,
+      }),
+    },
+    body: encodeForm({ ...grant, ...(inForm && { client_id: clientId, client_secret: clientSecret }) }),
+  };
+}
+
+/** Throws Fault for a success without the token. */
+function tokensIn(reply: HttpReply): Exchanged | Refused {
+  const {
+    id_token: idToken,
+    access_token: accessToken,
+    error,
+    error_description: description,
+  } = membersOf(reply.status === 200 ? documentOf(reply) : refusalIn(reply));
+  if (reply.status !== 200 || typeof error === 'string') {
+    const said = [error, description].filter((part) => typeof part === 'string').join(': ');
+    return {
+      reason: `status ${reply.status}${said && ` and ${said.slice(0, 500)}`}`,
+      mayBeTheProof: reply.status < 500 && error !== 'invalid_grant',
+    };
+  }
+  if (typeof idToken !== 'string') throw new Fault('id_token is missing from auth code exchange');
+  return { idToken, accessToken: typeof accessToken === 'string' ? accessToken : '' };
+}
+
+/** Undefined when it is no JSON: a gateway refuses with a page of its own. */
+function refusalIn(reply: HttpReply): unknown {
+  try {
+    return documentOf(reply);
+  } catch (failure) {
+    if (failure instanceof Fault) return undefined;
+    throw failure;
+  }
+}
+
+/** As a form would have it (RFC 6749, section 2.3.1). */
+function encoded(text: string): string {
+  return encodeForm({ x: text }).slice(2);
+}
+
+/** More claims of the same person. Throws Fault with why there are none. */
+export async function userInfo(
+  world: Asking,
+  { userinfoEndpoint, keys }: Discovery,
+  accessToken: string,
+  subject: unknown,
+): Promise<Claims> {
+  const reply = await answerOf(
+    world,
+    {
+      method: 'GET',
+      url: userinfoEndpoint,
+      caPem: keys.caPem,
+      headers: { authorization: `Bearer ${accessToken}` },
+    },
+    USER_INFO_MS_MAX,
+  );
+  if (reply.status !== 200)
+    throw statusFault(reply.status, `status ${reply.status} from ${shownUrl(userinfoEndpoint)}`);
+  const claims = membersOf(documentOf(reply));
+  if (claims['sub'] !== subject) throw new Fault('the response is for another subject');
+  return claims;
+}

@@ -1,0 +1,40 @@
+/** What a browser sees that brought the answer of an issuer here. */
+import { type Bytes, utf8 } from '../../../../base/bytes.ts';
+
+/**
+ * Tells the page that began the login to end it. This is the message that the web interfaces of Vault wait for. A window that
+ * was cut off from its opener says it on a channel.
+ */
+export function postedPage(message: {
+  readonly path: string;
+  readonly code: string;
+  readonly state: string;
+}): Bytes {
+  const told = scriptText({ source: 'oidc-callback', ...message });
+  const script = `<script>window.opener?.postMessage(${told}, window.origin); new BroadcastChannel('oidc-callback').postMessage(${told});</script>`;
+  return page('Completing the login', 'You may close this window when the other one is logged in.', script);
+}
+
+export function errorPage(summary: string, detail: string): Bytes {
+  return page(summary, detail, '');
+}
+
+function page(title: string, detail: string, script: string): Bytes {
+  const [head, body] = [title, detail].map(markupText);
+  return utf8(
+    `<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>${head}</title></head>` +
+      `<body><h1>${head}</h1><p>${body}</p>${script}</body></html>\n`,
+  );
+}
+
+function markupText(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+}
+
+/** JSON in which nothing ends the script. */
+function scriptText(value: unknown): string {
+  return JSON.stringify(value)
+    .replaceAll('<', '\\u003c')
+    .replaceAll('\u2028', '\\u2028')
+    .replaceAll('\u2029', '\\u2029');
+}

@@ -1,0 +1,114 @@
+/** What the API server of Kubernetes is asked for: whether a token is good, and what namespaces and accounts are like. */
+
+import { statusFault } from '../../../base/outage.ts';
+import { Fault } from '../../../base/refusal.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { answerOf, documentOf, membersOf } from '../jose/answer.ts';
+import { baseUrl } from '../jose/base-url.ts';
+import { certificatesIn } from '../jose/pem.ts';
+import type { ServiceAccount } from './account.ts';
+import type { Config } from './config.ts';
+
+export type ApiServer = {
+  readonly url: string;
+  readonly caPem: string;
+  /** Of the server itself; '' when it has none. Secret. */
+  readonly ownToken: string;
+};
+
+type Members = Readonly<Record<string, unknown>>;
+
+/** The API server of a configuration, completed by what the pod of this server has. */
+export async function apiServerOf(config: Config, { outside, instance }: World): Promise<ApiServer> {
+  const { host, caCert, reviewerJwt, disableLocal } = config;
+  const pod = disableLocal ? undefined : await outside.podFiles();
+  const bare = baseUrl(host);
+  return {
+    url: /^https?:\/\//i.test(bare) ? bare : `https://${bare}`,
+    caPem: certificatesIn(instance, caCert) ?? certificatesIn(instance, pod?.caPem ?? '') ?? '',
+    ownToken: reviewerJwt || (pod?.token ?? '').trim(),
+  };
+}
+
+/** What Kubernetes says of a token. */
+export type Review =
+  | { readonly kind: 'taken'; readonly groups: readonly string[] }
+  | { readonly kind: 'rejected'; readonly reason: string };
+
+/** Whether Kubernetes takes the token for one of `account`, and the groups of that. Throws Fault without an answer. */
+export async function reviewOf(
+  world: World,
+  server: ApiServer,
+  jwt: string,
+  account: ServiceAccount,
+  audiences: readonly string[],
+): Promise<Review> {
+  const review = {
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenReview',
+    spec: { token: jwt, ...(audiences.length > 0 && { audiences }) },
+  };
+  const path = '/apis/authentication.k8s.io/v1/tokenreviews';
+  const status = membersOf((await ask(world, server, jwt, path, review))['status']);
+  if (typeof status['error'] === 'string' && status['error'] !== '') return rejected(status['error']);
+  if (status['authenticated'] !== true) return rejected('service account jwt not valid');
+  const valid = Array.isArray(status['audiences']) ? status['audiences'] : [];
+  // An API server that knows nothing of audiences answers without them.
+  if (audiences.length > 0 && !audiences.some((audience) => valid.includes(audience))) {
+    return rejected('the API server does not confirm the audience');
+  }
+  const { username, uid, groups } = membersOf(status['user']);
+  const { name, namespace } = account;
+  if (username !== `system:serviceaccount:${namespace}:${name}` || uid !== account.uid) {
+    return rejected('the API server names another service account');
+  }
+  const named = Array.isArray(groups) ? groups : [];
+  return { kind: 'taken', groups: named.filter((group) => typeof group === 'string' && group !== '') };
+}
+
+function rejected(reason: string): Review {
+  return { kind: 'rejected', reason };
+}
+
+/** Throws Fault without an answer. */
+export async function labelsOfNamespace(
+  world: World,
+  server: ApiServer,
+  namespace: string,
+): Promise<Members> {
+  if (server.ownToken === '')
+    throw new Fault('token_reviewer_jwt is missing, which namespace selectors need');
+  const path = `/api/v1/namespaces/${namespace}`;
+  return membersOf(membersOf((await ask(world, server, '', path))['metadata'])['labels']);
+}
+
+/** Throws Fault without an answer. */
+export async function annotationsOf(
+  world: World,
+  server: ApiServer,
+  jwt: string,
+  { namespace, name }: ServiceAccount,
+): Promise<Members> {
+  const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}`;
+  return membersOf(membersOf((await ask(world, server, jwt, path))['metadata'])['annotations']);
+}
+
+async function ask(
+  world: World,
+  server: ApiServer,
+  jwt: string,
+  path: string,
+  body?: Members,
+): Promise<Members> {
+  const reply = await answerOf(world, {
+    method: body === undefined ? 'GET' : 'POST',
+    url: server.url + path,
+    caPem: server.caPem,
+    headers: { authorization: `Bearer ${server.ownToken || jwt}`, 'content-type': 'application/json' },
+    ...(body !== undefined && { body: JSON.stringify(body) }),
+  });
+  if (reply.status < 200 || reply.status > 299) {
+    throw statusFault(reply.status, `the API server returned status ${reply.status} for ${path}`);
+  }
+  return membersOf(documentOf(reply));
+}

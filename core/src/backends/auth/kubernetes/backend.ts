@@ -1,0 +1,28 @@
+/** Logins of service accounts of Kubernetes. */
+
+import type { Backend } from '../../../model/logical/backend.ts';
+import { grantingRows, ifPresent, settingRow } from '../../../model/logical/lost-writes.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { renewalByRole } from '../role-renewal.ts';
+import { groupsOfNamespace } from './account.ts';
+import { CONFIG } from './config.ts';
+import { getRole, ROLES } from './role.ts';
+import { kubernetesRoutes } from './routes.ts';
+
+const timesByRole = renewalByRole(getRole);
+
+export const kubernetesBackend: Backend = {
+  name: 'kubernetes',
+  kind: 'auth',
+  version: CORE_PLUGIN_VERSION,
+  callsPerRequest: true,
+  routes: kubernetesRoutes,
+  roleOfToken: ({ metadata }) => metadata['role'],
+  renewedTimes: async (view, token, call) => {
+    // All pods of an account are one entity: the renewal of an old token must not end what a newer group gives to all.
+    const { service_account_namespace: namespace = '' } = token.metadata;
+    const groupAliases = [...groupsOfNamespace(namespace), ...(token.groupAliases ?? [])];
+    return { ...(await timesByRole(view, token, call)), groupAliases };
+  },
+  putBack: [grantingRows('role', ROLES, 'role/'), settingRow(CONFIG, 'config', ifPresent)],
+};

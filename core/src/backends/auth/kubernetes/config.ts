@@ -1,0 +1,110 @@
+/** auth/<mount>/config, and the configuration as it is stored: `config` in the mount's own storage. */
+import { kubernetesConfig } from '@holdfast/api/endpoints/kubernetes';
+import { pastedText } from '@holdfast/api/text';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { certificatesIn } from '../jose/pem.ts';
+import { staticKeys } from '../jose/static-keys.ts';
+
+export type Config = {
+  readonly host: string;
+  readonly caCert: string;
+  /** Secret: never shown. */
+  readonly reviewerJwt: string;
+  readonly pemKeys: readonly string[];
+  readonly issuer: string;
+  readonly disableIssuerValidation: boolean;
+  readonly disableLocal: boolean;
+  readonly annotationsAsMetadata: boolean;
+};
+
+type Call = Context<typeof kubernetesConfig>;
+
+export const CONFIG = 'config';
+
+export function getConfig(view: ReadTx): Promise<Config | undefined> {
+  return getJson<Config>(view, CONFIG);
+}
+
+export const configRoute = route(kubernetesConfig, {
+  read: async ({ view }) => {
+    const config = await getConfig(view);
+    if (config === undefined) return {};
+    return {
+      data: {
+        kubernetes_host: config.host,
+        kubernetes_ca_cert: config.caCert,
+        pem_keys: config.pemKeys,
+        issuer: config.issuer,
+        disable_iss_validation: config.disableIssuerValidation,
+        disable_local_ca_jwt: config.disableLocal,
+        token_reviewer_jwt_set: config.reviewerJwt !== '',
+        use_annotations_as_alias_metadata: config.annotationsAsMetadata,
+      },
+    };
+  },
+  update: reaching({
+    ask: async (call) => configOf(call),
+    async reach(config, world) {
+      await checkAuthorities(config, world);
+      return usesPodToken(config) && Boolean((await world.outside.podFiles()).token);
+    },
+    handle: store,
+  }),
+});
+
+function usesPodToken({ reviewerJwt, disableLocal }: Config): boolean {
+  return reviewerJwt === '' && !disableLocal;
+}
+
+/** A write replaces everything, so the only secret that can follow a new host is the token of this server's pod. */
+async function store(call: Call, sendsPodToken: boolean): Promise<Response> {
+  const [before, config] = [await getConfig(call.view), configOf(call)];
+  putJson(call.view, CONFIG, config);
+  if (before === undefined) return NO_CONTENT;
+  const losesReviewer = before.reviewerJwt !== '' && !call.given.has('token_reviewer_jwt');
+  return warned([
+    ...announceAddress(call, {
+      secrets: [sendsPodToken && 'the service account token of its pod'],
+      before: httpDestinations(usesPodToken(before) ? [before.host] : [], before.caCert),
+      after: httpDestinations([config.host], config.caCert),
+    }),
+    ...(losesReviewer ? ['token_reviewer_jwt was removed: a write replaces the whole configuration.'] : []),
+  ]);
+}
+
+/** Refusal 400 for what cannot work. */
+function configOf({ fields, env, instance }: Call): Config {
+  const { kubernetes_host: host = '', kubernetes_ca_cert: caCert = '', pem_keys: pemKeys = [] } = fields;
+  if (host.trim() === '') throw badRequest('no host provided');
+  if (caCert.trim() !== '' && certificatesIn(instance, caCert) === undefined) {
+    throw badRequest('The provided CA PEM data contains no valid certificates');
+  }
+  const keys = staticKeys({ env, instance }, pemKeys);
+  if (keys === undefined || keys.some(({ kind }) => kind === 'ed25519')) {
+    throw badRequest('data does not contain any valid RSA or ECDSA public keys');
+  }
+  return {
+    host,
+    caCert,
+    reviewerJwt: pastedText(fields.token_reviewer_jwt ?? ''),
+    pemKeys,
+    issuer: fields.issuer ?? '',
+    disableIssuerValidation: fields.disable_iss_validation,
+    disableLocal: fields.disable_local_ca_jwt,
+    annotationsAsMetadata: fields.use_annotations_as_alias_metadata,
+  };
+}
+
+/** As in Vault a server that is to use the authorities of its pod has to be in one. */
+async function checkAuthorities({ caCert, disableLocal }: Config, { outside }: World): Promise<void> {
+  if (caCert.trim() !== '' || disableLocal || (await outside.podFiles()).caPem !== undefined) return;
+  throw badRequest(
+    'kubernetes_ca_cert is missing, and this server is not running in a pod that provides one; disable_local_ca_jwt=true uses the system CAs',
+  );
+}

@@ -1,0 +1,193 @@
+/**
+ * auth/<mount>/login.
+ *
+ * The claims of a token only say whom to look for: whether it is good says the API server each time, so that a deleted
+ * service account is out at once. Keys in the configuration are a check before that one.
+ */
+import { kubernetesLogin } from '@holdfast/api/endpoints/kubernetes';
+import { pastedText } from '@holdfast/api/text';
+import { inRanges } from '../../../base/cidr.ts';
+import { matchesAny } from '../../../base/glob.ts';
+import { OUTAGE_STATUS, Outage } from '../../../base/outage.ts';
+import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { reasonOf } from '../jose/answer.ts';
+import { audiencesOf, NO_LEEWAYS, wrongClaim } from '../jose/registered-claims.ts';
+import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
+import { staticKeys } from '../jose/static-keys.ts';
+import { type ServiceAccount, serviceAccountOf } from './account.ts';
+import { type ApiServer, annotationsOf, apiServerOf, labelsOfNamespace, reviewOf } from './api-server.ts';
+import { type Config, getConfig } from './config.ts';
+import { selects } from './namespace-selector.ts';
+import { getRole, type Role } from './role.ts';
+
+type Call = Context<typeof kubernetesLogin>;
+
+type Rules = {
+  /** As the client wrote it: so it stands in the metadata. */
+  readonly name: string;
+  readonly role: Role;
+  readonly config: Config;
+};
+type Question = Rules & { readonly jwt: string };
+/** Who logs in, by these rules. */
+type Finding = {
+  readonly rules: Rules;
+  readonly account: ServiceAccount;
+  /** As Kubernetes calls them, `system:serviceaccounts:<namespace>` among them. */
+  readonly groups: readonly string[];
+  readonly annotations: Readonly<Record<string, string>>;
+};
+
+export const loginRoute = withRole(
+  route(kubernetesLogin, { update: reaching({ ask, reach, handle }) }),
+  async ({ fields }: RoleCall<typeof kubernetesLogin>) => fields.role ?? '',
+);
+
+async function ask(call: Call): Promise<Question> {
+  const { role = '', jwt = '' } = call.fields;
+  if (role === '') throw badRequest('missing role');
+  if (pastedText(jwt) === '') throw badRequest('missing jwt');
+  return { ...(await rulesOf(call.view, call)), jwt: pastedText(jwt) };
+}
+
+async function rulesOf(view: ReadTx, { fields, request }: Call): Promise<Rules> {
+  const { role: name = '' } = fields;
+  const role = await getRole(view, name.toLowerCase());
+  if (role === undefined) throw badRequest(`invalid role name "${name}"`);
+  const { boundCidrs } = role.token;
+  if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw permissionDenied();
+  const config = await getConfig(view);
+  if (config === undefined) throw badRequest('could not load backend configuration');
+  return { name, role, config };
+}
+
+async function reach({ jwt, ...rules }: Question, world: World): Promise<Finding> {
+  const { role, config } = rules;
+  const token = await signedToken(jwt, config, world);
+  const issuer = config.disableIssuerValidation ? '' : config.issuer;
+  const audiences = role.audience === '' ? [] : [role.audience];
+  const expected = { issuer, subject: '', audiences, leeways: NO_LEEWAYS, timeless: true } as const;
+  const wrong = wrongClaim(token.claims, expected, world.env.clock.now());
+  if (wrong !== undefined) throw new Refusal(403, wrong);
+  const account = serviceAccountOf(token.claims);
+  if (account === undefined) throw denied(world, 'the token names no service account');
+  const server = await apiServerOf(config, world);
+  await checkAccount(account, role, server, world);
+  const asked = audiences.length > 0 ? audiences : audiencesOf(token.claims);
+  const review = await reviewOf(world, server, jwt, account, asked).catch((failure: unknown) => {
+    const reason = reasonOf(failure);
+    if (reason === undefined) throw failure;
+    throw failure instanceof Outage ? unavailable(world, reason) : denied(world, reason, 'warn');
+  });
+  if (review.kind === 'rejected') throw denied(world, review.reason);
+  const annotations = config.annotationsAsMetadata ? await metadataOf(world, server, jwt, account) : {};
+  return { rules, account, groups: review.groups, annotations };
+}
+
+/** What clients hear says nothing of the cluster: the log does. */
+function denied({ env }: World, reason: string, level: 'debug' | 'warn' = 'debug'): Refusal {
+  env.log.named('auth.kubernetes').write(level, 'a login was refused', { reason });
+  return permissionDenied();
+}
+
+function unavailable({ env }: World, reason: string): Refusal {
+  env.log.named('auth.kubernetes').write('warn', 'a request to the API server failed', { reason });
+  return new Refusal(OUTAGE_STATUS, 'the Kubernetes API server is unavailable; try again');
+}
+
+/** Refusal 403 for what is no token, or is signed by another key than the configuration has. */
+async function signedToken(jwt: string, { pemKeys }: Config, world: World): Promise<SignedToken> {
+  const token = readToken(jwt);
+  if (typeof token === 'string') throw denied(world, token);
+  if (!ALGORITHMS.has(token.algorithm)) throw denied(world, 'the token is signed with another algorithm');
+  const keys = staticKeys(world, pemKeys) ?? [];
+  if (pemKeys.length > 0 && !(await isSignedBy(world.env, token, keys))) {
+    throw denied(world, 'none of pem_keys signed the token');
+  }
+  return token;
+}
+
+/** Refusal 403 for a service account that the role does not allow. */
+async function checkAccount(
+  { name, namespace }: ServiceAccount,
+  role: Role,
+  server: ApiServer,
+  world: World,
+): Promise<void> {
+  if (!matchesAny(role.names, name)) throw new Refusal(403, 'service account name not authorized');
+  if (matchesAny(role.namespaces ?? [], namespace)) return;
+  const { namespaceSelector: selector } = role;
+  const refused = 'namespace not authorized';
+  if (selector === '') throw new Refusal(403, refused);
+  try {
+    if (selects(selector, await labelsOfNamespace(world, server, namespace))) return;
+  } catch (failure) {
+    if (failure instanceof Outage) throw unavailable(world, failure.message);
+    const reason = reasonOf(failure);
+    throw reason === undefined ? failure : new Refusal(403, `${refused} err=${reason}`);
+  }
+  throw new Refusal(403, refused);
+}
+
+const ANNOTATION = 'vault.hashicorp.com/alias-metadata-';
+
+/** Refusal 400 for annotations with the names of what is known anyway, 504 when they cannot be read. */
+async function metadataOf(
+  world: World,
+  server: ApiServer,
+  jwt: string,
+  account: ServiceAccount,
+): Promise<Readonly<Record<string, string>>> {
+  try {
+    const annotations = Object.entries(await annotationsOf(world, server, jwt, account));
+    const found = Object.fromEntries(
+      annotations
+        .filter(
+          (entry): entry is [string, string] =>
+            entry[0].startsWith(ANNOTATION) && typeof entry[1] === 'string',
+        )
+        .map(([name, value]) => [name.slice(ANNOTATION.length), value]),
+    );
+    const reserved = Object.keys(metadataFor(account)).filter((name) => Object.hasOwn(found, name));
+    if (reserved.length === 0) return found;
+    throw badRequest(
+      `entity alias metadata keys for only internal use found from the client token's associated service account annotations: keys=[${reserved.map((name) => `"${name}"`).join(' ')}]`,
+    );
+  } catch (failure) {
+    const reason = reasonOf(failure);
+    throw reason === undefined ? failure : new Refusal(504, `failed to get service account: ${reason}`);
+  }
+}
+
+function metadataFor({ uid, name, namespace, secretName }: ServiceAccount): Readonly<Record<string, string>> {
+  return {
+    service_account_uid: uid,
+    service_account_name: name,
+    service_account_namespace: namespace,
+    service_account_secret_name: secretName,
+  };
+}
+
+async function handle(call: Call, { rules, account, groups, annotations }: Finding): Promise<Response> {
+  const { name, role, ...now } = await rulesOf(call.view, call);
+  if (JSON.stringify(rules) !== JSON.stringify({ name, role, ...now })) {
+    throw new Refusal(503, 'role or configuration were changed during the login; try again');
+  }
+  const known = metadataFor(account);
+  const alias =
+    role.aliasNameSource === 'serviceaccount_uid' ? account.uid : `${account.namespace}/${account.name}`;
+  return {
+    grant: {
+      ...role.token,
+      displayName: `${account.namespace}-${account.name}`,
+      metadata: { ...known, role: name },
+      renewable: true,
+      alias: { name: alias, metadata: { ...annotations, ...known } },
+      groupAliases: groups,
+    },
+  };
+}

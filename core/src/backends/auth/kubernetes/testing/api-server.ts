@@ -1,0 +1,60 @@
+/** An API server of Kubernetes as far as logins ask one. It answers questions as core asks them. */
+import { utf8 } from '../../../../base/bytes.ts';
+import type { HttpQuestion, HttpReply } from '../../../../base/outside.ts';
+import { readToken } from '../../jose/signed-token.ts';
+
+type Members = Readonly<Record<string, unknown>>;
+
+export const REVIEWER = 'reviewer-token';
+
+/** Service accounts by UID. A token is good while its service account is there. */
+export function testApiServer(url: string) {
+  const accounts = new Map<
+    string,
+    { readonly namespace: string; readonly name: string; readonly annotations?: Members }
+  >();
+  const asked: { readonly path: string; readonly bearer: string }[] = [];
+  const labels: Record<string, Members> = {};
+  const reply = (body: unknown, status = 200): HttpReply => ({
+    status,
+    headers: {},
+    body: utf8(JSON.stringify(body)),
+  });
+
+  function review({
+    token,
+    audiences = [],
+  }: {
+    readonly token: string;
+    readonly audiences?: readonly string[];
+  }) {
+    const read = readToken(token);
+    const claims = typeof read === 'string' ? {} : read.claims;
+    const { serviceaccount } = (claims['kubernetes.io'] ?? {}) as { serviceaccount?: { uid: string } };
+    const uid = serviceaccount?.uid ?? String(claims['kubernetes.io/serviceaccount/service-account.uid']);
+    const account = accounts.get(uid);
+    if (account === undefined) return { authenticated: false, error: 'no such service account' };
+    const username = `system:serviceaccount:${account.namespace}:${account.name}`;
+    const groups = ['system:serviceaccounts', `system:serviceaccounts:${account.namespace}`];
+    return { authenticated: true, user: { username, uid, groups }, audiences };
+  }
+
+  return {
+    url,
+    accounts,
+    asked,
+    labels,
+    async answer({ url: asks, headers = {}, body = '' }: HttpQuestion): Promise<HttpReply> {
+      const path = asks.slice(url.length);
+      asked.push({ path, bearer: headers['authorization']?.replace('Bearer ', '') ?? '' });
+      if (path === '/apis/authentication.k8s.io/v1/tokenreviews') {
+        return reply({ kind: 'TokenReview', status: review(JSON.parse(body).spec) }, 201);
+      }
+      const [, namespace = '', name] =
+        /^\/api\/v1\/namespaces\/([^/]+)(?:\/serviceaccounts\/([^/]+))?$/.exec(path) ?? [];
+      if (name === undefined) return reply({ metadata: { labels: labels[namespace] } });
+      const found = [...accounts.values()].find((one) => one.namespace === namespace && one.name === name);
+      return reply({ metadata: { annotations: found?.annotations } });
+    },
+  };
+}

@@ -1,0 +1,111 @@
+/** auth/<mount>/config and config/rotate-root. */
+import { ldapAuthConfig, ldapAuthRotateRoot } from '@holdfast/api/endpoints/ldap-auth';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { rotationWarnings } from '../../accounts/warnings.ts';
+import {
+  bindPasswordAfter,
+  type Connection,
+  changedConnection,
+  checkKeyPair,
+  DEFAULT_SETTINGS,
+  getConnection,
+  getRoot,
+  ROOT,
+  shownConnection,
+  storeConnection,
+  urlsIn,
+} from '../../directory/connection.ts';
+import { hasRootAccount, rootAccount, rotate } from '../../directory/rotation.ts';
+import { refuseWith } from '../../directory/session.ts';
+import { connectionWarnings } from '../../directory/warnings.ts';
+import { tokenAfter } from '../old-token-fields.ts';
+import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
+import { checkFilters } from './filters.ts';
+import { GROUPS, USERS } from './mappings.ts';
+
+export type Config = Connection & { readonly token: TokenParameters };
+
+type Call = Context<typeof ldapAuthConfig>;
+
+const ALIASES_MAY_COLLIDE =
+  'userfilter configured does not consider userattr and may result in colliding entity aliases on logins';
+
+async function changed(call: Call): Promise<Config> {
+  const { fields, env } = call;
+  const before = await getConnection<Config>(call.view);
+  const connection = await changedConnection(call, before);
+  const settings = { ...connection.settings, userattr: connection.settings.userattr.toLowerCase() };
+  const rotationUrl = (fields.rotation_url ?? before?.rotationUrl ?? '').trim();
+  urlsIn('rotation_url', rotationUrl);
+  checkFilters(env, settings, before?.settings);
+  const { periodMs, cron } = connection.schedule;
+  if (
+    (periodMs > 0 || cron !== '') &&
+    (settings.binddn === '' || (await bindPasswordAfter(call, connection)) === '')
+  )
+    throw badRequest('a rotation of the bind password needs binddn and bindpass');
+  const token = tokenAfter(before?.token ?? NO_PARAMETERS, fields);
+  // Terraform compares the policies as it wrote them.
+  return {
+    ...connection,
+    settings,
+    rotationUrl,
+    token: { ...token, policies: fields.token_policies ?? token.policies },
+  };
+}
+
+async function store(call: Call): Promise<Response> {
+  const config = await changed(call);
+  const warnings = [...(await connectionWarnings(call, config)), ...(await loginWarnings(call, config))];
+  await storeConnection(call, config);
+  const { userfilter, userattr } = config.settings;
+  const filter = userfilter.toLowerCase();
+  const considersAttribute = filter === '' || filter.includes('.userattr') || filter.includes(userattr);
+  return warned(considersAttribute ? warnings : [ALIASES_MAY_COLLIDE, ...warnings]);
+}
+
+/** What the change does to people who log in today. */
+async function loginWarnings({ view }: Call, { settings }: Config): Promise<readonly string[]> {
+  const before = (await getConnection<Config>(view))?.settings;
+  if (before === undefined || before.case_sensitive_names === settings.case_sensitive_names) return [];
+  if ((await view.scan(USERS, 1)).length + (await view.scan(GROUPS, 1)).length === 0) return [];
+  const applies = settings.case_sensitive_names ? 'spelled as in the directory' : 'in lower case';
+  return [
+    `case_sensitive_names has changed: existing entries of users/ and groups/ apply only if they are ${applies}.`,
+  ];
+}
+
+async function read({ view }: Call): Promise<Response> {
+  const config = await getConnection<Config>(view);
+  return {
+    data: {
+      ...shownConnection(config ?? { settings: DEFAULT_SETTINGS }),
+      rotation_url: config?.rotationUrl ?? '',
+      alias_metadata: {},
+      ...shownTokenFields(config?.token ?? NO_PARAMETERS),
+    },
+    warnings: await rotationWarnings(view, ROOT),
+  };
+}
+
+async function accountToRotate({ view }: Context<typeof ldapAuthRotateRoot>) {
+  const root = await getRoot(view);
+  if (root === undefined || !hasRootAccount(root))
+    throw badRequest('auth is not using authenticated search, no root to rotate');
+  return rootAccount(root);
+}
+
+export const configRoutes = [
+  route(ldapAuthConfig, { read, update: reaching({ ask: changed, reach: checkKeyPair, handle: store }) }),
+  route(ldapAuthRotateRoot, {
+    update: reaching({
+      ask: accountToRotate,
+      reach: (account, world) =>
+        rotate(world, account).catch(refuseWith('failed to rotate the bind password')),
+      handle: async () => NO_CONTENT,
+    }),
+  }),
+];

@@ -1,0 +1,120 @@
+/** auth/<mount>/login/{username}. */
+import { ldapAuthLogin } from '@holdfast/api/endpoints/ldap-auth';
+import { inRanges } from '../../../base/cidr.ts';
+import { DirectoryFailure } from '../../../base/directories.ts';
+import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { entityByFactors } from '../../../model/identity/entity.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { sameJson } from '../../../model/logical/lost-writes.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { getConnection, getRoot, type Root, urlsIn } from '../../directory/connection.ts';
+import { isUsableName } from '../../directory/names.ts';
+import { hasRootAccount } from '../../directory/rotation.ts';
+import { WrongCredentials } from '../lockout/wrong-credentials.ts';
+import type { Config } from './config.ts';
+import { groupWarnings } from './groups.ts';
+import { rightsOf, storedName } from './mappings.ts';
+import { authenticate, type Credentials, type Denied, type Person } from './person.ts';
+
+type Call = Context<typeof ldapAuthLogin>;
+
+/** Who the directory of these settings takes the caller for. */
+export type Finding = { readonly settings: Config['settings']; readonly person: Person | Denied };
+
+/** It is stored with the token, for renewals. Active Directory allows 256 characters. */
+const PASSWORD_LENGTH_MAX = 4096;
+
+/** Refusal 400 while no login can work. */
+export async function rootForLogins(view: ReadTx): Promise<Root<Config>> {
+  const root = await getRoot<Config>(view);
+  if (root === undefined) throw badRequest('ldap backend not configured');
+  const { discoverdn, upndomain, userdn } = root.connection.settings;
+  if (!discoverdn && !hasRootAccount(root) && upndomain === '' && userdn === '')
+    throw badRequest('cannot derive UserBindDN: set userdn, upndomain, discoverdn, or binddn with bindpass');
+  return root;
+}
+
+/** Refusal 500 with the reason when the directory gives no verdict. That counts against no user. */
+export async function askDirectory(world: World, root: Root<Config>, given: Credentials): Promise<Finding> {
+  try {
+    return { settings: root.connection.settings, person: await authenticate(world, root, given) };
+  } catch (error) {
+    if (!(error instanceof DirectoryFailure)) throw error;
+    world.env.log
+      .named('auth.ldap')
+      .write('warn', 'a request to the directory failed', { reason: error.message });
+    throw new Refusal(500, `ldap operation failed: ${error.message}`);
+  }
+}
+
+/** Refusal 503 when the finding is about another directory than the mount has now. */
+export async function configFor(view: ReadTx, { settings }: Finding): Promise<Config> {
+  const config = await getConnection<Config>(view);
+  if (config === undefined || !sameJson(config.settings, settings))
+    throw new Refusal(503, 'the configuration was changed during the request; try again');
+  return config;
+}
+
+export function urlsOf({ settings }: Config): readonly string[] {
+  return urlsIn('url', settings.url);
+}
+
+export function aliasOf(config: Config, person: Person): string {
+  const alias = config.settings.username_as_alias ? person.name : person.attributeValue;
+  if (alias === undefined || !isUsableName(alias)) throw badRequest('missing entity alias attribute value');
+  return alias;
+}
+
+async function ask({ view, fields, request }: Call) {
+  const { username: name, password = '' } = fields;
+  if (name === '') throw badRequest('missing username');
+  // A directory takes a bind without a password for an anonymous one, and reports success.
+  if (password === '' || password.startsWith('\0'))
+    throw badRequest('password cannot be of zero length when passwordless binds are being denied');
+  if (password.length > PASSWORD_LENGTH_MAX)
+    throw badRequest(`password length exceeds ${PASSWORD_LENGTH_MAX} characters`);
+  const root = await rootForLogins(view);
+  checkAddress(root.connection, request.remoteAddress);
+  return { root, name, password, urls: urlsOf(root.connection) };
+}
+
+function checkAddress({ token: { boundCidrs } }: Config, address: string): void {
+  if (boundCidrs.length > 0 && !inRanges(address, boundCidrs)) throw permissionDenied();
+}
+
+async function handle({ tx, view, mount, fields, request }: Call, finding: Finding): Promise<Response> {
+  const { person } = finding;
+  if (person.kind === 'denied') {
+    const isKnown =
+      person.isKnown ||
+      (isUsableName(fields.username) &&
+        (await entityByFactors(tx, mount.accessor, fields.username)) !== undefined);
+    throw new WrongCredentials('invalid credentials', isKnown);
+  }
+  const config = await configFor(view, finding);
+  checkAddress(config, request.remoteAddress);
+  const alias = aliasOf(config, person);
+  // Vault shows the name as it was typed. Here a user can choose only between the entry's spelling and lower case.
+  const name = fields.username === storedName(config, person.name) ? fields.username : person.name;
+  const { policies, groups } = await rightsOf(view, config, person);
+  return {
+    data: {},
+    warnings: groupWarnings(config.settings, person.groups),
+    grant: {
+      ...config.token,
+      policies,
+      displayName: name,
+      metadata: { username: name },
+      renewable: true,
+      alias: { name: alias, metadata: { effectiveUsername: alias, name, rawUsername: name } },
+      groupAliases: groups,
+      internal: { name: person.name, password: fields.password, urls: urlsOf(config), alias },
+    },
+  };
+}
+
+export const loginRoute = route(ldapAuthLogin, {
+  update: reaching({ ask, reach: ({ root, ...given }, world) => askDirectory(world, root, given), handle }),
+});

@@ -1,0 +1,98 @@
+/** auth/<mount>/users and groups: the policies for names in the directory. */
+import {
+  ldapAuthGroup,
+  ldapAuthGroups,
+  ldapAuthUser,
+  ldapAuthUsers,
+} from '@holdfast/api/endpoints/ldap-auth';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { sanitizePolicies } from '../../../model/tokens/policies.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { getConnection } from '../../directory/connection.ts';
+import { isUsableName, NAME_LENGTH_MAX } from '../../directory/names.ts';
+import type { Config } from './config.ts';
+import type { Person } from './person.ts';
+
+type Group = { readonly policies: readonly string[] };
+type User = Group & { readonly groups: readonly string[] };
+
+type Call = Context<typeof ldapAuthGroup | typeof ldapAuthUser>;
+
+export const USERS = 'user/';
+export const GROUPS = 'group/';
+
+export function storedName(config: Config | undefined, name: string): string {
+  return config?.settings.case_sensitive_names ? name : name.toLowerCase();
+}
+
+/** The policies that a login of `person` gets now, and the groups for its entity. */
+export async function rightsOf(view: ReadTx, config: Config, person: Person): Promise<User> {
+  const user = await getJson<User>(view, USERS + storedName(config, person.name));
+  const groups = [...new Set([...(user?.groups ?? []), ...person.groups])];
+  const policies = [config.token.policies, user?.policies ?? []];
+  for (const name of groups)
+    policies.push((await getJson<Group>(view, GROUPS + storedName(config, name)))?.policies ?? []);
+  return { policies: [...new Set(policies.flat())], groups };
+}
+
+async function namer(view: ReadTx): Promise<(name: string) => string> {
+  const config = await getConnection<Config>(view);
+  return (name) => {
+    if (!isUsableName(name))
+      throw badRequest(`a name has 1 to ${NAME_LENGTH_MAX} characters, and no control characters`);
+    return storedName(config, name);
+  };
+}
+
+async function keyOf({ view, fields }: Call, prefix: string): Promise<string> {
+  return prefix + (await namer(view))(fields.name);
+}
+
+/** Names with slashes are listed whole, as in Vault. */
+async function list({ view, fields }: Context<typeof ldapAuthUsers | typeof ldapAuthGroups>, prefix: string) {
+  const { after, limit = Number.POSITIVE_INFINITY } = pageOf(fields);
+  const keys = await view.scan(prefix, limit, after && prefix + after);
+  return { data: { keys: keys.map((key) => key.slice(prefix.length)) } };
+}
+
+async function remove(call: Call, prefix: string): Promise<Response> {
+  call.view.delete(await keyOf(call, prefix));
+  // An entry from a time when case_sensitive_names was set.
+  call.view.delete(prefix + call.fields.name);
+  return NO_CONTENT;
+}
+
+export const mappingRoutes = [
+  route(ldapAuthGroups, { list: (call) => list(call, GROUPS) }),
+  route(ldapAuthGroup, {
+    async read(call) {
+      const group = await getJson<Group>(call.view, await keyOf(call, GROUPS));
+      return group === undefined ? {} : { data: group };
+    },
+    async update(call) {
+      const group: Group = { policies: sanitizePolicies(call.fields.policies ?? [], false) };
+      putJson(call.view, await keyOf(call, GROUPS), group);
+      return NO_CONTENT;
+    },
+    delete: (call) => remove(call, GROUPS),
+  }),
+  route(ldapAuthUsers, { list: (call) => list(call, USERS) }),
+  route(ldapAuthUser, {
+    async read(call) {
+      const user = await getJson<User>(call.view, await keyOf(call, USERS));
+      return user === undefined ? {} : { data: { groups: user.groups.join(','), policies: user.policies } };
+    },
+    async update(call) {
+      const { policies = [], groups = [] } = call.fields;
+      const names = groups.filter((name) => name !== '').map(await namer(call.view));
+      const user: User = { policies: sanitizePolicies(policies, false), groups: [...new Set(names)].sort() };
+      putJson(call.view, await keyOf(call, USERS), user);
+      return NO_CONTENT;
+    },
+    delete: (call) => remove(call, USERS),
+  }),
+];

@@ -1,0 +1,195 @@
+/**
+ * Checks a password with the directory, and reads who its owner is.
+ *
+ * A directory accepts many spellings of one name. Policies and aliases therefore use the spelling that the entry has, never
+ * the one that was typed.
+ */
+
+import { toHex } from '../../../base/bytes.ts';
+import {
+  DirectoryFailure,
+  type DirectorySession,
+  type Entry,
+  failedAs,
+  WHO_AM_I,
+} from '../../../base/directories.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import type { Root, Settings } from '../../directory/connection.ts';
+import { DEFAULT_SETTINGS } from '../../directory/connection.ts';
+import { folded, inDn, inFilter, isSameDn, isUsableName, normalized } from '../../directory/names.ts';
+import { bindAsRoot } from '../../directory/root.ts';
+import { hasRootAccount } from '../../directory/rotation.ts';
+import { denialOf, find, inSession, textsOf } from '../../directory/session.ts';
+import { attributesIn, userAttribute, userFilter } from './filters.ts';
+import { checkGroupDn, groupsOf } from './groups.ts';
+
+/** `urls` are those of the mount to which the password may be sent. */
+export type Credentials = {
+  readonly name: string;
+  readonly password: string;
+  readonly urls: readonly string[];
+};
+
+export type Person = {
+  readonly kind: 'accepted';
+  /** The name of the login, as the directory spells it. */
+  readonly name: string;
+  /** The first value of userattr. */
+  readonly attributeValue: string | undefined;
+  readonly groups: readonly string[];
+};
+
+/** `isKnown`: a search has found the user. */
+export type Denied = { readonly kind: 'denied'; readonly isKnown: boolean };
+
+const PLAIN_NAME = /^[!-~]+(?: [!-~]+)*$/;
+
+/** Rejects with DirectoryFailure when the directory gives no verdict on the password. */
+export async function authenticate(world: World, root: Root, given: Credentials): Promise<Person | Denied> {
+  const { settings } = root.connection;
+  if (!isUsableName(given.name)) return { kind: 'denied', isKnown: false };
+  const check = async (session: DirectorySession): Promise<Person | Denied> => {
+    const searches = settings.discoverdn || hasRootAccount(root);
+    const found = await (searches
+      ? searchAndBind(world, session, root, given)
+      : bindAndRead(world, session, settings, given));
+    if ('kind' in found) return found;
+    const name = spellingOf(found, settings, given.name);
+    if (name === undefined) return { kind: 'denied', isKnown: true };
+    if (settings.anonymous_group_search) await session.bindAnonymously();
+    else if (hasRootAccount(root)) await bindAsRoot(world, session, root);
+    const [attributeValue] = textsOf(found, userAttribute(settings));
+    const groups = await groupsOf(world.env, session, settings, name, found.dn);
+    if (groups.length === 0) await checkGroupDn(world, session, settings);
+    return { kind: 'accepted', name, attributeValue, groups };
+  };
+  return inSession(world, settings, check, given.urls.join());
+}
+
+async function searchAndBind(
+  world: World,
+  session: DirectorySession,
+  root: Root,
+  { name, password }: Credentials,
+): Promise<Entry | Denied> {
+  const { settings } = root.connection;
+  await (hasRootAccount(root) ? bindAsRoot(world, session, root) : session.bindAnonymously());
+  const filter = userFilter(world.env, settings, name);
+  const query = {
+    base: settings.userdn,
+    scope: 'sub',
+    filter,
+    attributes: namingAttributes(settings, filter),
+  } as const;
+  const entry = theOnly(await find(session, settings, query, missingUserDn));
+  if (entry === undefined) return { kind: 'denied', isKnown: false };
+  if ((await denialOf(session, entry.dn, password)) !== undefined) return { kind: 'denied', isKnown: true };
+  if (hasRootAccount(root) || textsOf(entry, userAttribute(settings)).length > 0) return entry;
+  // An anonymous search may match an attribute that it cannot read.
+  return theOnly(await find(session, settings, { base: entry.dn, attributes: query.attributes })) ?? entry;
+}
+
+async function bindAndRead(
+  { env }: World,
+  session: DirectorySession,
+  settings: Settings,
+  { name, password }: Credentials,
+): Promise<Entry | Denied> {
+  const { upndomain, userdn } = settings;
+  const dn = `${userAttribute(settings)}=${inDn(name)},${userdn}`;
+  const principal = `${name}@${upndomain}`;
+  if ((await denialOf(session, upndomain === '' ? dn : principal, password)) !== undefined)
+    return { kind: 'denied', isKnown: false };
+  // Vault skips userfilter when it does not search for the user. Here it restricts all the same.
+  const isRestricted = !['', DEFAULT_SETTINGS.userfilter].includes(settings.userfilter);
+  const ways = new Set(
+    [settings, { ...settings, upndomain: '' }].map((one) => enclosed(userFilter(env, one, name))),
+  );
+  const restriction = isRestricted ? `(|${[...ways].join('')})` : '(objectClass=*)';
+  const attributes = namingAttributes(settings, isRestricted ? restriction : '');
+  const byAccountName = settings.enable_samaccountname_login ? `(sAMAccountName=${inFilter(name)})` : '';
+  const byName = `(|(userPrincipalName=${inFilter(principal)})${byAccountName})`;
+  const query = upndomain === '' ? { base: dn } : ({ base: userdn, scope: 'sub', filter: byName } as const);
+  // A reason shows that the password was right, so it is only for names whose wrong passwords the lockout counts together.
+  const mayTell = upndomain !== '' && PLAIN_NAME.test(name);
+  const entry = theOnly(
+    await find(session, settings, { ...query, attributes }, mayTell ? missingUserDn : undefined),
+  );
+  if (entry === undefined && mayTell)
+    throw badRequest('ldap operation failed: userdn has no entry for this user, or several');
+  if (entry === undefined) return { kind: 'denied', isKnown: true };
+  // An entry outside of userdn may have the principal name, and so the password that was accepted.
+  const isBound =
+    upndomain === '' || textsOf(entry, 'userPrincipalName').some((one) => folded(one) === folded(principal));
+  const isAllowed =
+    (isBound ||
+      (await isBoundAs(session, settings, entry.dn)) ||
+      (await denialOf(session, entry.dn, password)) === undefined) &&
+    (!isRestricted || (await find(session, settings, { base: entry.dn, filter: restriction })).length === 1);
+  return isAllowed ? entry : { kind: 'denied', isKnown: true };
+}
+
+/** A mistake of the configuration, which must not lock users out. */
+function missingUserDn(): never {
+  throw new DirectoryFailure('refused', 'userdn does not exist, or the directory hides it');
+}
+
+/** Whether the directory confirms it. That saves a second bind, which a one-time password would fail. */
+async function isBoundAs(session: DirectorySession, settings: Settings, dn: string): Promise<boolean> {
+  try {
+    const [server] = await find(session, settings, {
+      base: '',
+      attributes: ['tokenGroups', 'supportedExtension'],
+    });
+    if (server === undefined) return false;
+    // Active Directory lists the SIDs of the session there, among them that of its account.
+    const sids = server.attributes.get('tokengroups')?.map(toHex) ?? [];
+    if (sids.length > 0) {
+      const [entry] = await find(session, settings, {
+        base: dn,
+        filter: '(objectClass=user)',
+        attributes: ['objectSid'],
+      });
+      return entry?.attributes.get('objectsid')?.some((sid) => sids.includes(toHex(sid))) === true;
+    }
+    const bound = textsOf(server, 'supportedExtension').includes(WHO_AM_I) ? await session.whoAmI() : '';
+    return bound.startsWith('dn:') && isSameDn(bound.slice('dn:'.length), dn);
+  } catch (error) {
+    if (failedAs(error, 'refused')) return false;
+    throw error;
+  }
+}
+
+/** userattr first. */
+function namingAttributes(settings: Settings, filter: string): readonly string[] {
+  const ofDomain = settings.upndomain === '' ? [] : ['userPrincipalName', 'sAMAccountName'];
+  const names = [userAttribute(settings), ...attributesIn(filter), ...ofDomain].map((name) =>
+    name.toLowerCase(),
+  );
+  return [...new Set(names)].filter((name) => name !== 'objectclass' && name !== 'memberof');
+}
+
+/**
+ * The value of the entry that `typed` is a spelling of, or the part before its "@". Where the entry shows none, only plain
+ * ASCII passes: the lockout might count any other spelling apart, so it must not tell a right password from a wrong one.
+ */
+function spellingOf(entry: Entry, settings: Settings, typed: string): string | undefined {
+  const first = settings.upndomain === '' ? userAttribute(settings) : 'userPrincipalName';
+  const values = [first, ...entry.attributes.keys()].flatMap((attribute) => textsOf(entry, attribute));
+  const similar = values
+    .flatMap((value) => [value, value.replace(/@[^@]*$/, '')])
+    .filter((value) => folded(value) === folded(typed));
+  if (similar.length === 0) return PLAIN_NAME.test(typed) ? typed.toLowerCase() : undefined;
+  // OpenLDAP tells "josé" from "jose", so of an entry with both, one may be the login name of somebody else.
+  const isAmbiguous = new Set(similar.map(normalized)).size > 1;
+  return similar.find((value) => !isAmbiguous || normalized(value) === normalized(typed));
+}
+
+function enclosed(filter: string): string {
+  return filter.trim().startsWith('(') ? filter.trim() : `(${filter.trim()})`;
+}
+
+function theOnly(entries: readonly Entry[]): Entry | undefined {
+  return entries.length === 1 ? entries[0] : undefined;
+}

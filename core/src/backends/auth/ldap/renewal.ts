@@ -1,0 +1,42 @@
+/** A renewal repeats the login with the password that the token keeps, as in Vault. */
+import { assert } from '../../../base/assert.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { checkPolicies } from '../role-renewal.ts';
+import { aliasOf, askDirectory, configFor, type Finding, rootForLogins, urlsOf } from './login.ts';
+import { rightsOf } from './mappings.ts';
+import type { Credentials } from './person.ts';
+
+export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {
+  const root = await rootForLogins(view);
+  const login = loginOf(token);
+  // Otherwise an administrator of the mount could collect the passwords of past logins.
+  const urls = urlsOf(root.connection).filter((url) => login.urls.includes(url));
+  if (urls.length === 0)
+    throw badRequest('failed to renew entry: url has changed since the login, not renewing');
+  // The world of the request is that of auth/token.
+  return () => instance.reach((world) => askDirectory(world, root, { ...login, urls }), { onlyLooks: true });
+};
+
+export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { checked }) => {
+  assert(checked !== undefined, 'the directory is asked before each renewal');
+  // `ldapRenewalCheck` has returned it.
+  const finding = checked as Finding;
+  const { person } = finding;
+  if (person.kind === 'denied') throw badRequest('failed to renew entry: invalid credentials');
+  const config = await configFor(view, finding);
+  // The groups of one person must not reach the entity of another.
+  if (aliasOf(config, person).toLowerCase() !== loginOf(token).alias.toLowerCase())
+    throw badRequest('failed to renew entry: the user has another entity alias now, not renewing');
+  const { policies, groups } = await rightsOf(view, config, person);
+  checkPolicies(policies, token);
+  const { ttlMs, maxTtlMs, periodMs } = config.token;
+  return { ttlMs, maxTtlMs, periodMs, groupAliases: groups };
+};
+
+function loginOf({ internal }: TokenEntry): Credentials & { readonly alias: string } {
+  if (internal === undefined) throw badRequest('failed to renew entry: the token has no login to repeat');
+  // The login of this auth method has stored it.
+  return internal as Credentials & { readonly alias: string };
+}

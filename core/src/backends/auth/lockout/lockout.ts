@@ -1,0 +1,104 @@
+/**
+ * Users whose password or secret id was wrong too often in a row are locked out for a while.
+ *
+ * Guessing writes nothing: failures are counted in memory. One entry is written when a user that exists is locked out,
+ * and no further attempt is looked at before the lock ends. A name that nobody has is locked in memory alone: from
+ * outside it looks the same, and no list of names fills the log.
+ */
+
+import { messageOf } from '@holdfast/api/values';
+import type { Env } from '../../../base/env.ts';
+import { LOCKOUT_NAMES_MAX } from '../../../base/limits.ts';
+import type { Namespace } from '../../../base/namespace.ts';
+import { SharedCache } from '../../../base/shared-cache.ts';
+import { ownerOf } from '../../../base/shares.ts';
+import { nowFor } from '../../../base/steady-clock.ts';
+import type { Store, Tx } from '../../../storage/barrier/store.ts';
+import { dropLock, getLock, type Lock, putLock } from './locks.ts';
+import type { LockoutSettings } from './settings.ts';
+
+/** Who wants to log in where. */
+export type Attempt = {
+  /** Of the mount. */
+  readonly accessor: string;
+  readonly namespace?: Namespace | undefined;
+  readonly user: string;
+  readonly settings: LockoutSettings;
+};
+
+export interface Lockout {
+  /** Whether the user is locked out now. */
+  isLocked(tx: Tx, attempt: Attempt): Promise<boolean>;
+  /** Whether failures are counted against the user, however old. */
+  hasFailures(attempt: Attempt): boolean;
+  /**
+   * Counts a failure, and stores the lock when it locks a `known` user out. False when the user was locked out while
+   * the attempt was under way: its credentials are nobody's business then.
+   */
+  failed(store: Store, attempt: Attempt, known: boolean): Promise<boolean>;
+  /** Within the transaction of a login that succeeded: what was counted is forgotten when it is durable. */
+  succeeded(tx: Tx, attempt: Attempt): Promise<void>;
+  /** Ends the lock of a user, within `tx`. */
+  unlock(tx: Tx, accessor: string, user: string): void;
+}
+
+type Failures = { readonly count: number; readonly last: number; readonly lockedUntil: number };
+
+export function createLockout(env: Env): Lockout {
+  /** Guesses at one mount must not make the node forget those at another. */
+  const failures = new SharedCache<Failures>(LOCKOUT_NAMES_MAX);
+  const keyOf = (accessor: string, user: string) => `${accessor}/${user}`;
+
+  async function storeLock(store: Store, accessor: string, lock: Lock): Promise<void> {
+    try {
+      await store.transact(async (tx) => putLock(tx, env, accessor, lock));
+    } catch (failure) {
+      // It holds in memory, and the client is to hear what was wrong with its login.
+      const reason = messageOf(failure);
+      env.log
+        .named('core')
+        .write('warn', 'could not store a lockout: it lasts only until this process exits', { reason });
+    }
+  }
+
+  return {
+    async isLocked(tx, { accessor, user }) {
+      const { lockedUntil = 0, last = 0 } = failures.get(keyOf(accessor, user)) ?? {};
+      if (lockedUntil > nowFor(env.clock, last)) return true;
+      const { until = 0, since = 0 } = (await getLock(tx, env, accessor, user)) ?? {};
+      return until > nowFor(env.clock, since);
+    },
+
+    hasFailures: ({ accessor, user }) => failures.get(keyOf(accessor, user)) !== undefined,
+
+    async failed(store, { namespace, accessor, user, settings }, known) {
+      const key = keyOf(accessor, user);
+      const now = env.clock.now();
+      const before = failures.get(key);
+      if (before !== undefined && before.lockedUntil > nowFor(env.clock, before.last)) return false;
+      const again =
+        before !== undefined && nowFor(env.clock, before.last) - before.last <= settings.counterResetMs;
+      const count = (again ? before.count : 0) + 1;
+      const locks = count >= settings.threshold;
+      const until = locks ? now + settings.durationMs : 0;
+      failures.set(ownerOf(namespace, accessor), key, { count, last: now, lockedUntil: until });
+      if (!locks) return true;
+      env.log.named('core').write('warn', 'a user is locked out after too many failed logins', {
+        mount_accessor: accessor,
+        seconds: settings.durationMs / 1000,
+      });
+      if (known) await storeLock(store, accessor, { user, since: now, until });
+      return true;
+    },
+
+    async succeeded(tx, { accessor, user }) {
+      if ((await getLock(tx, env, accessor, user)) !== undefined) dropLock(tx, env, accessor, user);
+      tx.afterCommit(() => failures.delete(keyOf(accessor, user)));
+    },
+
+    unlock(tx, accessor, user) {
+      dropLock(tx, env, accessor, user);
+      tx.afterCommit(() => failures.delete(keyOf(accessor, user)));
+    },
+  };
+}

@@ -1,0 +1,106 @@
+/**
+ * Users that are locked out, as they are stored:
+ *   local/core/locked-users/<accessor of the mount>/<hash of the user>   Lock
+ *
+ * DR followers have the entries too, so a lock outlives a promotion.
+ */
+
+import { toHex, utf8 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { isAhead, nowFor } from '../../../base/steady-clock.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
+
+export type Lock = {
+  /** As identity knows the user. */
+  readonly user: string;
+  /** Absent in locks of older versions. */
+  readonly since?: number;
+  /** When it ends, ms since 1970. */
+  readonly until: number;
+};
+
+export const LOCKS = 'local/core/locked-users/';
+/** Locks read at once. */
+const PAGE = 500;
+
+/** It may be over. */
+export function getLock(tx: ReadTx, env: Env, accessor: string, user: string): Promise<Lock | undefined> {
+  return getJson<Lock>(tx, lockKey(env, accessor, user));
+}
+
+export function putLock(tx: Tx, env: Env, accessor: string, lock: Lock): void {
+  putJson(tx, lockKey(env, accessor, lock.user), lock);
+}
+
+export function dropLock(tx: Tx, env: Env, accessor: string, user: string): void {
+  tx.delete(lockKey(env, accessor, user));
+}
+
+/** Users that are locked out now, by the accessor of their mount; of one mount when `accessor` is given. */
+export async function lockedUsers(
+  tx: ReadTx,
+  now: number,
+  accessor?: string,
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const found = new Map<string, string[]>();
+  const prefix = accessor === undefined ? LOCKS : `${LOCKS}${accessor}/`;
+  for await (const { key, lock } of allLocks(tx, prefix)) {
+    if (lock.until <= now) continue;
+    const mount = key.slice(LOCKS.length).split('/', 1)[0] as string;
+    found.set(mount, [...(found.get(mount) ?? []), lock.user]);
+  }
+  return found;
+}
+
+/** Clears locks away that are over and redates those of the future, a page at most. Reports how many users are locked out. Returns how many it did. */
+export async function endLocks(store: Store, env: Env): Promise<number> {
+  const now = env.clock.now();
+  const { locked, over } = await store.read((tx) => sortedLocks(tx, now));
+  env.metrics.gauge('vault.core.locked_users', locked);
+  if (over.length === 0) return 0;
+  await store.transact(async (tx) => {
+    for (const key of over) {
+      const lock = await getJson<Lock>(tx, key);
+      // Locked out again meanwhile.
+      if (lock !== undefined && lock.until <= now) tx.delete(key);
+      else if (lock?.since !== undefined && isAhead(lock.since, now)) {
+        const leftMs = lock.until - Math.max(lock.since, nowFor(env.clock, lock.since));
+        putJson(tx, key, { ...lock, since: now, until: now + leftMs } satisfies Lock);
+      }
+    }
+  });
+  return over.length;
+}
+
+async function sortedLocks(
+  tx: ReadTx,
+  now: number,
+): Promise<{ readonly locked: number; readonly over: readonly string[] }> {
+  const over: string[] = [];
+  let locked = 0;
+  for await (const { key, lock } of allLocks(tx, LOCKS)) {
+    if (lock.until > now) locked += 1;
+    if (over.length < PAGE && (lock.until <= now || isAhead(lock.since ?? 0, now))) over.push(key);
+  }
+  return { locked, over };
+}
+
+async function* allLocks(
+  tx: ReadTx,
+  prefix: string,
+): AsyncGenerator<{ readonly key: string; readonly lock: Lock }> {
+  let after: string | undefined;
+  do {
+    const keys = await tx.scan(prefix, PAGE, after);
+    for (const key of keys) {
+      const lock = await getJson<Lock>(tx, key);
+      if (lock !== undefined) yield { key, lock };
+    }
+    after = keys.length === PAGE ? keys.at(-1) : undefined;
+  } while (after !== undefined);
+}
+
+function lockKey(env: Env, accessor: string, user: string): string {
+  return `${LOCKS}${accessor}/${toHex(env.crypto.sha256(utf8(user)))}`;
+}

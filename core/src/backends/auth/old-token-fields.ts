@@ -1,0 +1,65 @@
+/** The names that token_* fields had once: still taken, and shown again to those who use them. */
+import { badRequest } from '../../base/refusal.ts';
+import { sanitizePolicies } from '../../model/tokens/policies.ts';
+import { type GivenTokenFields, seconds, type TokenParameters, withTokenFields } from './token-parameters.ts';
+
+export type OldTokenField = 'policies' | 'num_uses' | 'ttl' | 'max_ttl' | 'period' | 'bound_cidrs';
+
+type Given = GivenTokenFields & {
+  readonly policies?: readonly string[] | undefined;
+  readonly num_uses?: number | undefined;
+  readonly ttl?: number | undefined;
+  readonly max_ttl?: number | undefined;
+  readonly period?: number | undefined;
+  readonly bound_cidrs?: readonly string[] | undefined;
+};
+
+const OLD: readonly OldTokenField[] = ['policies', 'num_uses', 'ttl', 'max_ttl', 'period', 'bound_cidrs'];
+
+const TYPES: ReadonlySet<string> = new Set(['', 'default', 'service', 'batch']);
+
+/**
+ * `before` with what was given by new and old names; the new ones win. Policies are in order and in lower case. Refusal 400
+ * with Vault's text for values that cannot be.
+ */
+export function tokenAfter(before: TokenParameters, given: Given): TokenParameters {
+  const { token_type: type = '' } = given;
+  // The others that there are leave the decision to the mount, as "default" does.
+  if (!TYPES.has(type)) throw badRequest(`invalid 'token_type' value "${type}"`);
+  const policies = given.token_policies ?? given.policies;
+  return withTokenFields(before, {
+    ...given,
+    token_policies: policies && sanitizePolicies(policies, false),
+    token_num_uses: given.token_num_uses ?? given.num_uses,
+    token_ttl: given.token_ttl ?? given.ttl,
+    token_max_ttl: given.token_max_ttl ?? given.max_ttl,
+    token_period: given.token_period ?? given.period,
+    token_bound_cidrs: given.token_bound_cidrs ?? given.bound_cidrs,
+  });
+}
+
+/** Which old names are in use from now on: one that was given, or one that was and whose new name was not. */
+export function oldNamesAfter(before: readonly OldTokenField[], given: Given): readonly OldTokenField[] {
+  return OLD.filter(
+    (name) => given[name] !== undefined || (before.includes(name) && given[`token_${name}`] === undefined),
+  );
+}
+
+/** Old names with what is in force, without what is empty. */
+export function shownOldNames(
+  names: readonly OldTokenField[],
+  parameters: TokenParameters,
+): Readonly<Record<string, unknown>> {
+  const { policies, numUses, ttlMs, maxTtlMs, periodMs, boundCidrs } = parameters;
+  const values: { readonly [name in OldTokenField]: readonly string[] | number } = {
+    policies,
+    num_uses: numUses,
+    ttl: seconds(ttlMs),
+    max_ttl: seconds(maxTtlMs),
+    period: seconds(periodMs),
+    bound_cidrs: boundCidrs,
+  };
+  const isSet = (value: readonly string[] | number) =>
+    typeof value === 'number' ? value > 0 : value.length > 0;
+  return Object.fromEntries(names.filter((name) => isSet(values[name])).map((name) => [name, values[name]]));
+}

@@ -1,0 +1,38 @@
+import { permissionDenied } from '../../../base/refusal.ts';
+import { entityOfToken, policiesOf } from '../../../model/identity/entity.ts';
+import type { Caller, Context } from '../../../model/logical/context.ts';
+import type { TokenDeps } from '../../../model/tokens/deps.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { TtlLimits } from '../../../model/tokens/ttl.ts';
+import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+/** What the token functions need, from a handler's context. */
+export function depsOf(context: Pick<Context, 'env' | 'cipher'>): TokenDeps {
+  return { env: context.env, cipher: context.cipher, jwtTokenText };
+}
+
+/** The caller, which these endpoints always have. */
+export function callerOf(context: Pick<Context, 'caller'>): Caller {
+  if (context.caller === undefined) throw permissionDenied();
+  return context.caller;
+}
+
+/** Whether the caller has sudo on the path it called. */
+export function hasSudo(context: Pick<Context, 'caller' | 'request'>): boolean {
+  const { operation, path, body, wrapTtlMs } = context.request;
+  return callerOf(context).acl.decide({ operation, path, body, wrapTtlMs }).sudo;
+}
+
+export function limitsOf(context: Pick<Context, 'defaultLeaseTtlMs' | 'maxLeaseTtlMs'>): TtlLimits {
+  return { defaultTtlMs: context.defaultLeaseTtlMs, maxTtlMs: context.maxLeaseTtlMs };
+}
+
+/** Policies a token has by its entity, as answers show them; none when the entity is gone. */
+export async function inheritedPolicies(tx: ReadTx, entry: TokenEntry): Promise<readonly string[]> {
+  if (entry.entityId === '' || entry.noIdentityPolicies) return [];
+  const own = inNamespace(tx, entry.namespace);
+  const entity = await entityOfToken(own, entry.entityId);
+  return entity === undefined ? [] : policiesOf(own, entity);
+}

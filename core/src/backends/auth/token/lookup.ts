@@ -1,0 +1,113 @@
+/** auth/token/lookup, lookup-self and lookup-accessor. */
+
+import { tokenLookup, tokenLookupAccessor, tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
+import { namespaceId, relativeTo, sameNamespace } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { entityOfToken, identityOf } from '../../../model/identity/entity.ts';
+import { surveyMemberships } from '../../../model/identity/group-survey.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { chrootField, type Json, type Response } from '../../../model/logical/request.ts';
+import { policyNames } from '../../../model/policy/names.ts';
+import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
+import { lookupByAccessor, lookupToken, lookupTokenById, tokenNow } from '../../../model/tokens/lookup.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { callerOf, depsOf } from './deps.ts';
+
+/** A lookup shows the policies in so many child namespaces and their descendants. */
+const CHILDREN_SHOWN_MAX = 256;
+
+async function lookup(call: Context<typeof tokenLookup>): Promise<Response> {
+  const text = call.fields.token ?? '';
+  if (text === '') return lookupSelf(call);
+  const entry = await lookupToken(call.tx, depsOf(call), text);
+  if (entry === undefined) throw new Refusal(403, 'bad token');
+  return { data: await tokenJson(call, entry, text) };
+}
+
+/** Shows the caller as this request found it, also when the request spent its last use. */
+async function lookupSelf(call: Context): Promise<Response> {
+  const { token, tokenText } = callerOf(call);
+  if (token.type === 'batch') return { data: await tokenJson(call, token, tokenText) };
+  const now = await lookupTokenById(call.tx, depsOf(call), token.id);
+  // Vault shows -1 for a token that waits for its revocation.
+  return { data: await tokenJson(call, now ?? { ...token, numUses: -1 }, tokenText) };
+}
+
+async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promise<Response> {
+  const accessor = call.fields.accessor ?? '';
+  if (accessor === '') throw badRequest('missing accessor');
+  const entry = await lookupByAccessor(call.tx, depsOf(call), accessor);
+  if (entry === undefined) throw badRequest('invalid accessor');
+  return { data: await tokenJson(call, entry, '') };
+}
+
+/** The parent is left out: who knew it could climb. */
+async function tokenJson(call: Context, entry: TokenEntry, text: string): Promise<Json> {
+  const now = tokenNow(call, entry);
+  // Clients take a ttl of 0 for a token that never ends.
+  const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
+  return {
+    id: text,
+    accessor: entry.accessor,
+    policies: entry.policies,
+    path: relativeTo(entry.namespace, entry.path),
+    ...(entry.namespace && { namespace_path: entry.namespace.path }),
+    ...chrootField(call.request),
+    meta: Object.keys(entry.metadata).length > 0 ? entry.metadata : null,
+    display_name: entry.displayName,
+    num_uses: entry.numUses,
+    orphan: entry.parent === '',
+    creation_time: Math.floor(entry.creationTime / 1000),
+    creation_ttl: seconds(entry.creationTtlMs),
+    expire_time: entry.expireTime === undefined ? null : rfc3339(entry.expireTime),
+    ttl: end === undefined ? 0 : seconds(end - now),
+    explicit_max_ttl: seconds(entry.explicitMaxTtlMs),
+    entity_id: entry.entityId,
+    type: entry.type,
+    ...(entry.role !== '' && { role: entry.role }),
+    ...(entry.periodMs > 0 && { period: seconds(entry.periodMs) }),
+    ...(entry.boundCidrs.length > 0 && { bound_cidrs: entry.boundCidrs }),
+    ...(entry.lastRenewalTime !== undefined && {
+      last_renewal_time: Math.floor(entry.lastRenewalTime / 1000),
+      last_renewal: rfc3339(entry.lastRenewalTime),
+    }),
+    // The root token of init alone has no lease.
+    ...(entry.path !== 'auth/token/root' && {
+      renewable: entry.renewable,
+      issue_time: rfc3339(entry.creationTime),
+    }),
+    ...(await identityPolicies(call, entry)),
+  };
+}
+
+/** As in Vault, both fields are there when the entity gives a policy in any namespace. */
+async function identityPolicies(
+  call: Context,
+  { namespace, entityId, noIdentityPolicies }: TokenEntry,
+): Promise<Json> {
+  const tx = inNamespace(call.tx, namespace);
+  const entity = entityId === '' || noIdentityPolicies ? undefined : await entityOfToken(tx, entityId);
+  if (entity === undefined) return {};
+  const person = { ...(await identityOf(tx, entity)), namespace };
+  const external: Record<string, readonly string[]> = {};
+  let { policies } = person;
+  for (const one of (await surveyMemberships(tx, person, paceOf(call.env), CHILDREN_SHOWN_MAX)).memberships) {
+    if (sameNamespace(one.namespace, namespace)) policies = policyNames([...policies, ...one.policies]);
+    else if (one.policies.length > 0) external[namespaceId(one.namespace)] = one.policies;
+  }
+  const own = policies.length > 0 ? policies : null;
+  if (own === null && Object.keys(external).length === 0) return {};
+  return { identity_policies: own, external_namespace_policies: external };
+}
+
+/** Rounded: a token asked about in the second it was made still shows its whole TTL. */
+function seconds(ms: number): number {
+  return Math.max(0, Math.round(ms / 1000));
+}
+
+export const lookupRoute = route(tokenLookup, { read: lookup, update: lookup });
+export const lookupSelfRoute = route(tokenLookupSelf, { read: lookupSelf, update: lookupSelf });
+export const lookupAccessorRoute = route(tokenLookupAccessor, { update: lookupAccessor });

@@ -1,0 +1,144 @@
+/** auth/token/renew, renew-self and renew-accessor. */
+import type { Endpoint } from '@holdfast/api';
+import { tokenRenew, tokenRenewAccessor, tokenRenewSelf } from '@holdfast/api/endpoints/auth-token';
+import { DURATION_MS_MAX } from '../../../base/limits.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { entityOfToken } from '../../../model/identity/entity.ts';
+import { keepGroups } from '../../../model/identity/login.ts';
+import { renewToken, type TokenRenewal } from '../../../model/leases/renew.ts';
+import { authBlock } from '../../../model/logical/auth-block.ts';
+import type { Backend, RenewalCall, RenewedTimes } from '../../../model/logical/backend.ts';
+import { type Context, type Handler, route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { findMountInCluster } from '../../../model/mounts/table.ts';
+import { lookupByAccessor, lookupToken } from '../../../model/tokens/lookup.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { TtlLimits } from '../../../model/tokens/ttl.ts';
+import { callerOf, depsOf, inheritedPolicies, limitsOf } from './deps.ts';
+import { getRole } from './role.ts';
+
+/** The token that a request wants renewed, with the mount that granted it. */
+type Asked = {
+  readonly call: Context;
+  readonly entry: TokenEntry;
+  readonly text: string;
+  readonly increment: number;
+  readonly mount: MountEntry | undefined;
+};
+
+async function byText(call: Context<typeof tokenRenew>): Promise<Asked> {
+  const text = call.fields.token ?? '';
+  if (text === '') throw badRequest('missing token ID');
+  const entry = await lookupToken(call.tx, depsOf(call), text);
+  if (entry === undefined) throw badRequest('token not found');
+  return askedOf(call, entry, text, call.fields.increment);
+}
+
+async function byCaller(call: Context<typeof tokenRenewSelf>): Promise<Asked> {
+  const { token, tokenText } = callerOf(call);
+  return askedOf(call, token, tokenText, call.fields.increment);
+}
+
+async function byAccessor(call: Context<typeof tokenRenewAccessor>): Promise<Asked> {
+  const accessor = call.fields.accessor ?? '';
+  if (accessor === '') throw badRequest('missing accessor');
+  const entry = await lookupByAccessor(call.tx, depsOf(call), accessor);
+  if (entry === undefined) throw badRequest('invalid accessor');
+  return askedOf(call, entry, '', call.fields.increment);
+}
+
+async function askedOf(call: Context, entry: TokenEntry, text: string, increment: number): Promise<Asked> {
+  return { call, entry, text, increment, mount: (await findMountInCluster(call.tx, entry.path))?.mount };
+}
+
+/** A renewal is one transaction, unless the auth method asks a server outside first. */
+function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Asked>): Handler<E> {
+  return reaching({
+    ask: async (call: Context<E>) => outsideCheck(await find(call)),
+    reach: async (check, world) => ({ checked: await check?.(world) }),
+    handle: async (call, { checked }) => renewed(await find(call), checked),
+    async atOnce(call) {
+      const asked = await find(call);
+      return (await outsideCheck(asked)) === undefined ? renewed(asked) : undefined;
+    },
+  });
+}
+
+async function outsideCheck({ call, mount, entry }: Asked) {
+  if (mount === undefined || entry.type === 'batch') return undefined;
+  const renewal = renewalAt(call, mount);
+  return methodOf(call, mount)?.renewalCheck?.(await renewal.instance.view(call.tx), entry, renewal);
+}
+
+function renewalAt({ env, request, mounts }: Context, mount: MountEntry): RenewalCall {
+  return { env, request, instance: mounts.of(mount) };
+}
+
+function methodOf({ backends }: Context, mount: MountEntry): Backend | undefined {
+  return backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
+}
+
+async function renewed({ call, entry, text, increment, mount }: Asked, checked?: unknown): Promise<Response> {
+  const { tx } = call;
+  const { groupAliases = entry.groupAliases, ...times } = await (entry.role === ''
+    ? timesOfLogin(call, mount, entry, checked)
+    : timesOfRole(call, entry));
+  const renewal: TokenRenewal = {
+    incrementMs: Math.min(Math.max(0, increment), DURATION_MS_MAX),
+    limits: limitsOfLogin(call, mount),
+    ...times,
+  };
+  const result = await renewToken(tx, depsOf(call), entry, renewal);
+  const entity = groupAliases === undefined ? undefined : await entityOfToken(tx, entry.entityId);
+  if (groupAliases !== undefined && entity !== undefined && mount !== undefined) {
+    await keepGroups(call, entity.id, mount.accessor, groupAliases, mount.local);
+  }
+  const inherited = await inheritedPolicies(tx, result.entry);
+  return {
+    auth: authBlock(text, result.entry, inherited, call.env.clock.now()),
+    warnings: result.warnings,
+  };
+}
+
+/** The limits of the mount the token came from; those of auth/token when that one is gone or sets none. */
+function limitsOfLogin(call: Context, mount: MountEntry | undefined): TtlLimits {
+  const own = limitsOf(call);
+  if (mount === undefined || mount.uuid === call.mount.uuid) return own;
+  const maxTtlMs = mount.config.maxLeaseTtlMs || own.maxTtlMs;
+  return { maxTtlMs, defaultTtlMs: Math.min(mount.config.defaultLeaseTtlMs || own.defaultTtlMs, maxTtlMs) };
+}
+
+/** What the user says now that logged in. Batch tokens and root tokens are refused for what they are. */
+async function timesOfLogin(
+  call: Context,
+  mount: MountEntry | undefined,
+  entry: TokenEntry,
+  checked: unknown,
+): Promise<RenewedTimes> {
+  if (mount === undefined || entry.type === 'batch') return {};
+  const renewal = { ...renewalAt(call, mount), checked };
+  return methodOf(call, mount)?.renewedTimes?.(await renewal.instance.view(call.tx), entry, renewal) ?? {};
+}
+
+/** What a role says now, within the maximum that the token's maker asked for. */
+async function timesOfRole(call: Context, entry: TokenEntry): Promise<RenewedTimes> {
+  const role = await getRole(call.tx, entry.role);
+  if (role === undefined) {
+    throw badRequest(`original token role "${entry.role}" could not be found, not renewing`);
+  }
+  return {
+    periodMs: role.periodMs,
+    explicitMaxTtlMs: lesser(entry.askedExplicitMaxTtlMs ?? entry.explicitMaxTtlMs, role.explicitMaxTtlMs),
+  };
+}
+
+/** 0 sets no limit. */
+function lesser(a: number, b: number): number {
+  return a === 0 || b === 0 ? a || b : Math.min(a, b);
+}
+
+export const renewRoute = route(tokenRenew, { update: renewing(byText) });
+export const renewSelfRoute = route(tokenRenewSelf, { update: renewing(byCaller) });
+export const renewAccessorRoute = route(tokenRenewAccessor, { update: renewing(byAccessor) });

@@ -1,0 +1,82 @@
+/** auth/token/revoke, revoke-self, revoke-accessor and revoke-orphan. */
+import {
+  tokenRevoke,
+  tokenRevokeAccessor,
+  tokenRevokeOrphan,
+  tokenRevokeSelf,
+} from '@holdfast/api/endpoints/auth-token';
+import { badRequest, permissionDenied } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import {
+  lookupByAccessor,
+  lookupToken,
+  revocableToken,
+  tokenIdOfAccessor,
+} from '../../../model/tokens/lookup.ts';
+import { isInReach } from '../../../model/tokens/owner.ts';
+import { revokeOrphan, revokeTree } from '../../../model/tokens/revoke.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { tokenIdOf } from '../../../model/tokens/token-text.ts';
+import { callerOf, depsOf, hasSudo } from './deps.ts';
+
+async function revoke(call: Context<typeof tokenRevoke>): Promise<Response> {
+  const text = call.fields.token ?? '';
+  if (text === '') throw badRequest('missing token ID');
+  const entry = await byText(call, text);
+  // Nothing to end is what was asked for.
+  return entry === undefined ? NO_CONTENT : revoked(call, entry);
+}
+
+function revokeSelf(call: Context<typeof tokenRevokeSelf>): Promise<Response> {
+  return revoked(call, callerOf(call).token);
+}
+
+async function revokeAccessor(call: Context<typeof tokenRevokeAccessor>): Promise<Response> {
+  const accessor = call.fields.accessor ?? '';
+  if (accessor === '') throw badRequest('missing accessor');
+  const entry =
+    (await lookupByAccessor(call.tx, depsOf(call), accessor)) ??
+    (await outOfSight(call, await tokenIdOfAccessor(call.tx, accessor)));
+  return entry === undefined ? { warnings: ['No token found with this accessor'] } : revoked(call, entry);
+}
+
+async function revokeAlone(call: Context<typeof tokenRevokeOrphan>): Promise<Response> {
+  const text = call.fields.token ?? '';
+  if (text === '') throw badRequest('missing token ID');
+  if (!hasSudo(call)) throw badRequest('root or sudo privileges required to revoke and orphan');
+  const entry = await byText(call, text);
+  if (entry === undefined) throw badRequest('token to revoke not found');
+  refuseBatch(entry);
+  await revokeOrphan(call.tx, depsOf(call), entry.id);
+  return NO_CONTENT;
+}
+
+async function byText(call: Context, text: string): Promise<TokenEntry | undefined> {
+  const deps = depsOf(call);
+  return (await lookupToken(call.tx, deps, text)) ?? outOfSight(call, await tokenIdOf(call.tx, deps, text));
+}
+
+/** A token that no lookup finds may be valid again when its mount or namespace returns. Refusal 403 for one of another namespace. */
+async function outOfSight(call: Context, id: string | undefined): Promise<TokenEntry | undefined> {
+  const { tx } = call;
+  const entry = id === undefined ? undefined : await revocableToken(tx, depsOf(call), id);
+  if (entry === undefined) return undefined;
+  if (await isInReach(tx, entry.namespace)) return entry;
+  throw permissionDenied();
+}
+
+async function revoked(call: Context, entry: TokenEntry): Promise<Response> {
+  refuseBatch(entry);
+  await revokeTree(call.tx, depsOf(call), entry.id);
+  return NO_CONTENT;
+}
+
+function refuseBatch(entry: TokenEntry): void {
+  if (entry.type === 'batch') throw badRequest('batch tokens cannot be revoked');
+}
+
+export const revokeRoute = route(tokenRevoke, { update: revoke });
+export const revokeSelfRoute = route(tokenRevokeSelf, { update: revokeSelf });
+export const revokeAccessorRoute = route(tokenRevokeAccessor, { update: revokeAccessor });
+export const revokeOrphanRoute = route(tokenRevokeOrphan, { update: revokeAlone });

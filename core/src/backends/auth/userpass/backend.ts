@@ -1,0 +1,17 @@
+/** Logins with a user name and a password. */
+
+import type { Backend } from '../../../model/logical/backend.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { userpassPutBack } from './put-back.ts';
+import { userpassRenewal } from './renewal.ts';
+import { userpassRoutes } from './routes.ts';
+
+export const userpassBackend: Backend = {
+  name: 'userpass',
+  kind: 'auth',
+  version: CORE_PLUGIN_VERSION,
+  routes: userpassRoutes,
+  renewedTimes: userpassRenewal,
+  userOf: ({ username }) => (typeof username === 'string' ? username.toLowerCase() : undefined),
+  putBack: [userpassPutBack],
+};

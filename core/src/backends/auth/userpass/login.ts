@@ -1,0 +1,65 @@
+/**
+ * auth/<mount>/login/{username}.
+ *
+ * An unknown user costs a comparison with a hash that no password has, so that neither the answer nor its time
+ * tells who exists (CVE-2025-6011).
+ */
+import { userpassLogin } from '@holdfast/api/endpoints/userpass';
+import { utf8 } from '../../../base/bytes.ts';
+import { inRanges } from '../../../base/cidr.ts';
+import { PASSWORD_BYTES_MAX } from '../../../base/limits.ts';
+import { badRequest, permissionDenied } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { WrongCredentials } from '../lockout/wrong-credentials.ts';
+import { aroundPassword, getUser, userName } from './user.ts';
+
+type Call = Context<typeof userpassLogin>;
+
+/** Of a random password that was thrown away; same cost as those that are stored. */
+const NOBODY = '$2b$10$UZravfAj4ZQ2ltWuelR43On9HlAUolXs1MXgvJXFqzSp7h6MlUvSe';
+
+type Question = { readonly password: string; readonly hash: string; readonly remoteAddress: string };
+/** Whether the password fits this very hash. */
+type Finding = { readonly hash: string; readonly matches: boolean };
+
+async function ask({ view, fields, request }: Call): Promise<Question> {
+  const name = userName(fields.username);
+  const { password = '' } = fields;
+  if (password === '') throw badRequest('missing password');
+  const user = await getUser(view, name);
+  // bcrypt reads 72 bytes: a longer text must not pass for its beginning.
+  const hash = user === undefined || utf8(password).length > PASSWORD_BYTES_MAX ? NOBODY : user.passwordHash;
+  return { password, hash, remoteAddress: request.remoteAddress };
+}
+
+async function reach({ password, hash, remoteAddress }: Question, { env, signal }: World): Promise<Finding> {
+  return { hash, matches: await env.crypto.passwordMatches(password, hash, remoteAddress, signal) };
+}
+
+async function handle({ view, fields, request }: Call, { hash, matches }: Finding): Promise<Response> {
+  const name = userName(fields.username);
+  const user = await getUser(view, name);
+  // The password may have been changed since it was compared.
+  if (!matches || user?.passwordHash !== hash) {
+    const around = aroundPassword(fields.password ?? '');
+    const errors = ['invalid username or password', ...(around === undefined ? [] : [around])];
+    throw new WrongCredentials(errors, user !== undefined);
+  }
+  const { token } = user;
+  if (token.boundCidrs.length > 0 && !inRanges(request.remoteAddress, token.boundCidrs)) {
+    throw permissionDenied();
+  }
+  return {
+    grant: {
+      ...token,
+      displayName: name,
+      metadata: { username: name },
+      renewable: true,
+      alias: { name },
+    },
+  };
+}
+
+export const loginRoute = route(userpassLogin, { update: reaching({ ask, reach, handle }) });

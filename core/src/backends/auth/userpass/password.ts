@@ -1,0 +1,30 @@
+/** auth/<mount>/users/{username}/password. */
+import { userpassPassword } from '@holdfast/api/endpoints/userpass';
+import { badRequest } from '../../../base/refusal.ts';
+import { route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { getUser, givenPassword, hashOf, passwordKept, putUser, type User, userName } from './user.ts';
+
+async function userOf(view: ReadTx, username: string): Promise<User> {
+  const user = await getUser(view, userName(username));
+  if (user === undefined) throw badRequest('username does not exist');
+  return user;
+}
+
+export const passwordRoute = route(userpassPassword, {
+  update: reaching({
+    async ask({ view, fields }) {
+      const given = givenPassword(fields);
+      if (given === undefined) throw badRequest('missing password');
+      await userOf(view, fields.username);
+      return given;
+    },
+    reach: hashOf,
+    async handle({ view, fields }, passwordHash) {
+      const user = await userOf(view, fields.username);
+      putUser(view, userName(fields.username), { ...user, ...(passwordHash && { passwordHash }) });
+      return passwordKept(fields.password);
+    },
+  }),
+});

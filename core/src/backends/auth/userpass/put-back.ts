@@ -1,0 +1,26 @@
+/** Lost users. A replaced password is a restriction of its own, so that it can be set without the rest. */
+
+import { namedRows, onlyRow, type PutBack, type Restriction } from '../../../model/logical/lost-writes.ts';
+import { roleOnlyWidens } from '../../../model/policy/widening.ts';
+import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { putUser, USERS, type User } from './user.ts';
+
+export const userpassPutBack: PutBack = {
+  ...namedRows('user', USERS, 'users/'),
+  async restrictions({ tx, view, untouched }, rows) {
+    const [key, stored] = onlyRow(rows);
+    const here = await getJson<User>(view, key);
+    if (here === undefined) return [];
+    if (stored === undefined) return [{}];
+    const lost = parseJsonEntry<User>(stored);
+    const withPassword = { ...here, passwordHash: lost.passwordHash };
+    const password: Restriction = {
+      kind: 'password',
+      ...(!untouched && { apply: () => putUser(view, key.slice(USERS.length), withPassword) }),
+    };
+    return [
+      ...(here.passwordHash === lost.passwordHash ? [] : [password]),
+      ...((await roleOnlyWidens(tx, withPassword, lost)) ? [] : [{}]),
+    ];
+  },
+};

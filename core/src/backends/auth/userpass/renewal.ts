@@ -1,0 +1,20 @@
+/** What a user has to be still for one of its tokens to live longer, and for how long. */
+
+import { badRequest } from '../../../base/refusal.ts';
+import type { RenewedTimes } from '../../../model/logical/backend.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { checkPolicies } from '../role-renewal.ts';
+import { getUser } from './user.ts';
+
+/**
+ * `view` is the storage of the mount the login came through. Refusal 400 when the user is gone (Vault answers
+ * with an empty success and renews nothing) or has other policies than the token. The explicit maximum is that of the login: it is written into the token.
+ */
+export async function userpassRenewal(view: ReadTx, token: TokenEntry): Promise<RenewedTimes> {
+  const user = await getUser(view, token.metadata['username'] ?? '');
+  if (user === undefined) throw badRequest('failed to renew entry: the user no longer exists, not renewing');
+  checkPolicies(user.token.policies, token);
+  const { ttlMs, maxTtlMs, periodMs } = user.token;
+  return { ttlMs, maxTtlMs, periodMs };
+}

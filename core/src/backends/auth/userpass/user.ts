@@ -1,0 +1,100 @@
+/** A user as it is stored: `user/<name>` in the mount's own storage. */
+
+import { utf8 } from '../../../base/bytes.ts';
+import { PASSWORD_BYTES_MAX, PASSWORD_HASH_COST, USER_NAME_BYTES_MAX } from '../../../base/limits.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { formatOf, type TokenParameters } from '../token-parameters.ts';
+
+/** Old names of fields, shown again only to those who used them. */
+export type LegacyField = 'policies' | 'ttl' | 'max_ttl' | 'bound_cidrs';
+
+export type User = {
+  /** bcrypt. */
+  readonly passwordHash: string;
+  readonly token: TokenParameters;
+  readonly legacy: readonly LegacyField[];
+};
+
+export const USERS = 'user/';
+
+/** The name in lower case. Refusal 400 for one that cannot be. */
+export function userName(given: string): string {
+  const name = given.toLowerCase();
+  if (name === '' || utf8(name).length > USER_NAME_BYTES_MAX) throw badRequest('missing username');
+  return name;
+}
+
+/** The user `name` (in lower case), or undefined. */
+export function getUser(view: ReadTx, name: string): Promise<User | undefined> {
+  return getJson<User>(view, USERS + name);
+}
+
+export function putUser(view: Tx, name: string, user: User): void {
+  putJson(view, USERS + name, user, formatOf(user.token));
+}
+
+/**
+ * What stands around a password may belong to it, so it is kept; whoever set or gave it is told. Undefined when
+ * nothing does. Says nothing that its sender does not know.
+ */
+export function aroundPassword(password: string): string | undefined {
+  const found = [
+    /[\r\n]$/.test(password) && 'ends with a line break',
+    /^\s|[^\S\r\n]$/.test(password) && 'begins or ends with white space',
+    /^(["']).*\1\s*$/s.test(password) && 'is enclosed in quotes',
+  ].find((part) => part !== false);
+  return found && `The given password ${found}, which counts as part of it.`;
+}
+
+/** The answer to who set a password. */
+export function passwordKept(password: string | undefined): Response {
+  const around = aroundPassword(password ?? '');
+  return around === undefined ? NO_CONTENT : { warnings: [around] };
+}
+
+const BCRYPT = /^\$2[aby]?\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/;
+/** Each step doubles the time of a login: 15 takes two seconds, 31 two days, in which nobody else could log in. */
+const GIVEN_HASH_COST_MAX = 15;
+
+/** What a request gives for a password: itself, to be hashed, or its hash. */
+export type GivenPassword = { readonly password: string } | { readonly hash: string };
+
+type PasswordFields = { readonly password: string | undefined; readonly password_hash: string | undefined };
+
+/**
+ * Undefined when a request gives neither a password nor its hash. Refusal 400 for both at once, for a malformed hash or one
+ * that takes long to check, and for a password that bcrypt would cut.
+ */
+export function givenPassword(given: PasswordFields): GivenPassword | undefined {
+  const { password = '', password_hash: hash = '' } = given;
+  if (password !== '' && hash !== '') {
+    throw badRequest('only one of password or password_hash may be provided');
+  }
+  if (hash !== '') {
+    const cost = BCRYPT.exec(hash)?.[1];
+    if (cost === undefined) throw badRequest('password_hash is not a valid bcrypt hash');
+    if (Number(cost) > GIVEN_HASH_COST_MAX) {
+      throw badRequest(`password_hash has cost ${Number(cost)}; the maximum is ${GIVEN_HASH_COST_MAX}`);
+    }
+    return { hash };
+  }
+  if (password === '') return undefined;
+  if (utf8(password).length > PASSWORD_BYTES_MAX) {
+    throw badRequest(`password length exceeds ${PASSWORD_BYTES_MAX} bytes`);
+  }
+  return { password };
+}
+
+/** The hash that is stored of what was given. */
+export async function hashOf(
+  given: GivenPassword | undefined,
+  world: Pick<World, 'env' | 'turn' | 'signal'>,
+): Promise<string | undefined> {
+  if (given === undefined) return undefined;
+  if ('hash' in given) return given.hash;
+  return world.env.crypto.passwordHash(given.password, PASSWORD_HASH_COST, world);
+}

@@ -1,0 +1,73 @@
+/** auth/<mount>/users and auth/<mount>/users/{username}. */
+import { userpassUser, userpassUsers } from '@holdfast/api/endpoints/userpass';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { listNames } from '../../../model/logical/page.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { shownOldNames } from '../old-token-fields.ts';
+import { NO_PARAMETERS, shownTokenFields, withTokenFields } from '../token-parameters.ts';
+import {
+  type GivenPassword,
+  getUser,
+  givenPassword,
+  hashOf,
+  type LegacyField,
+  passwordKept,
+  putUser,
+  USERS,
+  userName,
+} from './user.ts';
+
+type Call = Context<typeof userpassUser>;
+
+export const usersRoute = route(userpassUsers, {
+  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, USERS, fields) } }),
+});
+
+export const userRoute = route(
+  userpassUser,
+  { read, update: reaching({ ask, reach: hashOf, handle: update }), delete: remove },
+  async ({ view, fields }) => (await getUser(view, userName(fields.username))) !== undefined,
+);
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const user = await getUser(view, userName(fields.username));
+  if (user === undefined) return {};
+  return { data: { ...shownTokenFields(user.token), ...shownOldNames(user.legacy, user.token) } };
+}
+
+async function ask({ fields }: Call): Promise<GivenPassword | undefined> {
+  userName(fields.username);
+  return givenPassword(fields);
+}
+
+async function update({ view, fields }: Call, hash: string | undefined): Promise<Response> {
+  const name = userName(fields.username);
+  const before = await getUser(view, name);
+  const passwordHash = hash ?? before?.passwordHash;
+  if (passwordHash === undefined) throw badRequest('missing password');
+  const token = withTokenFields(before?.token ?? NO_PARAMETERS, {
+    ...fields,
+    token_policies: fields.token_policies ?? fields.policies,
+    token_ttl: fields.token_ttl ?? fields.ttl,
+    token_max_ttl: fields.token_max_ttl ?? fields.max_ttl,
+    token_bound_cidrs: fields.token_bound_cidrs ?? fields.bound_cidrs,
+  });
+  putUser(view, name, { passwordHash, token, legacy: legacyAfter(before?.legacy ?? [], fields) });
+  return passwordKept(fields.password);
+}
+
+async function remove({ view, fields }: Call): Promise<Response> {
+  view.delete(USERS + userName(fields.username));
+  return NO_CONTENT;
+}
+
+const LEGACY: readonly LegacyField[] = ['policies', 'ttl', 'max_ttl', 'bound_cidrs'];
+
+/** Which old names are shown from now on: one that was given, or one that was and whose new name was not. */
+function legacyAfter(before: readonly LegacyField[], fields: Call['fields']): readonly LegacyField[] {
+  return LEGACY.filter(
+    (name) => fields[name] !== undefined || (before.includes(name) && fields[`token_${name}`] === undefined),
+  );
+}

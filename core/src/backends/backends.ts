@@ -1,0 +1,47 @@
+/** Every type of auth method and secrets engine. A new one is a folder, its declarations in `api`, and a line here. */
+
+import type { Backend } from '../model/logical/backend.ts';
+import { approleBackend } from './auth/approle/backend.ts';
+import { awsAuthBackend } from './auth/aws/backend.ts';
+import { certBackend } from './auth/cert/backend.ts';
+import { githubBackend } from './auth/github/backend.ts';
+import { jwtBackend, oidcBackend } from './auth/jwt/backend.ts';
+import { kubernetesBackend } from './auth/kubernetes/backend.ts';
+import { ldapAuthBackend } from './auth/ldap/backend.ts';
+import { tokenBackend } from './auth/token/backend.ts';
+import { userpassBackend } from './auth/userpass/backend.ts';
+import { awsBackend } from './engines/aws/backend.ts';
+import { cubbyholeBackend } from './engines/cubbyhole/backend.ts';
+import { databaseBackend } from './engines/database/backend.ts';
+import { identityBackend } from './engines/identity/backend.ts';
+import { kvBackend } from './engines/kv/backend.ts';
+import { ldapBackend, openldapBackend } from './engines/ldap/backend.ts';
+import { pkiBackend } from './engines/pki/backend.ts';
+import { sshBackend } from './engines/ssh/backend.ts';
+import { totpBackend } from './engines/totp/backend.ts';
+import { transitBackend } from './engines/transit/backend.ts';
+
+/** In order of kind and name. */
+export const BACKENDS: readonly Backend[] = [
+  approleBackend,
+  awsAuthBackend,
+  certBackend,
+  githubBackend,
+  jwtBackend,
+  kubernetesBackend,
+  ldapAuthBackend,
+  oidcBackend,
+  tokenBackend,
+  userpassBackend,
+  awsBackend,
+  cubbyholeBackend,
+  databaseBackend,
+  identityBackend,
+  kvBackend,
+  ldapBackend,
+  openldapBackend,
+  pkiBackend,
+  sshBackend,
+  totpBackend,
+  transitBackend,
+];

@@ -1,0 +1,210 @@
+/** The directory of a mount as it is stored. The bind password has an entry of its own. */
+
+import type { Endpoint, Fields } from '@holdfast/api';
+import { type LDAP_CONNECTION, LDAP_SETTINGS } from '@holdfast/api/endpoints/ldap-connection';
+import { certificatesPem, hasDamagedBlock } from '@holdfast/api/pem';
+import { toBase64 } from '../../base/bytes.ts';
+import type { DirectoryTarget, TlsVersion } from '../../base/directories.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { parseDuration } from '../../base/time.ts';
+import type { Context } from '../../model/logical/context.ts';
+import { checkDuration } from '../../model/logical/duration.ts';
+import type { World } from '../../model/logical/reach.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { AT_ONCE, setPlan } from '../accounts/agenda.ts';
+import { getPassword, type Password, putPassword } from '../accounts/password.ts';
+import { changedSchedule, type Schedule, seconds } from '../accounts/schedule.ts';
+import { currentEpoch, ensureSeed, findSeed } from '../accounts/seed.ts';
+import { isAttributeName } from './names.ts';
+
+type Declaring<F extends Endpoint['fields']> = Omit<Endpoint, 'fields'> & { readonly fields: F };
+
+/** By the names of the API; durations in ms. */
+export type Settings = Fields<Declaring<typeof LDAP_SETTINGS>>;
+
+export type ConfigCall = Pick<Context, 'view' | 'given' | 'env' | 'instance' | 'epochs'> & {
+  readonly fields: Fields<Declaring<typeof LDAP_CONNECTION>>;
+};
+
+/** The auth method and the engine each add fields of their own. */
+export type Connection = {
+  readonly settings: Settings;
+  /** Of the bind password. */
+  readonly schedule: Schedule;
+  /** In place of `settings.url` while the bind password is rotated. */
+  readonly rotationUrl?: string;
+  /** Of passwords that no policy shapes. */
+  readonly passwordLength?: number;
+  /** RACF: password phrases are rotated, and passwords left alone. */
+  readonly usesPhrases?: boolean;
+};
+
+/** All that it takes to bind as the mount's own account. The seed is in base64. */
+export type Root<C extends Connection = Connection> = {
+  readonly connection: C;
+  readonly password: Password;
+  readonly seed: string;
+};
+
+/** A mount has one connection. Tasks and serial numbers know it by this name. */
+export const DIRECTORY = 'directory';
+export const CONNECTIONS = 'config/';
+export const ROOT = `root/${DIRECTORY}` as const;
+
+const URLS_MAX = 16;
+const SETTINGS_LENGTH_MAX = 512 * 1024;
+/** The longest that a timer takes. `max_request_duration` ends the wait long before. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+const CHOICES = ['tls_min_version', 'tls_max_version', 'dereference_aliases', 'schema'] as const;
+const PAGE_SIZE_MAX = 1_000_000;
+
+// Each declaration has a default, so the result has every field.
+export const DEFAULT_SETTINGS = Object.fromEntries(
+  Object.entries(LDAP_SETTINGS).map(([name, field]) => [
+    name,
+    field.type === 'duration' ? parseDuration(field.default) : field.default,
+  ]),
+) as Settings;
+
+export function getConnection<C extends Connection>(view: ReadTx): Promise<C | undefined> {
+  return getFrozenJson<C>(view, CONNECTIONS + DIRECTORY);
+}
+
+export async function getRoot<C extends Connection>(view: ReadTx): Promise<Root<C> | undefined> {
+  const connection = await getConnection<C>(view);
+  const password = await getPassword(view, ROOT);
+  const seed = await findSeed(view);
+  return connection && password && seed && { connection, password, seed: toBase64(seed) };
+}
+
+/** `before` with the fields that the request gave. Refusal 400 for a mistake. */
+export async function changedConnection(
+  call: ConfigCall,
+  before: Connection | undefined,
+): Promise<Connection> {
+  const given = Object.entries(call.fields).filter(
+    ([name]) => call.given.has(name) && Object.hasOwn(LDAP_SETTINGS, name),
+  );
+  const merged: Settings = { ...DEFAULT_SETTINGS, ...before?.settings, ...Object.fromEntries(given) };
+  const settings = { ...merged, url: merged.url.toLowerCase() };
+  // Vault shows an empty text for a setting that is newer than its stored configuration.
+  if (settings.tls_max_version === '' && settings.tls_min_version === 'tls13')
+    settings.tls_max_version = 'tls13';
+  for (const name of CHOICES) settings[name] ||= DEFAULT_SETTINGS[name];
+  checkSettings(settings);
+  return { settings, schedule: await changedSchedule(call, call.fields, before?.schedule) };
+}
+
+/** Refusal 400 for a client certificate that does not belong to its key. */
+export async function checkKeyPair({ settings }: Connection, { outside }: World): Promise<true> {
+  const { client_tls_cert: certificate, client_tls_key: key } = settings;
+  const problem = key === '' ? undefined : await outside.directories?.keyPairProblem(certificate, key);
+  if (problem !== undefined) throw badRequest(`failed to parse client X509 key pair: ${problem}`);
+  return true;
+}
+
+/** The bind password after the request. Typed clients send an empty text, and a rotated password has no other copy. */
+export async function bindPasswordAfter(
+  { view, fields }: ConfigCall,
+  { settings }: Connection,
+): Promise<string> {
+  const stored = await getPassword(view, ROOT);
+  const isKept = fields.bindpass === undefined || (stored?.isRotated === true && settings.binddn !== '');
+  return fields.bindpass || (isKept ? (stored?.current ?? '') : '');
+}
+
+export async function storeConnection(call: ConfigCall, connection: Connection): Promise<void> {
+  const { view, env } = call;
+  const current = await bindPasswordAfter(call, connection);
+  await ensureSeed(view, env.entropy);
+  putJson(view, CONNECTIONS + DIRECTORY, connection);
+  if (current !== (await getPassword(view, ROOT))?.current)
+    putPassword(view, ROOT, {
+      current,
+      salt: '',
+      time: env.clock.now(),
+      isRotated: false,
+      epoch: currentEpoch(call),
+    });
+  await setPlan(view, ROOT, AT_ONCE);
+}
+
+export function shownConnection({
+  settings,
+  schedule,
+}: Pick<Connection, 'settings'> & Partial<Connection>): Json {
+  const { client_tls_cert: _certificate, client_tls_key: _key, ...shown } = settings;
+  return {
+    ...shown,
+    connection_timeout: seconds(settings.connection_timeout),
+    request_timeout: seconds(settings.request_timeout),
+    rotation_period: seconds(schedule?.periodMs ?? 0),
+    rotation_policy: '',
+    rotation_schedule: schedule?.cron ?? '',
+    rotation_window: seconds(schedule?.windowMs ?? 0),
+  };
+}
+
+/** Refusal 400 for anything but LDAP URLs with a host. */
+export function urlsIn(field: string, list: string): readonly string[] {
+  const urls = list.split(',').flatMap((url) => url.trim() || []);
+  if (urls.length > URLS_MAX) throw badRequest(`${field} has more than ${URLS_MAX} URLs`);
+  return urls.map((url) => {
+    const [, origin, port = '1'] =
+      /^(ldaps?:\/\/(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?)(?:\/[^@]*)?$/i.exec(url) ?? [];
+    // The text is not repeated, since it may hold a password.
+    if (origin === undefined || Number(port) < 1 || Number(port) > 65_535)
+      throw badRequest(`invalid ${field}: write each URL as ldap://HOST[:PORT] or ldaps://HOST[:PORT]`);
+    return origin;
+  });
+}
+
+export function targetOf(settings: Settings, url = settings.url): DirectoryTarget {
+  const urls = urlsIn('url', url);
+  const usual = DEFAULT_SETTINGS.connection_timeout;
+  // The URLs share the default, so that the last one gets its turn before a client gives up.
+  const isUsual = settings.connection_timeout === 0 || settings.connection_timeout === usual;
+  const connectMs = isUsual ? usual / Math.max(1, urls.length) : settings.connection_timeout;
+  return {
+    urls,
+    startTls: settings.starttls,
+    tls: {
+      ca: settings.certificate.trim(),
+      certificate: settings.client_tls_cert,
+      key: settings.client_tls_key,
+      skipsVerify: settings.insecure_tls,
+      // `checkSettings` has seen both.
+      minVersion: settings.tls_min_version as TlsVersion,
+      maxVersion: settings.tls_max_version as TlsVersion,
+    },
+    connectMs: Math.ceil(Math.min(connectMs, TIMEOUT_MS_MAX)),
+    requestMs: Math.min(settings.request_timeout || DEFAULT_SETTINGS.request_timeout, TIMEOUT_MS_MAX),
+  };
+}
+
+function checkSettings(settings: Settings): void {
+  if (JSON.stringify(settings).length > SETTINGS_LENGTH_MAX)
+    throw badRequest(`the settings are longer than ${SETTINGS_LENGTH_MAX / 1024} KiB`);
+  if (urlsIn('url', settings.url).length === 0) throw badRequest('at least one url must be provided');
+  for (const name of CHOICES) {
+    const choices: readonly string[] = LDAP_SETTINGS[name].choices;
+    if (!choices.includes(settings[name]))
+      throw badRequest(`invalid '${name}': use one of ${choices.join(', ')}`);
+  }
+  if (settings.tls_max_version < settings.tls_min_version)
+    throw badRequest("'tls_max_version' must be greater than or equal to 'tls_min_version'");
+  const { certificate, client_tls_cert: own, client_tls_key: key } = settings;
+  if (certificate.trim() !== '' && (certificatesPem(certificate) === '' || hasDamagedBlock(certificate)))
+    throw badRequest('failed to parse server tls cert: failed to decode PEM block in the certificate');
+  if ((own === '') !== (key === '')) throw badRequest('both client_tls_cert and client_tls_key must be set');
+  for (const name of ['userattr', 'groupattr'] as const) {
+    if (settings[name] !== '' && !isAttributeName(settings[name]))
+      throw badRequest(`invalid '${name}': it must be the name of one attribute`);
+  }
+  checkDuration('connection_timeout', settings.connection_timeout);
+  checkDuration('request_timeout', settings.request_timeout);
+  if (settings.max_page_size > PAGE_SIZE_MAX)
+    throw badRequest(`'max_page_size' cannot exceed ${PAGE_SIZE_MAX}`);
+}

@@ -1,0 +1,74 @@
+/** Finds the entries of the accounts whose passwords a mount keeps. */
+
+import { DirectoryFailure, type DirectorySession } from '../../base/directories.ts';
+import { type World, writesMount } from '../../model/logical/reach.ts';
+import { SharedWrite } from '../../storage/barrier/set-keys.ts';
+import type { Connection, Settings } from './connection.ts';
+import { folded, inFilter, isSameDn, parseDn } from './names.ts';
+import { passwordChange } from './passwords.ts';
+import { bindName, find, type Query, textsOf } from './session.ts';
+
+/** With a `dn` no search is made for the `name`. */
+export type Named = { readonly name: string; readonly dn?: string };
+
+/** The entry of an account other than the mount's own, whose password a rotation would otherwise lose. */
+export async function dnOfAccount(
+  session: DirectorySession,
+  settings: Settings,
+  { name, dn }: Named,
+): Promise<string> {
+  // Vault takes a bare name in `dn` for the first part of a user principal name.
+  const isPrincipal = dn && parseDn(dn) === undefined && settings.upndomain !== '';
+  const query = isPrincipal
+    ? searchFor(settings, 'userPrincipalName', `${dn}@${settings.upndomain}`)
+    : dn
+      ? { base: dn }
+      : searchFor(settings, settings.userattr, name);
+  const attributes = settings.schema === 'ad' ? ['userPrincipalName', 'sAMAccountName'] : ['1.1'];
+  const entry = await theOnly(session, settings, { ...query, attributes });
+  const [attribute, own] = principalOf(settings);
+  if (
+    isSameDn(entry.dn, settings.binddn) ||
+    textsOf(entry, attribute).some((one) => folded(one) === folded(own))
+  )
+    throw new DirectoryFailure('refused', `"${name}" is the account of binddn; use rotate-root for it`);
+  return entry.dn;
+}
+
+export async function dnOfRoot(session: DirectorySession, settings: Settings): Promise<string> {
+  if (parseDn(settings.binddn) !== undefined) return settings.binddn;
+  return (await theOnly(session, settings, searchFor(settings, ...principalOf(settings)))).dn;
+}
+
+export async function setPassword(
+  world: World,
+  session: DirectorySession,
+  connection: Connection,
+  dn: string,
+  password: string,
+): Promise<void> {
+  // A demotion may have come while this waited, and the new primary owns the password.
+  if (!(await writesMount(world))) throw new SharedWrite();
+  await session.change(passwordChange(connection, dn, password));
+}
+
+/** Where binddn is `name@domain` or `DOMAIN\name`: the attribute that holds it, and its value. */
+function principalOf(settings: Settings): readonly [attribute: string, value: string] {
+  const name = bindName(settings);
+  return name.includes('@') ? ['userPrincipalName', name] : ['sAMAccountName', name.replace(/^.*\\/s, '')];
+}
+
+function searchFor({ userdn }: Settings, attribute: string, value: string): Query {
+  return { base: userdn, scope: 'sub', filter: `(${attribute}=${inFilter(value)})` };
+}
+
+async function theOnly(session: DirectorySession, settings: Settings, query: Query) {
+  const entries = await find(session, settings, query);
+  const [entry] = entries;
+  if (entry !== undefined && entries.length === 1) return entry;
+  const asked = query.filter === undefined ? `"${query.base}"` : `${query.filter} below "${query.base}"`;
+  throw new DirectoryFailure(
+    'refused',
+    `expected one matching entry, but received ${entries.length} for ${asked}`,
+  );
+}

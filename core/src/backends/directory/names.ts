@@ -1,0 +1,87 @@
+/** Names as text in filters (RFC 4515) and distinguished names (RFC 4514). */
+import type { Bytes } from '../../base/bytes.ts';
+import { concat, fromHex, text, utf8 } from '../../base/bytes.ts';
+
+/** One `type=value` of a DN, without escapes. `end` is its end in the text of the DN. */
+export type NamePart = { readonly type: string; readonly value: string; readonly end: number };
+
+/** Of users, groups and accounts. Active Directory's userPrincipalName has up to 1,024 characters, but no real one does. */
+export const NAME_LENGTH_MAX = 256;
+
+export function isAttributeName(name: string): boolean {
+  return /^[a-z][\w-]*$/i.test(name);
+}
+
+/** Whether a name can be sent to a directory and be part of a storage key. */
+export function isUsableName(name: string): boolean {
+  return name.trim() !== '' && name.length <= NAME_LENGTH_MAX && !/[\p{Cc}\p{Cs}]/u.test(name);
+}
+
+export function inFilter(value: string): string {
+  return value.replace(/[*()\\\0]/g, hexEscape);
+}
+
+export function inDn(value: string): string {
+  return value.replace(/^[ #]| $|["+,;<>=\\\0]/g, hexEscape);
+}
+
+/** The same for spellings that differ in case, Unicode form or spaces. No directory tells those apart. */
+export function normalized(name: string): string {
+  return name.normalize('NFKC').toLowerCase().replace(/\s+/g, ' ').trim();
+}
+
+/**
+ * What the spellings of one name have in common. Directories ignore case, compatibility forms and surplus spaces
+ * (RFC 4518), and Active Directory ignores accents too.
+ */
+export function folded(name: string): string {
+  return name
+    .normalize('NFKD')
+    .toLowerCase()
+    .toUpperCase()
+    .toLowerCase()
+    .replace(/[\p{M}\p{Default_Ignorable_Code_Point}\p{Cf}]/gu, '')
+    .replaceAll('ς', 'σ')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
+
+/** Undefined for a text that is no DN. */
+export function parseDn(dn: string): readonly NamePart[] | undefined {
+  const part = /\s*([\w.-]+)\s*= *((?:\\.|[^\\,+;])*)(?:[,+;]|$)/sy;
+  const parts: NamePart[] = [];
+  while (part.lastIndex < dn.length) {
+    const [, type, escaped = ''] = part.exec(dn) ?? [];
+    const value = type === undefined ? undefined : unescaped(escaped);
+    if (type === undefined || value === undefined) return undefined;
+    parts.push({ type, value, end: part.lastIndex });
+  }
+  return parts.length === 0 ? undefined : parts;
+}
+
+export function isSameDn(a: string, b: string): boolean {
+  const compared = (dn: string) => JSON.stringify(parseDn(dn)?.map(({ type, value }) => [type, value]) ?? dn);
+  return compared(a).toLowerCase() === compared(b).toLowerCase();
+}
+
+/** Undefined for a value that is not UTF-8. */
+export function textOf(value: Bytes): string | undefined {
+  try {
+    return text(value);
+  } catch {
+    // The decoder says only by throwing that the value is binary.
+    return undefined;
+  }
+}
+
+function unescaped(value: string): string | undefined {
+  const pieces: string[] = [...(value.match(/\\[\da-f]{2}|\\.|[^\\ ]+| /gis) ?? [])];
+  while (pieces.at(-1) === ' ') pieces.pop();
+  const bytesOf = (piece: string) =>
+    piece.startsWith('\\') ? (fromHex(piece.slice(1)) ?? utf8(piece.slice(1))) : utf8(piece);
+  return textOf(concat(...pieces.map(bytesOf)));
+}
+
+function hexEscape(character: string): string {
+  return `\\${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+}

@@ -1,0 +1,115 @@
+/**
+ * Binds as the mount's own account. Each of its passwords derives from the one before, so a cluster that missed a rotation
+ * finds the present one among the successors of the one that it has (docs/decisions/0077-ldap.md).
+ */
+
+import type { DirectorySession } from '../../base/directories.ts';
+import { DirectoryFailure } from '../../base/directories.ts';
+import type { Slot } from '../../base/memory.ts';
+import { sameJson } from '../../model/logical/lost-writes.ts';
+import { type World, writesMount } from '../../model/logical/reach.ts';
+import { replacePassword, rotated } from '../accounts/password.ts';
+import { AFTERMATH_MS, currentEpoch } from '../accounts/seed.ts';
+import { getRoot, ROOT, type Root } from './connection.ts';
+import { successor } from './passwords.ts';
+import { bindName, denialOf, inSession } from './session.ts';
+
+/** Successors that are tried after a failover and on a performance secondary. A directory counts each as a failed login. */
+export const GUESSES_MAX = 8;
+const GUESS_PAUSE_MS = 300_000;
+/** The servers of a directory replicate a new password with a delay. Vault allows the same time. */
+const REPLICATION_MS_MAX = 600_000;
+
+type Recovery = {
+  /** The password that binds in place of the stored one, where this cluster cannot store it. */
+  found?: { readonly stored: string; readonly password: string };
+  /** The last search for a successor of this password. */
+  search?: { readonly stored: string; readonly time: number; readonly result: Promise<string | undefined> };
+};
+
+const RECOVERY: Slot<Recovery> = { create: () => ({}) };
+
+export function asRoot<T>(
+  world: World,
+  root: Root,
+  work: (session: DirectorySession) => Promise<T>,
+  url?: string,
+): Promise<T> {
+  const bound = async (session: DirectorySession) => {
+    await bindAsRoot(world, session, root);
+    return work(session);
+  };
+  return inSession(world, root.connection.settings, bound, url);
+}
+
+export async function bindAsRoot(world: World, session: DirectorySession, given: Root): Promise<void> {
+  const { settings } = given.connection;
+  const { found } = world.instance.memory(RECOVERY);
+  const first = found?.stored === given.password.current ? found.password : given.password.current;
+  const denial = await denialOf(session, bindName(settings), first);
+  if (denial === undefined) return;
+  const tried = new Set([first, '']);
+  const binds = async (password = '') =>
+    !tried.has(password) &&
+    tried.add(password) &&
+    (await denialOf(session, bindName(settings), password)) === undefined;
+  // A rotation may have overtaken this request. The password of other settings is not for this server.
+  const latest = await world.read(getRoot);
+  const root = latest !== undefined && sameJson(latest.connection.settings, settings) ? latest : given;
+  const { current, pending, previous, time } = root.password;
+  const isRecent = world.env.clock.now() < time + REPLICATION_MS_MAX;
+  if ((await binds(current)) || (await binds(pending)) || (isRecent && (await binds(previous)))) return;
+  const password = await searchOnce(world, root, first, binds);
+  // Another request may have done the search, in its own session.
+  if (password === undefined || (await denialOf(session, bindName(settings), password)) !== undefined)
+    throw new DirectoryFailure('denied', `failed to bind as binddn: ${denial.message}`, denial.code);
+}
+
+/** Concurrent requests share one search, and none follows it for a while. */
+function searchOnce(
+  world: World,
+  root: Root,
+  denied: string,
+  binds: (password: string) => Promise<boolean>,
+): Promise<string | undefined> {
+  const recovery = world.instance.memory(RECOVERY);
+  const now = world.env.clock.now();
+  const stored = `${root.password.time}/${denied}`;
+  if (recovery.search?.stored === stored && now < recovery.search.time + GUESS_PAUSE_MS)
+    return recovery.search.result;
+  const result = search(world, root, denied, binds);
+  recovery.search = { stored, time: now, result };
+  result.catch(() => delete recovery.search);
+  return result;
+}
+
+async function search(
+  world: World,
+  root: Root,
+  denied: string,
+  binds: (password: string) => Promise<boolean>,
+): Promise<string | undefined> {
+  const stored = root.password;
+  const isWriter = (await writesMount(world)) && (await world.read(getRoot)) !== undefined;
+  const isAftermath = world
+    .epochs()
+    .slice(1)
+    .some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
+  async function recovered(password: string): Promise<string> {
+    world.env.log.named('ldap').write('warn', 'recovered a bind password whose rotation was not recorded');
+    world.instance.memory(RECOVERY).found = { stored: stored.current, password };
+    if (isWriter) await replacePassword(world, ROOT, stored, rotated(world, stored, password));
+    return password;
+  }
+  if (stored.abandoned !== undefined && (await binds(stored.abandoned))) return recovered(stored.abandoned);
+  // No rotation can be missing, so the password is simply wrong.
+  if (stored.current === '' || (isWriter && !isAftermath && stored.epoch === currentEpoch(world)))
+    return undefined;
+  const account = { owner: ROOT, name: root.connection.settings.binddn };
+  let password = denied;
+  for (let step = 0; step < GUESSES_MAX; step++) {
+    password = await successor(world, root, account, { ...stored, current: password });
+    if (await binds(password)) return recovered(password);
+  }
+  return undefined;
+}

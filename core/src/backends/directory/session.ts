@@ -1,0 +1,168 @@
+/** Sessions with the directory of a mount, and its searches. */
+
+import {
+  DirectoryFailure,
+  type DirectorySession,
+  type Entry,
+  failedAs,
+  hasResult,
+  RESULT,
+  type Search,
+} from '../../base/directories.ts';
+import { retried } from '../../base/outage.ts';
+import type { World } from '../../model/logical/reach.ts';
+import { failure } from '../accounts/failure.ts';
+import { type Settings, targetOf } from './connection.ts';
+import { parseDn, textOf } from './names.ts';
+
+export type Query = Pick<Search, 'base'> & Partial<Search>;
+
+const ALIASES: Readonly<Record<string, Search['aliases']>> = {
+  finding: 'find',
+  searching: 'search',
+  always: 'always',
+};
+
+/** RFC 4511 section 4.5.1.8. */
+const NO_ATTRIBUTES = ['1.1'];
+
+/** Of one operation on a server that answers "busy" or "unavailable". They take 2 to 3 s. */
+const BUSY_RETRIES_MAX = 3;
+/** Active Directory sends up to 1,500 values in each. */
+const RANGES_MAX = 100;
+
+/**
+ * When a server fails, `work` begins again at the next URL, or once more at the only one. It never does after a change or
+ * another account's bind may have arrived: the directory would count a wrong password twice, or send a second MFA push.
+ */
+export async function inSession<T>(
+  world: World,
+  settings: Settings,
+  work: (session: DirectorySession) => Promise<T>,
+  url?: string,
+): Promise<T> {
+  const { env, outside, signal } = world;
+  if (outside.directories === undefined)
+    throw new DirectoryFailure('unreached', 'this server cannot connect to directories');
+  const target = targetOf(settings, url);
+  for (let attempt = 0; ; attempt++) {
+    const urls = [...target.urls.slice(attempt), ...target.urls.slice(0, attempt)];
+    const began = env.clock.monotonic();
+    const progress = { isOpen: false, effects: 0 };
+    try {
+      return await outside.directories.session({ ...target, urls }, signal, (session) => {
+        progress.isOpen = true;
+        return work(patient(world, settings, session, progress));
+      });
+    } catch (error) {
+      const isBroken = failedAs(error, 'lost', 'unreached');
+      const hasTimedOut = env.clock.monotonic() - began >= Math.min(target.connectMs, target.requestMs) / 2;
+      const hasNext = progress.isOpen && attempt + 1 < urls.length && (isBroken || isBusy(error));
+      if (progress.effects > 0 || signal.aborted || !(hasNext || (attempt === 0 && isBroken && !hasTimedOut)))
+        throw error;
+    }
+  }
+}
+
+/** Repeats what the server was too busy for, and counts the operations that must not happen twice. */
+function patient(
+  world: World,
+  settings: Settings,
+  session: DirectorySession,
+  progress: { effects: number },
+): DirectorySession {
+  const sent = <T>(operation: () => Promise<T>) => retried(world, BUSY_RETRIES_MAX, isBusy, operation);
+  return {
+    ...session,
+    async bind(name, password) {
+      const effects = name === bindName(settings) ? 0 : 1;
+      progress.effects += effects;
+      await sent(() => session.bind(name, password)).catch((error: unknown) => {
+        if (isBusy(error) || failedAs(error, 'unreached')) progress.effects -= effects;
+        throw error;
+      });
+    },
+    bindAnonymously: () => sent(session.bindAnonymously),
+    search: (search) => sent(() => session.search(search)),
+    change(change) {
+      progress.effects += 1;
+      return sent(() => session.change(change));
+    },
+  };
+}
+
+function isBusy(error: unknown): boolean {
+  return hasResult(error, RESULT.busy, RESULT.unavailable);
+}
+
+/** By default it asks for the name of the entry at `base`, and a base that does not exist has no entries. */
+export async function find(
+  session: DirectorySession,
+  settings: Settings,
+  query: Query,
+  whenMissing: () => readonly Entry[] = () => [],
+): Promise<readonly Entry[]> {
+  const aliases = ALIASES[settings.dereference_aliases] ?? 'never';
+  const usual = { scope: 'base', filter: '(objectClass=*)', attributes: NO_ATTRIBUTES, pageSize: 0 } as const;
+  try {
+    return await session.search({ ...usual, aliases, ...query });
+  } catch (error) {
+    if (hasResult(error, RESULT.noSuchObject)) return whenMissing();
+    throw error;
+  }
+}
+
+export function textsOf(entry: Entry, attribute: string): readonly string[] {
+  return (entry.attributes.get(attribute.toLowerCase()) ?? []).flatMap((value) => textOf(value) ?? []);
+}
+
+/** Active Directory sends a long list in parts, from `memberOf;range=0-1499` to one that ends with `-*`. */
+export async function allTextsOf(
+  session: DirectorySession,
+  settings: Settings,
+  first: Entry,
+  attribute: string,
+): Promise<readonly string[]> {
+  const ranged = `${attribute.toLowerCase()};range=`;
+  const keyIn = ({ attributes }: Entry) => [...attributes.keys()].find((key) => key.startsWith(ranged));
+  if (keyIn(first) === undefined) return textsOf(first, attribute);
+  const parts: (readonly string[])[] = [];
+  let entry: Entry | undefined = first;
+  for (let from = 0; entry !== undefined && parts.length < RANGES_MAX; ) {
+    const key = keyIn(entry);
+    if (!key?.startsWith(`${ranged}${from}-`)) break;
+    parts.push(textsOf(entry, key));
+    if (key.endsWith('-*')) return parts.flat();
+    from = Number(key.split('-').at(-1)) + 1;
+    [entry] = await find(session, settings, { base: first.dn, attributes: [`${attribute};range=${from}-*`] });
+  }
+  throw new DirectoryFailure('refused', `the directory returned only a part of ${attribute}`);
+}
+
+/** Undefined when the password binds. Other failures than a refused password are thrown. */
+export async function denialOf(
+  session: DirectorySession,
+  name: string,
+  password: string,
+): Promise<DirectoryFailure | undefined> {
+  try {
+    await session.bind(name, password);
+    return undefined;
+  } catch (error) {
+    if (failedAs(error, 'denied')) return error;
+    throw error;
+  }
+}
+
+/** Of the mount's own account. A bare name gets the UPN domain. */
+export function bindName({ binddn, upndomain }: Settings): string {
+  const isBare = parseDn(binddn) === undefined && !/[@\\]/.test(binddn);
+  return isBare && upndomain !== '' ? `${binddn}@${upndomain}` : binddn;
+}
+
+/** For `catch`: makes a failure of the directory the answer to a request. */
+export function refuseWith(what: string): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof DirectoryFailure ? failure(`${what}: ${error.message}`) : error;
+  };
+}

@@ -1,0 +1,89 @@
+/** The AWS account of a mount as it is stored: its settings, and the root access key in an entry of its own. */
+
+import { sameJson } from '../../../model/logical/lost-writes.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { isSplit } from '../../../model/mounts/split-view.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { getRootKey, hasOwnKey, NO_ROOT_KEY, type RootKey } from '../../accounts/aws-root-key.ts';
+import type { Schedule } from '../../accounts/schedule.ts';
+import { hasUsers } from '../../accounts/serials.ts';
+
+/** An empty text stands for the default. */
+export type Settings = {
+  readonly region: string;
+  readonly iamEndpoint: string;
+  readonly stsEndpoint: string;
+  readonly stsRegion: string;
+  readonly stsFallbacks: readonly { readonly endpoint: string; readonly region: string }[];
+  readonly retriesMax: number;
+  readonly usernameTemplate: string;
+  readonly schedule: Schedule;
+  readonly isScheduleDisabled: boolean;
+};
+
+export type Account = { readonly settings: Settings; readonly root: RootKey };
+
+export const SETTINGS = 'config/root';
+/** A local path. */
+export const KEPT = 'kept-account';
+/** The name under which users are counted: a mount has one account. */
+export const CONNECTION = 'iam';
+
+export const UNCONFIGURED: Account = {
+  settings: {
+    ...{ region: '', iamEndpoint: '', stsEndpoint: '', stsRegion: '', stsFallbacks: [] },
+    ...{ retriesMax: -1, usernameTemplate: '', isScheduleDisabled: false },
+    schedule: { periodMs: 0, cron: '', windowMs: 0, since: 0 },
+  },
+  root: NO_ROOT_KEY,
+};
+
+/** Where the server's own credentials reach IAM. */
+export type ServerAccess = Pick<Settings, 'region' | 'iamEndpoint'>;
+
+/** Undefined for a mount with a key of its own. */
+export function serverAccessOf({
+  settings: { region, iamEndpoint },
+  root,
+}: Account): ServerAccess | undefined {
+  return hasOwnKey(root) ? undefined : { region, iamEndpoint };
+}
+
+export function accountOfServer(access: ServerAccess): Account {
+  return { ...UNCONFIGURED, settings: { ...UNCONFIGURED.settings, ...access } };
+}
+
+/** Undefined before the first write of `config/root`. */
+export async function findAccount(view: ReadTx): Promise<Account | undefined> {
+  const settings = await getFrozenJson<Settings>(view, SETTINGS);
+  return settings && { settings, root: await getRootKey(view) };
+}
+
+export async function getAccount(view: ReadTx): Promise<Account> {
+  return (await findAccount(view)) ?? (await getFrozenJson<Account>(view, KEPT)) ?? UNCONFIGURED;
+}
+
+/**
+ * Call it before a user is created. In a performance replication set the primary may delete the mount or filter it away,
+ * and does not know this cluster's users. They must still be deleted.
+ */
+export async function keepAccount(view: Tx): Promise<void> {
+  const copy = await newerCopy(view);
+  if (copy !== undefined) putJson(view, KEPT, copy);
+}
+
+/** Follows rotations and other changes, and deletes the copy with the last user. */
+export async function refreshKept({ read, write }: World): Promise<void> {
+  const isStale = async (view: ReadTx) =>
+    (await hasUsers(view, CONNECTION))
+      ? (await newerCopy(view)) !== undefined
+      : (await view.get(KEPT)) !== undefined;
+  if (!(await read(async (view) => isSplit(view) && isStale(view)))) return;
+  await write(async (view) => ((await hasUsers(view, CONNECTION)) ? keepAccount(view) : view.delete(KEPT)));
+}
+
+async function newerCopy(view: ReadTx): Promise<Account | undefined> {
+  const account = isSplit(view) ? await findAccount(view) : undefined;
+  return account && !sameJson(account, await getFrozenJson(view, KEPT)) ? account : undefined;
+}

@@ -1,0 +1,53 @@
+/** Credentials for AWS: IAM users that end with their leases, tokens of STS, and access keys that rotate. */
+
+import type { Backend } from '../../../model/logical/backend.ts';
+import { keysAt } from '../../../model/logical/key-material.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import { type Duty, upkeepJob } from '../../accounts/upkeep.ts';
+import { KEPT, refreshKept } from './account.ts';
+import { configRoute } from './config.ts';
+import { credsRoutes } from './creds.ts';
+import { userLeases } from './iam-user.ts';
+import { leaseConfigRoute } from './lease-config.ts';
+import { SEARCH, searchLostUsers } from './lost-users.ts';
+import { awsPutBack } from './put-back.ts';
+import { roleRoutes } from './roles.ts';
+import { attendRoot, rotateRootRoute } from './root-rotation.ts';
+import { RETIRED, STATIC_ROLES } from './static-role.ts';
+import { staticRoutes } from './static-roles.ts';
+import { attendStatic, deleteRetired } from './static-rotation.ts';
+
+const DUTIES: Readonly<Record<string, Duty>> = {
+  root: { prefix: 'root/', run: attendRoot },
+  search: {
+    prefix: 'search/',
+    runsOnSecondary: true,
+    run: (world, _name, mount) => exclusively(world, SEARCH, () => searchLostUsers(world, mount)),
+  },
+  static: {
+    prefix: STATIC_ROLES,
+    run: (world, name) => exclusively(world, `static/${name}`, () => attendStatic(world, name)),
+  },
+  retired: { prefix: RETIRED, run: deleteRetired },
+};
+
+export const awsBackend: Backend = {
+  name: 'aws',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  keyMaterial: keysAt(
+    [
+      [/^root\/key$/, 'config/root'],
+      [/^seed$/, 'roles'],
+    ],
+    ['config/root'],
+  ),
+  callsPerRequest: true,
+  routes: [configRoute, leaseConfigRoute, rotateRootRoute, ...roleRoutes, ...credsRoutes, ...staticRoutes],
+  jobs: [upkeepJob({ engine: 'aws', duties: DUTIES, before: refreshKept })],
+  localPaths: ['findings/', KEPT, SECONDARY_AGENDA, 'series/', 'user/'],
+  secrets: userLeases,
+  putBack: awsPutBack,
+};

@@ -1,0 +1,49 @@
+/** Calls IAM and STS with the root credentials of a mount. */
+
+import { type AwsKeys, type AwsParameters, awsFailedAs, hasAwsCode } from '../../../base/aws.ts';
+import { type AwsAccess, type AwsClient, awsClient } from '../../../model/logical/aws-client.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { withRootKey } from '../../accounts/aws-root-key.ts';
+import { type Account, getAccount, type Settings } from './account.ts';
+
+export function iamOf(world: World, account: Account): AwsClient {
+  return asRoot(world, account, iamAccess(account.settings));
+}
+
+/** With `keys` in place of the root credentials. */
+export function iamAs(world: World, { settings }: Account, keys: AwsKeys): AwsClient {
+  return awsClient(world, { ...iamAccess(settings), keys });
+}
+
+/** Only the last endpoint gets retries, so that a silent one leaves time for the next. */
+export function stsOf(world: World, account: Account): AwsClient {
+  const { stsEndpoint, stsRegion, region, stsFallbacks, retriesMax } = account.settings;
+  const places = [{ endpoint: stsEndpoint, region: stsRegion || region }, ...stsFallbacks];
+  const clients = places.map((place, at) =>
+    asRoot(world, account, {
+      service: 'sts',
+      ...place,
+      retriesMax: at < stsFallbacks.length ? 0 : retriesMax,
+    }),
+  );
+  return clients.reduceRight(
+    (next, client) => (action, parameters) =>
+      client(action, parameters).catch((error: unknown) => {
+        const isDown = awsFailedAs(error, 'unreached', 'lost', 'throttled');
+        if (isDown || hasAwsCode(error, 'RegionDisabledException')) return next(action, parameters);
+        throw error;
+      }),
+  );
+}
+
+export function tagsOf(tags: Readonly<Record<string, string>> | undefined): readonly AwsParameters[] {
+  return Object.entries(tags ?? {}).map(([Key, Value]) => ({ Key, Value }));
+}
+
+function iamAccess({ region, iamEndpoint: endpoint, retriesMax }: Settings): Omit<AwsAccess, 'keys'> {
+  return { service: 'iam', region, endpoint, retriesMax };
+}
+
+function asRoot(world: World, { root }: Account, access: Omit<AwsAccess, 'keys'>): AwsClient {
+  return withRootKey(world, root, access, async () => (await world.read(getAccount)).root);
+}

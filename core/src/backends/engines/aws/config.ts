@@ -1,0 +1,119 @@
+/** config/root: the account. */
+
+import { awsRootConfig } from '@holdfast/api/endpoints/aws';
+import { isAwsEndpoint, isAwsRegion } from '../../../base/aws.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
+import { type Response, warned } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
+import { changedKeys, keptCredentials, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
+import { stillValid } from '../../accounts/aws-root-rotation.ts';
+import { changedSchedule, seconds } from '../../accounts/schedule.ts';
+import { findAccount, SETTINGS, type Settings, UNCONFIGURED } from './account.ts';
+import { checkSize } from './entry.ts';
+import { checkTemplate, templateOf } from './names.ts';
+import { isScheduled } from './root-rotation.ts';
+
+type Call = Context<typeof awsRootConfig>;
+
+const FALLBACKS_MAX = 16;
+
+async function update(call: Call): Promise<Response> {
+  const { view, env, fields } = call;
+  const account = await findAccount(view);
+  const { root, settings: old } = account ?? UNCONFIGURED;
+  const settings = await changedSettings(call, old);
+  const keys = changedKeys(fields, root.keys);
+  checkSize({ settings, keys });
+  if (!/^[\x21-\x7e]*$/.test(keys.accessKeyId))
+    throw badRequest('access_key contains a space or a character that no access key ID has');
+  if (isScheduled(settings) && keys.accessKeyId === '')
+    throw badRequest(
+      "automated rotation needs an access_key: the server's own credentials cannot be rotated",
+    );
+  const warnings = [...checkTemplate(env, settings)];
+  if ((keys.accessKeyId === '') !== (keys.secretAccessKey === ''))
+    warnings.push('The engine cannot call AWS until both access_key and secret_key are set.');
+  else if (keys.accessKeyId !== root.keys.accessKeyId && keys.secretAccessKey === root.keys.secretAccessKey)
+    warnings.push('access_key has changed, but secret_key is still that of the previous key.');
+  if (account !== undefined) {
+    const secrets = keptCredentials(fields.secret_key, keys);
+    warnings.push(
+      ...announceAddress(call, { secrets, before: destinationsOf(old), after: destinationsOf(settings) }),
+    );
+  }
+  putJson(view, SETTINGS, settings);
+  warnings.push(...setRootKey(view, root, keys, env.clock.now()));
+  if (isScheduled(settings) || isScheduled(old)) await setPlan(view, ROOT_KEY, AT_ONCE);
+  return warned(warnings);
+}
+
+function destinationsOf({ iamEndpoint, stsEndpoint, stsFallbacks }: Settings) {
+  return httpDestinations([iamEndpoint, stsEndpoint, ...stsFallbacks.map(({ endpoint }) => endpoint)]);
+}
+
+async function changedSettings(call: Call, old: Settings): Promise<Settings> {
+  const { fields } = call;
+  const endpoints = fields.sts_fallback_endpoints ?? old.stsFallbacks.map(({ endpoint }) => endpoint);
+  const regions = fields.sts_fallback_regions ?? old.stsFallbacks.map(({ region }) => region);
+  if (endpoints.length !== regions.length)
+    throw badRequest('fallback endpoints and fallback regions must be the same length');
+  if (endpoints.length > FALLBACKS_MAX)
+    throw badRequest(`there can be up to ${FALLBACKS_MAX} fallback endpoints`);
+  for (const name of ['iam_endpoint', 'sts_endpoint', 'sts_fallback_endpoints'] as const) {
+    if ([fields[name] ?? []].flat().some((text) => text !== '' && !isAwsEndpoint(text)))
+      throw badRequest(`${name} must be a URL like https://host, without a user, password or query`);
+  }
+  for (const name of ['region', 'sts_region', 'sts_fallback_regions'] as const) {
+    if ([fields[name] ?? []].flat().some((text) => text !== '' && !isAwsRegion(text)))
+      throw badRequest(`${name} must be an AWS region like us-east-1`);
+  }
+  return {
+    region: fields.region ?? old.region,
+    iamEndpoint: fields.iam_endpoint ?? old.iamEndpoint,
+    stsEndpoint: fields.sts_endpoint ?? old.stsEndpoint,
+    stsRegion: fields.sts_region ?? old.stsRegion,
+    stsFallbacks: endpoints.map((endpoint, at) => ({ endpoint, region: regions[at] ?? '' })),
+    retriesMax: fields.max_retries ?? old.retriesMax,
+    usernameTemplate: fields.username_template ?? old.usernameTemplate,
+    schedule: await changedSchedule(call, fields, old.schedule),
+    isScheduleDisabled: fields.disable_automated_rotation ?? old.isScheduleDisabled,
+  };
+}
+
+async function read({ view }: Call): Promise<Response> {
+  const account = await findAccount(view);
+  if (account === undefined) throw notFound();
+  const { settings, root } = account;
+  const error = (await getPlan(view, ROOT_KEY))?.error;
+  return {
+    data: {
+      access_key: root.keys.accessKeyId,
+      disable_automated_rotation: settings.isScheduleDisabled,
+      iam_endpoint: settings.iamEndpoint,
+      identity_token_audience: '',
+      identity_token_ttl: 0,
+      max_retries: settings.retriesMax,
+      region: settings.region,
+      role_arn: '',
+      rotation_period: seconds(settings.schedule.periodMs),
+      rotation_policy: '',
+      rotation_schedule: settings.schedule.cron,
+      rotation_window: seconds(settings.schedule.windowMs),
+      sts_endpoint: settings.stsEndpoint,
+      sts_fallback_endpoints: settings.stsFallbacks.map(({ endpoint }) => endpoint),
+      sts_fallback_regions: settings.stsFallbacks.map(({ region }) => region),
+      sts_region: settings.stsRegion,
+      username_template: templateOf(settings),
+    },
+    warnings: [...stillValid(root), ...(error ? [`The rotation of the root key is failing: ${error}`] : [])],
+  };
+}
+
+export const configRoute = route(
+  awsRootConfig,
+  { read, update },
+  async ({ view }) => (await findAccount(view)) !== undefined,
+);

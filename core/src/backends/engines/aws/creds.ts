@@ -1,0 +1,50 @@
+/** creds/{name} and sts/{name}: generate the credentials of a role. */
+import { awsCreds, awsSts } from '@holdfast/api/endpoints/aws';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { setUserState } from '../../accounts/serials.ts';
+import { getAccount } from './account.ts';
+import { createUser, orderUser, type UserOrder } from './iam-user.ts';
+import { getRole, mfaMistakeOf } from './role.ts';
+import { createToken, orderToken, type TokenOrder } from './sts.ts';
+
+type Call = Context<typeof awsCreds>;
+type Order = UserOrder | TokenOrder;
+
+/** `ofLegacyRole` is what this path generates for a role with two types. */
+function generating(ofLegacyRole: string) {
+  const handler = reaching({
+    async ask(call: Call): Promise<Order> {
+      const { view, fields } = call;
+      checkDuration('ttl', fields.ttl ?? 0);
+      const role = await getRole(view, fields.name);
+      if (role === undefined) throw badRequest(`Role ${JSON.stringify(fields.name)} not found`);
+      const type = role.types.length > 1 ? ofLegacyRole : String(role.types[0]);
+      if (fields.role_arn && type !== 'assumed_role')
+        throw badRequest("cannot supply role_arn when credential_type isn't assumed_role");
+      const mistake = mfaMistakeOf(role, type);
+      if (mistake !== undefined) throw badRequest(mistake);
+      const account = await getAccount(view);
+      return type === 'iam_user' ? orderUser(call, account, role) : orderToken(call, account, role, type);
+    },
+    makes: (order): Json =>
+      order.kind === 'user' ? { ...order.user, intendedEnd: order.life.expireTime } : {},
+    reach: async (order, world) => ({
+      order,
+      response: await (order.kind === 'user' ? createUser(order, world) : createToken(order, world)),
+    }),
+    async handle({ view }, { order, response }): Promise<Response> {
+      if (order.kind === 'user') setUserState(view, order.user, 'leased');
+      return response;
+    },
+  });
+  return { read: handler, update: handler };
+}
+
+export const credsRoutes = [
+  route(awsCreds, generating('iam_user')),
+  route(awsSts, generating('federation_token')),
+];

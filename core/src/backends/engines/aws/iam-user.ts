@@ -1,0 +1,218 @@
+/** Dynamic IAM users: created after their lease is stored (docs/decisions/0027-secrets-made-outside.md), and deleted with it. */
+import type { awsCreds } from '@holdfast/api/endpoints/aws';
+import { AwsFailure, type AwsKeys, awsFailedAs, hasAwsCode } from '../../../base/aws.ts';
+import { OUTAGE_STATUS } from '../../../base/outage.ts';
+import { textAt } from '../../../base/parsed.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import type { AwsClient } from '../../../model/logical/aws-client.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import { NothingMade, type Reach, type World } from '../../../model/logical/reach.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import type { GrantedTtl } from '../../../model/tokens/ttl.ts';
+import { awsStatus, createKey, explained, listAll, refusedAs, unlessGone } from '../../accounts/aws-iam.ts';
+import { failure } from '../../accounts/failure.ts';
+import { refuseDeleted } from '../../accounts/found-users.ts';
+import { despiteLag, mayLag } from '../../accounts/lag.ts';
+import { serialHasher } from '../../accounts/names/mark.ts';
+import { currentEpoch, getSeed } from '../../accounts/seed.ts';
+import { getUserState, setUserState, takeSerial, type UserId } from '../../accounts/serials.ts';
+import {
+  type Account,
+  accountOfServer,
+  CONNECTION,
+  getAccount,
+  keepAccount,
+  type ServerAccess,
+  serverAccessOf,
+} from './account.ts';
+import { iamOf, tagsOf } from './clients.ts';
+import { getLeaseTimes, lifeOf } from './lease-config.ts';
+import { userName } from './names.ts';
+import type { Role } from './role.ts';
+
+/** The `internal` of its lease. That of STS credentials is empty. */
+export type User = UserId & {
+  readonly name: string;
+  readonly role: string;
+  /** The name carries a mark, so nobody else has it. */
+  readonly isUnique: boolean;
+  /** ms since 1970. Absent in the leases of version 0.2.0. */
+  readonly createTime?: number;
+  /** Only in the lease that is stored ahead: the end that the client is about to be told, ms since 1970. */
+  readonly intendedEnd?: number;
+  /** Present when the server's own credentials created it. */
+  readonly serverAccess?: ServerAccess;
+};
+
+export type UserOrder = {
+  readonly kind: 'user';
+  readonly account: Account;
+  readonly role: Role;
+  readonly user: User;
+  readonly life: GrantedTtl;
+  readonly maxTtlMs: number;
+};
+
+/** What IAM wants removed before the user, keys first: how to list it, its field there, and how to remove one. */
+const BELONGINGS = [
+  ['ListAccessKeys', 'AccessKeyMetadata', 'AccessKeyId', 'DeleteAccessKey'],
+  ['ListAttachedUserPolicies', 'AttachedPolicies', 'PolicyArn', 'DetachUserPolicy'],
+  ['ListUserPolicies', 'PolicyNames', 'PolicyName', 'DeleteUserPolicy'],
+  ['ListGroupsForUser', 'Groups', 'GroupName', 'RemoveUserFromGroup'],
+] as const;
+
+export async function orderUser(
+  call: Context<typeof awsCreds>,
+  account: Account,
+  role: Role,
+): Promise<UserOrder> {
+  const { view, env, fields, caller } = call;
+  const now = env.clock.now();
+  const times = await getLeaseTimes(view);
+  const tokenEnd = caller?.token.type === 'batch' ? caller.token.expireTime : undefined;
+  // A request and its batch token can only shorten the lease.
+  const shorter = [fields.ttl ?? 0, tokenEnd === undefined ? 0 : Math.max(1, tokenEnd - now)].filter(
+    (ms) => ms > 0,
+  );
+  const ttlMs = Math.min(times.ttlMs || call.defaultLeaseTtlMs, ...shorter);
+  const life = lifeOf({ ...times, ttlMs }, { defaultTtlMs: ttlMs, maxTtlMs: call.maxLeaseTtlMs }, now);
+  const id = await takeSerial(call, CONNECTION);
+  const hash = serialHasher(env.crypto, await getSeed(view), CONNECTION, id.epoch)(id.serial);
+  const namer = { settings: account.settings, hash, roleName: fields.name };
+  const serverAccess = serverAccessOf(account);
+  const user = {
+    ...id,
+    ...(serverAccess && { serverAccess }),
+    role: fields.name,
+    createTime: now,
+    ...userName(env, namer, caller?.token.displayName ?? ''),
+  };
+  if (user.isUnique) setUserState(view, user, 'intended');
+  await keepAccount(view);
+  return { kind: 'user', account, role, user, life, maxTtlMs: times.maxTtlMs };
+}
+
+/** A refusal other than NothingMade leaves the user to the lease that was stored ahead. */
+export async function createUser(order: UserOrder, world: World): Promise<Response> {
+  const { account, user, life, maxTtlMs } = order;
+  const iam = iamOf(world, account);
+  const nothingMade = async (error: AwsFailure) => {
+    await world.write(async (view) => setUserState(view, user, undefined));
+    return new NothingMade(awsStatus(error), error.message);
+  };
+  await addUser(iam, order)
+    .catch(explained('Error creating IAM user'))
+    .catch(async (error: unknown) => {
+      if (!(error instanceof AwsFailure)) throw error;
+      throw error.kind === 'lost' ? new Refusal(OUTAGE_STATUS, error.message) : await nothingMade(error);
+    });
+  // A name without a mark may be somebody else's until AWS has created it.
+  if (!user.isUnique) await world.write(async (view) => setUserState(view, user, 'intended'));
+  const isLag = (error: unknown) => isUnknown(user, error);
+  const patient: AwsClient = (...call) => despiteLag(world, isLag, () => iam(...call));
+  const keys = await equip(patient, order).catch(async (error: unknown) => {
+    if (!(error instanceof AwsFailure)) throw error;
+    if (error.kind !== 'refused' || isLag(error)) throw new Refusal(OUTAGE_STATUS, error.message);
+    await deleteUser(iam, user.name).catch(refusedAs(() => badRequest(error.message)));
+    throw await nothingMade(error);
+  });
+  return {
+    data: { access_key: keys.accessKeyId, secret_key: keys.secretAccessKey, session_token: null },
+    lease: { ttlMs: life.ttlMs, maxTtlMs, renewable: true, internal: user },
+    warnings: life.warnings,
+  };
+}
+
+/** Only a unique name shows that an existing user comes from a lost attempt, so no other is tried again. */
+async function addUser(iam: AwsClient, { role, user }: UserOrder): Promise<void> {
+  const PermissionsBoundary = role.permissions_boundary_arn || undefined;
+  const parameters = { UserName: user.name, Path: role.user_path || '/', PermissionsBoundary };
+  let isRepeated = false;
+  const noteRetry = async () => {
+    isRepeated = true;
+  };
+  await iam('CreateUser', parameters, user.isUnique ? noteRetry : undefined).catch((error: unknown) => {
+    if (!isRepeated || !hasAwsCode(error, 'EntityAlreadyExists')) throw error;
+  });
+}
+
+/** IAM has the same code for a missing policy or group, and tells them apart only in its text. */
+function isUnknown({ name }: User, error: unknown): boolean {
+  if (!hasAwsCode(error, 'NoSuchEntity')) return false;
+  return !/NoSuchEntity.*\b(?:policy|group)\b/i.test(String(error).replaceAll(name, ''));
+}
+
+/** The key comes last, so that it never works without a policy or tag that restricts it. */
+async function equip(iam: AwsClient, { role, user }: UserOrder): Promise<AwsKeys> {
+  const UserName = user.name;
+  for (const PolicyArn of role.policy_arns ?? [])
+    await iam('AttachUserPolicy', { UserName, PolicyArn }).catch(explained('Error attaching user policy'));
+  if (role.policy_document) {
+    const policy = { UserName, PolicyName: user.role, PolicyDocument: role.policy_document };
+    await iam('PutUserPolicy', policy).catch(explained('Error putting user policy'));
+  }
+  for (const GroupName of role.iam_groups ?? [])
+    await iam('AddUserToGroup', { UserName, GroupName }).catch(explained('Error adding user to group'));
+  const Tags = tagsOf(role.iam_tags);
+  if (Tags.length > 0) await iam('TagUser', { UserName, Tags }).catch(explained('Error adding tags to user'));
+  return createKey(iam, UserName, []).catch(explained('Error creating access keys'));
+}
+
+/** Fails with NoSuchEntity for a user that IAM does not know. */
+async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
+  for (const [list, field, name, remove] of BELONGINGS) {
+    for (const item of await listAll(iam, list, { UserName }, field))
+      await iam(remove, { UserName, [name]: textAt(item) || textAt(item, name) }).catch(unlessGone);
+  }
+  await iam('DeleteUser', { UserName }).catch((error: unknown) =>
+    // IAM knew the user a moment ago, so the lost attempt has deleted it.
+    awsFailedAs(error, 'lost') ? unlessGone(error) : Promise.reject(error),
+  );
+}
+
+async function revokeUser(user: User, world: World, account?: Account): Promise<void> {
+  const state = await world.read((view) => getUserState(view, user));
+  if (!user.isUnique && state === undefined) return;
+  const iam = iamOf(world, account ?? (await world.read(getAccount)));
+  const isDeleted = state === undefined && user.epoch === currentEpoch(world);
+  if (isDeleted || !mayLag(world.env, user.createTime)) await deleteUser(iam, user.name).catch(unlessGone);
+  else {
+    // A list that lags behind leaves something on the user, which IAM reports as a conflict.
+    const isLag = (error: unknown) =>
+      hasAwsCode(error, 'NoSuchEntity') || hasAwsCode(error, 'DeleteConflict');
+    await despiteLag(world, isLag, () => deleteUser(iam, user.name)).catch((error: unknown) =>
+      isLag(error)
+        ? explained('the user is new, and IAM may not show all of it yet')(error)
+        : Promise.reject(error),
+    );
+  }
+  await world.write(async (view) => setUserState(view, user, undefined));
+}
+
+/** A lease of 0.2.0 does not say whose account made it. The server's is not tried, where "not found" would count as revoked. */
+function revokeMoved(user: User, reach: Reach): Promise<void> {
+  if (user.serverAccess === undefined) return reach((world) => revokeUser(user, world));
+  const account = accountOfServer(user.serverAccess);
+  return reach((world) => revokeUser(user, world, account), { asServer: true });
+}
+
+function isUser(internal: Json): internal is User {
+  return 'serial' in internal;
+}
+
+export const userLeases: NonNullable<Backend['secrets']> = {
+  async revoke(user, world) {
+    if (isUser(user)) await revokeUser(user, world).catch(refusedAs(failure));
+  },
+  async revokeMoved(user, reach) {
+    if (isUser(user)) await revokeMoved(user, reach).catch(refusedAs(failure));
+  },
+  serialOf: (user) => (isUser(user) ? user : undefined),
+  async times(user, view) {
+    if (isUser(user)) await refuseDeleted(view, user);
+    return getLeaseTimes(view);
+  },
+  promisedUntil: async (user, _expireTime, world) =>
+    isUser(user) && user.epoch !== currentEpoch(world) ? user.intendedEnd : undefined,
+};

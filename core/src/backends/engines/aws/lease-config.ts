@@ -1,0 +1,48 @@
+/** config/lease: the TTLs of IAM users. */
+import { awsLeaseConfig } from '@holdfast/api/endpoints/aws';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { goDuration, parseDuration } from '../../../base/time.ts';
+import { route } from '../../../model/logical/context.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../../model/tokens/ttl.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+/** 0 leaves it to the mount. */
+export type LeaseTimes = { readonly ttlMs: number; readonly maxTtlMs: number };
+
+export const LEASE_TIMES = 'config/lease';
+
+export async function getLeaseTimes(view: ReadTx): Promise<LeaseTimes> {
+  return (await getFrozenJson<LeaseTimes>(view, LEASE_TIMES)) ?? { ttlMs: 0, maxTtlMs: 0 };
+}
+
+/** Of a lease that begins at `now`. */
+export function lifeOf({ ttlMs, maxTtlMs }: LeaseTimes, limits: TtlLimits, now: number): GrantedTtl {
+  const wish = { backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs, startTime: now };
+  return calculateTtl(limits, { ...wish, incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0 }, now);
+}
+
+function durationOf(name: string, text: string): number {
+  const ms = parseDuration(text);
+  if (ms === undefined || ms < 0)
+    throw badRequest(`Invalid ${name}: time: invalid duration ${JSON.stringify(text.slice(0, 64))}`);
+  return ms;
+}
+
+export const leaseConfigRoute = route(awsLeaseConfig, {
+  async read({ view }) {
+    const times = await getFrozenJson<LeaseTimes>(view, LEASE_TIMES);
+    if (times === undefined) throw notFound();
+    return { data: { lease: goDuration(times.ttlMs), lease_max: goDuration(times.maxTtlMs) } };
+  },
+  async update({ view, fields: { lease, lease_max } }) {
+    if (!lease || !lease_max) throw badRequest(`'${lease ? 'lease_max' : 'lease'}' is a required parameter`);
+    const times: LeaseTimes = {
+      ttlMs: durationOf('lease', lease),
+      maxTtlMs: durationOf('lease_max', lease_max),
+    };
+    putJson(view, LEASE_TIMES, times);
+    return NO_CONTENT;
+  },
+});

@@ -1,0 +1,109 @@
+/** The search for IAM users whose leases a failover has lost: lists those of the account, and tells their roles and ends. */
+
+import { hasAwsCode } from '../../../base/aws.ts';
+import type { Env } from '../../../base/env.ts';
+import type { Pace } from '../../../base/pace.ts';
+import { textAt } from '../../../base/parsed.ts';
+import { sameJson } from '../../../model/logical/lost-writes.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import type { TtlLimits } from '../../../model/tokens/ttl.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { listAll } from '../../accounts/aws-iam.ts';
+import { searchLost } from '../../accounts/lost-users.ts';
+import { AFTERMATH_MS, ensureSeed } from '../../accounts/seed.ts';
+import { CONNECTION, getAccount, serverAccessOf } from './account.ts';
+import { iamOf } from './clients.ts';
+import type { User } from './iam-user.ts';
+import { getLeaseTimes, lifeOf } from './lease-config.ts';
+import { markOf, type Namer } from './names.ts';
+import { ROLES } from './role.ts';
+
+/** An entry and a task. Only a mount that has had a role for IAM users has them, so no other needs iam:ListUsers. */
+export const SEARCH = 'search/iam';
+
+/** Stands for a role that the failover lost too. */
+const UNKNOWN_ROLE = '-';
+const REFUSED_PAUSE_MS = 3_600_000;
+
+/** `limits` are kept for leases that no request stands behind. */
+export async function prepareSearch(view: Tx, env: Env, limits: TtlLimits): Promise<void> {
+  await ensureSeed(view, env.entropy);
+  if (sameJson(await getJson(view, SEARCH), limits)) return;
+  putJson(view, SEARCH, limits);
+  await setPlan(view, SEARCH, AT_ONCE);
+}
+
+/** Gives the time of the next search; undefined when none is needed. */
+export async function searchLostUsers(world: World, mount: MountEntry): Promise<number | undefined> {
+  const { env } = world;
+  const [stored, account, times] = await world.read((view) =>
+    Promise.all([getJson<TtlLimits>(view, SEARCH), getAccount(view), getLeaseTimes(view)]),
+  );
+  if (stored === undefined) return undefined;
+  const limits = {
+    defaultTtlMs: mount.config.defaultLeaseTtlMs || stored.defaultTtlMs,
+    maxTtlMs: mount.config.maxLeaseTtlMs || stored.maxTtlMs,
+  };
+  const serverAccess = serverAccessOf(account);
+  return searchLost(world, mount, {
+    engine: 'aws',
+    connection: CONNECTION,
+    list: async () =>
+      (await listAll(iamOf(world, account), 'ListUsers', {}, 'Users')).map((user) => ({
+        name: textAt(user, 'UserName'),
+      })),
+    async identifier(madeBy, pace) {
+      const roles = await world.read((view) => view.list(ROLES));
+      return async ({ id, hash, found: { name } }) => {
+        const role = await likeliestRole(env, { settings: account.settings, hash }, roles, name, pace);
+        if (role === undefined) return undefined;
+        const user: User = {
+          ...id,
+          name,
+          role,
+          isUnique: true,
+          createTime: madeBy,
+          ...(serverAccess && { serverAccess }),
+        };
+        return { user, expireTime: lifeOf(times, limits, madeBy).expireTime };
+      };
+    },
+  }).catch((error: unknown) => {
+    if (!hasAwsCode(error, 'AccessDenied')) throw error;
+    return afterRefusal(world, mount);
+  });
+}
+
+/** Undefined for a name that only begins like a mark. */
+async function likeliestRole(
+  env: Env,
+  namer: Omit<Namer, 'roleName'>,
+  roles: readonly string[],
+  name: string,
+  pace: Pace,
+): Promise<string | undefined> {
+  let best: { readonly score: number; readonly roleName?: string } = { score: 0 };
+  for (const roleName of [UNKNOWN_ROLE, ...roles]) {
+    const mark = markOf(env, { ...namer, roleName }, name);
+    // Where the template has cut the mark short, only the role's name in the user's tells the roles apart.
+    const score = mark + (name.includes(roleName) ? roleName.length : 0);
+    if (mark > 0 && score > best.score) best = { score, roleName };
+    await pace();
+  }
+  return best.roleName;
+}
+
+/** The policy that Vault's manual recommends lacks this permission, so a refusal is not retried every minute. */
+function afterRefusal({ env, epochs }: World, mount: MountEntry): number | undefined {
+  env.metrics.increment('holdfast.aws.upkeep_failures');
+  env.log
+    .named('aws')
+    .write('error', 'cannot search for IAM users whose leases were lost: allow iam:ListUsers', {
+      mount: mount.path,
+    });
+  const next = env.clock.now() + REFUSED_PAUSE_MS;
+  return next < (epochs().at(-1)?.time ?? 0) + AFTERMATH_MS ? next : undefined;
+}

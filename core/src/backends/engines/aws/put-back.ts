@@ -1,0 +1,103 @@
+/** Lost settings, roles and keys. A key that comes back may have been deleted in AWS since, so the job checks it. */
+
+import {
+  bookkeeping,
+  copyRows,
+  grantingRows,
+  ifPresent,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  onlyRow,
+  type PutBackPlan,
+  settingRow,
+} from '../../../model/logical/lost-writes.ts';
+import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
+import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { rootKeyRows } from '../../accounts/aws-root-key.ts';
+import { ensureSeed } from '../../accounts/seed.ts';
+import { SETTINGS } from './account.ts';
+import { LEASE_TIMES } from './lease-config.ts';
+import { SEARCH } from './lost-users.ts';
+import { ROLES } from './role.ts';
+import {
+  getStaticKey,
+  getStaticRole,
+  refuseSharedUser,
+  retireRole,
+  STATIC_KEYS,
+  STATIC_ROLES,
+  type StaticKey,
+  type StaticRole,
+} from './static-role.ts';
+
+const SEED = 'seed';
+
+export const awsPutBack: readonly LostRule[] = [
+  rootKeyRows(SETTINGS, ifPresent),
+  settingRow(LEASE_TIMES, 'config/lease', async () => [{}]),
+  { ...grantingRows('role', ROLES, 'roles/'), withMount: true, needs: [SEED, SEARCH], plan: planRole },
+  {
+    kind: 'static-role',
+    withMount: true,
+    pathOf: (key) => (staticName(key) === undefined ? undefined : `static-roles/${staticName(key)}`),
+    plan: planStatic,
+    otherwise: 'These are access keys of static roles that this cluster has deleted.',
+    async restrictions({ view }, rows) {
+      const key = STATIC_ROLES + staticName(onlyRow(rows)[0]);
+      return rows.has(key) && (await view.get(key)) !== undefined ? [{}] : [];
+    },
+  },
+  bookkeeping(/^(?:(?:series|user)\/|kept-account$)/, 'creds'),
+  bookkeeping(/^(?:(?:plan|due|retired|findings|search|secondary)\/|seed$|planned-epoch$)/, 'roles'),
+];
+
+/** The first role for IAM users brings the seed of their names. One that this cluster has made since is in use. */
+async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+  const { view, related, env } = at;
+  const copy = await copyRows(at, rows);
+  return {
+    ...copy,
+    async apply() {
+      await copy.apply();
+      if (related.get(SEARCH) === undefined || (await view.get(SEARCH)) !== undefined) return;
+      for (const [key, lost] of related)
+        if (lost !== undefined && (key === SEED || key === SEARCH)) view.put(key, lost);
+      await ensureSeed(view, env.entropy);
+      await setPlan(view, SEARCH, AT_ONCE);
+    },
+  };
+}
+
+/** Of two keys the newer one stays: the other cluster's rotation may have deleted the older one. */
+async function planStatic(at: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
+  const { view } = at;
+  const name = staticName(onlyRow(rows)[0]) ?? '';
+  const roleRows = new Map([...rows].filter(([key]) => key === STATIC_ROLES + name));
+  const copy = await copyRows({ view, untouched: !at.touched.has(STATIC_ROLES + name) }, roleRows);
+  if (roleRows.size > 0 && copy.action === 'delete')
+    return { ...copy, apply: async () => void (await retireRole(view, name)) };
+  const [roleRow, keyRow] = [rows.get(STATIC_ROLES + name), rows.get(STATIC_KEYS + name)];
+  const here = await getStaticRole(view, name);
+  const role = roleRow ? parseJsonEntry<StaticRole>(roleRow) : here;
+  if (role === undefined) return undefined;
+  const lost = keyRow && parseJsonEntry<StaticKey>(keyRow);
+  const own = here?.userId === role.userId ? await getStaticKey(view, name) : undefined;
+  const isNewer = lost !== undefined && (own === undefined || lost.time > own.time);
+  return {
+    action: 'write',
+    state: copy.state === 'same' && isNewer ? 'ready' : copy.state,
+    async apply() {
+      await refuseSharedUser(view, name, role);
+      if (here?.userId !== role.userId) await retireRole(view, name);
+      await copy.apply();
+      if (lost !== undefined && (isNewer || lost.time === own?.time))
+        putJson(view, STATIC_KEYS + name, { ...lost, epoch: '' } satisfies StaticKey);
+      await setPlan(view, `static/${name}`, AT_ONCE);
+    },
+  };
+}
+
+function staticName(key: string): string | undefined {
+  return /^static-(?:role|key)\/(.+)$/.exec(key)?.[1];
+}

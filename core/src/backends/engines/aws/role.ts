@@ -1,0 +1,70 @@
+/** A role as it is stored, and the rules that it has to meet. */
+import type { Fields } from '@holdfast/api';
+import { AWS_CREDENTIAL_TYPES, type awsRole } from '@holdfast/api/endpoints/aws';
+import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+/** With the names of the API; durations are in ms. A field that was never given is absent. */
+export type Role = Partial<Omit<Fields<typeof awsRole>, 'name' | 'credential_type' | 'policy' | 'arn'>> & {
+  /** One, except for a role with the deprecated `policy`. */
+  readonly types: readonly string[];
+};
+
+export const ROLES = 'role/';
+
+export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
+  return getFrozenJson(view, ROLES + name);
+}
+
+/** What is wrong with it, in Vault's words where Vault has the rule. */
+export function mistakesOf(role: Role): readonly string[] {
+  const { types, default_sts_ttl: ttlMs = 0, max_sts_ttl: maxTtlMs = 0, user_path: path } = role;
+  const is = (...wanted: string[]) => types.some((type) => wanted.includes(type));
+  const has = (...names: (keyof Role)[]) => names.some((name) => Object.keys(role[name] ?? '').length > 0);
+  const isSts = is('assumed_role', 'federation_token', 'session_token');
+  const onlySts =
+    'parameter only valid for assumed_role, federation_token, and session_token credential types';
+  const onlyFor = (name: keyof Role, type: string) =>
+    has(name) && !is(type) && `cannot supply ${name} when credential_type isn't ${type}`;
+  const boundary = role.permissions_boundary_arn && boundaryMistake(role.permissions_boundary_arn);
+  return [
+    types.length === 0 && 'did not supply credential_type',
+    ...types.map(
+      (type) =>
+        !AWS_CREDENTIAL_TYPES.some((known) => known === type) && `unrecognized credential type: ${type}`,
+    ),
+    ttlMs !== 0 && !isSts && `default_sts_ttl ${onlySts}`,
+    maxTtlMs !== 0 && !isSts && `max_sts_ttl ${onlySts}`,
+    maxTtlMs > 0 &&
+      ttlMs > maxTtlMs &&
+      '"default_sts_ttl" value must be less than or equal to "max_sts_ttl" value',
+    path && !is('iam_user') && 'user_path parameter only valid for iam_user credential type',
+    path &&
+      !/^\/(?:[!-~]{0,510}\/)?$/.test(path) &&
+      'the specified value for user_path is invalid. It must begin and end with a slash, and have no spaces',
+    onlyFor('permissions_boundary_arn', 'iam_user'),
+    boundary && `invalid permissions_boundary_arn parameter: ${boundary}`,
+    is('session_token') &&
+      has('policy_document', 'policy_arns', 'role_arns', 'iam_groups') &&
+      'cannot supply a policy or role when using credential_type session_token',
+    onlyFor('role_arns', 'assumed_role'),
+    onlyFor('session_tags', 'assumed_role'),
+    onlyFor('external_id', 'assumed_role'),
+  ].filter((mistake): mistake is string => Boolean(mistake));
+}
+
+/** Vault stores such a role and ignores its MFA device. Terraform writes them, so they fail only when they are used. */
+export function mfaMistakeOf({ mfa_serial_number }: Role, type: string | undefined): string | undefined {
+  if (!mfa_serial_number || type === 'session_token' || type === 'assumed_role') return undefined;
+  return `AWS checks no MFA code for credential_type ${type}: the role generates nothing until mfa_serial_number is empty`;
+}
+
+function boundaryMistake(arn: string): string | undefined {
+  const [prefix, , service, , , ...resource] = arn.split(':');
+  if (prefix !== 'arn') return 'arn: invalid prefix';
+  if (resource.length === 0) return 'arn: not enough sections';
+  if (service !== 'iam') return `expected a service of iam but got ${service}`;
+  if (!resource[0]?.startsWith('policy/'))
+    return `expected a resource type of policy but got ${resource.join(':')}`;
+  return undefined;
+}

@@ -1,0 +1,118 @@
+/** roles/{name}: dynamic roles. */
+
+import { awsRole, awsRoles } from '@holdfast/api/endpoints/aws';
+import { badRequest, errorList, notFound } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { seconds } from '../../accounts/schedule.ts';
+import { checkName, checkSize } from './entry.ts';
+import { prepareSearch } from './lost-users.ts';
+import { compactPolicy } from './policies.ts';
+import { getRole, mfaMistakeOf, mistakesOf, ROLES, type Role } from './role.ts';
+
+type Call = Context<typeof awsRole>;
+
+const NOT_WITH_LEGACY = [
+  'credential_type',
+  'role_arns',
+  'policy_arns',
+  'policy_document',
+  'default_sts_ttl',
+  'max_sts_ttl',
+  'user_path',
+  'permissions_boundary_arn',
+] as const;
+
+const LEGACY_WARNING =
+  'Detected use of legacy role or policy parameter. Please upgrade to use the new parameters.';
+const QUOTED_LENGTH_MAX = 200;
+
+async function update(call: Call): Promise<Response> {
+  const { view, fields, env, defaultLeaseTtlMs, maxLeaseTtlMs } = call;
+  const { name, credential_type, policy: _policy, arn: _arn, ...settings } = fields;
+  checkName(name);
+  checkSize(fields);
+  checkDuration('default_sts_ttl', fields.default_sts_ttl ?? 0);
+  checkDuration('max_sts_ttl', fields.max_sts_ttl ?? 0);
+  const legacy = legacyRole(fields);
+  const role: Role = {
+    types: [],
+    ...(legacy ?? (await getRole(view, name))),
+    ...Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)),
+    ...(credential_type !== undefined && { types: [credential_type] }),
+    ...(fields.policy_document && {
+      policy_document:
+        compactPolicy(fields.policy_document) ??
+        refuse('cannot parse policy document', fields.policy_document),
+    }),
+  };
+  const mistakes = mistakesOf(role);
+  if (mistakes.length > 0)
+    throw badRequest(`error(s) validating supplied role data: ${JSON.stringify(errorList(mistakes))}`);
+  putJson(view, ROLES + name, role);
+  if (role.types.includes('iam_user'))
+    await prepareSearch(view, env, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs });
+  return warned(
+    [legacy && LEGACY_WARNING, mfaMistakeOf(role, role.types[0])].filter((text) => text !== undefined),
+  );
+}
+
+/** `policy` and `arn` replace the whole role. Undefined without them. */
+function legacyRole(fields: Call['fields']): Role | undefined {
+  const given = fields.policy || fields.arn;
+  if (!given) return undefined;
+  if (fields.policy && fields.arn) throw badRequest('only one of policy or arn should be provided');
+  const mixed = NOT_WITH_LEGACY.find((name) => fields[name] !== undefined);
+  if (mixed !== undefined) {
+    const what = mixed === 'credential_type' ? 'an explicit credential_type' : mixed;
+    throw badRequest(`cannot supply deprecated role or policy parameters with ${what}`);
+  }
+  const kind = /^arn:[^:]*:[^:]*:[^:]*:[^:]*:(policy|role)\//.exec(given)?.[1];
+  if (kind === 'policy') return { types: ['iam_user'], policy_arns: [given] };
+  if (kind === 'role') return { types: ['assumed_role'], role_arns: [given] };
+  const policy_document = compactPolicy(given) ?? refuse('unable to parse supplied data', given);
+  return { types: ['iam_user', 'federation_token'], policy_document };
+}
+
+function refuse(reason: string, given: string): never {
+  throw badRequest(`${reason}: ${JSON.stringify(given.slice(0, QUOTED_LENGTH_MAX))}`);
+}
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const role = await getRole(view, fields.name);
+  if (role === undefined) throw notFound();
+  return {
+    data: {
+      credential_type: role.types.join(','),
+      default_sts_ttl: seconds(role.default_sts_ttl ?? 0),
+      external_id: role.external_id ?? '',
+      iam_groups: role.iam_groups ?? null,
+      iam_tags: role.iam_tags ?? null,
+      max_sts_ttl: seconds(role.max_sts_ttl ?? 0),
+      mfa_serial_number: role.mfa_serial_number ?? '',
+      permissions_boundary_arn: role.permissions_boundary_arn ?? '',
+      policy_arns: role.policy_arns ?? null,
+      policy_document: role.policy_document ?? '',
+      role_arns: role.role_arns ?? null,
+      session_tags: role.session_tags ?? null,
+      user_path: role.user_path ?? '',
+    },
+  };
+}
+
+export const roleRoutes = [
+  route(awsRoles, {
+    list: async ({ view, fields }) => ({ data: { keys: await view.list(ROLES, pageOf(fields)) } }),
+  }),
+  route(awsRole, {
+    read,
+    update,
+    async delete({ view, fields }) {
+      view.delete(ROLES + fields.name);
+      return NO_CONTENT;
+    },
+  }),
+];

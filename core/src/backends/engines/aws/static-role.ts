@@ -1,0 +1,85 @@
+/** A static role as it is stored, and its access key in an entry of its own. */
+
+import type { AwsKeys } from '../../../base/aws.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+
+/** An IAM user, and the IAM role through which the engine manages it. Empty texts where there is none. */
+export type ManagedUser = {
+  readonly username: string;
+  readonly assumeRoleArn: string;
+  readonly sessionName: string;
+  readonly externalId: string;
+};
+
+export type StaticRole = ManagedUser & {
+  /** Tells the user from a later one with the same name. */
+  readonly userId: string;
+  readonly periodMs: number;
+  /** The keys that the user had when the role was created. */
+  readonly priorKeyIds: readonly string[];
+};
+
+export type StaticKey = {
+  readonly keys: AwsKeys;
+  /** The key that the role gave out before; it works for one more period. */
+  readonly previousKeyId?: string;
+  /** When it was created, and when it is rotated; ms since 1970. */
+  readonly time: number;
+  readonly expireTime: number;
+  /** In another epoch than this, a newer key of the user postpones the rotation once. */
+  readonly epoch: string;
+};
+
+/** The keys of a deleted role, until AWS has deleted them. */
+export type RetiredKeys = {
+  readonly role: StaticRole;
+  readonly keyIds: readonly string[];
+  /** When the newest was created. Version 0.2.0 did not store it. */
+  readonly time?: number;
+};
+
+export const STATIC_ROLES = 'static-role/';
+export const STATIC_KEYS = 'static-key/';
+export const RETIRED = 'retired/';
+
+export function getStaticRole(view: ReadTx, name: string): Promise<StaticRole | undefined> {
+  return getFrozenJson(view, STATIC_ROLES + name);
+}
+
+export function getStaticKey(view: ReadTx, name: string): Promise<StaticKey | undefined> {
+  return getFrozenJson(view, STATIC_KEYS + name);
+}
+
+/** Two roles would delete each other's keys. */
+export async function refuseSharedUser(
+  view: ReadTx,
+  name: string,
+  { userId, username }: StaticRole,
+): Promise<void> {
+  for (const other of await view.list(STATIC_ROLES)) {
+    if (other !== name && (await getStaticRole(view, other))?.userId === userId)
+      throw badRequest(`the static role "${other}" already manages the IAM user ${username}`);
+  }
+}
+
+/** Deletes the role. Gives the name below RETIRED under which its keys wait for their deletion. */
+export async function retireRole(view: Tx, name: string): Promise<string | undefined> {
+  const [role, key] = [await getStaticRole(view, name), await getStaticKey(view, name)];
+  if (role === undefined) return undefined;
+  view.delete(STATIC_ROLES + name);
+  view.delete(STATIC_KEYS + name);
+  await setPlan(view, `static/${name}`, undefined);
+  if (key === undefined) return undefined;
+  const { accessKeyId: id } = key.keys;
+  const retired: RetiredKeys = {
+    role,
+    time: key.time,
+    keyIds: [id, ...(key.previousKeyId ? [key.previousKeyId] : [])],
+  };
+  putJson(view, RETIRED + id, retired);
+  await setPlan(view, `retired/${id}`, AT_ONCE);
+  return id;
+}

@@ -1,0 +1,189 @@
+/** static-roles/{name} and static-creds/{name}. A role is stored before its first key is created, so the job can finish it. */
+import { awsStaticCreds, awsStaticRole, awsStaticRoles } from '@holdfast/api/endpoints/aws';
+import { AwsFailure } from '../../../base/aws.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type Response, warned } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { getPlan, setPlan } from '../../accounts/agenda.ts';
+import { explained, refusedAs } from '../../accounts/aws-iam.ts';
+import { getRootKey } from '../../accounts/aws-root-key.ts';
+import { failure } from '../../accounts/failure.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import { seconds } from '../../accounts/schedule.ts';
+import { checkName, checkSize } from './entry.ts';
+import {
+  getStaticKey,
+  getStaticRole,
+  type ManagedUser,
+  refuseSharedUser,
+  retireRole,
+  STATIC_KEYS,
+  STATIC_ROLES,
+  type StaticKey,
+  type StaticRole,
+} from './static-role.ts';
+import { deleteRetired, inspect, rotateStatic } from './static-rotation.ts';
+
+type Call = Context<typeof awsStaticRole>;
+type Fields = Call['fields'];
+
+const PERIOD_MS_MIN = 60_000;
+/** The job takes over an unfinished role after this time, once its request has released the lock. */
+const UNFINISHED_MS = 35_000;
+
+/** Refusal 400 for a mistake. */
+function changed(fields: Fields, old: StaticRole | undefined): ManagedUser & { readonly periodMs: number } {
+  const role = {
+    username: fields.username ?? old?.username ?? '',
+    periodMs: fields.rotation_period ?? old?.periodMs,
+    assumeRoleArn: fields.assume_role_arn ?? old?.assumeRoleArn ?? '',
+    sessionName: fields.assume_role_session_name ?? old?.sessionName ?? '',
+    externalId: fields.external_id ?? old?.externalId ?? '',
+  };
+  const { periodMs } = role;
+  checkName(fields.name);
+  checkSize(fields);
+  if (role.username === '') throw badRequest('missing "username" parameter');
+  if (periodMs === undefined) throw badRequest('missing "rotation_period" parameter');
+  if (periodMs < PERIOD_MS_MIN)
+    throw badRequest('role rotation period out of range: must be greater than 60.00 seconds');
+  if ((role.assumeRoleArn === '') !== (role.sessionName === ''))
+    throw badRequest('assume_role_arn and assume_role_session_name must be set together');
+  if (role.externalId !== '' && role.assumeRoleArn === '')
+    throw badRequest('external_id needs an assume_role_arn');
+  return { ...role, periodMs };
+}
+
+async function write(fields: Fields, world: World): Promise<StaticRole> {
+  const { name } = fields;
+  const { clock } = world.env;
+  const [old, key] = await world.read((view) =>
+    Promise.all([getStaticRole(view, name), getStaticKey(view, name)]),
+  );
+  const wanted = changed(fields, old);
+  if (fields.access_key || fields.secret_key)
+    return adopt(fields, { priorKeyIds: [], userId: '', ...old, ...wanted }, world);
+  const inspected = () =>
+    inspect(world, wanted, old?.userId).catch(explained(`unable to validate username "${wanted.username}"`));
+  if (old !== undefined && key !== undefined) {
+    const ofUser = ['username', 'assumeRoleArn', 'sessionName', 'externalId'] as const;
+    if (ofUser.some((field) => wanted[field] !== old[field])) await inspected();
+    const expireTime = wanted.periodMs === old.periodMs ? key.expireTime : clock.now() + wanted.periodMs;
+    return world.write(async (view) => {
+      putJson(view, STATIC_ROLES + name, { ...old, ...wanted });
+      putJson(view, STATIC_KEYS + name, { ...key, expireTime });
+      if (expireTime !== key.expireTime) await setPlan(view, `static/${name}`, { time: expireTime });
+      return { ...old, ...wanted };
+    });
+  }
+  const user = await inspected();
+  const role = {
+    ...wanted,
+    userId: user.userId,
+    priorKeyIds: old?.priorKeyIds ?? user.keys.map(({ id }) => id),
+  };
+  await world.write(async (view) => {
+    await refuseSharedUser(view, name, role);
+    putJson(view, STATIC_ROLES + name, role);
+    await setPlan(view, `static/${name}`, { time: clock.now() + UNFINISHED_MS });
+  });
+  await rotateStatic(world, name, role, user).catch(async (error: unknown) => {
+    if (old === undefined && error instanceof AwsFailure && error.kind !== 'lost')
+      await world.write((view) => retireRole(view, name));
+    explained(`failed to create an access key for "${role.username}"`)(error);
+  });
+  return role;
+}
+
+/** Takes a key that another server has created. The first rotation checks the user, and spares a newer key of that server. */
+function adopt(fields: Fields, known: StaticRole, world: World): Promise<StaticRole> {
+  const { name, access_key: accessKeyId, secret_key: secretAccessKey, id: userId = known.userId } = fields;
+  if (!accessKeyId || !secretAccessKey || !userId)
+    throw badRequest('access_key, secret_key and id must be set together');
+  if (known.userId !== '' && userId !== known.userId)
+    throw badRequest('the role manages an IAM user with another id: delete it first');
+  const role = { ...known, userId };
+  const time = world.env.clock.now();
+  const key: StaticKey = {
+    keys: { accessKeyId, secretAccessKey },
+    time,
+    expireTime: time + role.periodMs,
+    epoch: '',
+  };
+  return world.write(async (view) => {
+    if ((await getRootKey(view)).keys.accessKeyId === accessKeyId)
+      throw badRequest('access_key is that of config/root: use config/rotate-root for it');
+    await refuseSharedUser(view, name, role);
+    putJson(view, STATIC_ROLES + name, role);
+    putJson(view, STATIC_KEYS + name, key);
+    await setPlan(view, `static/${name}`, { time: key.expireTime });
+    return role;
+  });
+}
+
+/** The role goes even while AWS is down. Gives the warnings. */
+async function remove(name: string, world: World): Promise<readonly string[]> {
+  const retired = await world.write((view) => retireRole(view, name));
+  try {
+    if (retired !== undefined) await deleteRetired(world, retired);
+    return [];
+  } catch (error) {
+    if (!(error instanceof AwsFailure)) throw error;
+    return [`The access key ${retired} is still valid, and its deletion will be retried: ${error.message}`];
+  }
+}
+
+function shown(name: string, role: StaticRole): Response {
+  return {
+    data: {
+      assume_role_arn: role.assumeRoleArn,
+      assume_role_session_name: role.sessionName,
+      external_id: role.externalId,
+      id: role.userId,
+      name,
+      rotation_period: seconds(role.periodMs),
+      username: role.username,
+    },
+  };
+}
+
+async function readCreds({ view, fields: { name } }: Context<typeof awsStaticCreds>): Promise<Response> {
+  if ((await getStaticRole(view, name)) === undefined) throw notFound();
+  const key = await getStaticKey(view, name);
+  const error = (await getPlan(view, `static/${name}`))?.error;
+  if (key === undefined) throw failure(`the role has no access key yet: ${error ?? 'try again shortly'}`);
+  const { accessKeyId: access_key, secretAccessKey: secret_key } = key.keys;
+  return {
+    data: { access_key, expiration: rfc3339(key.expireTime), secret_key },
+    warnings: error ? [`The rotation of this key is failing: ${error}`] : [],
+  };
+}
+
+export const staticRoutes = [
+  route(awsStaticRoles, {
+    list: async ({ view, fields }) => ({ data: { keys: await view.list(STATIC_ROLES, pageOf(fields)) } }),
+  }),
+  route(awsStaticRole, {
+    async read({ view, fields: { name } }) {
+      const role = await getStaticRole(view, name);
+      if (role === undefined) throw notFound();
+      return shown(name, role);
+    },
+    update: reaching({
+      ask: async ({ fields }: Call) => fields,
+      reach: (fields, world) =>
+        exclusively(world, `static/${fields.name}`, () => write(fields, world)).catch(refusedAs(failure)),
+      handle: async ({ fields }, role) => shown(fields.name, role),
+    }),
+    delete: reaching({
+      ask: async ({ fields }: Call) => fields.name,
+      reach: (name, world) => exclusively(world, `static/${name}`, () => remove(name, world)),
+      handle: async (_call, warnings) => warned(warnings),
+    }),
+  }),
+  route(awsStaticCreds, { read: readCreds }),
+];

@@ -1,0 +1,156 @@
+/**
+ * Rotates the access key of a static role. AWS allows a user two keys, so each rotation first deletes the one that is not stored.
+ *
+ * Invariant: a rotation never deletes the stored key or a root key. So a crash, or one rotation that a failover loses, leaves
+ * the role with a key that works.
+ */
+
+import { AwsFailure, awsFailedAs, hasAwsCode } from '../../../base/aws.ts';
+import { textAt } from '../../../base/parsed.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { hasElapsed } from '../../../base/steady-clock.ts';
+import type { AwsClient } from '../../../model/logical/aws-client.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { setPlan } from '../../accounts/agenda.ts';
+import { createKey, deleteKey, keysIn, type ListedKey, listKeys } from '../../accounts/aws-iam.ts';
+import { getRootKey } from '../../accounts/aws-root-key.ts';
+import { failure } from '../../accounts/failure.ts';
+import { despiteLag, mayLag } from '../../accounts/lag.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import { currentEpoch } from '../../accounts/seed.ts';
+import { getAccount } from './account.ts';
+import { iamAs, iamOf, stsOf } from './clients.ts';
+import {
+  getStaticKey,
+  getStaticRole,
+  type ManagedUser,
+  RETIRED,
+  type RetiredKeys,
+  STATIC_KEYS,
+  type StaticKey,
+  type StaticRole,
+} from './static-role.ts';
+
+/** The user as AWS has it now. */
+export type Inspected = {
+  readonly iam: AwsClient;
+  readonly userId: string;
+  readonly keys: readonly ListedKey[];
+};
+
+const KEYS_OF_USER_MAX = 2;
+/** Between two looks for a new key that IAM does not list yet. */
+const LAG_PAUSE_MS = 10_000;
+/** The shortest that STS grants. */
+const SESSION_SECONDS = 900;
+
+/** Refuses the root user, and with `userId` also another user of the same name. */
+export async function inspect(world: World, user: ManagedUser, userId?: string): Promise<Inspected> {
+  const iam = await iamFor(world, user);
+  const found = textAt(await iam('GetUser', { UserName: user.username }), 'User', 'UserId');
+  if (userId !== undefined && found !== userId) {
+    throw badRequest(
+      `the IAM user ${user.username} is not the one that this role manages: delete the role and create it again`,
+    );
+  }
+  const keys = await listKeys(iam, user.username);
+  const root = await world.read(getRootKey);
+  if (keys.some(({ id }) => id === root.keys.accessKeyId))
+    throw badRequest(`${user.username} is the IAM user of config/root: use config/rotate-root for it`);
+  return { iam, userId: found, keys };
+}
+
+/** Checks the key, and rotates it when it is due or gone. Gives the time of the next rotation. Hold the role's lock. */
+export async function attendStatic(world: World, name: string): Promise<number | undefined> {
+  const [role, key] = await world.read((view) =>
+    Promise.all([getStaticRole(view, name), getStaticKey(view, name)]),
+  );
+  if (role === undefined) return undefined;
+  const user = await inspect(world, role, role.userId);
+  const listed = user.keys.find(({ id }) => id === key?.keys.accessKeyId);
+  const isNewest = key !== undefined && user.keys.every(({ createTime }) => createTime <= key.time);
+  if (listed === undefined && isNewest && key.epoch === currentEpoch(world) && mayLag(world.env, key.time))
+    return world.env.clock.now() + LAG_PAUSE_MS;
+  if (key === undefined || listed === undefined) return rotateStatic(world, name, role, user);
+  let { expireTime } = key;
+  // A newer key is a rotation of the former primary. Applications hold it, so it gets its period too.
+  const lost = user.keys.find(({ createTime }) => createTime > listed.createTime);
+  if (lost !== undefined && key.epoch !== currentEpoch(world)) {
+    expireTime = Math.max(expireTime, lost.createTime + role.periodMs);
+    await storeKey(world, name, role, { ...key, expireTime, epoch: currentEpoch(world) });
+  }
+  return hasElapsed(expireTime - role.periodMs, role.periodMs, world.env.clock.now())
+    ? rotateStatic(world, name, role, user, listed.id)
+    : expireTime;
+}
+
+/** `storedId` is the key that the role gives out, while AWS has it. Gives the time of the next rotation. */
+export async function rotateStatic(
+  world: World,
+  name: string,
+  role: StaticRole,
+  { iam, keys }: Inspected,
+  storedId?: string,
+): Promise<number> {
+  const others = keys.filter(({ id }) => id !== storedId);
+  // Before the user's own key goes one that an interrupted attempt has left.
+  const spare = others.find(({ id }) => !role.priorKeyIds.includes(id)) ?? others[0];
+  const needsRoom = keys.length >= KEYS_OF_USER_MAX && spare !== undefined;
+  if (needsRoom) await deleteKey(iam, role.username, spare.id);
+  const priorIds = [...role.priorKeyIds, ...keys.map(({ id }) => id)];
+  const isLag = (error: unknown) =>
+    needsRoom && hasAwsCode(error, 'LimitExceeded') && awsFailedAs(error, 'refused');
+  const created = await despiteLag(world, isLag, () => createKey(iam, role.username, priorIds));
+  const time = world.env.clock.now();
+  const expireTime = time + role.periodMs;
+  const key = { keys: created, ...(storedId && { previousKeyId: storedId }), time, expireTime };
+  await storeKey(world, name, role, { ...key, epoch: currentEpoch(world) });
+  return expireTime;
+}
+
+/** Deletes the keys of a deleted role in AWS. The lock keeps the job from taking the request's deletion for lag. */
+export function deleteRetired(world: World, id: string): Promise<undefined> {
+  return exclusively(world, RETIRED + id, () => deleteKeys(world, id));
+}
+
+async function deleteKeys(world: World, id: string): Promise<undefined> {
+  const retired = await world.read((view) => getJson<RetiredKeys>(view, RETIRED + id));
+  if (retired === undefined) return;
+  const iam = await iamFor(world, retired.role);
+  const root = await world.read(getRootKey);
+  const unknown: string[] = [];
+  for (const keyId of retired.keyIds)
+    if (keyId !== root.keys.accessKeyId && !(await deleteKey(iam, retired.role.username, keyId)))
+      unknown.push(keyId);
+  if (unknown.length > 0 && mayLag(world.env, retired.time)) {
+    await world.write(async (view) => putJson(view, RETIRED + id, { ...retired, keyIds: unknown }));
+    throw new AwsFailure('refused', `the key ${unknown[0]} is new, and IAM may not show it yet`);
+  }
+  await world.write(async (view) => {
+    view.delete(RETIRED + id);
+    await setPlan(view, `retired/${id}`, undefined);
+  });
+}
+
+function storeKey(world: World, name: string, { userId }: StaticRole, key: StaticKey): Promise<void> {
+  return world.write(async (view) => {
+    // Put-back takes no lock.
+    if ((await getStaticRole(view, name))?.userId !== userId)
+      throw failure('the role was deleted concurrently');
+    putJson(view, STATIC_KEYS + name, key);
+    await setPlan(view, `static/${name}`, { time: key.expireTime });
+  });
+}
+
+async function iamFor(world: World, user: ManagedUser): Promise<AwsClient> {
+  const account = await world.read(getAccount);
+  if (user.assumeRoleArn === '') return iamOf(world, account);
+  const session = await stsOf(world, account)('AssumeRole', {
+    RoleArn: user.assumeRoleArn,
+    RoleSessionName: user.sessionName,
+    ExternalId: user.externalId || undefined,
+    DurationSeconds: SESSION_SECONDS,
+  });
+  return iamAs(world, account, keysIn(session, 'Credentials'));
+}

@@ -1,0 +1,199 @@
+/**
+ * A database user whose password the engine keeps. Each password derives from the one before it and the seed of the mount.
+ * So a cluster that missed some rotations finds the present password by trying the successors of the one that it has.
+ */
+
+import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
+import { type World, writesMount } from '../../../model/logical/reach.ts';
+import { generatePassword } from '../../../model/policy/password-policy.ts';
+import type { Task } from '../../accounts/agenda.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import {
+  derivedPasswordEntropy,
+  getPassword,
+  type Password,
+  passwordPolicy,
+  replacePassword,
+  rotated,
+} from '../../accounts/password.ts';
+import { AFTERMATH_MS, currentEpoch } from '../../accounts/seed.ts';
+import type { Connection } from './connection.ts';
+import { getKept, getSeedOfUsers } from './kept.ts';
+import { memoryOf } from './memory.ts';
+import { inSession, logIn, type SessionOptions, type Work } from './session.ts';
+
+export type Account = {
+  readonly owner: Task;
+  readonly connection: Connection;
+  readonly name: string;
+  readonly policy: string;
+  readonly statements: readonly string[];
+  /** It changes its password itself, so no other user could help it back in. */
+  readonly isOnItsOwn: boolean;
+};
+
+/** Successors that are tried. Each wrong one is a failed login, which a database may count against the user. */
+const GUESSES_AFTER_FAILOVER_MAX = 64;
+export const GUESSES_MAX = 2;
+/** Rotations that a performance secondary can miss between two logins while it is cut off. */
+const GUESSES_OF_SECONDARY_MAX = 8;
+const GUESS_PAUSE_MS = 300_000;
+/** A rotation may overtake a request that waits for the session. */
+const LOGINS_MAX = 3;
+
+export function rootAccount(connection: Connection): Account {
+  return {
+    owner: `root/${connection.name}`,
+    connection,
+    name: connection.details.username ?? '',
+    policy: connection.passwordPolicy,
+    statements: connection.rotationStatements,
+    isOnItsOwn: true,
+  };
+}
+
+export async function asRoot<T>(
+  world: World,
+  connection: Connection,
+  work: Work<T>,
+  options: SessionOptions = {},
+): Promise<T> {
+  const root = rootAccount(connection);
+  for (let attempt = 1; ; attempt++) {
+    const current = await rootPassword(world, root);
+    try {
+      return await inSession(world, connection, { name: root.name, password: current }, options, work);
+    } catch (error) {
+      if (!failedAs(error, 'denied') || current === '' || attempt === LOGINS_MAX) throw error;
+      await exclusively(world, root.owner, async () => {
+        if ((await rootPassword(world, root)) !== current) return;
+        const stored = await world.read((view) => getPassword(view, root.owner));
+        const known = stored ?? (await world.read((view) => getKept(view, connection.name)))?.password;
+        if (known === undefined) throw error;
+        if (stored !== undefined && (await writesMount(world))) await regain(world, root, stored, error);
+        else await findSuccessor(world, root, known, current, error);
+      });
+    }
+  }
+}
+
+/** The password to log in with. */
+async function rootPassword(world: World, { owner, connection }: Account): Promise<string> {
+  const stored = await world.read(
+    async (view) =>
+      (await getPassword(view, owner))?.current ?? (await getKept(view, connection.name))?.password.current,
+  );
+  if (stored === undefined) throw deleted();
+  const found = memoryOf(world.instance).successors.get(owner);
+  return found?.stored === stored ? found.password : stored;
+}
+
+/** The primary may have rotated the password without this cluster learning of it. What is found stays in memory. */
+async function findSuccessor(
+  world: World,
+  account: Account,
+  stored: Password,
+  denied: string,
+  denial: DatabaseFailure,
+): Promise<void> {
+  const { successors } = memoryOf(world.instance);
+  successors.delete(account.owner);
+  const password = await guessUnlessPausing(
+    world,
+    account,
+    { ...stored, current: denied },
+    GUESSES_OF_SECONDARY_MAX,
+  );
+  if (password === undefined) throw denial;
+  successors.set(account.owner, { stored: stored.current, password });
+}
+
+/** Finds and stores the password that the database takes in place of the stored one; otherwise throws `denial`. */
+export async function regain(
+  world: World,
+  account: Account,
+  stored: Password,
+  denial: DatabaseFailure,
+): Promise<Password> {
+  const found = await guessUnlessPausing(world, account, stored, guessesFor(world, stored));
+  if (found === undefined) throw denial;
+  return adopt(world, account, stored, found);
+}
+
+/** After a search without result, only the pending password is tried for a while. */
+async function guessUnlessPausing(
+  world: World,
+  account: Account,
+  stored: Password,
+  count: number,
+): Promise<string | undefined> {
+  const { nextGuesses } = memoryOf(world.instance);
+  const now = world.env.clock.now();
+  const key = `${account.owner}/${stored.time}/${currentEpoch(world)}`;
+  const isPausing = now < (nextGuesses.get(key) ?? 0);
+  const found = await guess(world, account, stored, isPausing ? 0 : count);
+  if (found === undefined && !isPausing) nextGuesses.set(key, now + GUESS_PAUSE_MS);
+  return found;
+}
+
+/** The first that logs in, of the pending password and `count` successors. */
+export async function guess(
+  world: World,
+  account: Account,
+  stored: Password,
+  count: number,
+): Promise<string | undefined> {
+  if (stored.pending !== undefined && (await denialOf(world, account, stored.pending)) === undefined)
+    return stored.pending;
+  let current = stored.current;
+  for (let step = 0; step < count; step++) {
+    current = await successor(world, account, { ...stored, current });
+    if (current !== stored.pending && (await denialOf(world, account, current)) === undefined) return current;
+  }
+  return undefined;
+}
+
+export function adopt(world: World, account: Account, stored: Password, found: string): Promise<Password> {
+  const facts = { connection: account.connection.name, username: account.name };
+  world.env.log
+    .named('database')
+    .write('warn', 'recovered a password whose rotation was not recorded', facts);
+  return replacePassword(world, account.owner, stored, rotated(world, stored, found));
+}
+
+/** Undefined when the password logs in. Other failures than a refused password are thrown. */
+export async function denialOf(
+  world: World,
+  { connection, name }: Account,
+  password: string,
+): Promise<DatabaseFailure | undefined> {
+  try {
+    await logIn(world, connection, { name, password });
+    return undefined;
+  } catch (error) {
+    if (failedAs(error, 'denied')) return error;
+    throw error;
+  }
+}
+
+export async function successor(world: World, account: Account, stored: Password): Promise<string> {
+  const policy = await world.readAll((tx) => passwordPolicy(tx, account.policy));
+  const seed = await world.read((view) => getSeedOfUsers(view, account.connection.name));
+  return generatePassword(derivedPasswordEntropy(world.env.crypto, seed, account, stored), policy);
+}
+
+export async function storedPassword(world: World, { owner }: Account): Promise<Password> {
+  const stored = await world.read((view) => getPassword(view, owner));
+  if (stored === undefined) throw deleted();
+  return stored;
+}
+
+function deleted(): DatabaseFailure {
+  return new DatabaseFailure('unreached', 'the connection or role was deleted concurrently');
+}
+
+function guessesFor(world: World, stored: Password): number {
+  const [, ...later] = world.epochs();
+  const isAftermath = later.some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
+  return isAftermath || stored.epoch !== currentEpoch(world) ? GUESSES_AFTER_FAILOVER_MAX : GUESSES_MAX;
+}

@@ -1,0 +1,113 @@
+/** A connection as it is stored. The password of its root user has an entry of its own (password.ts). */
+import type { Fields } from '@holdfast/api';
+import type { CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpoints/database';
+import { isAmbiguousUrl } from '../../../base/database-url.ts';
+import { matchesAny } from '../../../base/glob.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { TtlLimits } from '../../../model/tokens/ttl.ts';
+import { type DocumentFormat, getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { deletePassword } from '../../accounts/password.ts';
+import type { Schedule } from '../../accounts/schedule.ts';
+import { hasUsers } from '../../accounts/serials.ts';
+import type { Dialect } from './dialects/dialect.ts';
+import { withTidyPlaceholders } from './dialects/statements.ts';
+import { PLUGINS, type PluginName } from './plugins.ts';
+
+export type Details = Partial<
+  Pick<Fields<typeof databaseConnection>, Exclude<keyof typeof CONNECTION_DETAILS, 'password'>>
+>;
+
+export type Connection = {
+  readonly name: string;
+  readonly plugin: PluginName;
+  readonly details: Details;
+  /** The details in the types that the client sent, without secrets: clients compare them with their own. */
+  readonly shownDetails: Json;
+  readonly allowedRoles: readonly string[];
+  readonly verifies: boolean;
+  readonly passwordPolicy: string;
+  readonly rotationStatements: readonly string[];
+  readonly schedule: Schedule;
+  readonly isScheduleDisabled: boolean;
+  readonly skipsImportRotation: boolean;
+  /** As they were at the last write, for leases that no request stands behind. */
+  readonly limits: TtlLimits;
+};
+
+export const CONNECTIONS = 'config/';
+/** Deleted connections that still have users to drop. */
+const RETIRED = 'retired/';
+
+export function getConnection(view: ReadTx, name: string): Promise<Connection | undefined> {
+  return getFrozenJson(view, CONNECTIONS + name);
+}
+
+export async function getConnectionOrRetired(view: ReadTx, name: string): Promise<Connection | undefined> {
+  return (await getConnection(view, name)) ?? getFrozenJson(view, RETIRED + name);
+}
+
+export async function needConnection(view: ReadTx, name: string): Promise<Connection> {
+  const connection = await getConnection(view, name);
+  if (connection === undefined)
+    throw badRequest(`failed to find entry for connection with name: ${JSON.stringify(name)}`);
+  return connection;
+}
+
+export async function connectionFor(
+  view: ReadTx,
+  role: { readonly name: string; readonly connection: string },
+): Promise<Connection> {
+  const connection = await needConnection(view, role.connection);
+  if (!matchesAny(connection.allowedRoles, role.name))
+    throw badRequest(`"${role.name}" is not an allowed role`);
+  return connection;
+}
+
+export function putConnection(view: Tx, connection: Connection): void {
+  putJson(view, CONNECTIONS + connection.name, connection, formatOf(connection));
+  view.delete(RETIRED + connection.name);
+}
+
+export async function retireConnection(view: Tx, connection: Connection): Promise<void> {
+  view.delete(CONNECTIONS + connection.name);
+  putJson(view, RETIRED + connection.name, connection, formatOf(connection));
+  await purgeRetired(view, connection.name);
+}
+
+/** Version 0.1.0 would connect without these restrictions. */
+function formatOf(connection: Connection): DocumentFormat {
+  const { connection_url: url = '', tls, tls_ca: ca, tls_server_name: serverName } = connection.details;
+  const { kind } = dialectOf(connection);
+  const isRestricted =
+    /\b(?:channel_binding\s*=\s*'?require|(?:ssl_m(?:in|ax)_protocol_version|hostaddr)\s*=)/.test(url) ||
+    (tls === true && url !== '' && !/^(?:redis|valkey)s:/.test(url)) ||
+    (Boolean(serverName) && (kind === 'postgresql' || (kind === 'mysql' && !ca)));
+  return isRestricted ? 3 : 2;
+}
+
+/** A deleted connection and its password go with the last user. */
+export async function purgeRetired(view: Tx, name: string): Promise<void> {
+  if ((await view.get(RETIRED + name)) === undefined || (await hasUsers(view, name))) return;
+  view.delete(RETIRED + name);
+  deletePassword(view, `root/${name}`);
+}
+
+export function dialectOf({ plugin }: Connection): Dialect {
+  return PLUGINS[plugin].dialect;
+}
+
+export function usernameTemplateOf({ plugin, details }: Connection): string {
+  return details.username_template || PLUGINS[plugin].usernameTemplate;
+}
+
+/** Hides a password before the host, and one that is a parameter. */
+export function redacted(url: string): string {
+  const hide = (all: string, before: string, password: string) =>
+    /^'?\{\{password\}\}'?$/.test(withTidyPlaceholders(password)) ? all : `${before}xxxxx`;
+  // Version 0.1.0 stored ambiguous URLs, whose password may reach to the last "@".
+  const inUrl = isAmbiguousUrl(url) ? /^(\w+:\/\/[^:[]*:)(.+)(?=@)/ : /^(\w+:\/\/[^:/[]*:)([^/]+)(?=@)/;
+  const login = url.includes('://') ? inUrl : /^([^:=]*:)(.+)(?=@)/;
+  return url.replace(login, hide).replace(/(password\s*=\s*)('(?:[^'\\]|\\.)*'|[^\s&]+)/g, hide);
+}

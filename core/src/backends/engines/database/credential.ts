@@ -1,0 +1,49 @@
+/** `credential_type` and `credential_config` of a role. */
+import type { Env } from '../../../base/env.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { type CertificateConfig, certificateConfig } from './certificate.ts';
+
+export type Credential =
+  | { readonly type: 'password'; readonly config: { readonly password_policy?: string } }
+  | { readonly type: 'client_certificate'; readonly config: CertificateConfig }
+  /** A role may have it, as in Vault, though none of these databases takes it. */
+  | {
+      readonly type: 'rsa_private_key';
+      readonly config: { readonly format: string; readonly key_bits: number };
+    };
+
+type Pairs = Readonly<Record<string, string>>;
+
+type Asked = { readonly credential_type: string | undefined; readonly credential_config: Pairs | undefined };
+
+export function changedCredential(env: Env, asked: Asked, old: Credential | undefined): Credential {
+  const type = asked.credential_type || old?.type || 'password';
+  if (asked.credential_config === undefined && type === old?.type) return old;
+  const given = asked.credential_config ?? {};
+  const { password_policy } = given;
+  try {
+    if (type === 'password') return { type, config: password_policy ? { password_policy } : {} };
+    if (type === 'client_certificate') return { type, config: certificateConfig(env, given) };
+    if (type === 'rsa_private_key') return { type, config: rsaConfig(given) };
+  } catch (error) {
+    throw error instanceof Refusal
+      ? badRequest(`credential_config validation failed: ${error.message}`)
+      : error;
+  }
+  throw badRequest(`invalid credential_type ${JSON.stringify(type)}`);
+}
+
+export function shownCredential({ type, config }: Credential): Json {
+  return { credential_type: type, ...(Object.keys(config).length > 0 && { credential_config: config }) };
+}
+
+export function unsupportedCredential({ type }: Credential): Refusal {
+  return badRequest(`unsupported credential_type: "${type}"`);
+}
+
+function rsaConfig({ format = 'pkcs8', key_bits = '2048' }: Pairs) {
+  if (format.toLowerCase() !== 'pkcs8') throw badRequest(`invalid format: ${format}`);
+  if (!['2048', '3072', '4096'].includes(key_bits)) throw badRequest(`invalid key_bits: ${key_bits}`);
+  return { format, key_bits: Number(key_bits) };
+}

@@ -1,0 +1,137 @@
+/** creds/{name}: makes a dynamic user. Its lease is stored first (docs/decisions/0027-secrets-made-outside.md). */
+
+import { databaseCreds } from '@holdfast/api/endpoints/database';
+import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { NothingMade, reaching, type World } from '../../../model/logical/reach.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { generatePassword } from '../../../model/policy/password-policy.ts';
+import { failure } from '../../accounts/failure.ts';
+import { lifeFor } from '../../accounts/life.ts';
+import { likeness, nameOf, serialHasher } from '../../accounts/names/mark.ts';
+import { passwordPolicy } from '../../accounts/password.ts';
+import { getSeed } from '../../accounts/seed.ts';
+import { setUserState, takeSerial } from '../../accounts/serials.ts';
+import { asRoot } from './account.ts';
+import { clientCertificate } from './certificate.ts';
+import { type Connection, connectionFor, dialectOf } from './connection.ts';
+import { unsupportedCredential } from './credential.ts';
+import type { Session } from './dialects/dialect.ts';
+import { unpacked } from './dialects/statements.ts';
+import { keepConnection } from './kept.ts';
+import { getRole, passwordPolicyOf, type Role, templateOf } from './role.ts';
+import { targetDigest, unlessRefused } from './session.ts';
+import { dropUser, exists, expirationFor, forgetUser, type User } from './user.ts';
+
+type Call = Context<typeof databaseCreds>;
+type Order = Awaited<ReturnType<typeof ask>>;
+type Made = Order & { readonly secret: Json };
+
+async function ask(call: Call) {
+  const { view, env, fields, caller } = call;
+  const role = await getRole(view, fields.name);
+  if (role === undefined) throw badRequest(`unknown role: ${fields.name}`);
+  const connection = await connectionFor(view, role);
+  checkFit(role, connection);
+  const life = lifeFor(call, role);
+  const password = generatePassword(
+    env.entropy,
+    await passwordPolicy(call.tx, passwordPolicyOf(role, connection)),
+  );
+  const id = await takeSerial(call, connection.name);
+  const hash = serialHasher(env.crypto, await getSeed(view), id.connection, id.epoch)(id.serial);
+  const naming = { template: templateOf(role, connection), hash, roleName: role.name };
+  const name = nameOf(env, naming, caller?.token.displayName ?? '');
+  if (name === '') throw badRequest('the username template produces an empty name');
+  const isUnique = likeness(env, naming, name) > 0;
+  const hosts = dialectOf(connection).hostsIn?.(role.creation);
+  const user: User = {
+    ...id,
+    name,
+    isUnique,
+    ...(hosts && { hosts }),
+    role: role.name,
+    revocation: role.revocation,
+    maxTime: life.maxTime,
+    target: targetDigest(env, connection),
+  };
+  if (isUnique) setUserState(view, user, 'intended');
+  await keepConnection(view, connection.name);
+  return { role, connection, life, user, password };
+}
+
+function checkFit({ credential, creation }: Role, connection: Connection): void {
+  const isSql = dialectOf(connection).kind !== 'redis';
+  if (connection.details.self_managed)
+    throw badRequest('a self-managed connection has no root user, and serves static roles only');
+  if (credential.type !== 'password' && !(isSql && credential.type === 'client_certificate'))
+    throw unsupportedCredential(credential);
+  if (isSql && unpacked(creation).length === 0) throw badRequest('empty creation statements');
+}
+
+async function reach(order: Order, world: World): Promise<Made> {
+  const { role, connection, life, user, password } = order;
+  const { type, config } = role.credential;
+  const secret =
+    type === 'client_certificate'
+      ? await clientCertificate(world, config, user.name, expirationFor(life.expireTime))
+      : { password };
+  try {
+    await asRoot(world, connection, (session) => create(order, session, world), { secret: password });
+    return { ...order, secret };
+  } catch (error) {
+    if (!(error instanceof DatabaseFailure)) throw error;
+    const refusal = failure(`failed to create user: ${error.message}`);
+    if (error.kind === 'lost') throw refusal;
+    await forgetUser(world, user);
+    throw new NothingMade(refusal.status, refusal.errors);
+  }
+}
+
+/** Fails as `lost` whenever a user may be left. */
+async function create(
+  { role, connection, life, user, password }: Order,
+  session: Session,
+  world: World,
+): Promise<void> {
+  const dialect = dialectOf(connection);
+  const isNew = user.isUnique || (await exists(session, dialect, user)) === false;
+  if (isNew && !user.isUnique) await world.write(async (view) => setUserState(view, user, 'intended'));
+  // Redis would add the password to the user that has the name.
+  if (!isNew && dialect.kind === 'redis')
+    throw new DatabaseFailure('refused', `user "${user.name}" already exists`);
+  try {
+    await dialect.create(
+      session,
+      role.creation,
+      { name: user.name, password },
+      expirationFor(world.env.clock.now() + life.ttlMs),
+    );
+  } catch (error) {
+    if (!failedAs(error, 'refused') || !isNew) throw error;
+    if (role.rollback.length > 0) await dialect.drop(session, role.rollback, user).catch(unlessRefused);
+    // MySQL keeps the user when a later statement fails, and so does PostgreSQL after a COMMIT among them.
+    await dropUser(session, dialect, [], user).catch(() => {
+      throw new DatabaseFailure('lost', error.message);
+    });
+    throw error;
+  }
+}
+
+async function handle({ view }: Call, { role, life, user, secret }: Made): Promise<Response> {
+  setUserState(view, user, 'leased');
+  // A certificate has its end in it.
+  const renewable = role.credential.type === 'password';
+  return {
+    data: { ...secret, username: user.name },
+    lease: { ttlMs: life.ttlMs, maxTtlMs: role.maxTtlMs, renewable, internal: user },
+    warnings: life.warnings,
+  };
+}
+
+function makes({ user, life }: Order): User {
+  return { ...user, intendedEnd: expirationFor(life.expireTime) };
+}
+
+export const credsRoute = route(databaseCreds, { read: reaching({ ask, makes, reach, handle }) });

@@ -1,0 +1,164 @@
+/** The SQL of a role, and the values in it. A value stays text: it is escaped for the quotes around its placeholder. */
+import { fromBase64Lines, text } from '../../../../base/bytes.ts';
+import { DatabaseFailure } from '../../../../base/databases.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+
+export type Values = { readonly name: string; readonly password?: string; readonly expiration?: number };
+
+type Sql = 'postgresql' | 'mysql';
+
+/** As people write them after Go's templates: also `{{ name }}`, `{{.Name}}` and `{{- name -}}`. */
+const LOOSE_PLACEHOLDER = /\{\{-?\s{0,16}\.?([A-Za-z_]\w{0,63})\s{0,16}-?\}\}/g;
+/** `{{1,2},{3,4}}` is an array. */
+const PLACEHOLDER = /\{\{[\s.-]{0,16}[A-Za-z_][^{},]{0,200}\}\}/g;
+
+/** `{password}`, `${password}`, `{{password}`, `{{ $password }}`: each would become the password itself. */
+const MISTYPED_PASSWORD = /\{[\s$."]{0,16}password[\s"]{0,16}\}/i;
+
+/** What each kind of statement is filled with. */
+export const PLACEHOLDERS = {
+  creation: ['name', 'username', 'password', 'expiration'],
+  renewal: ['name', 'username', 'expiration'],
+  revocation: ['name', 'username'],
+  rotation: ['name', 'username', 'password'],
+} as const;
+
+/** Comments, quoted parts, and placeholders outside of both. An open quote reaches to the end, which keeps this linear. */
+const PARTS: Readonly<Record<Sql, RegExp>> = {
+  postgresql:
+    /--[^\n]*|\/\*.*?(?:\*\/|$)|\b[eE]'(?:[^'\\]|\\.|'')*'?|'[^']*'?|"[^"]*"?|(?<![\w$])(\$(?:[A-Za-z_]\w*)?\$).*?(?:\1|$)|\{\{[^{}]{1,200}\}\}/gs,
+  mysql:
+    /(?:--\s|#)[^\n]*|\/\*(?!M?!).*?(?:\*\/|$)|'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|`[^`]*`?|\{\{[^{}]{1,200}\}\}/gs,
+};
+
+/** Clients send a statement as it is, as a JSON list, or either of these in base64. */
+export function unpacked(statements: readonly string[]): readonly string[] {
+  return statements
+    .map(decoded)
+    .flatMap((statement) => jsonList(statement) ?? [statement])
+    .map((statement) => withTidyPlaceholders(statement.trim()))
+    .filter((statement) => /[^;\s]/.test(statement));
+}
+
+export function withTidyPlaceholders(template: string): string {
+  return template.replace(LOOSE_PLACEHOLDER, (_all, name: string) => `{{${name.toLowerCase()}}}`);
+}
+
+/** Refusal 400 when the statements of `field` have a placeholder outside of a comment that would not be filled. */
+export function checkPlaceholders(
+  field: string,
+  statements: readonly string[] | undefined,
+  known: readonly string[],
+): void {
+  const names = known.map((name) => `{{${name}}}`);
+  const all = unpacked(statements ?? []);
+  if (known.includes('password') && !setsPassword(all) && all.some((one) => MISTYPED_PASSWORD.test(one)))
+    throw badRequest(`${field}: write the placeholder of the password as {{password}}`);
+  for (const statement of all) {
+    // A role does not say which kind of database it is for, and each has comments that the other lacks.
+    const [one = [], other = []] = Object.values(PARTS).map(
+      (parts): readonly string[] =>
+        statement.replace(parts, (part) => (isComment(part) ? '' : part)).match(PLACEHOLDER) ?? [],
+    );
+    const unknown = one.find((found) => !names.includes(found) && other.includes(found));
+    if (unknown !== undefined)
+      throw badRequest(`${field}: ${unfilled(unknown)}; there are ${names.join(', ')}`);
+  }
+}
+
+export function setsPassword(statements: readonly string[]): boolean {
+  return unpacked(statements).some((statement) => statement.includes('{{password}}'));
+}
+
+/** An ACL rule of Redis, such as the key pattern `~{{name}}:*`. */
+export function filledRule(rule: string, name: string): string {
+  return rule.replace(PLACEHOLDER, (placeholder) => {
+    if (!/^\{\{(?:user)?name\}\}$/.test(placeholder))
+      throw new DatabaseFailure('refused', unfilled(placeholder));
+    return name.replace(/[*?[\]\\]/g, '\\$&');
+  });
+}
+
+/** The statements to run; `builtIn` where the role has none. */
+export function filled(
+  sql: Sql,
+  statements: readonly string[],
+  values: Values,
+  builtIn: readonly string[] = [],
+): readonly string[] {
+  const given = unpacked(statements);
+  const texts = placeholders(values);
+  return (given.length > 0 ? given : builtIn).map((statement) =>
+    statement.replace(PARTS[sql], (part) =>
+      isComment(part)
+        ? part
+        : part.replace(PLACEHOLDER, (placeholder) => {
+            const value = texts.get(placeholder);
+            if (value === undefined) throw new DatabaseFailure('refused', unfilled(placeholder));
+            return escaped(sql, part, value) ?? unsafe(placeholder);
+          }),
+    ),
+  );
+}
+
+function isComment(part: string): boolean {
+  return /^[-#/]/.test(part);
+}
+
+function unfilled(placeholder: string): string {
+  return `the placeholder ${placeholder.slice(0, 80)} has no value in these statements`;
+}
+
+function placeholders({ name, password, expiration }: Values): ReadonlyMap<string, string | undefined> {
+  const date = expiration === undefined ? undefined : new Date(expiration).toISOString();
+  return new Map([
+    ['{{name}}', name],
+    ['{{username}}', name],
+    ['{{password}}', password],
+    ['{{expiration}}', date && `${date.slice(0, 10)} ${date.slice(11, 19)}+0000`],
+  ]);
+}
+
+/** Undefined where no escape is sure: without quotes, and in a body of code, whose quotes may be nested. */
+function escaped(sql: Sql, part: string, value: string): string | undefined {
+  const opening = part.charAt(0);
+  if (value.includes('\0')) return undefined;
+  if (opening === '{') return /[^\p{L}\p{N}_.@-]|--/u.test(value) ? undefined : value;
+  if (opening === '$') {
+    const tag = part.slice(0, part.indexOf('$', 1) + 1);
+    return /['"\\]/.test(value) || value.includes(tag) ? undefined : value;
+  }
+  const isEscapeString = opening.toLowerCase() === 'e';
+  const quote = isEscapeString ? "'" : opening;
+  const doubled = value.replaceAll(quote, quote + quote);
+  return isEscapeString || (sql === 'mysql' && quote !== '`') ? doubled.replaceAll('\\', '\\\\') : doubled;
+}
+
+function unsafe(placeholder: string): never {
+  throw new DatabaseFailure(
+    'refused',
+    `the value of ${placeholder} has characters that would change the statement: put ${placeholder} in quotes, outside of a $$ block`,
+  );
+}
+
+function decoded(statement: string): string {
+  const bytes = /^[A-Za-z0-9+/\r\n]{8,}(?:=[=\r\n]*)?$/.test(statement)
+    ? fromBase64Lines(statement)
+    : undefined;
+  try {
+    const plain = bytes === undefined ? '' : text(bytes);
+    return /[ "]/.test(plain) ? plain : statement;
+  } catch {
+    return statement;
+  }
+}
+
+function jsonList(statement: string): readonly string[] | undefined {
+  if (!statement.trimStart().startsWith('[')) return undefined;
+  try {
+    const list: unknown[] = JSON.parse(statement);
+    return list.every((entry) => typeof entry === 'string') ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * A cluster's own copy of each connection that it has users of. In a performance replication set the primary may delete the
+ * connection or the mount, or filter the mount away, and does not know of these users. They must still be dropped.
+ */
+
+import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
+import { sameJson } from '../../../model/logical/lost-writes.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { isSplit } from '../../../model/mounts/split-view.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { getPassword, type Password } from '../../accounts/password.ts';
+import { findSeed, getSeed } from '../../accounts/seed.ts';
+import { connectionsWithUsers, hasUsers } from '../../accounts/serials.ts';
+import { type Connection, getConnectionOrRetired } from './connection.ts';
+
+export const KEPT = 'kept/';
+
+/** A rotation and the deletion may arrive together. With the seed, in base64, the newer password can be recomputed. */
+type Kept = { readonly connection: Connection; readonly password: Password; readonly seed: string };
+
+export function getKept(view: ReadTx, name: string): Promise<Kept | undefined> {
+  return getFrozenJson<Kept>(view, KEPT + name);
+}
+
+export async function getConnectionOfUsers(view: ReadTx, name: string): Promise<Connection | undefined> {
+  return (await getConnectionOrRetired(view, name)) ?? (await getKept(view, name))?.connection;
+}
+
+export async function getSeedOfUsers(view: ReadTx, name: string): Promise<Bytes> {
+  const kept = (await findSeed(view)) ? undefined : await getKept(view, name);
+  return (kept && fromBase64(kept.seed)) ?? getSeed(view);
+}
+
+/** Call it before a user is created. */
+export async function keepConnection(view: Tx, name: string): Promise<void> {
+  const copy = isSplit(view) ? await newerCopy(view, name) : undefined;
+  if (copy !== undefined) putJson(view, KEPT + name, copy);
+}
+
+/** Follows rotations and other changes, and deletes the copies of connections without users. */
+export async function refreshKept({ read, write }: World): Promise<void> {
+  const [used = [], kept = []] = await read(async (view) =>
+    isSplit(view) ? [await connectionsWithUsers(view), await view.list(KEPT)] : [],
+  );
+  for (const name of used) {
+    if (await read((view) => newerCopy(view, name))) await write((view) => keepConnection(view, name));
+  }
+  for (const name of kept.filter((one) => !used.includes(one))) {
+    await write(async (view) => {
+      if (!(await hasUsers(view, name))) view.delete(KEPT + name);
+    });
+  }
+}
+
+/** Undefined when the stored copy is current, or the original is gone. */
+async function newerCopy(view: ReadTx, name: string): Promise<Kept | undefined> {
+  const connection = await getConnectionOrRetired(view, name);
+  const password = await getPassword(view, `root/${name}`);
+  const seed = await findSeed(view);
+  const copy = connection && password && seed && { connection, password, seed: toBase64(seed) };
+  return sameJson(copy, await getKept(view, name)) ? undefined : copy;
+}

@@ -1,0 +1,101 @@
+/** The search for users whose leases a failover has lost: lists those of a database, and tells their roles and ends. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Pace } from '../../../base/pace.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import type { TtlLimits } from '../../../model/tokens/ttl.ts';
+import { lifeOf } from '../../accounts/life.ts';
+import { type LostUser, type Suspect, searchLost } from '../../accounts/lost-users.ts';
+import { likeness } from '../../accounts/names/mark.ts';
+import { asRoot } from './account.ts';
+import { type Connection, dialectOf } from './connection.ts';
+import type { DatabaseUser } from './dialects/dialect.ts';
+import { getRole, ROLES, type Role, templateOf } from './role.ts';
+import { targetDigest } from './session.ts';
+import { endOfLost, type User } from './user.ts';
+
+type Search = {
+  readonly world: World;
+  readonly connection: Connection;
+  readonly pace: Pace;
+  readonly roles: readonly Role[];
+  readonly limits: TtlLimits;
+  readonly madeBy: number;
+};
+
+/** Gives the time of the next search; undefined when none is needed. */
+export async function searchLostUsers(
+  world: World,
+  mount: MountEntry,
+  connection: Connection,
+): Promise<number | undefined> {
+  if (connection.details.self_managed) return undefined;
+  const limits = {
+    defaultTtlMs: mount.config.defaultLeaseTtlMs || connection.limits.defaultTtlMs,
+    maxTtlMs: mount.config.maxLeaseTtlMs || connection.limits.maxTtlMs,
+  };
+  return searchLost(world, mount, {
+    engine: 'database',
+    connection: connection.name,
+    list: () =>
+      asRoot(world, connection, (session) => dialectOf(connection).users(session), { isAside: true }),
+    async identifier(madeBy, pace) {
+      const roles = await rolesOf(world, connection, pace);
+      return (suspect) => identify({ world, connection, pace, roles, limits, madeBy }, suspect);
+    },
+  });
+}
+
+/** The last one stands for a role that the failover lost too: it has the times of the mount. */
+async function rolesOf(world: World, connection: Connection, pace: Pace): Promise<readonly Role[]> {
+  const roles: Role[] = [];
+  for (const name of await world.read((view) => view.list(ROLES))) {
+    const role = await world.read((view) => getRole(view, name));
+    if (role?.connection === connection.name) roles.push(role);
+    await pace();
+  }
+  const unknown: Role = {
+    ...{ name: '-', connection: connection.name, ttlMs: 0, maxTtlMs: 0 },
+    ...{ creation: [], revocation: [], renewal: [], rollback: [] },
+    credential: { type: 'password', config: {} },
+  };
+  return [...roles, unknown];
+}
+
+/** Undefined for a name that only begins like a mark. */
+async function identify(
+  search: Search,
+  { id, hash, found }: Suspect<DatabaseUser>,
+): Promise<LostUser | undefined> {
+  const best = await likeliestRole(search, hash, found.name);
+  if (best === undefined) return undefined;
+  const { name: role, revocation } = best.role;
+  const maxTime = search.madeBy + search.limits.maxTtlMs;
+  const target = targetDigest(search.world.env, search.connection);
+  const user: User = { ...id, name: found.name, isUnique: true, role, revocation, maxTime, target };
+  return { user, expireTime: endOfLost(found, maxTime, best.life.expireTime) };
+}
+
+/** Among equally likely roles the one with the longest TTL, so that no user ends early. */
+async function likeliestRole(
+  { world: { env }, limits, madeBy, connection, roles, pace }: Search,
+  hash: Bytes,
+  name: string,
+) {
+  const candidates = [];
+  for (const role of roles) {
+    const score = likeness(env, { template: templateOf(role, connection), hash, roleName: role.name }, name);
+    if (score > 0)
+      candidates.push({
+        role,
+        score,
+        isKnown: role !== roles.at(-1),
+        life: lifeOf(role, limits, madeBy),
+      });
+    await pace();
+  }
+  return candidates.sort(
+    (a, b) => b.score - a.score || Number(b.isKnown) - Number(a.isKnown) || b.life.ttlMs - a.life.ttlMs,
+  )[0];
+}

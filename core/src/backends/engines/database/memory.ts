@@ -1,0 +1,18 @@
+/** What a database mount keeps in memory. It may be lost at any role change. */
+import type { Slot } from '../../../base/memory.ts';
+import type { MountInstance } from '../../../model/logical/instance.ts';
+
+type Memory = {
+  /** For accounts whose password could not be recovered: when to try again. */
+  readonly nextGuesses: Map<string, number>;
+  /** On a performance secondary, by account: the password that the database has in place of the stored one. */
+  readonly successors: Map<string, { readonly stored: string; readonly password: string }>;
+};
+
+const MEMORY: Slot<Memory> = {
+  create: () => ({ nextGuesses: new Map(), successors: new Map() }),
+};
+
+export function memoryOf(instance: MountInstance): Memory {
+  return instance.memory(MEMORY);
+}

@@ -1,0 +1,145 @@
+/** reset, reload, rotate-root and status: what an operator does with a connection. */
+
+import {
+  databaseReload,
+  databaseReset,
+  databaseRotateRoot,
+  databaseStatus,
+} from '@holdfast/api/endpoints/database';
+import { DatabaseFailure } from '../../../base/databases.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { isWritable } from '../../../model/mounts/layout.ts';
+import { AT_ONCE, agendaOf, getPlan, setPlan } from '../../accounts/agenda.ts';
+import { getFindings } from '../../accounts/lost-users.ts';
+import { getPassword } from '../../accounts/password.ts';
+import { nextRotation } from '../../accounts/schedule.ts';
+import { asRoot, rootAccount } from './account.ts';
+import { CONNECTIONS, type Connection, dialectOf, getConnection, needConnection } from './connection.ts';
+import { rotate } from './rotation.ts';
+import { refuseWith, unlessRefused } from './session.ts';
+import { sharedRootWarnings } from './shared-users.ts';
+
+async function reconnect(connection: Connection, world: World): Promise<void> {
+  if (connection.details.self_managed) return;
+  await asRoot(world, connection, async () => undefined, { isFresh: true }).catch((error: unknown) => {
+    if (connection.verifies || !(error instanceof DatabaseFailure))
+      refuseWith(`error verifying connection "${connection.name}"`)(error);
+  });
+}
+
+async function connectionsOfPlugin({
+  view,
+  fields,
+}: Context<typeof databaseReload>): Promise<readonly Connection[]> {
+  const all: Connection[] = [];
+  for (const name of await view.list(CONNECTIONS)) all.push(await needConnection(view, name));
+  return all.filter(({ plugin }) => plugin === fields.plugin_name);
+}
+
+async function rootToRotate({ view, fields }: Context<typeof databaseRotateRoot>) {
+  const root = rootAccount(await needConnection(view, fields.name));
+  const login = { username: root.name, password: (await getPassword(view, root.owner))?.current };
+  for (const [name, value] of Object.entries(login)) {
+    if (!value) throw badRequest(`unable to rotate root credentials: no ${name} in configuration`);
+  }
+  return root;
+}
+
+/** Null where there is no root user to ask with. */
+type Check = {
+  readonly connected: boolean | null;
+  readonly lists_users: boolean | null;
+  readonly error: string;
+};
+
+async function check(connection: Connection | undefined, world: World): Promise<Check> {
+  if (connection === undefined) throw notFound();
+  const { self_managed, username } = connection.details;
+  if (self_managed) return { connected: null, lists_users: null, error: '' };
+  try {
+    const users = await asRoot(
+      world,
+      connection,
+      (session) => dialectOf(connection).users(session, username).catch(unlessRefused),
+      { isFresh: true, isAside: true },
+    );
+    return { connected: true, lists_users: users !== undefined, error: '' };
+  } catch (error) {
+    if (!(error instanceof DatabaseFailure)) throw error;
+    return { connected: false, lists_users: null, error: error.message };
+  }
+}
+
+async function status(
+  { tx, view, env, instance, fields: { name } }: Context<typeof databaseStatus>,
+  checked: Check,
+): Promise<Response> {
+  const { schedule, isScheduleDisabled } = await needConnection(view, name);
+  const password = await getPassword(view, `root/${name}`);
+  const next =
+    password?.current && !isScheduleDisabled
+      ? await nextRotation({ env, instance }, schedule, password.time)
+      : undefined;
+  const findings = await getFindings(view, name);
+  return {
+    data: {
+      ...checked,
+      last_root_rotation: password?.isRotated ? rfc3339(password.time) : null,
+      next_root_rotation: next === undefined ? null : rfc3339(next),
+      root_rotation_error: (await getPlan(view, `root/${name}`))?.error ?? '',
+      last_search: findings === undefined ? null : rfc3339(findings.time),
+      search_error:
+        (await getPlan(agendaOf(view, await isWritable(tx, instance)), `search/${name}`))?.error ?? '',
+      recovered_users: findings?.count ?? 0,
+    },
+  };
+}
+
+export const operationRoutes = [
+  route(databaseReset, {
+    update: reaching({
+      ask: ({ view, fields }) => needConnection(view, fields.name),
+      reach: reconnect,
+      handle: async () => NO_CONTENT,
+    }),
+  }),
+  route(databaseReload, {
+    update: reaching({
+      ask: connectionsOfPlugin,
+      async reach(connections, world) {
+        for (const connection of connections) await reconnect(connection, world);
+        return connections.map(({ name }) => name);
+      },
+      handle: async ({ fields }, connections) => ({
+        data: { connections, count: connections.length },
+        warnings:
+          connections.length > 0
+            ? []
+            : [`no connections were found with plugin_name "${fields.plugin_name}"`],
+      }),
+    }),
+  }),
+  route(databaseRotateRoot, {
+    update: reaching({
+      ask: rootToRotate,
+      reach: (root, world) => rotate(world, root).catch(refuseWith('failed to update user')),
+      async handle({ view, fields }) {
+        await setPlan(view, `root/${fields.name}`, AT_ONCE);
+        const warnings = await sharedRootWarnings(view, await needConnection(view, fields.name));
+        return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+      },
+    }),
+  }),
+  route(databaseStatus, {
+    read: reaching({
+      ask: ({ view, fields }) => getConnection(view, fields.name),
+      reach: check,
+      onlyLooks: true,
+      handle: status,
+    }),
+  }),
+];

@@ -1,0 +1,92 @@
+/** Lost connections and roles. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import {
+  bookkeeping,
+  copyRows,
+  grantingRows,
+  type LostRule,
+  type Mending,
+  onlyRow,
+} from '../../../model/logical/lost-writes.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { deletePassword } from '../../accounts/password.ts';
+import { adoptSeed, withPassword } from '../../accounts/put-back.ts';
+import {
+  CONNECTIONS,
+  type Connection,
+  getConnection,
+  putConnection,
+  retireConnection,
+} from './connection.ts';
+import { getRole, getStaticRole, ROLES, refuseNamesake, STATIC_ROLES, type StaticRole } from './role.ts';
+import { refuseSharedUser } from './shared-users.ts';
+
+export const databasePutBack: readonly LostRule[] = [
+  {
+    ...grantingRows('role', ROLES, 'roles/'),
+    withMount: true,
+    async plan(at, rows) {
+      const copy = await copyRows(at, rows);
+      const [key, lost] = onlyRow(rows);
+      const apply = async () => {
+        if (lost !== undefined) refuseNamesake(await getStaticRole(at.view, key.slice(ROLES.length)));
+        await copy.apply();
+      };
+      return { ...copy, apply };
+    },
+  },
+  withPassword({
+    kind: 'connection',
+    task: 'root',
+    stored: CONNECTIONS,
+    path: (name) => `config/${name}`,
+    rotationPath: (name) => `rotate-root/${name}`,
+    replace: replaceConnection,
+  }),
+  withPassword({
+    kind: 'static-role',
+    task: 'static',
+    stored: STATIC_ROLES,
+    path: (name) => `static-roles/${name}`,
+    rotationPath: (name) => `rotate-role/${name}`,
+    replace: replaceStaticRole,
+  }),
+  bookkeeping(/^(?:series|user|left-user|kept)\//, 'creds'),
+  bookkeeping(/^(?:(?:plan|due|retired|findings|secondary)\/|seed$|planned-epoch$)/, 'config'),
+];
+
+async function replaceConnection(at: Mending, name: string, stored: Bytes | undefined): Promise<boolean> {
+  const { view } = at;
+  const here = await getConnection(view, name);
+  if (stored === undefined) {
+    if (here !== undefined) await retireConnection(view, here);
+    return false;
+  }
+  await adoptSeed(at);
+  const lost = parseJsonEntry<Connection>(stored);
+  putConnection(view, lost);
+  await setPlan(view, `search/${name}`, AT_ONCE);
+  return lost.details.username !== here?.details.username;
+}
+
+async function replaceStaticRole(
+  { view }: Mending,
+  name: string,
+  stored: Bytes | undefined,
+): Promise<boolean> {
+  if (stored === undefined) {
+    deletePassword(view, `static/${name}`);
+    await setPlan(view, `static/${name}`, undefined);
+    return false;
+  }
+  const lost = parseJsonEntry<StaticRole>(stored);
+  refuseNamesake(await getRole(view, name));
+  const connection = await getConnection(view, lost.connection);
+  if (connection === undefined)
+    throw badRequest(`this cluster lacks its connection "${lost.connection}": put that back first`);
+  await refuseSharedUser(view, lost, connection);
+  return lost.username !== (await getStaticRole(view, name))?.username;
+}

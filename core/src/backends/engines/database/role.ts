@@ -1,0 +1,71 @@
+/** Dynamic and static roles as they are stored. The two kinds share one space of names. */
+
+import { badRequest } from '../../../base/refusal.ts';
+import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Schedule } from '../../accounts/schedule.ts';
+import { type Account, rootAccount } from './account.ts';
+import { type Connection, usernameTemplateOf } from './connection.ts';
+import type { Credential } from './credential.ts';
+
+type AnyRole = { readonly name: string; readonly connection: string; readonly credential: Credential };
+
+export type Role = AnyRole & {
+  readonly creation: readonly string[];
+  readonly revocation: readonly string[];
+  readonly renewal: readonly string[];
+  readonly rollback: readonly string[];
+  /** 0 leaves it to the mount. */
+  readonly ttlMs: number;
+  readonly maxTtlMs: number;
+};
+
+export type StaticRole = AnyRole & {
+  readonly username: string;
+  readonly statements: readonly string[];
+  readonly schedule: Schedule;
+  readonly skipsImportRotation: boolean;
+};
+
+export const ROLES = 'role/';
+export const STATIC_ROLES = 'static-role/';
+
+export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
+  return getFrozenJson(view, ROLES + name);
+}
+
+export function getStaticRole(view: ReadTx, name: string): Promise<StaticRole | undefined> {
+  return getFrozenJson(view, STATIC_ROLES + name);
+}
+
+export function refuseNamesake(ofOtherKind: AnyRole | undefined): void {
+  if (ofOtherKind !== undefined) throw badRequest('Role and Static Role names must be unique');
+}
+
+export function passwordPolicyOf({ credential }: AnyRole, connection: Connection): string {
+  return (credential.type === 'password' && credential.config.password_policy) || connection.passwordPolicy;
+}
+
+/** The user of a certificate is called by its common name. */
+export function templateOf({ credential }: Role, connection: Connection): string {
+  return credential.type === 'client_certificate'
+    ? credential.config.common_name_template
+    : usernameTemplateOf(connection);
+}
+
+/** A static role for the root user shares its password with the connection, which would otherwise be locked out. */
+export function accountOf(role: StaticRole, connection: Connection): Account {
+  const { name, username, statements } = role;
+  const isOnItsOwn = connection.details.self_managed === true;
+  if (username === connection.details.username && !isOnItsOwn) {
+    return { ...rootAccount(connection), ...(statements.length > 0 && { statements }) };
+  }
+  return {
+    owner: `static/${name}`,
+    connection,
+    name: username,
+    policy: passwordPolicyOf(role, connection),
+    statements,
+    isOnItsOwn,
+  };
+}

@@ -1,0 +1,93 @@
+/** roles/{name}: dynamic roles. */
+
+import { databaseRole, databaseRoles } from '@holdfast/api/endpoints/database';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { templateWarnings } from '../../accounts/names/mark.ts';
+import { seconds } from '../../accounts/schedule.ts';
+import { getConnection } from './connection.ts';
+import { changedCredential, shownCredential } from './credential.ts';
+import { checkPlaceholders, PLACEHOLDERS } from './dialects/statements.ts';
+import { checkEntry } from './entry.ts';
+import { getRole, getStaticRole, ROLES, type Role, refuseNamesake } from './role.ts';
+
+type Call = Context<typeof databaseRole>;
+
+async function update({ view, fields, env }: Call): Promise<Response> {
+  const { name } = fields;
+  refuseNamesake(await getStaticRole(view, name));
+  const old = await getRole(view, name);
+  const role: Role = {
+    name,
+    connection: fields.db_name ?? old?.connection ?? '',
+    credential: changedCredential(env, fields, old?.credential),
+    creation: fields.creation_statements ?? old?.creation ?? [],
+    revocation:
+      fields.revocation_statements?.filter((statement) => statement !== '') ?? old?.revocation ?? [],
+    renewal: fields.renew_statements ?? old?.renewal ?? [],
+    rollback: fields.rollback_statements ?? old?.rollback ?? [],
+    ttlMs: fields.default_ttl ?? old?.ttlMs ?? 0,
+    maxTtlMs: fields.max_ttl ?? old?.maxTtlMs ?? 0,
+  };
+  if (role.connection === '') throw badRequest('database name is required');
+  checkDuration('default_ttl', role.ttlMs);
+  checkDuration('max_ttl', role.maxTtlMs);
+  checkEntry(role);
+  checkPlaceholders('creation_statements', fields.creation_statements, PLACEHOLDERS.creation);
+  checkPlaceholders('renew_statements', fields.renew_statements, PLACEHOLDERS.renewal);
+  checkPlaceholders('revocation_statements', fields.revocation_statements, PLACEHOLDERS.revocation);
+  checkPlaceholders('rollback_statements', fields.rollback_statements, PLACEHOLDERS.revocation);
+  const { type, config } = role.credential;
+  const losesConnection =
+    old !== undefined &&
+    old.connection !== role.connection &&
+    (await getConnection(view, old.connection)) !== undefined &&
+    (await getConnection(view, role.connection)) === undefined;
+  const warnings = [
+    ...(type === 'client_certificate' ? templateWarnings(env, config.common_name_template) : []),
+    ...(losesConnection
+      ? [
+          `There is no connection ${JSON.stringify(role.connection)}, so this role can no longer create users.`,
+        ]
+      : []),
+  ];
+  putJson(view, ROLES + name, role);
+  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+}
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const role = await getRole(view, fields.name);
+  if (role === undefined) throw notFound();
+  return {
+    data: {
+      creation_statements: role.creation,
+      ...shownCredential(role.credential),
+      db_name: role.connection,
+      default_ttl: seconds(role.ttlMs),
+      max_ttl: seconds(role.maxTtlMs),
+      renew_statements: role.renewal,
+      revocation_statements: role.revocation,
+      rollback_statements: role.rollback,
+    },
+  };
+}
+
+async function remove({ view, fields }: Call): Promise<Response> {
+  view.delete(ROLES + fields.name);
+  return NO_CONTENT;
+}
+
+export const roleRoutes = [
+  route(databaseRoles, {
+    list: async ({ view, fields }) => ({ data: { keys: await view.list(ROLES, pageOf(fields)) } }),
+  }),
+  route(
+    databaseRole,
+    { read, update, delete: remove },
+    async ({ view, fields }) => (await getRole(view, fields.name)) !== undefined,
+  ),
+];

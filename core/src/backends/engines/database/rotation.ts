@@ -1,0 +1,129 @@
+/** Changes the password of an account, and brings store and database to agree after a crash or a failover. */
+
+import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
+import { base62 } from '../../../base/ids.ts';
+import { type World, writesMount } from '../../../model/logical/reach.ts';
+import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import { isInDoubt, type Password, replacePassword, rotated } from '../../accounts/password.ts';
+import { nextRotation, type Schedule } from '../../accounts/schedule.ts';
+import { currentEpoch } from '../../accounts/seed.ts';
+import {
+  type Account,
+  adopt,
+  asRoot,
+  denialOf,
+  GUESSES_MAX,
+  guess,
+  regain,
+  storedPassword,
+  successor,
+} from './account.ts';
+import { dialectOf } from './connection.ts';
+import { inSession, isPassing, type Work } from './session.ts';
+
+export function rotate(world: World, account: Account): Promise<Password> {
+  return exclusively(world, account.owner, async () =>
+    change(world, account, await settled(world, account, account.isOnItsOwn)),
+  );
+}
+
+/** Ends every doubt, and rotates when the schedule says so. Gives the time of the next rotation. */
+export function attend(world: World, account: Account, schedule?: Schedule): Promise<number | undefined> {
+  const { clock } = world.env;
+  const next = async ({ time }: Password) => schedule && nextRotation(world, schedule, time);
+  const isDue = async (password: Password) =>
+    ((await next(password)) ?? Number.POSITIVE_INFINITY) <= clock.now();
+  return exclusively(world, account.owner, async () => {
+    const password = await settled(
+      world,
+      account,
+      account.isOnItsOwn && (await isDue(await storedPassword(world, account))),
+    );
+    const isUnfinished = password.pending !== undefined;
+    return next(isUnfinished || (await isDue(password)) ? await change(world, account, password) : password);
+  });
+}
+
+async function change(world: World, account: Account, stored: Password): Promise<Password> {
+  const pending = await successor(world, account, stored);
+  await replacePassword(world, account.owner, stored, { ...stored, pending });
+  await send(world, account, stored, pending).catch(async (error: unknown) => {
+    // The order never left, so nothing has to be finished outside of the schedule.
+    if (failedAs(error, 'unreached', 'denied')) await replacePassword(world, account.owner, stored, stored);
+    throw error;
+  });
+  if (account.isOnItsOwn && (await denialOf(world, account, pending)) !== undefined) {
+    throw new DatabaseFailure(
+      'refused',
+      `the statements ran, but "${account.name}" cannot log in with the new password; the engine keeps the old one`,
+    );
+  }
+  return replacePassword(world, account.owner, stored, rotated(world, stored, pending));
+}
+
+function send(world: World, account: Account, { current }: Password, password: string): Promise<void> {
+  const { connection, name, statements } = account;
+  const work: Work<void> = async (session) => {
+    // A demotion or a fence may have come while this waited for the session, and the new primary owns the password.
+    if (!(await writesMount(world))) throw new SharedWrite();
+    await dialectOf(connection).setPassword(session, statements, { name, password });
+  };
+  return account.isOnItsOwn
+    ? inSession(
+        world,
+        connection,
+        { name, password: current },
+        { isFresh: true, isAside: true, secret: password },
+        work,
+      )
+    : asRoot(world, connection, work, { secret: password });
+}
+
+/** The password that the database has. A rotation that stays pending is one that the root user can finish. */
+async function settled(world: World, account: Account, needsProof: boolean): Promise<Password> {
+  const stored = await storedPassword(world, account);
+  if (!needsProof && !isInDoubt(world, stored)) return stored;
+  const { pending: _failed, ...known } = { ...stored, epoch: currentEpoch(world) };
+  if (account.isOnItsOwn) {
+    const denial = stored.current === '' ? undefined : await denialOf(world, account, stored.current);
+    return denial === undefined
+      ? replacePassword(world, account.owner, stored, known)
+      : regain(world, account, stored, denial);
+  }
+  if (stored.pending !== undefined && stored.epoch === known.epoch) return stored;
+  return settledByRoot(world, account, stored);
+}
+
+async function settledByRoot(world: World, account: Account, stored: Password): Promise<Password> {
+  const known = { ...stored, epoch: currentEpoch(world) };
+  const logins = await tryLogins(world, account, stored);
+  if (typeof logins === 'object') return adopt(world, account, stored, logins.successor);
+  if (logins === 'denied' && stored.isRotated) {
+    // The stored password and its successors may have been given up for a reason: a new salt begins a new chain.
+    return change(world, account, { ...stored, salt: base62(world.env.entropy, 20) });
+  }
+  if (logins !== 'stored' && stored.current !== '' && stored.pending === undefined)
+    await send(world, account, stored, stored.current);
+  return replacePassword(world, account.owner, stored, known);
+}
+
+/** Which password logs in. `unknown`: the user may not log in from here, or may without a password. */
+async function tryLogins(
+  world: World,
+  account: Account,
+  stored: Password,
+): Promise<'stored' | 'denied' | 'unknown' | { readonly successor: string }> {
+  try {
+    if ((await denialOf(world, account, stored.current)) === undefined) {
+      return (await guess(world, account, stored, 1)) === undefined ? 'stored' : 'unknown';
+    }
+    const found = await guess(world, account, stored, GUESSES_MAX);
+    if (found !== undefined) return { successor: found };
+    // MySQL refuses a foreign host in the same words as a wrong password.
+    return dialectOf(account.connection).kind === 'mysql' ? 'unknown' : 'denied';
+  } catch (error) {
+    if (failedAs(error, 'unreached') && !isPassing(error)) return 'unknown';
+    throw error;
+  }
+}

@@ -1,0 +1,124 @@
+/** A session with the database of a connection, under a given login. No password leaves it in an error. */
+
+import { toBase64, utf8 } from '../../../base/bytes.ts';
+import { DatabaseFailure, type DatabaseTarget, failedAs } from '../../../base/databases.ts';
+import type { Env } from '../../../base/env.ts';
+import { retried } from '../../../base/outage.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { failure } from '../../accounts/failure.ts';
+import { type Connection, type Details, dialectOf } from './connection.ts';
+import type { Login, Session } from './dialects/dialect.ts';
+import { withTidyPlaceholders } from './dialects/statements.ts';
+
+export type Work<T> = (session: Session) => Promise<T>;
+
+export type SessionOptions = {
+  /** Logs in anew, which proves the password. */
+  readonly isFresh?: boolean;
+  /** Does not wait behind the statements for dynamic users. */
+  readonly isAside?: boolean;
+  /** A password in the statements. */
+  readonly secret?: string;
+};
+
+const LIFETIME_MS = 3_600_000;
+const ERROR_LENGTH_MAX = 1000;
+/** Of a login. They take 2 to 3 s. */
+const RETRIES_MAX = 3;
+
+/** Too many sessions, a server that starts or stops, and timeouts of statements and locks; then a connection that was cut. */
+const PASSING = [
+  /SQLSTATE (?:53|55P03|57014|57P0[1-3])|no more connections allowed/,
+  /\bError (?:1040|1053|1203|1205|1213|1226|1317|1927|1969|3024):/,
+  /\b(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN) |max number of clients/,
+  /ECONNRESET|EPIPE|Connection (?:terminated unexpectedly|lost|is closed)|socket disconnected/,
+];
+
+/** Whether the database was too busy, so that its error says nothing about a login or a statement. */
+export function isPassing(error: unknown): boolean {
+  return failedAs(error, 'unreached', 'refused') && PASSING.some((pattern) => pattern.test(error.message));
+}
+
+export async function inSession<T>(
+  world: World,
+  connection: Connection,
+  login: Login,
+  options: SessionOptions,
+  work: Work<T>,
+): Promise<T> {
+  const { env, signal, turn } = world;
+  const { databases } = world.outside;
+  if (databases === undefined)
+    throw new DatabaseFailure('unreached', 'this isolated copy of the cluster cannot connect to databases');
+  const lane = `${turn}${connection.name}${options.isAside ? '/aside' : ''}`;
+  const hashesPasswords = connection.details.password_authentication === 'scram-sha-256';
+  let hasBegun = false;
+  const attempt = () =>
+    databases.session(lane, targetOf(connection, login, options), signal, (query) => {
+      hasBegun = true;
+      return work({ query, env, hashesPasswords });
+    });
+  try {
+    return await retried(world, RETRIES_MAX, (error) => !hasBegun && isPassing(error), attempt);
+  } catch (error) {
+    if (!(error instanceof DatabaseFailure)) throw error;
+    const message = [login.password, options.secret ?? ''].reduce(without, error.message);
+    throw new DatabaseFailure(error.kind, message.slice(0, ERROR_LENGTH_MAX));
+  }
+}
+
+/** Rejects with the reason when the database does not let the user in. */
+export function logIn(world: World, connection: Connection, login: Login): Promise<void> {
+  return inSession(world, connection, login, { isFresh: true, isAside: true }, async () => undefined);
+}
+
+/** For `catch`: makes a failure of the database the answer to a request. */
+export function refuseWith(what: string): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof DatabaseFailure ? failure(`${what}: ${error.message}`) : error;
+  };
+}
+
+/** For `catch`, after a statement that the root user may lack the right for. */
+export function unlessRefused(error: unknown): undefined {
+  if (!failedAs(error, 'refused')) throw error;
+  if (isPassing(error)) throw new DatabaseFailure('lost', error.message);
+}
+
+/** Equal while a connection leads to the same server, as the same user and with the same TLS settings. Leases store it. */
+export function targetDigest({ crypto }: Env, connection: Connection): string {
+  const login = { name: connection.details.username ?? '', password: '' };
+  const { kind, url, username, tls } = targetOf(connection, login, {});
+  return toBase64(crypto.sha256(utf8(JSON.stringify([kind, url, username, tls]))));
+}
+
+function without(message: string, secret: string): string {
+  return secret === ''
+    ? message
+    : message.replaceAll(secret, '[password]').replaceAll(secret.replaceAll("'", "''"), '[password]');
+}
+
+function targetOf(connection: Connection, login: Login, { isFresh }: SessionOptions): DatabaseTarget {
+  const { details } = connection;
+  const isKept = !isFresh && (details.max_idle_connections ?? 0) >= 0;
+  return {
+    kind: dialectOf(connection).kind,
+    url: withTidyPlaceholders(details.connection_url || redisUrl(details)),
+    username: login.name,
+    password: login.password,
+    overridesUrl: login.name !== (details.username ?? ''),
+    tls: {
+      isRequired: details.tls === true,
+      ca: details.tls_ca || details.ca_cert || '',
+      certificate: details.tls_certificate || details.tls_certificate_key || '',
+      key: details.private_key || details.tls_certificate_key || '',
+      serverName: details.tls_server_name ?? '',
+      skipsVerify: details.tls_skip_verify === true || details.insecure_tls === true,
+    },
+    lifetimeMs: isKept ? Math.max(0, details.max_connection_lifetime ?? 0) || LIFETIME_MS : 0,
+  };
+}
+
+function redisUrl({ host = '', port }: Details): string {
+  return `redis://${/^[^[]*:/.test(host) ? `[${host}]` : host}:${port}`;
+}

@@ -1,0 +1,226 @@
+/** static-roles/{name}. */
+import { databaseStaticRole, databaseStaticRoles } from '@holdfast/api/endpoints/database';
+import { failedAs } from '../../../base/databases.ts';
+import { base62 } from '../../../base/ids.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { announceAddress } from '../../../model/logical/new-address.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import {
+  deletePassword,
+  getPassword,
+  type Password,
+  passwordPolicy,
+  putPassword,
+} from '../../accounts/password.ts';
+import { changedSchedule } from '../../accounts/schedule.ts';
+import { currentEpoch } from '../../accounts/seed.ts';
+import { rotationWarnings } from '../../accounts/warnings.ts';
+import { destinationsOf } from './address-change.ts';
+import { type Connection, connectionFor, getConnection } from './connection.ts';
+import { changedCredential, shownCredential, unsupportedCredential } from './credential.ts';
+import { checkPlaceholders, PLACEHOLDERS, setsPassword, unpacked } from './dialects/statements.ts';
+import { checkEntry } from './entry.ts';
+import {
+  accountOf,
+  getRole,
+  getStaticRole,
+  passwordPolicyOf,
+  refuseNamesake,
+  STATIC_ROLES,
+  type StaticRole,
+} from './role.ts';
+import { rotate } from './rotation.ts';
+import { refuseWith } from './session.ts';
+import { refuseSharedUser, refuseUserOfOtherMount } from './shared-users.ts';
+import { shownSchedule } from './static-creds.ts';
+
+type Call = Context<typeof databaseStaticRole>;
+
+/** When the job looks at a role whose creation was cut off. */
+const FOLLOW_UP_MS = 5000;
+const SETS_NO_PASSWORD =
+  'rotation_statements have no {{password}}, so the database never gets the password that this role hands out.';
+
+async function changed(
+  { view, fields, env, instance }: Call,
+  old: StaticRole | undefined,
+): Promise<StaticRole> {
+  const { name, db_name: connection = old?.connection ?? '' } = fields;
+  const username = fields.username || old?.username;
+  refuseNamesake(await getRole(view, name));
+  if (connection === '') throw badRequest('database name is a required field');
+  if (username === undefined) throw badRequest('username is a required field to create a static account');
+  if (old !== undefined && username !== old.username)
+    throw badRequest('cannot update static account username');
+  const role: StaticRole = {
+    name,
+    connection,
+    username,
+    credential: changedCredential(env, fields, old?.credential),
+    statements: fields.rotation_statements ?? old?.statements ?? [],
+    schedule: await changedSchedule({ env, instance }, fields, old?.schedule),
+    skipsImportRotation:
+      fields.skip_import_rotation ??
+      (old ?? (await getConnection(view, connection)))?.skipsImportRotation ??
+      false,
+  };
+  if (role.schedule.periodMs === 0 && role.schedule.cron === '') {
+    throw badRequest(
+      'one of rotation_schedule or rotation_period must be provided to create a static account',
+    );
+  }
+  if (role.credential.type !== 'password') throw unsupportedCredential(role.credential);
+  checkEntry(role);
+  checkPlaceholders('rotation_statements', fields.rotation_statements, PLACEHOLDERS.rotation);
+  return role;
+}
+
+function givenPassword({ fields }: Call): string {
+  return fields.password || fields.self_managed_password || '';
+}
+
+/** The connection of a role that can rotate on it, given the password that the role will have. */
+async function usableConnection({ tx, view }: Call, role: StaticRole, password: string): Promise<Connection> {
+  const connection = await connectionFor(view, role);
+  if (connection.details.self_managed && password === '')
+    throw badRequest('a static role of a self-managed connection needs the password of its user');
+  await passwordPolicy(tx, passwordPolicyOf(role, connection));
+  return connection;
+}
+
+/** Undefined for a new role. */
+async function updateExisting(call: Call): Promise<Response | undefined> {
+  const { view, fields } = call;
+  const old = await getStaticRole(view, fields.name);
+  if (old === undefined) return undefined;
+  const role = await changed(call, old);
+  const task = `static/${role.name}` as const;
+  const stored = await getPassword(view, task);
+  const given = givenPassword(call);
+  const connection = await usableConnection(call, role, given || (stored?.current ?? ''));
+  if (role.connection !== old.connection) {
+    await refuseSharedUser(view, role, connection);
+    await refuseUserOfOtherMount(call, role, connection);
+  }
+  // Terraform sends the first password with every change, long after a rotation has replaced it.
+  if (stored !== undefined && given !== '' && (fields.password || !stored.isRotated)) {
+    // With its old salt, a password that is given again would lead to those that readers have had already.
+    const salt = stored.salt === '' || given === stored.current ? stored.salt : base62(call.env.entropy, 20);
+    putPassword(view, task, { ...stored, salt, current: given, isRotated: false, epoch: '' });
+  } else if (stored !== undefined && role.connection !== old.connection) {
+    putPassword(view, task, { ...stored, epoch: '' });
+  }
+  putJson(view, STATIC_ROLES + role.name, role);
+  await setPlan(view, task, AT_ONCE);
+  const former = await getConnection(view, old.connection);
+  const isKept = ((await getPassword(view, task))?.current ?? '') !== given;
+  return written(
+    call,
+    announceAddress(call, {
+      secrets: [isKept && 'the stored password of this role'],
+      before: former ? destinationsOf(former) : [],
+      after: destinationsOf(connection),
+    }),
+  );
+}
+
+function written({ fields }: Call, warnings: readonly string[] = []): Response {
+  const statements = unpacked(fields.rotation_statements ?? []);
+  return warned(
+    statements.length === 0 || setsPassword(statements) ? warnings : [SETS_NO_PASSWORD, ...warnings],
+  );
+}
+
+async function ask(call: Call) {
+  const { env } = call;
+  const role = await changed(call, undefined);
+  const current = givenPassword(call);
+  const connection = await usableConnection(call, role, current);
+  await refuseUserOfOtherMount(call, role, connection);
+  // Without a salt, a self-managed role that a failover lost finds its password when it is created again.
+  const salt = connection.details.self_managed ? '' : base62(env.entropy, 20);
+  const password: Password = {
+    current,
+    salt,
+    time: env.clock.now(),
+    isRotated: false,
+    epoch: currentEpoch(call),
+  };
+  return { role, password, account: accountOf(role, connection) };
+}
+
+/** Stores the role before the password changes. It stays when nobody knows whether that happened, and the job goes on. */
+async function create(
+  { role, password, account }: Awaited<ReturnType<typeof ask>>,
+  world: World,
+): Promise<true> {
+  const { name } = role;
+  // The search reads all roles. In the transaction that writes, it would conflict with every other creation.
+  await exclusively(world, `user/${role.username}`, async () => {
+    await world.read((view) => refuseSharedUser(view, role, account.connection));
+    await world.write(async (view) => {
+      refuseNamesake((await getStaticRole(view, name)) ?? (await getRole(view, name)));
+      putJson(view, STATIC_ROLES + name, role);
+      putPassword(view, `static/${name}`, password);
+      await setPlan(view, `static/${name}`, { time: password.time + FOLLOW_UP_MS });
+    });
+  });
+  if (role.skipsImportRotation) return true;
+  await rotate(world, account).catch(async (error: unknown) => {
+    if (!failedAs(error, 'lost') && !world.signal.aborted) await world.write((view) => remove(view, name));
+    refuseWith('error setting credentials')(error);
+  });
+  return true;
+}
+
+async function read({ view, fields }: Call): Promise<Response> {
+  const role = await getStaticRole(view, fields.name);
+  if (role === undefined) throw notFound();
+  const connection = await getConnection(view, role.connection);
+  const password = await getPassword(
+    view,
+    connection === undefined ? `static/${role.name}` : accountOf(role, connection).owner,
+  );
+  return {
+    data: {
+      ...shownCredential(role.credential),
+      db_name: role.connection,
+      ...(password?.isRotated && { last_vault_rotation: rfc3339(password.time) }),
+      ...shownSchedule(role),
+      rotation_statements: role.statements,
+      skip_import_rotation: role.skipsImportRotation,
+      username: role.username,
+    },
+    warnings: await rotationWarnings(view, `static/${role.name}`),
+  };
+}
+
+async function remove(view: Tx, name: string): Promise<Response> {
+  view.delete(STATIC_ROLES + name);
+  deletePassword(view, `static/${name}`);
+  await setPlan(view, `static/${name}`, undefined);
+  return NO_CONTENT;
+}
+
+export const staticRoleRoutes = [
+  route(databaseStaticRoles, {
+    list: async ({ view, fields }) => ({ data: { keys: await view.list(STATIC_ROLES, pageOf(fields)) } }),
+  }),
+  route(
+    databaseStaticRole,
+    {
+      read,
+      update: reaching({ atOnce: updateExisting, ask, reach: create, handle: async (call) => written(call) }),
+      delete: ({ view, fields }) => remove(view, fields.name),
+    },
+    async ({ view, fields }) => (await getStaticRole(view, fields.name)) !== undefined,
+  ),
+];

@@ -1,0 +1,47 @@
+/** The job of the engine: rotates root and static passwords, and searches for lost users. */
+
+import type { BackendJob } from '../../../model/logical/backend.ts';
+import { exclusively } from '../../accounts/locks.ts';
+import { type Duty, upkeepJob } from '../../accounts/upkeep.ts';
+import { rootAccount, storedPassword } from './account.ts';
+import { CONNECTIONS, connectionFor, getConnection } from './connection.ts';
+import { refreshKept } from './kept.ts';
+import { searchLostUsers } from './lost-users.ts';
+import { accountOf, getStaticRole, STATIC_ROLES } from './role.ts';
+import { attend } from './rotation.ts';
+
+const DUTIES: Readonly<Record<string, Duty>> = {
+  root: {
+    prefix: CONNECTIONS,
+    async run(world, name) {
+      const connection = await world.read((view) => getConnection(view, name));
+      if (connection === undefined) return undefined;
+      const root = rootAccount(connection);
+      const isScheduled =
+        !connection.isScheduleDisabled && (await storedPassword(world, root)).current !== '';
+      return attend(world, root, isScheduled ? connection.schedule : undefined);
+    },
+  },
+  search: {
+    runsOnSecondary: true,
+    prefix: CONNECTIONS,
+    async run(world, name, mount) {
+      const connection = await world.read((view) => getConnection(view, name));
+      return (
+        connection && exclusively(world, `search/${name}`, () => searchLostUsers(world, mount, connection))
+      );
+    },
+  },
+  static: {
+    prefix: STATIC_ROLES,
+    async run(world, name) {
+      const role = await world.read((view) => getStaticRole(view, name));
+      return (
+        role &&
+        attend(world, accountOf(role, await world.read((view) => connectionFor(view, role))), role.schedule)
+      );
+    },
+  },
+};
+
+export const upkeep: BackendJob = upkeepJob({ engine: 'database', duties: DUTIES, before: refreshKept });

@@ -1,0 +1,184 @@
+/** A dynamic user as its lease knows it: renewed, dropped, and kept for as long as a former primary promised. */
+
+import { failedAs } from '../../../base/databases.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import { type Reach, type World, writesMount } from '../../../model/logical/reach.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { refuseDeleted } from '../../accounts/found-users.ts';
+import { currentEpoch } from '../../accounts/seed.ts';
+import { getUserState, noteLeftBehind, setUserState, type UserId } from '../../accounts/serials.ts';
+import { asRoot } from './account.ts';
+import { type Connection, dialectOf, needConnection, purgeRetired } from './connection.ts';
+import type { DatabaseUser, Dialect, OwnUser, Session } from './dialects/dialect.ts';
+import { getConnectionOfUsers } from './kept.ts';
+import { getRole, type Role } from './role.ts';
+import { refuseWith, targetDigest, unlessRefused } from './session.ts';
+
+export type User = UserId &
+  OwnUser & {
+    readonly role: string;
+    /** For the case that the role is gone by then. */
+    readonly revocation: readonly string[];
+    /** No renewal goes beyond it, ms since 1970. */
+    readonly maxTime: number;
+    /** The `targetDigest` of its connection when it was created. Absent in the leases of version 0.2.0. */
+    readonly target?: string;
+    /** Only in the lease that is stored ahead: the end that the client is about to be told. */
+    readonly intendedEnd?: number;
+  };
+
+/** `{{expiration}}` lies so far behind the lease, as in Vault, for a database whose clock is ahead. */
+const MARGIN_MS = 5000;
+/** Between the statement and the record of its lease, and what rounding to seconds adds. */
+const SLACK_MS = 1000;
+/** By default a request waits less than this for the database. */
+const MAKING_MS_MAX = 90_000;
+
+export function expirationFor(expireTime: number): number {
+  return Math.ceil(expireTime / 1000) * 1000 + MARGIN_MS;
+}
+
+/** The end of the lease, read back from `{{expiration}}`. A date beyond every lease was a constant of the statements. */
+function endInDatabase({ validUntil }: DatabaseUser, maxTime: number): number | undefined {
+  if (validUntil === undefined || validUntil > expirationFor(maxTime + MAKING_MS_MAX)) return undefined;
+  return validUntil - MARGIN_MS + SLACK_MS;
+}
+
+/** The end of a user without a lease. A date that lies behind `latestEnd` only by its rounding shows no renewal. */
+export function endOfLost(found: DatabaseUser, maxTime: number, latestEnd: number): number {
+  const end = endInDatabase(found, maxTime) ?? latestEnd;
+  return end > latestEnd + 2 * SLACK_MS ? end : Math.min(end, latestEnd);
+}
+
+/** Succeeds for a user that is gone already. One that the database will not drop is locked, where that is possible. */
+export async function dropUser(
+  session: Session,
+  dialect: Dialect,
+  statements: readonly string[],
+  user: User,
+): Promise<void> {
+  try {
+    await dialect.drop(session, statements, user);
+  } catch (error) {
+    if (!failedAs(error, 'refused')) throw error;
+    if ((await exists(session, dialect, user)) === false) return;
+    await dialect.lock(session, user).catch(unlessRefused);
+    throw error;
+  }
+}
+
+/** Undefined when the root user may not look. */
+export async function exists(
+  session: Session,
+  dialect: Dialect,
+  { name, isUnique }: User,
+): Promise<boolean | undefined> {
+  const similar = await dialect.users(session, name).catch(unlessRefused);
+  return similar?.some((found) => isUnique || found.name === name || found.name === name.toLowerCase());
+}
+
+/** `isLeft`: its revocation statements have left it in the database. */
+export async function forgetUser(world: World, user: User, isLeft = false): Promise<void> {
+  const isWritable = await writesMount(world);
+  await world.write(async (view) => {
+    if (isLeft) noteLeftBehind(view, user);
+    setUserState(view, user, undefined);
+    if (isWritable) await purgeRetired(view, user.connection);
+  });
+}
+
+async function revoke(user: User, world: World): Promise<void> {
+  const { connection, role, state } = await world.read(async (view) => ({
+    connection: await getConnectionOfUsers(view, user.connection),
+    role: await getRole(view, user.role),
+    state: await getUserState(view, user),
+  }));
+  // A connection outlasts its users, except those whose leases were put back without it.
+  if (connection === undefined) return state === undefined ? undefined : forgetUser(world, user);
+  // A name that others may have is dropped only while the engine knows it as its own.
+  if (state === undefined && !user.isUnique) return;
+  const { revocation } = role?.connection === user.connection ? role : user;
+  await revokeAt(world, connection, revocation, user);
+}
+
+/** The connection may need a socket or a TLS file of the server. It gets them while it is unchanged, for the statements of the lease. */
+function revokeMoved(user: User, reach: Reach): Promise<void> {
+  return reach((world) => revoke(user, world)).catch((error: unknown) => {
+    if (!failedAs(error, 'unreached')) throw error;
+    const unconfined = async (world: World) => {
+      const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
+      if (connection === undefined || targetDigest(world.env, connection) !== user.target) throw error;
+      await revokeAt(world, connection, user.revocation, user);
+    };
+    return reach(unconfined, { asServer: true });
+  });
+}
+
+async function revokeAt(
+  world: World,
+  connection: Connection,
+  revocation: readonly string[],
+  user: User,
+): Promise<void> {
+  const dialect = dialectOf(connection);
+  const isLeft = await asRoot(world, connection, async (session) => {
+    await dropUser(session, dialect, revocation, user);
+    return revocation.length > 0 && user.isUnique && exists(session, dialect, user);
+  });
+  await forgetUser(world, user, isLeft);
+}
+
+async function roleToRenew(view: ReadTx, user: User): Promise<Role> {
+  await refuseDeleted(view, user);
+  const role = await getRole(view, user.role);
+  if (role === undefined)
+    throw badRequest(`error during renew: could not find role with name "${user.role}"`);
+  return role;
+}
+
+async function renew(user: User, expireTime: number, world: World): Promise<void> {
+  const role = await world.read((view) => roleToRenew(view, user));
+  const connection = await world.read((view) => needConnection(view, user.connection));
+  if (user.epoch !== currentEpoch(world)) {
+    await world.write(async (view) => {
+      if ((await getUserState(view, user)) !== undefined)
+        setUserState(view, user, { renewedUntil: expireTime });
+    });
+  }
+  const { renew: extend } = dialectOf(connection);
+  if (extend === undefined) return;
+  await asRoot(world, connection, (session) =>
+    extend(session, role.renewal, user.name, expirationFor(expireTime)),
+  ).catch(refuseWith('failed to renew user'));
+}
+
+async function promisedUntil(user: User, expireTime: number, world: World): Promise<number | undefined> {
+  if (user.epoch === currentEpoch(world)) return undefined;
+  const state = await world.read((view) => getUserState(view, user));
+  if (typeof state === 'object') return state.renewedUntil;
+  const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
+  if (connection === undefined) return undefined;
+  const dialect = dialectOf(connection);
+  if (dialect.renew === undefined) return user.intendedEnd;
+  const users = await asRoot(
+    world,
+    connection,
+    (session) => dialect.users(session, user.name).catch(unlessRefused),
+    { isAside: true },
+  );
+  const found = users?.find(({ name }) => user.isUnique || name === user.name);
+  if (found === undefined) return undefined;
+  const end = endInDatabase(found, user.maxTime) ?? user.intendedEnd;
+  return end !== undefined && end > expireTime + 2 * SLACK_MS ? end : undefined;
+}
+
+/** The `internal` of each lease of this engine is a User. */
+export const userLeases: NonNullable<Backend['secrets']> = {
+  revoke: (user, world) => revoke(user as User, world),
+  revokeMoved: (user, reach) => revokeMoved(user as User, reach),
+  renew: (user, expireTime, world) => renew(user as User, expireTime, world),
+  serialOf: (user) => user as User,
+  times: (user, view) => roleToRenew(view, user as User),
+  promisedUntil: (user, expireTime, world) => promisedUntil(user as User, expireTime, world),
+};

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { text } from '../../base/bytes.ts';
+import { inTurns, paceOf } from '../../base/pace.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { encodeDocument, readDocument } from './document.ts';
+import { mergePatch, withoutValues } from './kv-v2/merge-patch.ts';
+
+test('a document of many members is written, read, patched and outlined with turns for others', async () => {
+  const env = testEnv();
+  // Each step uses up a whole turn of this clock.
+  let ms = 0;
+  let turns = 0;
+  Object.assign(env.clock, { monotonic: () => (ms += 10) });
+  Object.assign(env.timers, { sleep: async () => void turns++ });
+  const inSteps = async <T>(work: () => Promise<T>): Promise<T> => {
+    turns = 0;
+    const result = await work();
+    assert.ok(turns >= 10, `${work}: ${turns} turns`);
+    return result;
+  };
+  const members = (value: unknown) =>
+    Object.fromEntries(Array.from({ length: 14_000 }, (_, n) => [`k${n}`, value]));
+  const document = members('v');
+  const bytes = await inSteps(() => encodeDocument(env, document));
+  assert.equal(text(bytes), JSON.stringify(document));
+  for (const [steps, expected] of [
+    [readDocument(bytes), document],
+    [mergePatch(document, { k7: 7 }), { ...document, k7: 7 }],
+    [withoutValues(document, 0), members(null)],
+  ] as const) {
+    assert.deepEqual({ ...(await inSteps(() => inTurns(steps, paceOf(env)))) }, expected);
+  }
+});

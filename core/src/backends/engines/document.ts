@@ -1,0 +1,91 @@
+/** What the engines that store the client's own documents share: their form in storage, and listings. */
+
+import { isObject } from '@holdfast/api/values';
+import { type Bytes, text, utf8 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { exactNumberText, readJsonExact } from '../../base/json.ts';
+import { jsonText } from '../../base/json-text.ts';
+import { DOCUMENT_MEMBERS_MAX, ENTRY_BYTES_MAX } from '../../base/limits.ts';
+import { inTurns, paceOf, type Steps } from '../../base/pace.ts';
+import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
+import type { Json, Response } from '../../model/logical/request.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+
+/** Members of a document that are handled in one step. */
+export const STEP_MEMBERS = 1024;
+
+export type Page = { readonly after: string | undefined; readonly limit: number | undefined };
+
+/** The stored form of `document`. Refusal 413 when it is larger than one entry may be, or has more members than it may. */
+export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> {
+  return inTurns(encoded(document, env.entryBytesMax), paceOf(env));
+}
+
+function* encoded(document: Json | null, bytesMax = ENTRY_BYTES_MAX): Steps<Bytes> {
+  const { members, letters } = yield* measured(document);
+  if (members > DOCUMENT_MEMBERS_MAX) throw new Refusal(413, 'JSON body has too many fields');
+  // Writing down megabytes, only to see that they are too many, would be wasted.
+  if (letters > bytesMax) throw tooLarge(letters, bytesMax);
+  const bytes = utf8(yield* jsonText(document));
+  if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
+  return bytes;
+}
+
+function tooLarge(bytes: number, bytesMax: number): Refusal {
+  return new Refusal(413, `put failed due to value being too large; max ${bytesMax}, got ${bytes}`);
+}
+
+/** How many members `document` has, counted up to the limit, and the letters of their texts and numbers. */
+function* measured(document: Json | null): Steps<{ readonly members: number; readonly letters: number }> {
+  let members = 0;
+  let letters = 0;
+  const waiting: unknown[] = [document];
+  for (let seen = 1; waiting.length > 0 && members <= DOCUMENT_MEMBERS_MAX; seen++) {
+    if (seen % STEP_MEMBERS === 0) yield;
+    const value = waiting.pop();
+    const text = typeof value === 'string' ? value : exactNumberText(value);
+    letters += text?.length ?? 0;
+    if (typeof value !== 'object' || value === null || text !== undefined) continue;
+    for (const name of Object.keys(value)) {
+      waiting.push((value as Json)[name]);
+      if (++members % STEP_MEMBERS === 0) yield;
+    }
+  }
+  return { members, letters };
+}
+
+/** The document in `bytes` with its numbers as they were written; null where a client stored no more than that. */
+export function* readDocument(bytes: Bytes): Steps<Json | null> {
+  const value = yield* readJsonExact(text(bytes));
+  return isObject(value) || value === null ? value : {};
+}
+
+/** The document at `key`, or undefined. */
+export async function getDocument(env: Env, view: ReadTx, key: string): Promise<Json | null | undefined> {
+  const bytes = await view.get(key);
+  return bytes === undefined ? undefined : inTurns(readDocument(bytes), paceOf(env));
+}
+
+/** `path` as the prefix of a listing: empty for the root, else with a trailing slash. */
+export function listPrefix(path: string): string {
+  return path === '' || path.endsWith('/') ? path : `${path}/`;
+}
+
+/** `after` and `limit` as the store takes them; a limit that is not positive means all. */
+export function pageOf(page: Page): { after?: string; limit?: number } {
+  return {
+    ...(page.after !== undefined && page.after !== '' && { after: page.after }),
+    ...(page.limit !== undefined && page.limit > 0 && { limit: page.limit }),
+  };
+}
+
+/** The answer to a LIST; nothing there is Vault's empty 404. */
+export function listResponse(keys: readonly string[]): Response {
+  if (keys.length === 0) throw notFound();
+  return { data: { keys } };
+}
+
+/** Refusal 400 for a write to a folder. */
+export function refuseFolder(path: string): void {
+  if (path.endsWith('/')) throw badRequest("cannot write to a path ending in '/'");
+}

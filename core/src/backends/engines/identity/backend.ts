@@ -1,0 +1,40 @@
+/** Identity: who stands behind the logins. */
+
+import { forgetLeftMembers } from '../../../model/identity/gone-members.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import { keysAt } from '../../../model/logical/key-material.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { localAliasCleanup, moveLocalAliases } from './local-aliases.ts';
+import { mfaCleanup } from './mfa/cleanup.ts';
+import { codeCleanup } from './oidc/provider/codes.ts';
+import { providerPutBack } from './oidc/provider/put-back.ts';
+import { oidcPutBack } from './oidc/put-back.ts';
+import { rotateDueKeys } from './oidc/rotation.ts';
+import { identityRoutes } from './routes.ts';
+
+export const identityBackend: Backend = {
+  name: 'identity',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  keyMaterial: keysAt([[/^oidc\/key\/(.+)$/s, 'oidc/key/$1']], ['oidc/key/{name}']),
+  once: true,
+  routes: identityRoutes,
+  jobs: [
+    {
+      what: 'rotation of the keys of identity tokens',
+      // Half of the shortest rotation_period.
+      intervalMs: 30_000,
+      step: ({ instance, env, signal }) => rotateDueKeys(instance.store, env, signal),
+    },
+    {
+      what: 'removal of members of deleted groups',
+      intervalMs: 10_000,
+      step: ({ instance, signal }) => forgetLeftMembers(instance.store, signal),
+    },
+    localAliasCleanup,
+    mfaCleanup,
+    codeCleanup,
+  ],
+  migrate: moveLocalAliases,
+  putBack: [...oidcPutBack, ...providerPutBack],
+};

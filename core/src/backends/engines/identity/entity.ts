@@ -1,0 +1,129 @@
+/** identity/entity, identity/entity/id, identity/entity/name and identity/entity/batch-delete. */
+
+import {
+  identityEntity,
+  identityEntityBatchDelete,
+  identityEntityId,
+  identityEntityIds,
+  identityEntityName,
+  identityEntityNames,
+} from '@holdfast/api/endpoints/identity';
+import type { Env } from '../../../base/env.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import {
+  deleteEntity,
+  type Entity,
+  entityByName,
+  getEntity,
+  newEntity,
+  saveEntity,
+} from '../../../model/identity/entity.ts';
+import { ENTITIES } from '../../../model/identity/keys.ts';
+import { route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { listed } from './listed.ts';
+import { checkedMetadata } from './metadata.ts';
+import { checkedId, checkedName } from './name.ts';
+import { entityInfo, mountsOf, shownEntity } from './shown.ts';
+
+export const entityRoute = route(identityEntity, {
+  update: async ({ tx, env, fields }) => {
+    if (fields.id !== undefined && fields.id !== '') return changeById(tx, env, fields.id, fields);
+    const named = fields.name ? await entityByName(tx, fields.name) : undefined;
+    return save(tx, env, named, fields);
+  },
+});
+
+export const entityIdsRoute = route(identityEntityIds, {
+  list: listed(ENTITIES, async (tx, id) => {
+    const entity = await getEntity(tx, id);
+    return entity === undefined
+      ? []
+      : [{ key: id, info: entityInfo(await mountsOf(tx, entity.aliases), entity) }];
+  }),
+});
+
+export const entityNamesRoute = route(identityEntityNames, {
+  list: listed(ENTITIES, async (tx, id) => {
+    const entity = await getEntity(tx, id);
+    return entity === undefined ? [] : [{ key: entity.name }];
+  }),
+});
+
+export const entityIdRoute = route(identityEntityId, {
+  read: async ({ tx, env, fields }) => show(tx, env, await getEntity(tx, fields.id)),
+  update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await getEntity(tx, fields.id)),
+});
+
+export const entityNameRoute = route(identityEntityName, {
+  read: async ({ tx, env, fields }) => show(tx, env, await entityByName(tx, fields.name)),
+  update: async ({ tx, env, fields }) =>
+    save(tx, env, checkedId(await entityByName(tx, fields.name), fields.id), fields),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await entityByName(tx, fields.name)),
+});
+
+const DELETED_AT_ONCE_MAX = 100;
+
+export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
+  // One record has no room for thousands. Ids that are gone are passed over, so the rest can be asked for again.
+  update: reaching({
+    ask: async ({ fields }) => {
+      const { entity_ids: ids = [] } = fields;
+      if (ids.length === 0) throw badRequest('missing entity ids to delete');
+      return ids;
+    },
+    reach: async (ids, { env, writeAll, signal }) => {
+      const pace = paceOf(env);
+      for (let at = 0; at < ids.length && !signal.aborted; at += DELETED_AT_ONCE_MAX) {
+        await writeAll(async (tx) => {
+          for (const id of ids.slice(at, at + DELETED_AT_ONCE_MAX)) {
+            await remove(env, tx, await getEntity(tx, id));
+            await pace();
+          }
+        });
+      }
+    },
+    handle: async () => NO_CONTENT,
+  }),
+});
+
+type Given = {
+  readonly name: string | undefined;
+  readonly metadata: Readonly<Record<string, string>> | undefined;
+  readonly policies: readonly string[] | undefined;
+  readonly disabled: boolean | undefined;
+};
+
+async function changeById(tx: Tx, env: Env, id: string, given: Given): Promise<Response> {
+  const before = await getEntity(tx, id);
+  if (before === undefined) throw badRequest('entity not found from id');
+  return save(tx, env, before, given);
+}
+
+/** Makes an entity, which is told, or changes the one given, which is not. */
+async function save(tx: Tx, env: Env, before: Entity | undefined, given: Given): Promise<Response> {
+  const base = before ?? newEntity(env);
+  const entity: Entity = {
+    ...base,
+    name: checkedName(given.name, base.name),
+    metadata: checkedMetadata('entity', given.metadata, base.metadata),
+    policies: given.policies ?? base.policies,
+    disabled: given.disabled ?? base.disabled,
+    lastUpdateTime: env.clock.now(),
+  };
+  await saveEntity(tx, entity, before);
+  return before === undefined ? { data: { aliases: null, id: entity.id, name: entity.name } } : NO_CONTENT;
+}
+
+async function show(tx: ReadTx, env: Env, entity: Entity | undefined): Promise<Response> {
+  return entity === undefined ? {} : shownEntity(tx, entity, paceOf(env));
+}
+
+async function remove(env: Env, tx: Tx, entity: Entity | undefined): Promise<Response> {
+  if (entity !== undefined) await deleteEntity(tx, entity, paceOf(env));
+  return NO_CONTENT;
+}

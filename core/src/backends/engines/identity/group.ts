@@ -1,0 +1,142 @@
+/** identity/group, identity/group/id and identity/group/name. */
+
+import {
+  identityGroup,
+  identityGroupId,
+  identityGroupIds,
+  identityGroupName,
+  identityGroupNames,
+} from '@holdfast/api/endpoints/identity';
+import type { Env } from '../../../base/env.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { hasIdleMembers, resolveMembers } from '../../../model/identity/foreign-members.ts';
+import {
+  deleteGroup,
+  type Group,
+  getGroup,
+  groupByName,
+  groupsAbove,
+  newGroup,
+  saveGroup,
+} from '../../../model/identity/group.ts';
+import { GROUPS } from '../../../model/identity/keys.ts';
+import { allEnforcements } from '../../../model/identity/mfa/enforcements.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { listed } from './listed.ts';
+import { checkedMetadata } from './metadata.ts';
+import { checkedId, checkedName } from './name.ts';
+import { groupInfo, shownGroup } from './shown.ts';
+
+type Call = Pick<Context, 'tx' | 'env' | 'caller'>;
+
+const IDLE_MEMBERS =
+  'Members from outside this namespace and its ancestors get the policies of this group only while group_policy_application_mode is "any".';
+
+export const groupRoute = route(identityGroup, {
+  update: async (call) => {
+    const { tx, fields } = call;
+    if (fields.id !== undefined && fields.id !== '') return changeById(call, fields.id, fields);
+    const named = fields.name ? await groupByName(tx, fields.name) : undefined;
+    return save(call, named, fields);
+  },
+});
+
+export const groupIdsRoute = route(identityGroupIds, {
+  list: listed(GROUPS, async (tx, id, pace) => {
+    const group = await getGroup(tx, id);
+    return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group, pace) }];
+  }),
+});
+
+export const groupNamesRoute = route(identityGroupNames, {
+  list: listed(GROUPS, async (tx, id) => {
+    const group = await getGroup(tx, id);
+    return group === undefined ? [] : [{ key: group.name }];
+  }),
+});
+
+export const groupIdRoute = route(identityGroupId, {
+  read: async ({ tx, env, fields }) => show(tx, env, await getGroup(tx, fields.id)),
+  update: (call) => changeById(call, call.fields.id, call.fields),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await getGroup(tx, fields.id)),
+});
+
+export const groupNameRoute = route(identityGroupName, {
+  read: async ({ tx, env, fields }) => show(tx, env, await groupByName(tx, fields.name)),
+  update: async (call) =>
+    save(call, checkedId(await groupByName(call.tx, call.fields.name), call.fields.id), call.fields),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await groupByName(tx, fields.name)),
+});
+
+type Given = {
+  readonly name: string | undefined;
+  readonly type: string | undefined;
+  readonly metadata: Readonly<Record<string, string>> | undefined;
+  readonly policies: readonly string[] | undefined;
+  readonly member_entity_ids: readonly string[] | undefined;
+  readonly member_group_ids: readonly string[] | undefined;
+};
+
+async function changeById(call: Call, id: string, given: Given): Promise<Response> {
+  const before = await getGroup(call.tx, id);
+  if (before === undefined) throw badRequest('invalid group ID');
+  return save(call, before, given);
+}
+
+/** Makes a group, which is told, or changes the one given, which is not. */
+async function save({ tx, env, caller }: Call, before: Group | undefined, given: Given): Promise<Response> {
+  const base = before ?? newGroup(env);
+  const type = groupType(given.type, before);
+  if (type === 'external') {
+    if (given.member_entity_ids?.length) {
+      throw badRequest("member entities can't be set manually for external groups");
+    }
+    if (given.member_group_ids?.length) throw badRequest("member groups can't be set for external groups");
+  }
+  const members = { entity: given.member_entity_ids, group: given.member_group_ids };
+  const group: Group = {
+    ...base,
+    type,
+    name: checkedName(given.name, base.name),
+    metadata: checkedMetadata('group', given.metadata, base.metadata),
+    policies: given.policies ?? base.policies,
+    ...(await resolveMembers(tx, members, before, caller?.token, paceOf(env))),
+    lastUpdateTime: env.clock.now(),
+  };
+  await saveGroup(tx, group, before, paceOf(env));
+  const response = before === undefined ? { data: { id: group.id, name: group.name } } : NO_CONTENT;
+  return (await hasIdleMembers(tx, group)) ? { ...response, warnings: [IDLE_MEMBERS] } : response;
+}
+
+function groupType(given: string | undefined, before: Group | undefined): Group['type'] {
+  const type = given || (before?.type ?? 'internal');
+  if (before !== undefined && type !== before.type) throw badRequest('group type cannot be changed');
+  if (type !== 'internal' && type !== 'external') throw badRequest(`invalid group type "${type}"`);
+  return type;
+}
+
+async function show(tx: ReadTx, env: Env, group: Group | undefined): Promise<Response> {
+  return group === undefined ? {} : shownGroup(tx, group, paceOf(env));
+}
+
+async function remove(env: Env, tx: Tx, group: Group | undefined): Promise<Response> {
+  if (group === undefined) return NO_CONTENT;
+  const ids = new Set([group.id, ...(await groupsAbove(tx, [group.id]))]);
+  const lifted = (await allEnforcements(tx)).filter(({ groupIds }) => groupIds.some((id) => ids.has(id)));
+  await deleteGroup(tx, group, paceOf(env));
+  // Released clients expect 204, which has no body.
+  for (const { name } of lifted) {
+    const fields = { group: group.id, enforcement: name };
+    tx.afterCommit(() =>
+      env.log.write(
+        'warn',
+        'identity: a login enforcement no longer requires MFA through a deleted group',
+        fields,
+      ),
+    );
+  }
+  return NO_CONTENT;
+}

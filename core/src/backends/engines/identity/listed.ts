@@ -1,0 +1,56 @@
+/**
+ * Lists with `key_info`. Thousands of entries are read for one answer: page by page, each in a transaction of its own, so that
+ * writes in between do not make the whole list begin again, and with turns for everybody else.
+ */
+import type { Endpoint } from '@holdfast/api';
+import { type Pace, paceOf } from '../../../base/pace.ts';
+import type { Handler } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+/** One key of the list, and its row in key_info; lists of names have none. */
+export type Row = { readonly key: string; readonly info?: Json };
+
+const PAGE_ENTRIES = 100;
+
+/** A handler that lists what the entries below `prefixes` say, in the order of their names. */
+export function listed<E extends Endpoint>(
+  prefixes: string | readonly string[],
+  rowsOf: (tx: ReadTx, name: string, pace: Pace) => Promise<readonly Row[]>,
+): Handler<E> {
+  return reaching<E, undefined, Json>({
+    ask: async () => undefined,
+    reach: async (_question, { env, readAll }) => {
+      const pace = paceOf(env);
+      const names = (await Promise.all([prefixes].flat().map((prefix) => readAll((tx) => tx.list(prefix)))))
+        .flat()
+        .sort();
+      const keys: string[] = [];
+      let infos: Record<string, Json> | undefined;
+      for (let at = 0; at < names.length; at += PAGE_ENTRIES) {
+        const page = names.slice(at, at + PAGE_ENTRIES);
+        for (const { key, info } of await readAll((tx) => rowsOfPage(tx, page, pace, rowsOf))) {
+          keys.push(key);
+          if (info === undefined) continue;
+          infos ??= Object.create(null) as Record<string, Json>;
+          infos[key] = info;
+        }
+        await pace();
+      }
+      return infos === undefined ? { keys } : { keys, key_info: infos };
+    },
+    handle: async (_call, data) => ({ data }),
+  });
+}
+
+async function rowsOfPage(
+  tx: ReadTx,
+  names: readonly string[],
+  pace: Pace,
+  rowsOf: (tx: ReadTx, name: string, pace: Pace) => Promise<readonly Row[]>,
+): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (const name of names) rows.push(...(await rowsOf(tx, name, pace)));
+  return rows;
+}

@@ -1,0 +1,69 @@
+/** identity/lookup/entity and identity/lookup/group. */
+import { identityLookupEntity, identityLookupGroup } from '@holdfast/api/endpoints/identity';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { entityByAliasId, entityByFactors, entityByName, getEntity } from '../../../model/identity/entity.ts';
+import { getGroup, groupByAliasId, groupByFactors, groupByName } from '../../../model/identity/group.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { shownEntity, shownGroup } from './shown.ts';
+
+export const lookupEntityRoute = route(identityLookupEntity, {
+  update: async ({ tx, env, fields }) => {
+    const entity = await found(criterion(fields), {
+      id: (id) => getEntity(tx, id),
+      name: (name) => entityByName(tx, name),
+      aliasId: (id) => entityByAliasId(tx, id),
+      factors: (accessor, name) => entityByFactors(tx, accessor, name),
+    });
+    return entity === undefined ? {} : shownEntity(tx, entity, paceOf(env));
+  },
+});
+
+export const lookupGroupRoute = route(identityLookupGroup, {
+  update: async ({ tx, env, fields }) => {
+    const group = await found(criterion(fields), {
+      id: (id) => getGroup(tx, id),
+      name: (name) => groupByName(tx, name),
+      aliasId: (id) => groupByAliasId(tx, id),
+      factors: (accessor, name) => groupByFactors(tx, accessor, name),
+    });
+    return group === undefined ? {} : shownGroup(tx, group, paceOf(env));
+  },
+});
+
+type Criterion =
+  | { readonly by: 'id' | 'name' | 'aliasId'; readonly value: string }
+  | { readonly by: 'factors'; readonly accessor: string; readonly name: string };
+
+/** The one way to look that the request asks for. Refusal 400 for none and for several. */
+function criterion(fields: Context<typeof identityLookupEntity>['fields']): Criterion {
+  const { alias_name: name, alias_mount_accessor: accessor } = fields;
+  const single = (
+    [
+      ['id', fields.id],
+      ['name', fields.name],
+      ['aliasId', fields.alias_id],
+    ] as const
+  ).flatMap(([by, value]) => (value === undefined ? [] : [{ by, value }]));
+  const byAlias = name !== undefined || accessor !== undefined;
+  const count = single.length + (byAlias ? 1 : 0);
+  if (count > 1) throw badRequest('query parameter conflict; please supply distinct set of query parameters');
+  const [first] = single;
+  if (first !== undefined) return first;
+  if (!byAlias) throw badRequest('query parameter not supplied');
+  if (name === undefined || accessor === undefined) {
+    throw badRequest("both 'alias_name' and 'alias_mount_accessor' needs to be set");
+  }
+  return { by: 'factors', accessor, name };
+}
+
+function found<T>(
+  criterion: Criterion,
+  ways: {
+    readonly [way in 'id' | 'name' | 'aliasId']: (value: string) => Promise<T | undefined>;
+  } & { readonly factors: (accessor: string, name: string) => Promise<T | undefined> },
+): Promise<T | undefined> {
+  return criterion.by === 'factors'
+    ? ways.factors(criterion.accessor, criterion.name)
+    : ways[criterion.by](criterion.value);
+}

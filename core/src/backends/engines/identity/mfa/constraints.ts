@@ -1,0 +1,148 @@
+/** What a login must show, and whether it does. Both flows decide here. */
+
+import type { MfaRequirement } from '@holdfast/api/mfa';
+import { namespaceLabel } from '../../../../base/namespace.ts';
+import { errorList, Refusal } from '../../../../base/refusal.ts';
+import { enforcementsOfLogin, type LoginSubject } from '../../../../model/identity/mfa/enforcements.ts';
+import { type MfaMethod, usableMethod } from '../../../../model/identity/mfa/methods.ts';
+import { getSecret, type MfaSecret, type MfaSecrets } from '../../../../model/identity/mfa/secrets.ts';
+import { holdsNamespace } from '../../../../model/mounts/builtin.ts';
+import { inAncestors } from '../../../../model/namespaces/lineage.ts';
+import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import { type Credentials, valuesFor } from './credentials.ts';
+import { type Checked, checkPasscode, type MfaCall } from './passcode.ts';
+
+export type Factor = { readonly method: MfaMethod; readonly secret: MfaSecret | undefined };
+
+/** An enforcement that applies. A passcode of any factor satisfies it, so nothing satisfies one without factors. */
+export type Constraint = { readonly id: string; readonly name: string; readonly factors: readonly Factor[] };
+
+export type Shown = {
+  readonly entityId: string;
+  readonly credentials: Credentials;
+  /** Secrets of a self-enrollment, which the entity does not have yet. */
+  readonly offered?: MfaSecrets;
+};
+
+export type Verdict =
+  /** `enrolled` are the offered secrets whose passcodes were accepted. */
+  | { readonly kind: 'passed'; readonly enrolled: MfaSecrets }
+  /** The transaction has counted the attempt, and must be committed. */
+  | { readonly kind: 'failed'; readonly reason: string };
+
+const FILTERED =
+  'a paths filter withholds a parent namespace from this cluster, so its login enforcements are unknown';
+
+/** Those of the login's namespace and of its ancestors. Secrets are stored with the entity, whichever has the method. */
+export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<readonly Constraint[]> {
+  const constraints: Constraint[] = [];
+  for (const home of [...(await inAncestors(tx)), tx]) {
+    if (home !== tx && home.namespace && !(await holdsNamespace(tx, home.namespace)))
+      throw new Refusal(403, FILTERED);
+    // The entity and the groups that an ancestor names are its own, whatever has the same ID here.
+    const asked = home === tx ? subject : { ...subject, entityId: '' };
+    for (const { id, name, methodIds } of await enforcementsOfLogin(home, asked)) {
+      const factors: Factor[] = [];
+      for (const methodId of methodIds) {
+        const method = await usableMethod(home, methodId);
+        if (method === undefined) continue;
+        const secret = subject.entityId === '' ? undefined : await getSecret(tx, subject.entityId, methodId);
+        factors.push({ method, secret });
+      }
+      // The response has them by name.
+      const isTaken = constraints.some((other) => other.name === name);
+      constraints.push({ id, name: isTaken ? `${namespaceLabel(home.namespace)}/${name}` : name, factors });
+    }
+  }
+  return constraints;
+}
+
+/** Never beside a secret that satisfies the same enforcement: a stolen password alone would get around that secret. */
+export function mayEnroll(constraints: readonly Constraint[], { id, selfEnrollment }: MfaMethod): boolean {
+  const served = constraints.filter(({ factors }) => factors.some(({ method }) => method.id === id));
+  return (
+    selfEnrollment &&
+    served.length > 0 &&
+    served.every(({ factors }) => factors.every(({ secret }) => secret === undefined))
+  );
+}
+
+export function requirementOf(requestId: string, constraints: readonly Constraint[]): MfaRequirement {
+  const choiceOf = ({ method }: Factor) => ({
+    type: 'totp',
+    id: method.id,
+    uses_passcode: true,
+    ...(method.name !== '' && { name: method.name }),
+    ...(mayEnroll(constraints, method) && { self_enrollment_enabled: true }),
+  });
+  return {
+    mfa_request_id: requestId,
+    mfa_constraints: Object.fromEntries(
+      constraints.map(({ name, factors }) => [name, { any: factors.map(choiceOf) }]),
+    ),
+  };
+}
+
+/** Each method is checked once, so one passcode serves every enforcement that has it. Only a login that passes spends any. */
+export async function satisfy(
+  call: MfaCall,
+  constraints: readonly Constraint[],
+  shown: Shown,
+): Promise<Verdict> {
+  const checks = new Map<string, Checked>();
+  const enrolled: Record<string, MfaSecret> = {};
+  const check = async ({ method, secret }: Factor): Promise<Checked> => {
+    const offered = mayEnroll(constraints, method) ? shown.offered?.[method.id] : undefined;
+    const checked =
+      checks.get(method.id) ?? (await checkFactor(call, { method, secret: secret ?? offered }, shown));
+    checks.set(method.id, checked);
+    if (checked.kind === 'valid' && offered !== undefined) enrolled[method.id] = offered;
+    return checked;
+  };
+  for (const constraint of constraints) {
+    const reason = await whyUnsatisfied(constraint, shown.credentials, check);
+    if (reason !== undefined)
+      return { kind: 'failed', reason: `failed to satisfy enforcement ${constraint.name}. error: ${reason}` };
+  }
+  for (const checked of checks.values()) if (checked.kind === 'valid') checked.spend();
+  return { kind: 'passed', enrolled };
+}
+
+/** In Vault's words. */
+async function whyUnsatisfied(
+  { factors }: Constraint,
+  credentials: Credentials,
+  check: (factor: Factor) => Promise<Checked>,
+): Promise<string | undefined> {
+  if (factors.length === 0) return 'none of its MFA methods exists';
+  const given = factors.filter(({ method }) => valuesFor(credentials, method) !== undefined);
+  if (given.length === 0) {
+    const missing = factors.map(
+      ({ method: { id, name } }) =>
+        `failed to find MFA credentials associated with an MFA method ID ${id}, method name ${name}`,
+    );
+    return `failed to sanitize MFA creds, ${errorList(missing)}`;
+  }
+  const reasons: string[] = [];
+  for (const factor of given) {
+    const checked = await check(factor);
+    if (checked.kind === 'valid') return undefined;
+    reasons.push(checked.reason);
+  }
+  const ids = factors.map(({ method }) => method.id).join(' ');
+  return errorList([...reasons, `login MFA validation failed for methodID: [${ids}]`]);
+}
+
+async function checkFactor(call: MfaCall, { method, secret }: Factor, shown: Shown): Promise<Checked> {
+  const refused = (reason: string): Checked => ({ kind: 'refused', reason });
+  const [passcode, second] = (valuesFor(shown.credentials, method) ?? []).filter((value) => value !== '');
+  if (passcode === undefined) return refused('MFA credentials not supplied');
+  if (second !== undefined)
+    return refused('failed to parse MFA factor, found multiple passcodes for the same MFA method');
+  if (secret === undefined) {
+    return refused(
+      `MFA secret for method ID "${method.id}" not present in entity "${shown.entityId}" or cached MFA auth response`,
+    );
+  }
+  return checkPasscode(call, method, secret, passcode.replace(/^passcode=/, ''));
+}

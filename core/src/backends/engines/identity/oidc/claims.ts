@@ -1,0 +1,134 @@
+/**
+ * Further claims of identity tokens: a JSON text with directives such as {{identity.entity.name}}, each of which becomes
+ * a JSON value of its own. Nothing a user may set can break out of its value.
+ */
+
+import { isObject, messageOf } from '@holdfast/api/values';
+import { fromBase64Lines, text } from '../../../../base/bytes.ts';
+import { parseJsonExact } from '../../../../base/json.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { parseDuration } from '../../../../base/time.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import { parseTemplate, type TemplateIdentity } from '../../../../model/policy/template.ts';
+
+const RESERVED_CLAIMS: readonly string[] = [
+  'iat',
+  'aud',
+  'exp',
+  'iss',
+  'sub',
+  'namespace',
+  'nonce',
+  'auth_time',
+  'at_hash',
+  'c_hash',
+];
+
+export const NOBODY: TemplateIdentity = {
+  entity: { id: '', name: '', metadata: {}, aliases: [] },
+  groups: [],
+};
+
+/** A template may come as base64. JSON begins with a brace, which base64 does not know. */
+export function plainTemplate(template: string): string {
+  const decoded = fromBase64Lines(template);
+  if (decoded === undefined) return template;
+  try {
+    return text(decoded);
+  } catch {
+    // A plain word can look like base64. The check of the template names what is wrong with it.
+    return template;
+  }
+}
+
+/** Refusal 400 when a token could not be made with `template`. */
+export function checkClaims(template: string, now: number): void {
+  const claims = parsedClaims(template, NOBODY, now);
+  const reserved = Object.keys(claims).find((name) => RESERVED_CLAIMS.includes(name));
+  if (reserved === undefined) return;
+  throw badRequest(`top level key "${reserved}" not allowed. Restricted keys: ${RESERVED_CLAIMS.join(', ')}`);
+}
+
+/** The claims that `template` adds for `identity`. A name may come from the identity, so reserved ones are left out here too. */
+export function claimsOf(template: string, identity: TemplateIdentity, now: number): Json {
+  const claims = Object.entries(parsedClaims(template, identity, now));
+  return Object.fromEntries(claims.filter(([name]) => !RESERVED_CLAIMS.includes(name)));
+}
+
+function parsedClaims(template: string, identity: TemplateIdentity, now: number): Json {
+  if (template === '') return {};
+  const parts = parseTemplate(template);
+  if (parts === undefined) throw wrong('unbalanced templating characters');
+  const json = parts
+    .map(({ kind, text }) => (kind === 'text' ? text : JSON.stringify(directiveValue(text, identity, now))))
+    .join('');
+  const claims = parsedJson(json);
+  if (!isObject(claims)) {
+    throw badRequest('error parsing template JSON: a template is a JSON object, such as {"name": ...}');
+  }
+  return claims as Json;
+}
+
+function parsedJson(json: string): unknown {
+  try {
+    return parseJsonExact(json);
+  } catch (failure) {
+    const why = messageOf(failure).replace(/^failed to parse JSON input: /, '');
+    throw badRequest(`error parsing template JSON: ${why}`);
+  }
+}
+
+function wrong(why: string): Error {
+  return badRequest(`error parsing template: ${why}`);
+}
+
+function noValue(): Error {
+  return wrong('no value could be found for one of the template directives');
+}
+
+function directiveValue(directive: string, identity: TemplateIdentity, now: number): unknown {
+  const [root, kind, ...rest] = directive.split('.');
+  if (root === 'time') return timeValue(directive.split('.').slice(1), now);
+  if (root !== 'identity') throw noValue();
+  if (kind === 'groups') {
+    throw wrong('string contains groups template directives but no groups were provided');
+  }
+  if (kind !== 'entity') throw noValue();
+  const [member, selector, ...more] = rest;
+  if (member === 'groups' && more.length === 0 && (selector === 'names' || selector === 'ids')) {
+    return identity.groups.map((group) => (selector === 'names' ? group.name : group.id));
+  }
+  if (member !== 'aliases') return memberValue(identity.entity, rest);
+  if (selector === undefined || more.length === 0) throw wrong('invalid alias selector');
+  const alias = identity.entity.aliases.find(({ mountAccessor }) => mountAccessor === selector);
+  const shown = alias ?? { id: '', name: '', metadata: {}, customMetadata: {} };
+  if (more[0] === 'custom_metadata') return metadataValue(shown.customMetadata, more.slice(1));
+  return memberValue(shown, more);
+}
+
+function memberValue(
+  holder: Pick<TemplateIdentity['entity'], 'id' | 'name' | 'metadata'>,
+  [name, ...key]: readonly string[],
+): unknown {
+  if (name === 'metadata') return metadataValue(holder.metadata, key);
+  if (key.length > 0 || (name !== 'id' && name !== 'name')) throw noValue();
+  return holder[name];
+}
+
+/** All of it, or the text of one key, which may hold dots; a key that is not there is an empty text. */
+function metadataValue(metadata: Readonly<Record<string, string>>, key: readonly string[]): unknown {
+  if (key.length === 0) return metadata;
+  const name = key.join('.');
+  return Object.hasOwn(metadata, name) ? metadata[name] : '';
+}
+
+/** `now`, `now.plus.1h`, `now.minus.30s`, in seconds since 1970. */
+function timeValue([base, operator, ...operand]: readonly string[], now: number): number {
+  if (base !== 'now') throw wrong(`invalid time selector "${base ?? ''}"`);
+  if (operator === undefined) return Math.floor(now / 1000);
+  if (operand.length === 0) throw wrong('missing time operand');
+  const ms = parseDuration(operand.join('.'));
+  if (ms === undefined) throw wrong(`invalid duration: "${operand.join('.')}"`);
+  if (operator !== 'plus' && operator !== 'minus') throw wrong(`invalid time operator "${operator}"`);
+  return Math.floor((operator === 'plus' ? now + ms : now - ms) / 1000);
+}

@@ -1,0 +1,82 @@
+/** identity/oidc/introspect. The words about what is wrong are those of Vault, whose clients look for them. */
+import { identityOidcIntrospect } from '@holdfast/api/endpoints/identity-oidc';
+import { JSON_STRING_BYTES_MAX } from '../../../../base/limits.ts';
+import { entityOfToken } from '../../../../model/identity/entity.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import type { Json, Response } from '../../../../model/logical/request.ts';
+import { type ParsedJwt, parseJwt } from '../../../../model/wrapping/jwt.ts';
+import { identityTokenUrls } from './config.ts';
+import { ALGORITHMS, type PublicKey } from './named-key.ts';
+import { publishedKeys } from './published-keys.ts';
+
+/** Allowance for clocks that differ, seconds. */
+const LEEWAY_SECONDS = 60;
+
+type Call = Context<typeof identityOidcIntrospect>;
+
+type Question = {
+  /** Undefined: the text is none. */
+  readonly jwt: ParsedJwt | undefined;
+  /** Undefined: nobody here signed it, or the key is not published any more. */
+  readonly signer: PublicKey | undefined;
+};
+type Finding = { readonly jwt: ParsedJwt | undefined; readonly signed: boolean };
+
+async function ask({ tx, env, fields }: Call): Promise<Question> {
+  // A token tells of all groups of its entity, and may be as long as any text of a request.
+  const jwt = parseJwt(fields.token ?? '', JSON_STRING_BYTES_MAX);
+  const { keys } = await publishedKeys(tx, env.clock.now());
+  const { kid, alg } = jwt?.header ?? {};
+  return { jwt, signer: keys.find((key) => key.kid === kid && key.alg === alg) };
+}
+
+async function reach({ jwt, signer }: Question, { env }: World): Promise<Finding> {
+  const { keys } = env.crypto;
+  const key = signer === undefined ? undefined : keys.readJwk(signer);
+  if (jwt === undefined || signer === undefined || key === undefined) return { jwt, signed: false };
+  const { scheme } = ALGORITHMS[signer.alg];
+  return { jwt, signed: await keys.verify(key.publicKey, scheme, jwt.signed, jwt.signature) };
+}
+
+async function handle({ tx, env, fields, ...here }: Call, { jwt, signed }: Finding): Promise<Response> {
+  const { token = '', client_id: clientId = '' } = fields;
+  if (token.split('.').length !== 3) {
+    return inactive('error parsing token: go-jose/go-jose: compact JWS format must have three parts');
+  }
+  if (jwt === undefined) return inactive('error parsing token: it is not a JSON Web Token');
+  if (!signed) return inactive('unable to validate the token signature');
+  const wrong = wrongClaim(jwt.claims, {
+    clientId,
+    issuer: (await identityTokenUrls(tx, here)).issuer,
+    seconds: env.clock.now() / 1000,
+  });
+  if (wrong !== undefined) {
+    return inactive(`error validating claims: go-jose/go-jose/jwt: validation failed, ${wrong}`);
+  }
+  const entity = await entityOfToken(tx, String(jwt.claims['sub']));
+  if (entity === undefined) return inactive('entity was not found');
+  return entity.disabled ? inactive('entity is disabled') : { bare: { active: true } };
+}
+
+export const oidcIntrospectRoute = route(identityOidcIntrospect, {
+  update: reaching({ ask, reach, handle }),
+});
+
+function inactive(error: string): Response {
+  return { bare: { active: false, error } };
+}
+
+function wrongClaim(
+  claims: Json,
+  expected: { readonly clientId: string; readonly issuer: string; readonly seconds: number },
+): string | undefined {
+  const { aud, exp, iat, iss } = claims;
+  if (iss !== expected.issuer) return 'invalid issuer claim (iss)';
+  if (expected.clientId !== '' && aud !== expected.clientId) return 'invalid audience claim (aud)';
+  if (typeof exp !== 'number' || expected.seconds > exp + LEEWAY_SECONDS) return 'token is expired (exp)';
+  if (typeof iat !== 'number' || expected.seconds < iat - LEEWAY_SECONDS) {
+    return 'validation field, token issued in the future (iat)';
+  }
+  return undefined;
+}

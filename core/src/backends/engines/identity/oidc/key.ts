@@ -1,0 +1,166 @@
+/** identity/oidc/key and identity/oidc/key/{name}/rotate. */
+
+import {
+  identityOidcKey,
+  identityOidcKeyRotate,
+  identityOidcKeys,
+} from '@holdfast/api/endpoints/identity-oidc';
+import { badRequest } from '../../../../base/refusal.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { checkDuration } from '../../../../model/logical/duration.ts';
+import { reaching } from '../../../../model/logical/reach.ts';
+import { NO_CONTENT } from '../../../../model/logical/request.ts';
+import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import { checkPlainName } from '../name.ts';
+import {
+  ALGORITHMS,
+  type Algorithm,
+  bothPairs,
+  checkUnused,
+  DEFAULT_KEY_NAME,
+  deleteNamedKey,
+  getNamedKey,
+  KEY_USERS,
+  listNamedKeys,
+  makePairs,
+  type NamedKey,
+  onePair,
+  putNamedKey,
+  replacePairs,
+  rotated,
+  usersOfKey,
+} from './named-key.ts';
+import { clients } from './provider/entries.ts';
+import { getRole } from './role-entry.ts';
+
+const ROTATION_PERIOD_MS_MIN = 60_000;
+const VERIFICATION_PERIODS_MAX = 10;
+
+export const oidcKeysRoute = route(identityOidcKeys, {
+  list: async ({ tx }) => ({ data: { keys: await listNamedKeys(tx) } }),
+});
+
+export const oidcKeyRoute = route(
+  identityOidcKey,
+  {
+    read: async ({ tx, fields }) => {
+      const key = await getNamedKey(tx, fields.name);
+      if (key === undefined) return {};
+      return {
+        data: {
+          algorithm: key.algorithm,
+          allowed_client_ids: key.allowedClientIds,
+          rotation_period: Math.floor(key.rotationPeriodMs / 1000),
+          verification_ttl: Math.floor(key.verificationTtlMs / 1000),
+        },
+      };
+    },
+    update: reaching({
+      ask: async (call) => {
+        const { before, settings } = await changeOf(call);
+        return { algorithm: settings.algorithm, count: needsPairs(before, settings) ? 2 : 0 };
+      },
+      reach: makePairs,
+      handle: async (call, made) => {
+        const { before, settings } = await changeOf(call);
+        const { tx, env, fields } = call;
+        const now = env.clock.now();
+        const key: NamedKey = { replaced: [], nextRotation: 0, ...before, ...settings };
+        const nextRotation = Math.min(key.nextRotation, now + key.rotationPeriodMs);
+        const after = needsPairs(before, settings)
+          ? replacePairs(key, bothPairs(made, settings.algorithm), now)
+          : { ...key, nextRotation };
+        putNamedKey(tx, fields.name, after);
+        return NO_CONTENT;
+      },
+    }),
+    delete: async ({ tx, fields: { name } }) => {
+      if (name === DEFAULT_KEY_NAME) throw badRequest(`deletion of key "${name}" not allowed`);
+      for (const kind of KEY_USERS) checkUnused('key', name, kind, await usersOfKey(tx, kind, name));
+      deleteNamedKey(tx, name);
+      return NO_CONTENT;
+    },
+  },
+  async ({ tx, fields }) => (await getNamedKey(tx, fields.name)) !== undefined,
+);
+
+export const oidcKeyRotateRoute = route(identityOidcKeyRotate, {
+  update: reaching({
+    ask: async ({ tx, fields }) => {
+      checkDuration('verification_ttl', fields.verification_ttl ?? 0);
+      const { algorithm, pairs } = await keyToRotate(tx, fields.name);
+      return { algorithm, count: pairs === undefined ? 2 : 1 };
+    },
+    reach: makePairs,
+    handle: async ({ tx, env, fields }, made) => {
+      const key = await keyToRotate(tx, fields.name);
+      const { pairs, algorithm } = key;
+      const now = env.clock.now();
+      const after =
+        pairs === undefined
+          ? replacePairs(key, bothPairs(made, algorithm), now)
+          : rotated({ ...key, pairs }, onePair(made, algorithm), now, fields.verification_ttl);
+      putNamedKey(tx, fields.name, after);
+      return NO_CONTENT;
+    },
+  }),
+});
+
+async function keyToRotate(tx: ReadTx, name: string): Promise<NamedKey> {
+  const key = await getNamedKey(tx, name);
+  if (key === undefined) throw badRequest(`no named key found at "${name}"`);
+  return key;
+}
+
+type Settings = Pick<NamedKey, 'algorithm' | 'allowedClientIds' | 'rotationPeriodMs' | 'verificationTtlMs'>;
+
+function knownAlgorithm(name: string): Algorithm {
+  if (!Object.hasOwn(ALGORITHMS, name)) throw badRequest(`unknown signing algorithm "${name}"`);
+  return name as Algorithm;
+}
+
+async function checkTimes(tx: ReadTx, name: string, settings: Settings): Promise<void> {
+  const { rotationPeriodMs, verificationTtlMs } = settings;
+  if (rotationPeriodMs < ROTATION_PERIOD_MS_MIN) {
+    throw badRequest('rotation_period must be at least one minute');
+  }
+  checkDuration('verification_ttl', verificationTtlMs);
+  if (verificationTtlMs > VERIFICATION_PERIODS_MAX * rotationPeriodMs) {
+    throw badRequest('verification_ttl cannot be longer than 10x rotation_period');
+  }
+  const inUse = (users: string) =>
+    badRequest(
+      `unable to update key "${name}" because it is currently referenced by one or more ${users} ` +
+        `greater than ${Math.floor(verificationTtlMs / 1000)} seconds`,
+    );
+  for (const role of await usersOfKey(tx, 'role', name)) {
+    if (((await getRole(tx, role))?.ttlMs ?? 0) > verificationTtlMs) throw inUse('roles with a token ttl');
+  }
+  for (const client of await usersOfKey(tx, 'client', name)) {
+    if (((await clients.get(tx, client))?.idTokenTtlMs ?? 0) > verificationTtlMs)
+      throw inUse('clients with an id_token_ttl');
+  }
+}
+
+/** What a write makes of a key. Refusal 400 when it may not be. */
+async function changeOf({ tx, fields, given }: Context<typeof identityOidcKey>): Promise<{
+  readonly before: NamedKey | undefined;
+  readonly settings: Settings;
+}> {
+  checkPlainName(fields.name);
+  const before = await getNamedKey(tx, fields.name);
+  const kept = (name: string) => (given.has(name) ? undefined : before);
+  const settings: Settings = {
+    algorithm: knownAlgorithm(kept('algorithm')?.algorithm ?? fields.algorithm),
+    allowedClientIds: fields.allowed_client_ids ?? before?.allowedClientIds ?? [],
+    rotationPeriodMs: kept('rotation_period')?.rotationPeriodMs ?? fields.rotation_period,
+    verificationTtlMs: kept('verification_ttl')?.verificationTtlMs ?? fields.verification_ttl,
+  };
+  await checkTimes(tx, fields.name, settings);
+  return { before, settings };
+}
+
+/** A new key, and one with another algorithm. The key `default` waits for its first role or client. */
+function needsPairs(before: NamedKey | undefined, settings: Settings): boolean {
+  return before === undefined || (before.pairs !== undefined && before.algorithm !== settings.algorithm);
+}

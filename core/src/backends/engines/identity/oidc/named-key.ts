@@ -1,0 +1,228 @@
+/**
+ * Named keys of identity tokens, and where they live. Everything is `shared/`: after a promotion the same keys sign.
+ *
+ *   oidc/key/<name>                  the named key with its private halves
+ *   oidc/key-role/<key>/<role>       which roles use it: only their keys are published
+ *   oidc/key-client/<key>/<client>   the same for the clients of providers
+ *
+ * A named key holds the pair that signs and the one that signs next. Both are published, so that services which keep the
+ * answer for a while know every key before it signs; a replaced one stays published until its tokens have ended.
+ */
+
+import { type Bytes, fromBase64, toBase64 } from '../../../../base/bytes.ts';
+import { uuid } from '../../../../base/ids.ts';
+import type { Jwk, KeyType, SignatureScheme } from '../../../../base/keys.ts';
+import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
+import type { World } from '../../../../model/logical/reach.ts';
+import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
+
+export type Algorithm = 'RS256' | 'RS384' | 'RS512' | 'ES256' | 'ES384' | 'ES512' | 'EdDSA';
+
+/** RFC 7518 and RFC 8037, in the order in which Vault names them. RSA keys have the 2048 bits that Vault's have. */
+export const ALGORITHMS: Readonly<
+  Record<Algorithm, { readonly type: KeyType; readonly scheme: SignatureScheme }>
+> = {
+  RS256: { type: 'rsa-2048', scheme: { kind: 'rsa-pkcs1v15', hash: 'sha2-256' } },
+  RS384: { type: 'rsa-2048', scheme: { kind: 'rsa-pkcs1v15', hash: 'sha2-384' } },
+  RS512: { type: 'rsa-2048', scheme: { kind: 'rsa-pkcs1v15', hash: 'sha2-512' } },
+  ES256: { type: 'ecdsa-p256', scheme: { kind: 'ecdsa', hash: 'sha2-256', form: 'jws' } },
+  ES384: { type: 'ecdsa-p384', scheme: { kind: 'ecdsa', hash: 'sha2-384', form: 'jws' } },
+  ES512: { type: 'ecdsa-p521', scheme: { kind: 'ecdsa', hash: 'sha2-512', form: 'jws' } },
+  EdDSA: { type: 'ed25519', scheme: { kind: 'ed25519' } },
+};
+
+/** As the key set shows it. */
+export type PublicKey = Jwk & { readonly kid: string; readonly alg: Algorithm; readonly use: 'sig' };
+
+export type KeyPair = {
+  readonly publicKey: PublicKey;
+  /** PKCS#8 DER as base64. Secret. */
+  readonly privateKey: string;
+};
+
+export type NamedKey = {
+  readonly algorithm: Algorithm;
+  readonly rotationPeriodMs: number;
+  readonly verificationTtlMs: number;
+  readonly allowedClientIds: readonly string[];
+  /** Absent in the key `default` until a role or a client uses it. */
+  readonly pairs?: { readonly signing: KeyPair; readonly next: KeyPair };
+  readonly replaced: readonly { readonly publicKey: PublicKey; readonly expireTime: number }[];
+  /** ms since 1970; 0 while there are no pairs. */
+  readonly nextRotation: number;
+};
+
+const ROOT = 'shared/identity/oidc/';
+export const KEYS = `${ROOT}key/`;
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+/** Of one named key. Rotation by time alone leaves at most ten. */
+const REPLACED_KEYS_MAX = 200;
+
+export const DEFAULT_KEY_NAME = 'default';
+
+const DEFAULT_KEY: NamedKey = {
+  algorithm: 'RS256',
+  rotationPeriodMs: DAY_MS,
+  verificationTtlMs: DAY_MS,
+  allowedClientIds: ['*'],
+  replaced: [],
+  nextRotation: 0,
+};
+
+/** The key called `name`, or undefined. `default` is there from the beginning. */
+export async function getNamedKey(tx: ReadTx, name: string): Promise<NamedKey | undefined> {
+  const stored = await getJson<NamedKey>(tx, `${KEYS}${name}`);
+  return stored ?? (name === DEFAULT_KEY_NAME ? DEFAULT_KEY : undefined);
+}
+
+export function putNamedKey(tx: Tx, name: string, key: NamedKey): void {
+  putJson(tx, `${KEYS}${name}`, key);
+}
+
+export function deleteNamedKey(tx: Tx, name: string): void {
+  tx.delete(`${KEYS}${name}`);
+}
+
+export async function listNamedKeys(tx: ReadTx): Promise<readonly string[]> {
+  return [...new Set([DEFAULT_KEY_NAME, ...(await tx.list(KEYS))])].sort();
+}
+
+export type KeyUser = 'role' | 'client';
+export const KEY_USERS: readonly KeyUser[] = ['role', 'client'];
+
+/** With no name it is the prefix of all such users of the key. */
+function keyUserKey(kind: KeyUser, key: string, name = ''): string {
+  return `${ROOT}key-${kind}/${key}/${name}`;
+}
+
+/** Names of the roles or clients that use the key. */
+export function usersOfKey(
+  tx: ReadTx,
+  kind: KeyUser,
+  key: string,
+  limit?: number,
+): Promise<readonly string[]> {
+  return tx.list(keyUserKey(kind, key), limit === undefined ? {} : { limit });
+}
+
+/** Notes that a role or client uses the key `to` and no more `from`; undefined stands for none. */
+export function moveKeyUser(
+  tx: Tx,
+  kind: KeyUser,
+  name: string,
+  from: string | undefined,
+  to: string | undefined,
+): void {
+  if (from === to) return;
+  if (from !== undefined) tx.delete(keyUserKey(kind, from, name));
+  if (to !== undefined) putJson(tx, keyUserKey(kind, to, name), true);
+}
+
+/** Refusal 400 for the deletion of a key, scope or assignment that has `users`. */
+export function checkUnused(kind: string, name: string, userKind: string, users: readonly string[]): void {
+  if (users.length === 0) return;
+  throw badRequest(
+    `unable to delete ${kind} "${name}" because it is currently referenced by these ${userKind}s: ${users.join(', ')}`,
+  );
+}
+
+/** Of a key or a provider. */
+export function allowsClient({ allowedClientIds }: Pick<NamedKey, 'allowedClientIds'>, id: string): boolean {
+  return allowedClientIds.includes('*') || allowedClientIds.includes(id);
+}
+
+type Maker = Pick<World, 'env' | 'turn' | 'signal'>;
+
+export async function newPair(maker: Maker, algorithm: Algorithm): Promise<KeyPair> {
+  const { env } = maker;
+  const { keys } = env.crypto;
+  const der = await keys.generate(ALGORITHMS[algorithm].type, maker);
+  const publicHalf = keys.read(der)?.publicKey;
+  if (publicHalf === undefined) throw new Fault('a key that was just made could not be read');
+  const jwk = keys.toJwk(publicHalf);
+  return {
+    publicKey: { ...jwk, kid: uuid(env.entropy), alg: algorithm, use: 'sig' },
+    privateKey: toBase64(der),
+  };
+}
+
+/** Pairs that a request will need. Making them takes long, so it is done before the transaction that stores them. */
+export type Wanted = { readonly algorithm: Algorithm; readonly count: number };
+export type Made = { readonly algorithm: Algorithm; readonly pairs: readonly KeyPair[] };
+
+export async function makePairs({ algorithm, count }: Wanted, maker: Maker): Promise<Made> {
+  const pairs: KeyPair[] = [];
+  while (pairs.length < count) pairs.push(await newPair(maker, algorithm));
+  return { algorithm, pairs };
+}
+
+/** What a new user of `key` has to generate: the key `default` has no pairs before its first one. */
+export function lackingPairs({ algorithm, pairs }: NamedKey): Wanted {
+  return { algorithm, count: pairs === undefined ? 2 : 0 };
+}
+
+/** Stores those pairs, unless the key has some by now. */
+export function ensurePairs(tx: Tx, name: string, key: NamedKey, made: Made, now: number): void {
+  if (key.pairs === undefined) putNamedKey(tx, name, replacePairs(key, bothPairs(made, key.algorithm), now));
+}
+
+/** The two pairs of a key that has none of `algorithm`. Refusal 409 when the key was another one while they were made. */
+export function bothPairs(made: Made, algorithm: Algorithm): NonNullable<NamedKey['pairs']> {
+  const [signing, next] = made.pairs;
+  if (made.algorithm !== algorithm || signing === undefined || next === undefined) throw changedMeanwhile();
+  return { signing, next };
+}
+
+/** The same of the one pair that a rotation needs. */
+export function onePair(made: Made, algorithm: Algorithm): KeyPair {
+  const [pair] = made.pairs;
+  if (made.algorithm !== algorithm || pair === undefined) throw changedMeanwhile();
+  return pair;
+}
+
+function changedMeanwhile(): Refusal {
+  return new Refusal(409, 'another request changed the key at the same time; try again');
+}
+
+export function privateKeyOf(pair: KeyPair): Bytes {
+  const der = fromBase64(pair.privateKey);
+  if (der === undefined) throw new Fault('a stored key of identity tokens is damaged');
+  return der;
+}
+
+/** `key` with its next pair signing, and `next` after that. */
+export function rotated(
+  key: NamedKey & { readonly pairs: NonNullable<NamedKey['pairs']> },
+  next: KeyPair,
+  now: number,
+  verificationTtlMs: number = key.verificationTtlMs,
+): NamedKey {
+  return replacePairs(key, { signing: key.pairs.next, next }, now, verificationTtlMs);
+}
+
+/** `key` with other pairs. The one that signed stays published for as long as its tokens may live. */
+export function replacePairs(
+  key: NamedKey,
+  pairs: NonNullable<NamedKey['pairs']>,
+  now: number,
+  verificationTtlMs: number = key.verificationTtlMs,
+): NamedKey {
+  const old = key.pairs?.signing.publicKey;
+  const replaced = old === undefined ? [] : [{ publicKey: old, expireTime: now + verificationTtlMs }];
+  const live = [...key.replaced, ...replaced].filter(({ expireTime }) => expireTime > now);
+  if (live.length > REPLACED_KEYS_MAX) {
+    throw badRequest(
+      `${REPLACED_KEYS_MAX} replaced keys are still published; wait until the oldest expire, or rotate with a short verification_ttl`,
+    );
+  }
+  return { ...key, pairs, replaced: live, nextRotation: now + key.rotationPeriodMs };
+}
+
+/** What services may check tokens of `key` with. */
+export function publicKeys(key: NamedKey, now: number): readonly PublicKey[] {
+  if (key.pairs === undefined) return [];
+  const live = key.replaced.filter(({ expireTime }) => expireTime > now);
+  return [key.pairs.signing.publicKey, key.pairs.next.publicKey, ...live.map(({ publicKey }) => publicKey)];
+}

@@ -1,0 +1,90 @@
+/** identity/oidc/provider. */
+import { identityOidcProvider, identityOidcProviders } from '@holdfast/api/endpoints/identity-oidc-provider';
+import { badRequest } from '../../../../../base/refusal.ts';
+import { type Context, route } from '../../../../../model/logical/context.ts';
+import { type Json, NO_CONTENT, type Response } from '../../../../../model/logical/request.ts';
+import { putJson } from '../../../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../../../storage/barrier/store.ts';
+import { NOBODY } from '../claims.ts';
+import { checkedIssuer, clusterAddress, EXPLICIT_ISSUER, type Here, NO_ADDRESS } from '../config.ts';
+import { allowsClient } from '../named-key.ts';
+import { type OidcUrls, oidcUrls } from '../urls.ts';
+import { asSet, checkReferences, DEFAULT_PROVIDER, type Provider, providers, scopes } from './entries.ts';
+import { scopeClaims } from './scope-claims.ts';
+
+export const providersRoute = route(identityOidcProviders, {
+  list: async (call) => {
+    const { tx, env, fields } = call;
+    const clientId = fields.allowed_client_id;
+    const address = await clusterAddress(tx, call);
+    const rows = (await providers.all(tx, env))
+      .filter(([, provider]) => !clientId || allowsClient(provider, clientId))
+      .map(([name, provider]) => [name, shown(tx, name, provider, address)] as const);
+    return { data: { keys: rows.map(([name]) => name), key_info: Object.fromEntries(rows) } };
+  },
+});
+
+export const providerRoute = route(
+  identityOidcProvider,
+  {
+    read: async (call) => {
+      const { tx, fields, apiAddress } = call;
+      const provider = await providers.get(tx, fields.name);
+      if (provider === undefined) return {};
+      const address = await clusterAddress(tx, call);
+      const data = shown(tx, fields.name, provider, address);
+      if (provider.issuer !== '') return { data };
+      if (address === '') return { data, warnings: [NO_ADDRESS] };
+      if (address === apiAddress) return { data };
+      const warning = `The provider names ${address}, as before this node took over. Set "issuer" if that address does not lead here.`;
+      return { data, warnings: [warning] };
+    },
+    update,
+    delete: async ({ tx, fields: { name } }) => {
+      if (name === DEFAULT_PROVIDER) throw badRequest(`deletion of OIDC provider "${name}" not allowed`);
+      tx.delete(providers.prefix + name);
+      return NO_CONTENT;
+    },
+  },
+  async ({ tx, fields }) => (await providers.get(tx, fields.name)) !== undefined,
+);
+
+/** As in Vault, the issuer of identity/oidc/config does not apply to providers. */
+export async function providerUrls(
+  tx: ReadTx,
+  here: Here,
+  name: string,
+  provider: Provider,
+): Promise<OidcUrls> {
+  return oidcUrls(provider.issuer || (await clusterAddress(tx, here)), tx.namespace, name);
+}
+
+async function update(call: Context<typeof identityOidcProvider>): Promise<Response> {
+  const { tx, fields } = call;
+  const before = await providers.get(tx, fields.name);
+  const scopeNames = new Set((fields.scopes_supported ?? before?.scopes ?? []).filter((name) => name !== ''));
+  const provider: Provider = {
+    issuer: checkedIssuer(fields.issuer ?? before?.issuer ?? ''),
+    allowedClientIds: asSet(fields.allowed_client_ids ?? before?.allowedClientIds ?? []),
+    scopes: asSet([...scopeNames]),
+  };
+  await checkReferences(call, 'scope', scopes, provider.scopes);
+  putJson(tx, providers.prefix + fields.name, provider);
+  const warnings = provider.issuer === '' ? [] : [EXPLICIT_ISSUER];
+  const { conflict } = await scopeClaims(call, scopeNames, NOBODY);
+  if (conflict !== undefined) {
+    warnings.push(
+      `Found scope templates with conflicting top-level keys: conflict ${conflict}. ` +
+        'This may result in an error if the scopes are requested in an OIDC Authentication Request.',
+    );
+  }
+  return { ...NO_CONTENT, warnings };
+}
+
+function shown(tx: ReadTx, name: string, provider: Provider, address: string): Json {
+  return {
+    allowed_client_ids: provider.allowedClientIds,
+    issuer: oidcUrls(provider.issuer || address, tx.namespace, name).issuer,
+    scopes_supported: provider.scopes,
+  };
+}

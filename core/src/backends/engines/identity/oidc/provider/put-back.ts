@@ -1,0 +1,73 @@
+/** Lost providers, clients, scopes and assignments. A client comes back with its ID and secret. */
+
+import {
+  bookkeeping,
+  copyRows,
+  grantingRows,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  namedRows,
+  onlyRow,
+  type PutBack,
+  type PutBackPlan,
+} from '../../../../../model/logical/lost-writes.ts';
+import { parseJsonEntry } from '../../../../../storage/barrier/json-entry.ts';
+import { mustHavePairs } from '../put-back.ts';
+import { CODES } from './codes.ts';
+import {
+  assignments,
+  CLIENT_IDS,
+  type Client,
+  clients,
+  providers,
+  replaceClient,
+  scopes,
+  type Table,
+} from './entries.ts';
+
+export const providerPutBack: readonly LostRule[] = [
+  listingRows('provider', providers),
+  { ...listingRows('client', clients), plan: planClient },
+  listingRows('assignment', assignments),
+  grantingRows('scope', scopes.prefix, 'oidc/scope/'),
+  bookkeeping(new RegExp(`^${CLIENT_IDS}`), 'oidc/client'),
+  // No code outlives a promotion.
+  bookkeeping(new RegExp(`^${CODES}`), 'oidc/provider'),
+];
+
+/**
+ * For entries whose lists grant: a lost write restricts unless it only added items. A built-in entry counts as present, so the
+ * first change of the provider `default` can restrict too.
+ */
+function listingRows<T extends object>(kind: string, table: Table<T>): PutBack {
+  return {
+    ...namedRows(kind, table.prefix, `oidc/${kind}/`),
+    async restrictions({ tx }, rows) {
+      const [key, stored] = onlyRow(rows);
+      const here = await table.get(tx, key.slice(table.prefix.length));
+      return here === undefined || (stored && onlyAdds(here, parseJsonEntry(stored))) ? [] : [{}];
+    },
+  };
+}
+
+function onlyAdds(before: object, after: Readonly<Record<string, unknown>>): boolean {
+  return Object.entries(before).every(([name, old]) => {
+    const now = after[name];
+    if (!Array.isArray(old) || !Array.isArray(now)) return old === now;
+    const items = new Set(now);
+    return (name === 'allowedClientIds' && items.has('*')) || old.every((item) => items.has(item));
+  });
+}
+
+async function planClient(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+  const [key, stored] = onlyRow(rows);
+  const lost = stored && parseJsonEntry<Client>(stored);
+  return {
+    ...(await copyRows(at, rows)),
+    async apply() {
+      if (lost !== undefined) await mustHavePairs(at.tx, lost.key);
+      await replaceClient(at.tx, key.slice(clients.prefix.length), lost);
+    },
+  };
+}

@@ -1,0 +1,53 @@
+/** The claims that scopes add for a user. */
+
+import type { Env } from '../../../../../base/env.ts';
+import { paceOf } from '../../../../../base/pace.ts';
+import { Refusal } from '../../../../../base/refusal.ts';
+import type { Json } from '../../../../../model/logical/request.ts';
+import type { TemplateIdentity } from '../../../../../model/policy/template.ts';
+import type { ReadTx } from '../../../../../storage/barrier/store.ts';
+import { claimsOf } from '../claims.ts';
+import { scopes } from './entries.ts';
+
+export type ScopeClaims = {
+  readonly claims: Json;
+  /** The first claim that two of the scopes set, as `"name" in scopes "a", "b"`. */
+  readonly conflict: string | undefined;
+};
+
+export async function scopeClaims(
+  { tx, env }: { readonly tx: ReadTx; readonly env: Env },
+  names: Iterable<string>,
+  identity: TemplateIdentity,
+): Promise<ScopeClaims> {
+  const pace = paceOf(env);
+  const owners = new Map<string, string>();
+  const claims = new Map<string, unknown>();
+  let conflict: string | undefined;
+  for (const name of names) {
+    const template = (await scopes.get(tx, name))?.template ?? '';
+    for (const [claim, value] of Object.entries(rendered(env, name, template, identity))) {
+      if (owners.has(claim)) conflict ??= `"${claim}" in scopes "${owners.get(claim)}", "${name}"`;
+      owners.set(claim, name);
+      claims.set(claim, value);
+    }
+    await pace();
+  }
+  return { claims: Object.fromEntries(claims), conflict };
+}
+
+/**
+ * A directive between quotes can be valid JSON for an empty identity, which a write checks, and not for a real one. Terraform's
+ * documented example is such a template. As in Vault, the scope then adds nothing, and the login goes on.
+ */
+function rendered(env: Env, scope: string, template: string, identity: TemplateIdentity): Json {
+  try {
+    return claimsOf(template, identity, env.clock.now());
+  } catch (failure) {
+    if (!(failure instanceof Refusal)) throw failure;
+    const text =
+      'the template of an OIDC scope gave invalid JSON and adds no claims; remove quotes around directives';
+    env.log.write('warn', text, { scope });
+    return {};
+  }
+}

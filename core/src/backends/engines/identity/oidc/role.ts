@@ -1,0 +1,72 @@
+/** identity/oidc/role. */
+
+import { identityOidcRole, identityOidcRoles } from '@holdfast/api/endpoints/identity-oidc';
+import { base62 } from '../../../../base/ids.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { checkDuration } from '../../../../model/logical/duration.ts';
+import { reaching } from '../../../../model/logical/reach.ts';
+import { NO_CONTENT } from '../../../../model/logical/request.ts';
+import { checkPlainName } from '../name.ts';
+import { checkClaims, plainTemplate } from './claims.ts';
+import { ensurePairs, getNamedKey, lackingPairs, makePairs, type NamedKey } from './named-key.ts';
+import { deleteRole, getRole, listRoles, type OidcRole, putRole } from './role-entry.ts';
+
+const CLIENT_ID_LETTERS = 26;
+
+export const oidcRolesRoute = route(identityOidcRoles, {
+  list: async ({ tx }) => ({ data: { keys: await listRoles(tx) } }),
+});
+
+export const oidcRoleRoute = route(
+  identityOidcRole,
+  {
+    read: async ({ tx, fields }) => {
+      const role = await getRole(tx, fields.name);
+      if (role === undefined) return {};
+      const { clientId, key, template, ttlMs } = role;
+      return { data: { client_id: clientId, key, template, ttl: Math.floor(ttlMs / 1000) } };
+    },
+    update: reaching({
+      ask: async (call) => lackingPairs((await changeOf(call)).key),
+      reach: makePairs,
+      handle: async (call, made) => {
+        const { before, role, key } = await changeOf(call);
+        const { tx, env, fields } = call;
+        ensurePairs(tx, role.key, key, made, env.clock.now());
+        const clientId = role.clientId || base62(env.entropy, CLIENT_ID_LETTERS);
+        putRole(tx, fields.name, { ...role, clientId }, before);
+        return NO_CONTENT;
+      },
+    }),
+    delete: async ({ tx, fields }) => {
+      const before = await getRole(tx, fields.name);
+      if (before !== undefined) deleteRole(tx, fields.name, before);
+      return NO_CONTENT;
+    },
+  },
+  async ({ tx, fields }) => (await getRole(tx, fields.name)) !== undefined,
+);
+
+type Change = { readonly before: OidcRole | undefined; readonly role: OidcRole; readonly key: NamedKey };
+
+/** What a write makes of a role, and the key that it names. Refusal 400 when it may not be. */
+async function changeOf({ tx, env, fields, given }: Context<typeof identityOidcRole>): Promise<Change> {
+  checkPlainName(fields.name);
+  const before = await getRole(tx, fields.name);
+  const keyName = fields.key ?? before?.key ?? '';
+  if (keyName === '') throw badRequest('the key parameter is required');
+  const template = plainTemplate(fields.template ?? before?.template ?? '');
+  checkClaims(template, env.clock.now());
+  const ttlMs = before === undefined || given.has('ttl') ? fields.ttl : before.ttlMs;
+  checkDuration('ttl', ttlMs);
+  const key = await getNamedKey(tx, keyName);
+  if (key === undefined) throw badRequest(`cannot find key "${keyName}"`);
+  if (ttlMs > key.verificationTtlMs) {
+    throw badRequest(
+      "a role's token ttl cannot be longer than the verification_ttl of the key it references",
+    );
+  }
+  const clientId = fields.client_id || (before?.clientId ?? '');
+  return { before, role: { key: keyName, template, ttlMs, clientId }, key };
+}

@@ -1,0 +1,30 @@
+/** Replaces the keys of identity tokens when their time has come. */
+
+import type { Env, Signal } from '../../../../base/env.ts';
+import { hasElapsed } from '../../../../base/steady-clock.ts';
+import type { Store } from '../../../../storage/barrier/store.ts';
+import { getNamedKey, listNamedKeys, type NamedKey, newPair, putNamedKey, rotated } from './named-key.ts';
+
+const TURN = 'rotation of the keys of identity tokens';
+
+/** Rotates every named key that is due. */
+export async function rotateDueKeys(store: Store, env: Env, signal: Signal): Promise<void> {
+  for (const name of await store.read(listNamedKeys)) {
+    if (signal.aborted) break;
+    const key = await store.read((tx) => getNamedKey(tx, name));
+    if (key?.pairs === undefined || !isDue(key, env.clock.now())) continue;
+    // Making it takes long, so no transaction waits for it.
+    const next = await newPair({ env, signal, turn: TURN }, key.algorithm);
+    await store.transact(async (tx) => {
+      const now = env.clock.now();
+      const current = await getNamedKey(tx, name);
+      if (current?.pairs === undefined || !isDue(current, now)) return;
+      if (current.algorithm !== key.algorithm) return;
+      putNamedKey(tx, name, rotated({ ...current, pairs: current.pairs }, next, now));
+    });
+  }
+}
+
+function isDue({ nextRotation, rotationPeriodMs }: NamedKey, now: number): boolean {
+  return hasElapsed(nextRotation - rotationPeriodMs, rotationPeriodMs, now);
+}

@@ -1,0 +1,42 @@
+/** What identity tokens and the ID tokens of providers have in common. */
+
+import { toBase64Url, utf8 } from '../../../../base/bytes.ts';
+import type { Env } from '../../../../base/env.ts';
+import { type Namespace, namespaceId } from '../../../../base/namespace.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import { ALGORITHMS, type KeyPair, privateKeyOf } from './named-key.ts';
+
+type Facts = {
+  readonly namespace: Namespace | undefined;
+  readonly issuer: string;
+  readonly clientId: string;
+  readonly entityId: string;
+  readonly now: number;
+  readonly ttlMs: number;
+};
+
+/** The subject of a token is an entity of the issuer's namespace: its ID may mean somebody else there. */
+export const OTHER_NAMESPACE = "the token's entity belongs to another namespace; log in to this namespace";
+
+export function standardClaims({ namespace, issuer, clientId, entityId, now, ttlMs }: Facts): Json {
+  return {
+    aud: clientId,
+    exp: Math.floor((now + ttlMs) / 1000),
+    iat: Math.floor(now / 1000),
+    iss: issuer,
+    namespace: namespaceId(namespace),
+    sub: entityId,
+  };
+}
+
+/** A JSON Web Signature in compact form (RFC 7515). */
+export async function signedToken({ crypto }: Env, pair: KeyPair, claims: Json): Promise<string> {
+  const { alg, kid } = pair.publicKey;
+  const signed = `${part({ alg, kid })}.${part(claims)}`;
+  const signature = await crypto.keys.sign(privateKeyOf(pair), ALGORITHMS[alg].scheme, utf8(signed));
+  return `${signed}.${toBase64Url(signature)}`;
+}
+
+function part(value: Json): string {
+  return toBase64Url(utf8(JSON.stringify(value)));
+}

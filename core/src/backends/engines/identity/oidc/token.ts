@@ -1,0 +1,74 @@
+/** identity/oidc/token/{name}. */
+
+import { identityOidcToken } from '@holdfast/api/endpoints/identity-oidc';
+import { sameNamespace } from '../../../../base/namespace.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { identityOfLogin } from '../../../../model/logical/caller.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import { claimsOf } from './claims.ts';
+import { identityTokenUrls, noteIssuer } from './config.ts';
+import { allowsClient, getNamedKey, type KeyPair } from './named-key.ts';
+import { getRole } from './role-entry.ts';
+import { OTHER_NAMESPACE, signedToken, standardClaims } from './signed-token.ts';
+
+/** What will be signed, and the answer around it. */
+type Question = {
+  readonly claims: Json;
+  readonly pair: KeyPair;
+  readonly clientId: string;
+  readonly ttlMs: number;
+};
+
+async function ask({
+  tx,
+  env,
+  fields,
+  caller,
+  ...here
+}: Context<typeof identityOidcToken>): Promise<Question> {
+  const { name } = fields;
+  const role = await getRole(tx, name);
+  if (role === undefined) throw badRequest(`role "${name}" not found`);
+  const { clientId, ttlMs } = role;
+  const key = await getNamedKey(tx, role.key);
+  if (key?.pairs === undefined) throw badRequest(`key "${role.key}" not found`);
+  if (!allowsClient(key, clientId)) {
+    throw badRequest(
+      `the key "${role.key}" does not list the client ID of the role "${name}" as an allowed client ID`,
+    );
+  }
+  if (!caller?.token.entityId) throw badRequest("no entity associated with the request's token");
+  if (!sameNamespace(caller.token.namespace, tx.namespace)) throw badRequest(OTHER_NAMESPACE);
+  const { template: identity } = await identityOfLogin(tx, caller.token);
+  const now = env.clock.now();
+  const { issuer } = await identityTokenUrls(tx, here);
+  const claims: Json = {
+    ...claimsOf(role.template, identity, now),
+    ...standardClaims({
+      namespace: tx.namespace,
+      issuer,
+      clientId,
+      entityId: identity.entity.id,
+      now,
+      ttlMs,
+    }),
+  };
+  return { claims, pair: key.pairs.signing, clientId, ttlMs };
+}
+
+async function reach({ claims, pair, clientId, ttlMs }: Question, { env }: World): Promise<Json> {
+  return { client_id: clientId, token: await signedToken(env, pair, claims), ttl: Math.floor(ttlMs / 1000) };
+}
+
+export const oidcTokenRoute = route(identityOidcToken, {
+  read: reaching({
+    ask,
+    reach,
+    async handle({ tx, ...here }, data) {
+      await noteIssuer(tx, here);
+      return { data };
+    },
+  }),
+});

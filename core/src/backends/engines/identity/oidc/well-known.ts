@@ -1,0 +1,38 @@
+/** identity/oidc/.well-known/openid-configuration and keys, which services ask without a token. */
+import { identityOidcConfiguration, identityOidcPublicKeys } from '@holdfast/api/endpoints/identity-oidc';
+import type { Entropy } from '../../../../base/env.ts';
+import { route } from '../../../../model/logical/context.ts';
+import { identityTokenUrls } from './config.ts';
+import { ALGORITHMS } from './named-key.ts';
+import { publishedKeys } from './published-keys.ts';
+
+export const oidcConfigurationRoute = route(identityOidcConfiguration, {
+  read: async ({ tx, ...here }) => {
+    const { issuer, keys } = await identityTokenUrls(tx, here);
+    return {
+      bare: {
+        issuer,
+        jwks_uri: keys,
+        response_types_supported: ['id_token'],
+        subject_types_supported: ['public'],
+        id_token_signing_alg_values_supported: Object.keys(ALGORITHMS),
+      },
+      headers: { 'cache-control': 'max-age=3600' },
+    };
+  },
+});
+
+export const oidcPublicKeysRoute = route(identityOidcPublicKeys, {
+  read: async ({ tx, env }) => {
+    const { keys, keptMsMax } = await publishedKeys(tx, env.clock.now());
+    if (keptMsMax === undefined) return { bare: { keys } };
+    const seconds = Math.floor((share(env.entropy) * keptMsMax) / 1000);
+    return { bare: { keys }, headers: { 'cache-control': `max-age=${seconds}` } };
+  },
+});
+
+/** From 0 to 1: services that ask at the same time come again at different ones. */
+function share(entropy: Entropy): number {
+  const [high = 0, low = 0] = entropy.bytes(2);
+  return (high * 256 + low) / 65_536;
+}

@@ -1,0 +1,150 @@
+/** <mount>/metadata/<path>: settings and history of a secret, and LIST. */
+import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { goDuration, rfc3339 } from '../../../base/time.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
+import { isReset } from '../../../model/logical/patch.ts';
+import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { listPrefix, listResponse, pageOf, refuseFolder } from '../document.ts';
+import { customMetadataJson, type History, isDeleted, newHistory, versionJson } from './history.ts';
+import { rootWarning } from './invalid-path.ts';
+import { checkMaxVersions } from './numbers.ts';
+import { dropSecret, listSecrets, loadHistory, loadHistoryToChange, storeHistory } from './secrets.ts';
+import { loadSettings } from './settings.ts';
+
+type Call = Context<typeof kvV2Metadata>;
+
+/** A secret's metadata as clients see it. */
+export function historyJson(history: History): Json {
+  return {
+    cas_required: history.casRequired,
+    created_time: rfc3339(history.createdTime),
+    current_version: history.currentVersion,
+    custom_metadata: customMetadataJson(history),
+    delete_version_after: goDuration(history.deleteVersionAfterMs),
+    max_versions: history.maxVersions,
+    oldest_version: history.oldestVersion,
+    updated_time: rfc3339(history.updatedTime),
+    versions: Object.fromEntries(
+      Object.entries(history.versions).map(([number, version]) => [number, versionJson(version)]),
+    ),
+  };
+}
+
+async function read(call: Call): Promise<Response> {
+  if (call.fields.path === '') return rootWarning(call.request);
+  const history = await loadHistory(call, call.fields.path);
+  if (history === undefined) throw notFound();
+  return { data: historyJson(history) };
+}
+
+async function list(call: Call): Promise<Response> {
+  const { fields } = call;
+  if (fields.exclude_deleted) return listResponse(await namesNotDeleted(call));
+  return listResponse(await listSecrets(call, fields.path, pageOf(fields)));
+}
+
+/** As in Vault, folders stay, and so does a secret whose current version is destroyed without a deletion. */
+async function namesNotDeleted(call: Call): Promise<readonly string[]> {
+  const { fields, env } = call;
+  const page = pageOf(fields);
+  const pace = paceOf(env);
+  const kept: string[] = [];
+  for (let rest = page; ; ) {
+    const names = await listSecrets(call, fields.path, rest);
+    for (const name of names) {
+      const history = name.endsWith('/')
+        ? undefined
+        : await loadHistory(call, listPrefix(fields.path) + name);
+      const current = history?.versions[history.currentVersion];
+      if (current === undefined || !isDeleted(current, env.clock.now())) kept.push(name);
+      if (kept.length === page.limit) return kept;
+      await pace();
+    }
+    const after = names.at(-1);
+    if (after === undefined || names.length !== page.limit) return kept;
+    rest = { ...page, after };
+  }
+}
+
+function wholeSeconds(age: number): number {
+  checkDuration('delete_version_after', age);
+  return Math.trunc(age / 1000) * 1000;
+}
+
+/** The members that the request sets; the others are absent. */
+function settingsOf({ fields }: Call): Partial<History> {
+  const { max_versions, cas_required, delete_version_after } = fields;
+  return {
+    ...(max_versions !== undefined && { maxVersions: checkMaxVersions(max_versions) }),
+    ...(cas_required !== undefined && { casRequired: cas_required }),
+    ...(delete_version_after !== undefined && { deleteVersionAfterMs: wholeSeconds(delete_version_after) }),
+  };
+}
+
+async function answer(call: Call): Promise<Response> {
+  const settings = await loadSettings(call.view);
+  if (call.fields.cas_required !== false || !settings.casRequired) return NO_CONTENT;
+  return {
+    status: 200,
+    warnings: ['"cas_required" set to false, but is mandated by backend config. This value will be ignored.'],
+  };
+}
+
+async function update(call: Call): Promise<Response> {
+  const { fields, env, request } = call;
+  if (fields.path === '' && !request.path.endsWith('/')) return rootWarning(request);
+  if (fields.path === '') throw badRequest('missing path');
+  refuseFolder(fields.path);
+  const changes: Partial<History> = {
+    ...settingsOf(call),
+    ...(fields.custom_metadata !== undefined && {
+      customMetadata: parseCustomMetadata(fields.custom_metadata, false),
+    }),
+  };
+  if (Object.keys(changes).length === 0) return NO_CONTENT;
+  const now = env.clock.now();
+  const history = (await loadHistoryToChange(call, fields.path)) ?? newHistory(now);
+  storeHistory(call, fields.path, { ...history, ...changes, updatedTime: now });
+  return answer(call);
+}
+
+/** custom_metadata after a patch: null removes a pair, or all of them. Its size is checked as a whole. */
+function patchedPairs({ fields, request }: Call, history: History): Partial<History> {
+  const given = fields.custom_metadata;
+  if (given === undefined) return isReset(request, 'custom_metadata') ? { customMetadata: null } : {};
+  parseCustomMetadata(given, true);
+  return { customMetadata: parseCustomMetadata({ ...history.customMetadata, ...given }, true) };
+}
+
+async function patch(call: Call): Promise<Response> {
+  const { fields, env, request } = call;
+  if (fields.path === '' && !request.path.endsWith('/')) return rootWarning(request);
+  if (fields.path === '') throw badRequest('missing path');
+  refuseFolder(fields.path);
+  const settings = settingsOf(call);
+  const touchesPairs = fields.custom_metadata !== undefined || isReset(request, 'custom_metadata');
+  if (Object.keys(settings).length === 0 && !touchesPairs) return NO_CONTENT;
+  const history = await loadHistoryToChange(call, fields.path);
+  if (history === undefined) throw notFound();
+  const changes = { ...settings, ...patchedPairs(call, history), updatedTime: env.clock.now() };
+  storeHistory(call, fields.path, { ...history, ...changes });
+  return answer(call);
+}
+
+async function remove(call: Call): Promise<Response> {
+  const { fields, request } = call;
+  if (fields.path === '') return rootWarning(request);
+  const history = await loadHistoryToChange(call, fields.path);
+  if (history !== undefined) dropSecret(call, fields.path, history);
+  return NO_CONTENT;
+}
+
+export const kvV2MetadataRoute = route(
+  kvV2Metadata,
+  { read, list, update, patch, delete: remove },
+  async (call) => (await loadHistory(call, call.fields.path)) !== undefined,
+);

@@ -1,0 +1,32 @@
+/** Key-value secrets, in both versions. */
+
+import type { Backend, StoredPlace } from '../../../model/logical/backend.ts';
+import { settingRow, unlessDeleted } from '../../../model/logical/lost-writes.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { kvV1Routes } from '../kv-v1/routes.ts';
+import { kvV2Routes } from '../kv-v2/routes.ts';
+import { kvPutBack } from './put-back.ts';
+
+export const kvBackend: Backend = {
+  name: 'kv',
+  kind: 'secret',
+  version: 'v0.20.0+builtin',
+  routes: [...kvV1Routes, ...kvV2Routes],
+  placeOf,
+  putBack: [kvPutBack, settingRow('config', 'config', unlessDeleted)],
+};
+
+/** The layout of both versions: what was written before a mount had versions stays below `v1/`. */
+function placeOf(mount: MountEntry, key: string): StoredPlace | undefined {
+  const versioned = mount.options?.['version'] === '2';
+  const [, kind, below] = /^(v1|versions|metadata)\/(.+)$/s.exec(key) ?? [];
+  if (kind === undefined || below === undefined) return undefined;
+  if (kind === 'metadata') return { path: `${mountRequestPath(mount)}metadata/${below}`, version: null };
+  if (kind === 'v1')
+    return { path: `${mountRequestPath(mount)}${versioned ? 'data/' : ''}${below}`, version: null };
+  const [, path, version] = /^(.+)\/(\d+)$/s.exec(below) ?? [];
+  return path === undefined
+    ? undefined
+    : { path: `${mountRequestPath(mount)}data/${path}`, version: Number(version) };
+}

@@ -1,0 +1,48 @@
+/**
+ * The folders of a kv mount whose names a caller could learn with LIST alone. Listing a folder takes the capability and the
+ * folder's name. A caller knows the name from the list above it, from its own policies, or because it typed it.
+ */
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { backendOf } from '../../../model/mounts/table.ts';
+import type { Acl } from '../../../model/policy/acl.ts';
+
+/** `passage`: it cannot be listed, and a folder below it may be. */
+export type FolderAccess = 'listable' | 'passage' | 'closed';
+
+/** Every folder on the way to `path`, from the top: '', `a/`, `a/b/`. */
+export function foldersAbove(path: string): readonly string[] {
+  return ['', ...[...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1))];
+}
+
+/** The paths that the caller's rules spell out, and all above them. */
+export function namedBy(acl: Acl): ReadonlySet<string> {
+  const { exact_paths, glob_paths } = acl.resultant();
+  return new Set(Object.keys({ ...exact_paths, ...glob_paths }).flatMap((path) => foldersAbove(`${path}/`)));
+}
+
+/** Gives, for the path of a secret, the access to its folder, or the topmost folder that is closed. */
+export function folderAccess(
+  acl: Acl,
+  mount: MountEntry,
+  known: { readonly named: ReadonlySet<string>; readonly typed: string },
+): (path: string) => { readonly folder: string; readonly access: FolderAccess } {
+  const base = `${mount.path}${backendOf(mount) === 'kv-v2' ? 'metadata/' : ''}`;
+  const decided = new Map<string, FolderAccess>();
+  const decide = (folder: string, above: FolderAccess): FolderAccess => {
+    const path = base + folder;
+    if (above !== 'listable' && !known.typed.startsWith(folder) && !known.named.has(path)) return 'closed';
+    return acl.decide({ operation: 'list', path, body: {}, wrapTtlMs: undefined }).allowed
+      ? 'listable'
+      : 'passage';
+  };
+  return (path) => {
+    let access: FolderAccess = 'passage';
+    let folder = '';
+    for (folder of foldersAbove(path)) {
+      access = decided.get(folder) ?? decide(folder, access);
+      decided.set(folder, access);
+      if (access === 'closed') break;
+    }
+    return { folder, access };
+  };
+}

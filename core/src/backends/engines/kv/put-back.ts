@@ -1,0 +1,255 @@
+/**
+ * Lost writes of key-value secrets. An untouched secret gets its rows back, so every version has the number that its writer
+ * was told. In a conflict both clusters have given out the same numbers: the last lost value becomes a new version.
+ */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import {
+  copyRows,
+  type LostRows,
+  type Mending,
+  type PutBack,
+  type PutBackPlan,
+  type Restriction,
+  sameJson,
+  sameValue,
+} from '../../../model/logical/lost-writes.ts';
+import { backendOf } from '../../../model/mounts/table.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { V1_PREFIX } from '../kv-v1/secret.ts';
+import {
+  type History,
+  isDeleted,
+  newHistory,
+  withDeleted,
+  withDestroyed,
+  withNewVersion,
+} from '../kv-v2/history.ts';
+import {
+  dropSecret,
+  dropVersions,
+  loadHistory,
+  loadHistoryToChange,
+  METADATA,
+  storeHistory,
+  storeVersion,
+  versionKey,
+} from '../kv-v2/secrets.ts';
+import { loadSettings } from '../kv-v2/settings.ts';
+
+type LostSecret = {
+  readonly name: string;
+  readonly action: PutBackPlan['action'];
+  /** Undefined for a secret without versions, and for one that was removed whole. */
+  readonly history: History | undefined;
+  /** Of its current version, when that was written in the loss window. */
+  readonly document: Bytes | undefined;
+};
+
+const GONE =
+  'the lost write changed only the metadata or older versions of a secret that this cluster has removed';
+
+const DAMAGED = 'this cluster has lost a part of the secret to damage';
+
+export const kvPutBack: PutBack = {
+  kind: 'secret',
+  pathOf(key, mount) {
+    const name = nameOf(key);
+    return name !== undefined && backendOf(mount) === 'kv-v2' ? `data/${name}` : name;
+  },
+  async plan(at, rows) {
+    const missing = await missingRows(at, rows);
+    if (missing.size > 0)
+      return { ...(await copyRows(at, missing)), action: 'write', state: 'conflict', danger: DAMAGED };
+    const lost = await lostSecret(at, rows);
+    if (lost === undefined) return undefined;
+    const hasVersions = rows.has(METADATA + lost.name);
+    if (backendOf(at.mount) === 'kv-v1') return hasVersions ? withoutVersions(at, lost) : copyRows(at, rows);
+    const copy = await copyRows(at, rows);
+    // This mount may have got versions since: then an old row below a history would be taken for its first version.
+    const fits = hasVersions || (await at.view.get(METADATA + lost.name)) === undefined;
+    return fits && copy.state !== 'conflict' ? { ...copy, action: lost.action } : merge(at, lost);
+  },
+  restrictions,
+};
+
+/** Those of `rows` that complete a secret here: versions that its metadata lists without data, or the metadata of its versions. */
+async function missingRows(at: Mending, rows: LostRows): Promise<LostRows> {
+  const [first = ''] = rows.keys();
+  const name = nameOf(first) ?? '';
+  const missing = new Map<string, Bytes>();
+  const here = await at.view.get(METADATA + name);
+  const metadata = here ?? rows.get(METADATA + name);
+  // Where both have metadata, one number may stand for two versions.
+  if (metadata === undefined || (here !== undefined && rows.has(METADATA + name))) return missing;
+  const { versions, currentVersion } = parseJsonEntry<History>(metadata);
+  if (here === undefined) {
+    if ((await at.view.get(versionKey(name, currentVersion))) === undefined) return missing;
+    missing.set(METADATA + name, metadata);
+  }
+  for (const [number, { destroyed }] of Object.entries(versions)) {
+    const key = versionKey(name, Number(number));
+    const document = destroyed ? undefined : rows.get(key);
+    if (document !== undefined && (await at.view.get(key)) === undefined) missing.set(key, document);
+  }
+  return missing;
+}
+
+/** What can be read here although the former primary deleted or destroyed it, and stricter metadata. */
+async function restrictions(at: Mending, rows: LostRows, plan: PutBackPlan): Promise<readonly Restriction[]> {
+  const lost = await lostSecret(at, rows);
+  if (lost === undefined) return [];
+  const { name, history } = lost;
+  const here = await loadHistory(at, name);
+  // The plan of a secret that is not the same here deletes something.
+  if (history === undefined) return lost.action === 'write' ? [] : [{ name }];
+  if (here === undefined) return [];
+  const { destroyed, deleted } = endedVersions(at, history, here);
+  const isRemade = at.untouched && history.createdTime !== here.createdTime;
+  const found: Restriction[] = [];
+  if (isRemade || destroyed.length + deleted.length > 0) {
+    const apply = async () => storeHistory(at, name, await endVersions(at, name, history));
+    found.push(plan.state === 'ready' ? { name } : { name, apply, isCertain: true });
+  }
+  if (!sameJson(limitsOf(history), limitsOf(here))) {
+    const apply = async () =>
+      storeHistory(at, name, { ...(await historyToChange(at, name)), ...limitsOf(history) });
+    found.push({ kind: 'metadata', name, ...(plan.state !== 'ready' && { apply }) });
+  }
+  return found;
+}
+
+function limitsOf({ maxVersions, casRequired, deleteVersionAfterMs }: History) {
+  return { maxVersions, casRequired, deleteVersionAfterMs };
+}
+
+/** Both clusters may have given out a number: a version is the same one when its time is. */
+function sharedVersions(lost: History, here: History) {
+  return Object.entries(lost.versions).flatMap(([number, theirs]) => {
+    const ours = here.versions[number];
+    return ours?.createdTime === theirs.createdTime && !ours.destroyed
+      ? [{ number: Number(number), theirs, ours }]
+      : [];
+  });
+}
+
+function endedVersions({ env }: Mending, lost: History, here: History) {
+  const now = env.clock.now();
+  const shared = sharedVersions(lost, here);
+  return {
+    destroyed: shared.filter(({ theirs }) => theirs.destroyed).map(({ number }) => number),
+    deleted: shared
+      .filter(({ theirs, ours }) => isDeleted(theirs, now) && !isDeleted(ours, now))
+      .map(({ number }) => number),
+  };
+}
+
+async function historyToChange(at: Mending, name: string): Promise<History> {
+  return (await loadHistoryToChange(at, name)) ?? newHistory(at.env.clock.now());
+}
+
+/** Repeats the lost deletions and destructions of versions, and gives the history to store. */
+async function endVersions(at: Mending, name: string, lost: History): Promise<History> {
+  const here = await historyToChange(at, name);
+  const { destroyed, deleted } = endedVersions(at, lost, here);
+  dropVersions(at, name, destroyed);
+  return withDestroyed(withDeleted(here, deleted, at.env.clock.now()), destroyed);
+}
+
+/** `here` with the lost metadata and undeletions. */
+function withLostMetadata(here: History, lost: History): History {
+  const versions = { ...here.versions };
+  for (const { number, theirs } of sharedVersions(lost, here))
+    if (!theirs.destroyed) versions[number] = theirs;
+  return { ...here, ...limitsOf(lost), customMetadata: lost.customMetadata, versions };
+}
+
+function nameOf(key: string): string | undefined {
+  return (/^(?:v1|metadata)\/(.+)$/s.exec(key) ?? /^versions\/(.+)\/\d+$/s.exec(key))?.[1];
+}
+
+async function lostSecret(at: Mending, rows: LostRows): Promise<LostSecret | undefined> {
+  const [first = ''] = rows.keys();
+  const name = nameOf(first) ?? '';
+  const stored = rows.get(METADATA + name);
+  if (stored === undefined) {
+    if (!rows.has(METADATA + name) && !rows.has(V1_PREFIX + name)) return undefined;
+    const document = rows.get(V1_PREFIX + name);
+    const removal = rows.has(METADATA + name) ? 'destroy' : 'delete';
+    return { name, action: document === undefined ? removal : 'write', history: undefined, document };
+  }
+  const history = parseJsonEntry<History>(stored);
+  const document = rows.get(versionKey(name, history.currentVersion));
+  const before = document === undefined ? await loadHistory(at, name) : undefined;
+  return { name, action: actionOf(history, before, at.env.clock.now()), history, document };
+}
+
+function actionOf(lost: History, before: History | undefined, now: number): LostSecret['action'] {
+  const current = lost.versions[lost.currentVersion];
+  const destroys = Object.entries(lost.versions).some(
+    ([number, { destroyed }]) => destroyed && before?.versions[number]?.destroyed === false,
+  );
+  if (destroys || current?.destroyed) return 'destroy';
+  if (current !== undefined && isDeleted(current, now)) return 'delete';
+  const here = before?.versions[lost.currentVersion];
+  return here !== undefined && isDeleted(here, now) ? 'undelete' : 'write';
+}
+
+/** The upgrade of the mount to versions was lost too. */
+async function withoutVersions(at: Mending, { name, action, document }: LostSecret): Promise<PutBackPlan> {
+  const key = V1_PREFIX + name;
+  const plan = await copyRows(
+    { ...at, untouched: (await at.view.get(key)) === undefined },
+    new Map([[key, action === 'write' ? document : undefined]]),
+  );
+  return { ...plan, replaces: [key] };
+}
+
+async function merge(at: Mending, lost: LostSecret): Promise<PutBackPlan> {
+  const { name, action } = lost;
+  return {
+    action,
+    state: (await isMerged(at, lost)) ? 'same' : 'conflict',
+    replaces: [METADATA + name],
+    apply: () => overwrite(at, lost),
+  };
+}
+
+async function isMerged(at: Mending, { name, action, history, document }: LostSecret): Promise<boolean> {
+  const here = await loadHistory(at, name);
+  if (here === undefined) return action === 'delete' || action === 'destroy';
+  if (history !== undefined) {
+    const { destroyed, deleted } = endedVersions(at, history, here);
+    if (destroyed.length + deleted.length > 0) return false;
+  }
+  const current = await currentDocument(at, name);
+  if (action === 'delete') return current === undefined;
+  if (document !== undefined) return sameValue(current, document);
+  return history !== undefined && sameJson(here, withLostMetadata(here, history));
+}
+
+async function currentDocument(at: Mending, name: string): Promise<Bytes | undefined> {
+  const history = await loadHistory(at, name);
+  const current = history?.versions[history.currentVersion];
+  if (history === undefined || current === undefined || isDeleted(current, at.env.clock.now()))
+    return undefined;
+  return (await at.view.get(versionKey(name, history.currentVersion))) ?? at.view.get(V1_PREFIX + name);
+}
+
+async function overwrite(at: Mending, { name, action, history, document }: LostSecret): Promise<void> {
+  const now = at.env.clock.now();
+  const isOfHistory = document === undefined && action !== 'delete';
+  if (history !== undefined && isOfHistory && (await loadHistory(at, name)) === undefined)
+    throw badRequest(GONE);
+  const here = await (history === undefined ? historyToChange(at, name) : endVersions(at, name, history));
+  if (action === 'delete') return storeHistory(at, name, withDeleted(here, [here.currentVersion], now));
+  if (document === undefined)
+    return history === undefined
+      ? dropSecret(at, name, here)
+      : storeHistory(at, name, withLostMetadata(here, history));
+  const { history: next, pruned } = withNewVersion(here, await loadSettings(at.view), now);
+  storeVersion(at, name, next.currentVersion, document);
+  dropVersions(at, name, pruned);
+  storeHistory(at, name, next);
+}

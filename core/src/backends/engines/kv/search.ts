@@ -1,0 +1,122 @@
+/**
+ * Finds secrets by name in all kv mounts. It reads storage keys, never a value, in short transactions of their own, so writers
+ * make nothing begin again. One call does bounded work and says where the next goes on.
+ */
+
+import { mapInTurns, type Pace, paceOf } from '../../../base/pace.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
+import { backendOf, findMount, mountAt, mountsBehind } from '../../../model/mounts/table.ts';
+import type { Acl } from '../../../model/policy/acl.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
+import { compareKeys } from '../../../storage/engine/key-order.ts';
+import { V1_PREFIX } from '../kv-v1/secret.ts';
+import { METADATA } from '../kv-v2/secrets.ts';
+import { folderAccess, namedBy } from './listable.ts';
+
+/** The last storage key that was looked at. The caller may have no right to know it. */
+export type SearchPosition = { readonly mount: string; readonly key: string };
+
+export type Search = {
+  readonly acl: Acl;
+  readonly query: string;
+  /** A mount or folder with its slash; '' for everywhere. */
+  readonly below: string;
+  readonly limit: number;
+  readonly after: SearchPosition | undefined;
+};
+
+export type Match = { readonly mount: string; readonly path: string };
+export type Found = { readonly matches: readonly Match[]; readonly next: SearchPosition | undefined };
+
+const PAGE_KEYS = 256;
+/** Pages and mounts of one call. */
+const STEPS_MAX = 200;
+/** Sorts behind every name in a folder. */
+const LAST_LETTER = '\u{10FFFF}';
+
+export async function searchSecrets(search: Search, world: World): Promise<Found> {
+  const fits = matcherOf(search.query);
+  const matches: Match[] = [];
+  let steps = 0;
+  for await (const { mount, names, last } of pagesOf(search, world, paceOf(world.env))) {
+    if (world.signal.aborted) throw world.signal.reason;
+    for (const { path, key } of names) {
+      if (fits(mount, path) && matches.push({ mount, path }) === search.limit)
+        return { matches, next: { mount, key } };
+    }
+    if (++steps === STEPS_MAX) return { matches, next: { mount, key: last } };
+  }
+  return { matches, next: undefined };
+}
+
+/** Every word has to occur. Only a word with a slash looks at the mount too: "secret" would fit all of `secret/`. */
+function matcherOf(query: string): (mount: string, path: string) => boolean {
+  const folded = (text: string) => text.normalize('NFC').toLowerCase();
+  // People type `stripe*`. A word fits anywhere in a name, so a star only parts words.
+  const words = folded(query)
+    .trim()
+    .split(/[\s*]+/);
+  return (mount, path) => {
+    const name = folded(path);
+    return words.every((word) => (word.includes('/') ? folded(mount) + name : name).includes(word));
+  };
+}
+
+type Page = {
+  readonly mount: string;
+  readonly names: readonly { readonly path: string; readonly key: string }[];
+  readonly last: string;
+};
+
+async function* pagesOf(search: Search, world: World, pace: Pace): AsyncGenerator<Page> {
+  const { acl, below, after } = search;
+  const named = namedBy(acl);
+  for await (const mount of mountsOf(search, world)) {
+    const typed = below.slice(mount.path.length);
+    const accessTo = folderAccess(acl, mount, { named, typed });
+    let last = after?.mount === mount.path ? after.key : '';
+    for (const area of acl.reaches(mount.path) ? areasOf(mount) : []) {
+      const prefix = area + typed;
+      for (let more = compareKeys(last, prefix + LAST_LETTER) < 0; more; await pace()) {
+        const keys = await world.readAll((tx) =>
+          viewOf(tx, mountPrefix(mount)).scan(prefix, PAGE_KEYS, last),
+        );
+        const seen = await mapInTurns(keys, pace, (key) => ({
+          key,
+          path: key.slice(area.length),
+          ...accessTo(key.slice(area.length)),
+        }));
+        const end = seen.at(-1);
+        if (end === undefined) break;
+        const behind = end.access === 'closed' ? area + end.folder + LAST_LETTER : '';
+        last = compareKeys(behind, end.key) > 0 ? behind : end.key;
+        more = keys.length === PAGE_KEYS;
+        yield { mount: mount.path, names: seen.filter(({ access }) => access === 'listable'), last };
+      }
+    }
+    yield { mount: mount.path, names: [], last: LAST_LETTER };
+    await pace();
+  }
+}
+
+/** Where a mount has one key for each secret, in the order of keys. */
+function areasOf(mount: MountEntry): readonly string[] {
+  if (backendOf(mount) === 'kv-v1') return [V1_PREFIX];
+  return mount.versionedSince === undefined ? [METADATA] : [METADATA, V1_PREFIX];
+}
+
+/** The one mount that `below` lies in, or else all that lie below it. */
+async function* mountsOf({ below, after }: Search, { readAll }: World): AsyncGenerator<MountEntry> {
+  const around = below === '' ? undefined : (await readAll((tx) => findMount(tx, below)))?.mount;
+  const first = around ?? (after && (await readAll((tx) => mountAt(tx, 'mounts', after.mount))));
+  if (first?.type === 'kv') yield first;
+  for (let path = after?.mount ?? below; around === undefined; ) {
+    const [mount] = await readAll((tx) =>
+      mountsBehind(tx, 'mounts', { order: 'type', value: 'kv' }, path, 1),
+    );
+    if (!mount?.path.startsWith(below)) return;
+    yield mount;
+    path = mount.path;
+  }
+}

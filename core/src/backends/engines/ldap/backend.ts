@@ -1,0 +1,71 @@
+/** Passwords and users of an LDAP directory: static roles, dynamic users, and accounts that are lent out. */
+
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
+import { upkeepJob } from '../../accounts/upkeep.ts';
+import { connectionKeyMaterial } from '../../directory/put-back.ts';
+import { rootDuty } from '../../directory/rotation.ts';
+import { configRoutes } from './config.ts';
+import { credsRoute } from './dynamic/creds.ts';
+import { KEPT, refreshKept } from './dynamic/kept.ts';
+import { searchDuty } from './dynamic/lost-users.ts';
+import { roleRoute } from './dynamic/roles.ts';
+import { deleteUser, roleToRenew, type User } from './dynamic/user.ts';
+import { lendingDuty } from './library/accounts.ts';
+import { type Borrowed, endLoan, lendingRoutes, timesOfLoan } from './library/loans.ts';
+import { setRoute } from './library/sets.ts';
+import { ldapPutBack } from './put-back.ts';
+import { staticCredRoutes } from './static/creds.ts';
+import { staticDuty } from './static/role.ts';
+import { staticRoleRoute } from './static/roles.ts';
+
+/** The `internal` of each lease of this engine is one of the two. */
+function held(internal: Json): User | Borrowed {
+  return internal as User | Borrowed;
+}
+
+export const ldapBackend: Backend = {
+  name: 'ldap',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  tracksRestores: true,
+  keyMaterial: connectionKeyMaterial,
+  callsPerRequest: true,
+  routes: [
+    ...configRoutes,
+    staticRoleRoute,
+    ...staticCredRoutes,
+    roleRoute,
+    credsRoute,
+    setRoute,
+    ...lendingRoutes,
+  ],
+  jobs: [
+    upkeepJob({
+      engine: 'ldap',
+      duties: { root: rootDuty, search: searchDuty, static: staticDuty, lending: lendingDuty },
+      before: refreshKept,
+    }),
+  ],
+  localPaths: ['findings/', KEPT, 'left-user/', SECONDARY_AGENDA, 'series/', 'user/'],
+  secrets: {
+    revoke(internal, world) {
+      const secret = held(internal);
+      return secret.kind === 'user' ? deleteUser(world, secret) : endLoan(world, secret);
+    },
+    serialOf(internal) {
+      const secret = held(internal);
+      return secret.kind === 'user' ? secret : undefined;
+    },
+    times(internal, view) {
+      const secret = held(internal);
+      return secret.kind === 'user' ? roleToRenew(view, secret) : timesOfLoan(view, secret);
+    },
+  },
+  putBack: ldapPutBack,
+};
+
+/** The former name of the engine. Its mounts have the endpoints of ldap. */
+export const openldapBackend: Backend = { ...ldapBackend, name: 'openldap', routes: [] };

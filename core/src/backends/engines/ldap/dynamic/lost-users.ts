@@ -1,0 +1,139 @@
+/** The search for users whose leases a failover has lost. It lists the entries where the roles create theirs. */
+
+import {
+  DirectoryFailure,
+  type DirectorySession,
+  type Entry,
+  failedAs,
+  hasResult,
+  RESULT,
+} from '../../../../base/directories.ts';
+import type { Env } from '../../../../base/env.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import type { World } from '../../../../model/logical/reach.ts';
+import type { TtlLimits } from '../../../../model/tokens/ttl.ts';
+import { lifeOf } from '../../../accounts/life.ts';
+import { type LostUser, type Suspect, searchLost } from '../../../accounts/lost-users.ts';
+import { likeness } from '../../../accounts/names/mark.ts';
+import type { Duty } from '../../../accounts/upkeep.ts';
+import { CONNECTIONS, DIRECTORY, getRoot, type Root } from '../../../directory/connection.ts';
+import { inFilter, parseDn } from '../../../directory/names.ts';
+import { asRoot } from '../../../directory/root.ts';
+import { hasRootAccount } from '../../../directory/rotation.ts';
+import { find } from '../../../directory/session.ts';
+import type { Config } from '../config.ts';
+import { getRole, type Home, homeOf, ROLES, type Role, templateOf } from './role.ts';
+import { isPlainName } from './templates.ts';
+import type { User } from './user.ts';
+
+/** With the roles that create their users there. */
+type Listed = { readonly name: string; readonly roles: readonly Role[] };
+
+/** Below the page limits of Active Directory and OpenLDAP. */
+const PAGE_SIZE = 500;
+
+export const searchDuty: Duty = {
+  prefix: CONNECTIONS,
+  runsOnSecondary: true,
+  async run(world, _name, mount) {
+    const root = await world.read(getRoot<Config>);
+    if (root === undefined || !hasRootAccount(root)) return undefined;
+    const limits = {
+      defaultTtlMs: mount.config.defaultLeaseTtlMs || root.connection.limits.defaultTtlMs,
+      maxTtlMs: mount.config.maxLeaseTtlMs || root.connection.limits.maxTtlMs,
+    };
+    const refusals: string[] = [];
+    const next = await searchLost<Listed>(world, mount, {
+      engine: 'ldap',
+      connection: DIRECTORY,
+      list: () => listUsers(world, root, refusals),
+      identifier: async (madeBy) => async (suspect) => identify(world.env, limits, madeBy, suspect),
+    });
+    if (refusals.length > 0) throw new DirectoryFailure('refused', refusals.join('; '));
+    return next;
+  },
+};
+
+/** A search that the directory refuses is added to `refusals`, and does not hide the users of other roles. */
+async function listUsers(world: World, root: Root, refusals: string[]): Promise<readonly Listed[]> {
+  const pace = paceOf(world.env);
+  const homes = new Map<string, Home & { readonly roles: Role[] }>();
+  for (const key of await world.read((view) => view.scan(ROLES, Number.POSITIVE_INFINITY))) {
+    const role = await world.read((view) => getRole(view, key.slice(ROLES.length)));
+    const home = role && homeOf(world.env, role);
+    if (role !== undefined && home !== undefined) {
+      const id = JSON.stringify(home).toLowerCase();
+      homes.set(id, { ...home, roles: [...(homes.get(id)?.roles ?? []), role] });
+    }
+    await pace();
+  }
+  const users: Listed[] = [];
+  for (const { roles, ...home } of homes.values()) {
+    const { before, after } = home;
+    for (const { dn } of await asRoot(world, root, (session) =>
+      entriesOf(session, root, home, roles, refusals),
+    )) {
+      const value = parseDn(dn)?.[0]?.value ?? '';
+      const name = value.slice(before.length, value.length - after.length);
+      if (before + name + after === value && isPlainName(name)) users.push({ name, roles });
+      await pace();
+    }
+  }
+  return users;
+}
+
+/** By default OpenLDAP returns 500 entries for all pages together. Beyond that, only the names that begin like the templates. */
+async function entriesOf(
+  session: DirectorySession,
+  { connection }: Root,
+  { parent, attribute, before }: Home,
+  roles: readonly Role[],
+  refusals: string[],
+): Promise<readonly Entry[]> {
+  const query = { base: parent, scope: 'one', aliases: 'never', pageSize: PAGE_SIZE } as const;
+  const refused = (error: unknown): readonly Entry[] => {
+    if (!failedAs(error, 'refused')) throw error;
+    refusals.push(`failed to list the users below "${parent}": ${error.message}`);
+    return [];
+  };
+  try {
+    return await find(session, connection.settings, query);
+  } catch (error) {
+    if (!hasResult(error, RESULT.sizeLimitExceeded)) return refused(error);
+  }
+  const found: (readonly Entry[])[] = [];
+  for (const start of new Set(roles.map((role) => before + templateOf(role).replace(/\s*\{\{.*/s, '')))) {
+    const filter = `(${attribute}=${inFilter(start)}*)`;
+    found.push(await find(session, connection.settings, { ...query, filter }).catch(refused));
+  }
+  return found.flat();
+}
+
+/** Among equally likely roles the one with the longest TTL, so that no user ends early. */
+function identify(
+  env: Env,
+  limits: TtlLimits,
+  madeBy: number,
+  { id, hash, found }: Suspect<Listed>,
+): LostUser | undefined {
+  const [best] = found.roles
+    .map((role) => ({
+      role,
+      score: likeness(env, { template: templateOf(role), hash, roleName: role.name }, found.name),
+      expireTime: lifeOf(role, limits, madeBy).expireTime,
+    }))
+    .filter(({ score }) => score > 0)
+    .sort((a, b) => b.score - a.score || b.expireTime - a.expireTime);
+  if (best === undefined) return undefined;
+  const { role, expireTime } = best;
+  const values = {
+    name: found.name,
+    password: '',
+    role: role.name,
+    displayName: '',
+    issueTime: madeBy,
+    expireTime,
+  };
+  const user: User = { ...id, ...values, kind: 'user', deletion: role.deletion, isUnique: true };
+  return { user, expireTime };
+}

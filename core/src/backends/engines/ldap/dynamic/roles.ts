@@ -1,0 +1,88 @@
+/** role/{name}. */
+
+import { ldapRole } from '@holdfast/api/endpoints/ldap';
+import { fromBase64, utf8 } from '../../../../base/bytes.ts';
+import type { Env } from '../../../../base/env.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { checkDuration } from '../../../../model/logical/duration.ts';
+import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
+import { putJson } from '../../../../storage/barrier/json-entry.ts';
+import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
+import { seconds } from '../../../accounts/schedule.ts';
+import { textOf } from '../../../directory/names.ts';
+import { existsBelow, listBelow, nameIn } from '../names.ts';
+import { getRole, homeOf, ROLES, type Role, sampleValues, templateOf } from './role.ts';
+import { changesOf } from './templates.ts';
+import { checkUsername } from './user.ts';
+
+type Call = Context<typeof ldapRole>;
+
+const NO_HOME =
+  'creation_ldif adds no entry whose RDN holds {{.Username}}. The engine cannot find such users after a failover that loses their leases.';
+
+/** LDIF has a colon, so it is never base64 itself. */
+function decoded(ldif: string | undefined): string | undefined {
+  const bytes = ldif === undefined ? undefined : fromBase64(ldif.replace(/\s/g, ''));
+  return (bytes && textOf(bytes)) ?? ldif;
+}
+
+/** Refusal 400 for a role that cannot work. */
+function warningsOf(env: Env, role: Role): readonly string[] {
+  if (role.creation === '') throw badRequest('missing creation_ldif');
+  if (role.deletion === '') throw badRequest('missing deletion_ldif');
+  checkDuration('default_ttl', role.ttlMs);
+  checkDuration('max_ttl', role.maxTtlMs);
+  const home = homeOf(env, role);
+  changesOf(env, 'deletion_ldif', role.deletion, sampleValues(env, role));
+  if (role.rollback !== '') changesOf(env, 'rollback_ldif', role.rollback, sampleValues(env, role));
+  const template = templateOf(role);
+  checkUsername(
+    nameOf(env, { template, hash: env.crypto.sha256(utf8('sample')), roleName: role.name }, 'token'),
+  );
+  return home === undefined ? [NO_HOME] : templateWarnings(env, template);
+}
+
+async function update(call: Call): Promise<Response> {
+  const { view, fields, env } = call;
+  const name = nameIn(call);
+  const old = await getRole(view, name);
+  const role: Role = {
+    name,
+    creation: decoded(fields.creation_ldif) ?? old?.creation ?? '',
+    deletion: decoded(fields.deletion_ldif) ?? old?.deletion ?? '',
+    rollback: decoded(fields.rollback_ldif) ?? old?.rollback ?? '',
+    usernameTemplate: fields.username_template ?? old?.usernameTemplate ?? '',
+    ttlMs: fields.default_ttl ?? old?.ttlMs ?? 0,
+    maxTtlMs: fields.max_ttl ?? old?.maxTtlMs ?? 0,
+  };
+  const warnings = warningsOf(env, role);
+  putJson(view, ROLES + name, role);
+  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+}
+
+async function read(call: Call): Promise<Response> {
+  const role = await getRole(call.view, nameIn(call));
+  if (role === undefined) return {};
+  return {
+    data: {
+      creation_ldif: role.creation,
+      deletion_ldif: role.deletion,
+      rollback_ldif: role.rollback,
+      username_template: role.usernameTemplate,
+      default_ttl: seconds(role.ttlMs),
+      max_ttl: seconds(role.maxTtlMs),
+    },
+  };
+}
+
+async function remove(call: Call): Promise<Response> {
+  call.view.delete(ROLES + nameIn(call));
+  return NO_CONTENT;
+}
+
+export const roleRoute = route(
+  ldapRole,
+  { read, update, delete: remove, list: listBelow(ROLES) },
+  existsBelow(ROLES),
+);

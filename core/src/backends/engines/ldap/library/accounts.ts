@@ -1,0 +1,125 @@
+/**
+ * The accounts of library sets. An account is lent only with a password that nobody has seen: one that was set in this epoch,
+ * since its last loan. A failover may lose a check-out, so each new epoch rotates all accounts that seem available.
+ *
+ * These passwords are random. A derived one could repeat what the former primary has lent.
+ */
+
+import type { Env } from '../../../../base/env.ts';
+import type { World } from '../../../../model/logical/reach.ts';
+import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
+import type { Task } from '../../../accounts/agenda.ts';
+import { setPlan } from '../../../accounts/agenda.ts';
+import { failure } from '../../../accounts/failure.ts';
+import { exclusively } from '../../../accounts/locks.ts';
+import { currentEpoch } from '../../../accounts/seed.ts';
+import type { Duty } from '../../../accounts/upkeep.ts';
+import { dnOfAccount, setPassword } from '../../../directory/entries.ts';
+import { newPassword, policyOf } from '../../../directory/passwords.ts';
+import { asRoot } from '../../../directory/root.ts';
+import { FOLLOW_UP_MS } from '../../../directory/rotation.ts';
+import { needRoot } from '../config.ts';
+import { accountId } from '../managed.ts';
+
+export type Loan = {
+  /** Tells it from later loans of the account. Its lease has it too. */
+  readonly id: string;
+  /** Either may be empty. */
+  readonly entityId: string;
+  readonly tokenHash: string;
+  /** Of the entity, whose ID is unique only there. Absent in the loans of 0.2.0. */
+  readonly namespaceId?: string;
+  /** No renewal goes beyond it, ms since 1970. The job ends a loan whose lease was lost then. */
+  readonly maxTime: number;
+  readonly maxTtlMs: number;
+};
+
+export type Account = { readonly name: string } & (
+  | { readonly kind: 'ready'; readonly password: string; readonly epoch: string }
+  | { readonly kind: 'lent'; readonly loan: Loan }
+  /** Stored before the directory is told a password. */
+  | { readonly kind: 'rotating' }
+  /** It keeps the password that another server gave it, until its first check-out or the end of this epoch. */
+  | { readonly kind: 'imported'; readonly epoch: string }
+);
+
+export const ACCOUNTS = 'library-account/';
+
+/** `<set>/<hash of the account>`: names its entry, its task and its lock. */
+export function placeOf(env: Env, set: string, name: string): string {
+  return `${set}/${accountId(env, name)}`;
+}
+
+export function getAccount(view: ReadTx, place: string): Promise<Account | undefined> {
+  return getJson(view, ACCOUNTS + place);
+}
+
+/** Undefined deletes it. The job attends to it when a request has not finished its work. */
+export async function storeAccount(
+  view: Tx,
+  { clock }: Env,
+  place: string,
+  account: Account | undefined,
+): Promise<void> {
+  if (account === undefined) view.delete(ACCOUNTS + place);
+  else putJson(view, ACCOUNTS + place, account);
+  const time = account?.kind === 'lent' ? account.loan.maxTime : clock.now();
+  const task: Task = `lending/${place}`;
+  await setPlan(
+    view,
+    task,
+    account?.kind === 'lent' || account?.kind === 'rotating' ? { time: time + FOLLOW_UP_MS } : undefined,
+  );
+}
+
+export function isReady(
+  world: Pick<World, 'epochs'>,
+  account: Account,
+): account is Account & { kind: 'ready' } {
+  return account.kind === 'ready' && account.epoch === currentEpoch(world);
+}
+
+/**
+ * Gives an account a password that nobody has seen, unless it has one or is lent. `loanId` ends that loan, but only once its
+ * password has stopped working.
+ */
+export function makeReady(world: World, place: string, loanId?: string): Promise<void> {
+  const isDue = (account: Account | undefined): account is Account =>
+    account !== undefined &&
+    (account.kind === 'lent' ? account.loan.id === loanId : !isReady(world, account));
+  return exclusively(world, `lending/${place}`, async () => {
+    const account = await world.read((view) => getAccount(view, place));
+    if (!isDue(account)) return;
+    const root = await world.read(needRoot);
+    const { connection } = root;
+    const password = newPassword(world.env.entropy, await world.readAll((tx) => policyOf(tx, connection)));
+    await asRoot(world, root, async (session) => {
+      const dn = await dnOfAccount(session, connection.settings, account);
+      await setPassword(world, session, connection, dn, password);
+    });
+    await world.write(async (view) => {
+      const now = await getAccount(view, place);
+      if (now === undefined) return;
+      if (!isDue(now)) throw failure('another request changed the account concurrently; try again');
+      await storeAccount(view, world.env, place, {
+        kind: 'ready',
+        name: account.name,
+        password,
+        epoch: currentEpoch(world),
+      });
+    });
+  });
+}
+
+export const lendingDuty: Duty = {
+  prefix: ACCOUNTS,
+  async run(world, place) {
+    const account = await world.read((view) => getAccount(view, place));
+    const loan = account?.kind === 'lent' ? account.loan : undefined;
+    if (loan !== undefined && world.env.clock.now() < loan.maxTime) return loan.maxTime + FOLLOW_UP_MS;
+    if (account?.kind !== 'imported' || account.epoch !== currentEpoch(world))
+      await makeReady(world, place, loan?.id);
+    return undefined;
+  },
+};

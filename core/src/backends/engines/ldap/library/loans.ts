@@ -1,0 +1,227 @@
+/** library/{name}/check-out, check-in and status, and the leases of loans. */
+
+import {
+  ldapCheckIn,
+  ldapCheckOut,
+  ldapLibraryStatus,
+  ldapManageCheckIn,
+} from '@holdfast/api/endpoints/ldap';
+import { assert } from '../../../../base/assert.ts';
+import { toHex, utf8 } from '../../../../base/bytes.ts';
+import { failedAs } from '../../../../base/directories.ts';
+import { base62 } from '../../../../base/ids.ts';
+import { namespaceId } from '../../../../base/namespace.ts';
+import { badRequest, Refusal } from '../../../../base/refusal.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { checkDuration } from '../../../../model/logical/duration.ts';
+import { reaching, type World, writesMount } from '../../../../model/logical/reach.ts';
+import type { Json, Response } from '../../../../model/logical/request.ts';
+import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import { getPlan } from '../../../accounts/agenda.ts';
+import { lifeFor } from '../../../accounts/life.ts';
+import { refuseWith } from '../../../directory/session.ts';
+import { nameIn } from '../names.ts';
+import {
+  type Account,
+  getAccount,
+  isReady,
+  type Loan,
+  makeReady,
+  placeOf,
+  storeAccount,
+} from './accounts.ts';
+import { getSet, type LibrarySet } from './sets.ts';
+
+/** A loan as its lease knows it. */
+export type Borrowed = {
+  readonly kind: 'loan';
+  readonly set: string;
+  readonly name: string;
+  readonly place: string;
+  readonly id: string;
+};
+
+type Call = Context<
+  typeof ldapLibraryStatus | typeof ldapCheckOut | typeof ldapCheckIn | typeof ldapManageCheckIn
+>;
+type CheckOut = Context<typeof ldapCheckOut>;
+type CheckIn = Context<typeof ldapCheckIn | typeof ldapManageCheckIn>;
+
+/** `name` is the spelling of the set. */
+type Shelved = { readonly name: string; readonly place: string; readonly account: Account };
+
+const NONE_AVAILABLE = 'No service accounts available for check-out.';
+
+async function needSet(view: ReadTx, name: string): Promise<LibrarySet> {
+  const set = await getSet(view, name);
+  if (set === undefined) throw badRequest(`${JSON.stringify(name)} doesn't exist`);
+  return set;
+}
+
+async function shelfOf(
+  call: Call,
+): Promise<{ readonly set: LibrarySet; readonly shelf: readonly Shelved[] }> {
+  const set = await needSet(call.view, nameIn(call));
+  const shelf: Shelved[] = [];
+  for (const name of set.accounts) {
+    const place = placeOf(call.env, set.name, name);
+    const account = await getAccount(call.view, place);
+    assert(account !== undefined, 'a set is stored with its accounts');
+    shelf.push({ name, place, account });
+  }
+  return { set, shelf };
+}
+
+/** A request that a performance secondary has forwarded has no token text. */
+function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash' | 'namespaceId'> {
+  assert(caller !== undefined, 'a library needs a token');
+  const { tokenText, token } = caller;
+  // The stored ID of a service token is keyed, so a chosen token text cannot be guessed from this hash.
+  const tokenHash =
+    tokenText === '' ? '' : toHex(env.crypto.sha256(utf8(token.id || tokenText)).subarray(0, 20));
+  return { entityId: token.entityId, tokenHash, namespaceId: namespaceId(token.namespace) };
+}
+
+/** Undefined when an account has to be rotated first. */
+async function lend(call: CheckOut): Promise<Response | undefined> {
+  const { view, env, fields } = call;
+  const { set, shelf } = await shelfOf(call);
+  const { ttl: asked = 0 } = fields;
+  checkDuration('ttl', asked);
+  for (const { name, place, account } of shelf) {
+    if (!isReady(call, account)) continue;
+    const ttlMs = asked > 0 && set.ttlMs > 0 ? Math.min(asked, set.ttlMs) : asked || set.ttlMs;
+    const life = lifeFor(call, { ttlMs, maxTtlMs: set.maxTtlMs });
+    const maxTtlMs = life.maxTime - env.clock.now();
+    const loan: Loan = { ...borrowerOf(call), id: base62(env.entropy, 20), maxTime: life.maxTime, maxTtlMs };
+    await storeAccount(view, env, place, { kind: 'lent', name, loan });
+    const internal: Borrowed = { kind: 'loan', set: set.name, name, place, id: loan.id };
+    return {
+      data: { service_account_name: name, password: account.password },
+      lease: { ttlMs: life.ttlMs, maxTtlMs, renewable: true, internal },
+      warnings: life.warnings,
+    };
+  }
+  if (shelf.every(({ account }) => account.kind === 'lent')) throw badRequest(NONE_AVAILABLE);
+  return undefined;
+}
+
+/** One account that the directory refuses does not block the others. */
+async function prepareAny(places: readonly string[], world: World): Promise<true> {
+  for (const [at, place] of places.entries()) {
+    try {
+      await makeReady(world, place);
+      break;
+    } catch (error) {
+      if (at === places.length - 1 || !failedAs(error, 'refused'))
+        refuseWith('failed to rotate a password before its check-out')(error);
+    }
+  }
+  return true;
+}
+
+async function loansToEnd(call: CheckIn, isForced: boolean): Promise<readonly Borrowed[]> {
+  const { set, shelf } = await shelfOf(call);
+  const { entityId, tokenHash, namespaceId: home } = borrowerOf(call);
+  const mayReturn = (loan: Loan) =>
+    isForced ||
+    set.isCheckInOpen ||
+    (entityId !== '' && loan.entityId === entityId && (loan.namespaceId ?? home) === home) ||
+    (tokenHash !== '' && loan.tokenHash === tokenHash);
+  const names = call.fields.service_account_names ?? [];
+  const asked = new Map(names.map((name) => [placeOf(call.env, set.name, name), name]));
+  const loans: Borrowed[] = [];
+  for (const { name, place, account } of shelf) {
+    const isNamed = asked.delete(place);
+    if (account.kind !== 'lent' || (names.length > 0 && !isNamed)) continue;
+    if (mayReturn(account.loan))
+      loans.push({ kind: 'loan', set: set.name, name, place, id: account.loan.id });
+    else if (isNamed)
+      throw badRequest(
+        `${JSON.stringify(name)} can't be checked in because it wasn't checked out by the caller`,
+      );
+  }
+  const [unknown] = asked.values();
+  if (unknown !== undefined)
+    throw badRequest(`${JSON.stringify(unknown)} is not an account of this library set`);
+  if (names.length === 0 && loans.length > 1)
+    throw badRequest(
+      'when multiple service accounts are checked out, the "service_account_names" to check in must be provided',
+    );
+  return loans;
+}
+
+function checkingIn(isForced: boolean) {
+  return reaching({
+    ask: (call: CheckIn) => loansToEnd(call, isForced),
+    async reach(loans, world) {
+      for (const { name, place, id } of loans)
+        await makeReady(world, place, id).catch(refuseWith(`failed to check in "${name}"`));
+      return loans.map(({ name }) => name);
+    },
+    handle: async (_call, names) => ({ data: { check_ins: names } }),
+  });
+}
+
+async function status(call: Call): Promise<Response> {
+  const { shelf } = await shelfOf(call);
+  const warnings: string[] = [];
+  for (const { name, place } of shelf) {
+    const error = (await getPlan(call.view, `lending/${place}`))?.error;
+    if (error !== undefined)
+      warnings.push(`The engine could not rotate the password of "${name}", and keeps retrying: ${error}`);
+  }
+  return {
+    data: Object.fromEntries(shelf.map(({ name, account }) => [name, shownAccount(account)])),
+    warnings,
+  };
+}
+
+function shownAccount(account: Account): Json {
+  if (account.kind !== 'lent') return { available: true };
+  const { entityId, tokenHash } = account.loan;
+  return {
+    available: false,
+    borrower_client_token: tokenHash,
+    ...(entityId !== '' && { borrower_entity_id: entityId }),
+  };
+}
+
+/** A lease that outlives its check-in ends no later loan. After a demotion the new primary ends the loan, at its maximum TTL. */
+export async function endLoan(world: World, { place, id }: Borrowed): Promise<void> {
+  if ((await loanAt(world.read, place))?.id === id && (await writesMount(world)))
+    await makeReady(world, place, id);
+}
+
+export async function timesOfLoan(view: ReadTx, { set: name, name: account, place, id }: Borrowed) {
+  const set = await needSet(view, name);
+  const loan = await loanAt((work) => work(view), place);
+  if (loan?.id !== id)
+    throw badRequest(`${account} is already checked in, please call check-out to regain it`);
+  return { ttlMs: set.ttlMs, maxTtlMs: Math.min(set.maxTtlMs || loan.maxTtlMs, loan.maxTtlMs) };
+}
+
+async function loanAt(read: World['read'], place: string): Promise<Loan | undefined> {
+  const account = await read((view) => getAccount(view, place));
+  return account?.kind === 'lent' ? account.loan : undefined;
+}
+
+export const lendingRoutes = [
+  route(ldapLibraryStatus, { read: status }),
+  route(ldapCheckOut, {
+    update: reaching({
+      atOnce: lend,
+      ask: async (call: CheckOut) =>
+        (await shelfOf(call)).shelf.flatMap(({ place, account }) => (account.kind === 'lent' ? [] : place)),
+      reach: prepareAny,
+      async handle(call) {
+        const response = await lend(call);
+        if (response === undefined)
+          throw new Refusal(503, 'the accounts of this set are being rotated; try again');
+        return response;
+      },
+    }),
+  }),
+  route(ldapCheckIn, { update: checkingIn(false) }),
+  route(ldapManageCheckIn, { update: checkingIn(true) }),
+];

@@ -1,0 +1,168 @@
+/** library/{name}. */
+
+import { ldapLibrary } from '@holdfast/api/endpoints/ldap';
+import { failedAs } from '../../../../base/directories.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { checkDuration } from '../../../../model/logical/duration.ts';
+import { sameJson } from '../../../../model/logical/lost-writes.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
+import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import { seconds } from '../../../accounts/schedule.ts';
+import { currentEpoch } from '../../../accounts/seed.ts';
+import { dnOfAccount } from '../../../directory/entries.ts';
+import { policyOf } from '../../../directory/passwords.ts';
+import { asRoot } from '../../../directory/root.ts';
+import { refuseWith } from '../../../directory/session.ts';
+import { needRoot } from '../config.ts';
+import { accountId, checkAccountName, manage, refuseManaged } from '../managed.ts';
+import { existsBelow, listBelow, nameIn } from '../names.ts';
+import { getAccount, makeReady, placeOf, storeAccount } from './accounts.ts';
+
+export type LibrarySet = {
+  readonly name: string;
+  readonly accounts: readonly string[];
+  /** 0 leaves it to the mount. */
+  readonly ttlMs: number;
+  readonly maxTtlMs: number;
+  readonly isCheckInOpen: boolean;
+};
+
+type Call = Context<typeof ldapLibrary>;
+type NewAccount = { readonly kind: 'rotating' } | { readonly kind: 'imported'; readonly epoch: string };
+type Order = Awaited<ReturnType<typeof ask>>;
+
+export const SETS = 'library/';
+
+/** A set is written in one transaction, with three entries for each account. */
+const ACCOUNTS_MAX = 500;
+
+export function getSet(view: ReadTx, name: string): Promise<LibrarySet | undefined> {
+  return getFrozenJson(view, SETS + name);
+}
+
+/** Undefined deletes it. Refusal 400 when it would lose an account that is checked out, or take one that has a keeper. */
+export async function storeSet(
+  place: Pick<Context, 'view' | 'env'>,
+  name: string,
+  set: LibrarySet | undefined,
+  state: NewAccount = { kind: 'rotating' },
+): Promise<void> {
+  const { view, env } = place;
+  const before = (await getSet(view, name))?.accounts ?? [];
+  const wanted = new Map(set?.accounts.map((account) => [placeOf(env, name, account), account]));
+  await manage(place, SETS + name, before, set?.accounts ?? []);
+  for (const account of before) {
+    const at = placeOf(env, name, account);
+    if (wanted.delete(at)) continue;
+    if ((await getAccount(view, at))?.kind === 'lent')
+      throw badRequest(`${JSON.stringify(account)} can't be deleted because it is currently checked out`);
+    await storeAccount(view, env, at, undefined);
+  }
+  for (const [at, account] of wanted) await storeAccount(view, env, at, { ...state, name: account });
+  if (set === undefined) view.delete(SETS + name);
+  else putJson(view, SETS + name, set);
+}
+
+async function ask(call: Call) {
+  const { view, fields, given, env } = call;
+  const name = nameIn(call);
+  // Its check-in would have the path of a forced one.
+  if (name.startsWith('manage/')) throw badRequest('the name of a library set cannot begin with "manage/"');
+  const root = await needRoot(view);
+  const old = await getSet(view, name);
+  const chosen = <T>(field: string, value: T, stored: T | undefined) =>
+    given.has(field) ? value : (stored ?? value);
+  const set: LibrarySet = {
+    name,
+    accounts: fields.service_account_names ?? old?.accounts ?? [],
+    ttlMs: chosen('ttl', fields.ttl, old?.ttlMs),
+    maxTtlMs: chosen('max_ttl', fields.max_ttl, old?.maxTtlMs),
+    isCheckInOpen: chosen(
+      'disable_check_in_enforcement',
+      fields.disable_check_in_enforcement,
+      old?.isCheckInOpen,
+    ),
+  };
+  checkSet(set);
+  const ids = set.accounts.map((account) => accountId(env, account));
+  if (new Set(ids).size < ids.length) throw badRequest('service_account_names has an account twice');
+  await refuseManaged(call, SETS + name, set.accounts);
+  const known = new Set(old?.accounts.map((account) => accountId(env, account)));
+  const state: NewAccount = fields.skip_import_rotation
+    ? { kind: 'imported', epoch: currentEpoch(call) }
+    : { kind: 'rotating' };
+  const added =
+    state.kind === 'imported' ? [] : set.accounts.filter((account) => !known.has(accountId(env, account)));
+  if (added.length > 0) await policyOf(call.tx, root.connection);
+  return { root, old, set, added, state } as const;
+}
+
+function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet): void {
+  if (accounts.length === 0) throw badRequest('"service_account_names" must be provided');
+  if (accounts.length > ACCOUNTS_MAX) throw badRequest(`a library set has up to ${ACCOUNTS_MAX} accounts`);
+  for (const account of accounts) checkAccountName('a service account name', account);
+  checkDuration('ttl', ttlMs);
+  checkDuration('max_ttl', maxTtlMs);
+  if (maxTtlMs > 0 && maxTtlMs < ttlMs)
+    throw badRequest(
+      `max_ttl (${seconds(maxTtlMs)} seconds) may not be less than ttl (${seconds(ttlMs)} seconds)`,
+    );
+}
+
+/** No password changes until every new account is found, and the set is stored. */
+async function write({ root, old, set, added, state }: Order, world: World): Promise<true> {
+  const { env } = world;
+  const replace = (from: LibrarySet | undefined, to: LibrarySet | undefined) =>
+    world.write(async (view) => {
+      if (!sameJson(await getSet(view, set.name), from))
+        throw badRequest('another request changed this library set concurrently; try again');
+      await storeSet({ view, env }, set.name, to, state);
+    });
+  if (added.length > 0) {
+    await asRoot(world, root, async (session) => {
+      for (const name of added) await dnOfAccount(session, root.connection.settings, { name });
+    }).catch(refuseWith('failed to find the service accounts'));
+  }
+  await replace(old, set);
+  for (const [at, account] of added.entries()) {
+    await makeReady(world, placeOf(env, set.name, account)).catch(async (error: unknown) => {
+      // Once a password has changed, the set stays and the job rotates the rest.
+      const isUndone = at === 0 && failedAs(error, 'refused', 'denied', 'unreached');
+      if (isUndone) await replace(set, old);
+      refuseWith(
+        `${isUndone ? '' : 'the set is stored, but the engine has so far '}failed to rotate the password of "${account}"`,
+      )(error);
+    });
+  }
+  return true;
+}
+
+async function read(call: Call): Promise<Response> {
+  const set = await getSet(call.view, nameIn(call));
+  if (set === undefined) return {};
+  return {
+    data: {
+      service_account_names: set.accounts,
+      ttl: seconds(set.ttlMs),
+      max_ttl: seconds(set.maxTtlMs),
+      disable_check_in_enforcement: set.isCheckInOpen,
+    },
+  };
+}
+
+export const setRoute = route(
+  ldapLibrary,
+  {
+    read,
+    update: reaching({ ask, reach: write, handle: async () => NO_CONTENT }),
+    async delete(call) {
+      await storeSet(call, nameIn(call), undefined);
+      return NO_CONTENT;
+    },
+    list: listBelow(SETS),
+  },
+  existsBelow(SETS),
+);

@@ -1,0 +1,78 @@
+/** static-cred/{name} and rotate-role/{name}. */
+import { ldapRotateRole, ldapStaticCred } from '@holdfast/api/endpoints/ldap';
+import { assert } from '../../../../base/assert.ts';
+import { DirectoryFailure } from '../../../../base/directories.ts';
+import { badRequest, Refusal } from '../../../../base/refusal.ts';
+import { rfc3339, ZERO_TIME } from '../../../../base/time.ts';
+import { type Context, route } from '../../../../model/logical/context.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
+import { reasonOf } from '../../../accounts/failure.ts';
+import { getPassword } from '../../../accounts/password.ts';
+import { rotationWarning, warningsOfPassword } from '../../../accounts/warnings.ts';
+import { attend, rotate } from '../../../directory/rotation.ts';
+import { refuseWith } from '../../../directory/session.ts';
+import { nameIn } from '../names.ts';
+import { accountOf, dueTimeOf, getStaticRole, type StaticRole, shownRole } from './role.ts';
+
+type Call = Context<typeof ldapStaticCred | typeof ldapRotateRole>;
+
+async function roleOf(call: Call, unknown = 'unknown role'): Promise<StaticRole> {
+  const role = await getStaticRole(call.view, nameIn(call));
+  if (role === undefined) throw badRequest(`${unknown}: ${nameIn(call)}`);
+  return role;
+}
+
+async function credentialOf(call: Call) {
+  const role = await roleOf(call);
+  const { owner } = accountOf(role);
+  const password = await getPassword(call.view, owner);
+  assert(password !== undefined, 'a role is stored with its password');
+  const now = call.env.clock.now();
+  const leftMs = ((await dueTimeOf(call, role)(password)) ?? now) - now;
+  const data = {
+    ...shownRole(role),
+    password: password.current,
+    last_password: password.previous ?? '',
+    last_vault_rotation: password.isRotated ? rfc3339(password.time) : ZERO_TIME,
+    ttl: Math.max(0, Math.round(leftMs / 1000)),
+  };
+  return { data, owner, password, leftMs };
+}
+
+async function atOnce(call: Call): Promise<Response | undefined> {
+  const { data, owner, password, leftMs } = await credentialOf(call);
+  const warnings = await warningsOfPassword(call, owner, password, leftMs);
+  return warnings && { data, warnings };
+}
+
+async function catchUp(role: StaticRole, world: World): Promise<readonly string[]> {
+  return attend(world, accountOf(role), dueTimeOf(world, role)).then(
+    () => [],
+    (error: unknown) => {
+      if (!(error instanceof DirectoryFailure || error instanceof Refusal)) throw error;
+      return [rotationWarning(reasonOf(error))];
+    },
+  );
+}
+
+export const staticCredRoutes = [
+  route(ldapStaticCred, {
+    read: reaching({
+      atOnce,
+      ask: (call: Call) => roleOf(call),
+      reach: catchUp,
+      handle: async (call, warnings) => ({ data: (await credentialOf(call)).data, warnings }),
+    }),
+  }),
+  route(ldapRotateRole, {
+    update: reaching({
+      ask: async (call: Call) => accountOf(await roleOf(call, "role doesn't exist")),
+      reach: (account, world) =>
+        rotate(world, account).catch(
+          refuseWith('unable to finish rotating credentials; it is safe to try again'),
+        ),
+      handle: async () => NO_CONTENT,
+    }),
+  }),
+];

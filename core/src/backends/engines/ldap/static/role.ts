@@ -1,0 +1,66 @@
+/** A static role as it is stored, and its rotation by the job. */
+
+import type { Context } from '../../../../model/logical/context.ts';
+import type { World } from '../../../../model/logical/reach.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import { setPlan } from '../../../accounts/agenda.ts';
+import { deletePassword } from '../../../accounts/password.ts';
+import { nextRotation, type Schedule, seconds } from '../../../accounts/schedule.ts';
+import type { Duty } from '../../../accounts/upkeep.ts';
+import { type Account, attend, type DueTime } from '../../../directory/rotation.ts';
+import { manage } from '../managed.ts';
+
+export type StaticRole = {
+  readonly name: string;
+  readonly username: string;
+  /** '' when the account is searched by its username. */
+  readonly dn: string;
+  readonly schedule: Schedule;
+  readonly skipsImportRotation: boolean;
+};
+
+export const STATIC_ROLES = 'static-role/';
+
+export function getStaticRole(view: ReadTx, name: string): Promise<StaticRole | undefined> {
+  return getFrozenJson(view, STATIC_ROLES + name);
+}
+
+/** Undefined deletes the role with its password. Refusal 400 when another role or a library set has the account. */
+export async function storeStaticRole(
+  place: Pick<Context, 'view' | 'env'>,
+  name: string,
+  role: StaticRole | undefined,
+): Promise<void> {
+  const { view } = place;
+  const namesOf = (one?: StaticRole) => [one?.username || [], one?.dn || []].flat();
+  await manage(place, STATIC_ROLES + name, namesOf(await getStaticRole(view, name)), namesOf(role));
+  if (role !== undefined) return putJson(view, STATIC_ROLES + name, role);
+  view.delete(STATIC_ROLES + name);
+  deletePassword(view, `static/${name}`);
+  await setPlan(view, `static/${name}`, undefined);
+}
+
+export function accountOf({ name, username, dn }: StaticRole): Account {
+  return { owner: `static/${name}`, name: username, dn };
+}
+
+/** The first rotation is due at once, unless the role skips it. */
+export function dueTimeOf(at: Pick<World, 'env' | 'instance'>, role: StaticRole): DueTime {
+  return async ({ isRotated, time }) =>
+    isRotated || role.skipsImportRotation ? nextRotation(at, role.schedule, time) : time;
+}
+
+export function shownRole({ dn, username, schedule: { periodMs, cron, windowMs } }: StaticRole): Json {
+  const scheduled = cron !== '' && { rotation_schedule: cron, rotation_window: seconds(windowMs) };
+  return { dn, username, rotation_period: seconds(periodMs), ...scheduled };
+}
+
+export const staticDuty: Duty = {
+  prefix: STATIC_ROLES,
+  async run(world, name) {
+    const role = await world.read((view) => getStaticRole(view, name));
+    return role && attend(world, accountOf(role), dueTimeOf(world, role));
+  },
+};

@@ -1,0 +1,79 @@
+/** A request of an ACME client whose signature, nonce and URL are right. */
+import type { pkiAcmeMessage } from '@holdfast/api/endpoints/pki-acme';
+import type { World } from '../../../../model/logical/reach.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
+import type { MountTimes } from '../lifetime.ts';
+import type { Call } from '../settings.ts';
+import type { Directory } from './config.ts';
+import { type ClientKey, checkSignature, clientKey, readJws, textAt } from './jws.ts';
+import { spendNonce } from './nonces.ts';
+import { problem } from './problem.ts';
+import { type Account, getAccount } from './records.ts';
+
+export type MessageFields = Call<typeof pkiAcmeMessage>['fields'];
+
+export type Exchange = {
+  readonly world: World;
+  readonly times: MountTimes;
+  readonly directory: Directory;
+  /** Of this request. */
+  readonly url: string;
+};
+
+export type Message = Exchange & {
+  readonly fields: MessageFields;
+  readonly payload: Json | undefined;
+  readonly key: ClientKey;
+  /** Undefined when the request brought its key along. */
+  readonly accountId: string | undefined;
+};
+
+export function accountUrl({ url }: Directory, id: string): string {
+  return `${url}account/${id}`;
+}
+
+export async function verifiedMessage(exchange: Exchange, fields: MessageFields): Promise<Message> {
+  const { world, directory } = exchange;
+  const jws = readJws(fields, exchange.url);
+  const kid = textAt(jws.header, 'kid');
+  if ((kid === '') === !jws.header['jwk'])
+    throw problem('malformed', "the header needs either 'jwk' or 'kid'");
+  spendNonce(world, textAt(jws.header, 'nonce'));
+  // The id alone counts, so that accounts outlive a new address of the cluster.
+  const account =
+    kid === ''
+      ? undefined
+      : await world.read((view) => knownAccount(view, directory, kid.slice(kid.lastIndexOf('/') + 1)));
+  const key = clientKey(world.env, account?.jwk ?? jws.header['jwk']);
+  await checkSignature(world.env, jws, key);
+  return { ...exchange, fields, payload: jws.payload, key, accountId: account?.id };
+}
+
+async function knownAccount(view: ReadTx, directory: Directory, id: string): Promise<Account> {
+  const account = await getAccount(view, id);
+  if (account?.directory !== directory.path)
+    throw problem('accountDoesNotExist', 'this directory has no such account');
+  return account;
+}
+
+export function checkStanding({ config }: Directory, account: Account): void {
+  if (account.status !== 'valid') throw problem('unauthorized', `account in status: ${account.status}`);
+  if (config.eab_policy === 'always-required' && account.externalId === undefined)
+    throw problem('externalAccountRequired', 'this account has no external account binding');
+}
+
+/** A transaction for the account that signed, while it is valid and still has that key. */
+export function asAccount<T>(
+  { world, directory, accountId, key }: Message,
+  work: (view: Tx, account: Account) => Promise<T>,
+): Promise<T> {
+  return world.write(async (view) => {
+    if (accountId === undefined) throw problem('malformed', "this request needs the 'kid' of an account");
+    const account = await knownAccount(view, directory, accountId);
+    if (account.thumbprint !== key.thumbprint)
+      throw problem('unauthorized', 'the account has another key now');
+    checkStanding(directory, account);
+    return work(view, account);
+  });
+}

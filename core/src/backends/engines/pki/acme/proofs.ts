@@ -1,0 +1,92 @@
+/** Whether a host shows the proof of a challenge: http-01 and dns-01 (RFC 8555, section 8), tls-alpn-01 (RFC 8737). */
+
+import { type Bytes, equalConstantTime, toBase64Url, utf8 } from '../../../../base/bytes.ts';
+import { element, OCTET_STRING } from '../../../../base/der.ts';
+import type { Signal } from '../../../../base/env.ts';
+import type { ClaimedHost, Validation } from '../../../../base/outside.ts';
+import type { Refusal } from '../../../../base/refusal.ts';
+import { ALTERNATIVE_NAMES, readCertificate } from '../../../../base/x509/certificate.ts';
+import { sequenceOf } from '../../../../base/x509/values.ts';
+import type { Message } from './message.ts';
+import { problem } from './problem.ts';
+import type { Authorization, ChallengeType, Identifier } from './records.ts';
+
+/** `token.thumbprint` is the key authorization, `digest` its SHA-256. */
+type Wanted = ClaimedHost & {
+  readonly token: string;
+  readonly authorization: string;
+  readonly digest: Bytes;
+};
+
+/** Says what is wrong, or false. */
+type Proof = (look: Validation, wanted: Wanted, signal: Signal) => Promise<string | false>;
+
+const ACME_IDENTIFIER = '1.3.6.1.5.5.7.1.31';
+
+const PROOFS: { readonly [type in ChallengeType]: Proof } = {
+  async 'http-01'(look, wanted, signal) {
+    const page = await look.page(wanted, `/.well-known/acme-challenge/${wanted.token}`, signal);
+    return page.trim() !== wanted.authorization && 'the page is not the key authorization';
+  },
+  async 'dns-01'(look, wanted, signal) {
+    const host = `_acme-challenge.${wanted.host}`;
+    const records = await look.records({ ...wanted, host }, signal);
+    return (
+      !records.includes(toBase64Url(wanted.digest)) &&
+      `none of the ${records.length} TXT records of ${host} matches`
+    );
+  },
+  async 'tls-alpn-01'(look, wanted, signal) {
+    const shown = readCertificate(await look.certificate(wanted, signal));
+    const isNamed =
+      shown?.alternativeNames.dnsNames[0]?.toLowerCase() === wanted.host &&
+      sequenceOf(shown.extensions.get(ALTERNATIVE_NAMES)?.value).length === 1;
+    if (!isNamed) return 'the certificate must have this name and no other';
+    const proof = shown.extensions.get(ACME_IDENTIFIER);
+    return (
+      !(proof?.critical && equalConstantTime(proof.value, element(OCTET_STRING, wanted.digest))) &&
+      'the certificate lacks the critical acmeIdentifier of this challenge'
+    );
+  },
+};
+
+export function challengesFor({ type, value }: Identifier): readonly ChallengeType[] {
+  if (type === 'ip') return ['http-01'];
+  return value.startsWith('*.') ? ['dns-01'] : ['http-01', 'dns-01', 'tls-alpn-01'];
+}
+
+export function hostIn({ value }: Identifier): string {
+  return value.replace(/^\*\./, '');
+}
+
+/** Such a directory serves the clients of one machine, whose hosts are there too. */
+export function isOnLoopback(url: string): boolean {
+  return /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?\//i.test(url);
+}
+
+/** Undefined when the proof is there. */
+export async function missingProof(
+  { world, directory, key }: Message,
+  { identifier, token }: Authorization,
+  type: ChallengeType,
+): Promise<Refusal | undefined> {
+  const { validation } = world.outside;
+  if (validation === undefined)
+    return problem('connection', 'outbound connections are disabled on this server');
+  const authorization = `${token}.${key.thumbprint}`;
+  const wanted = {
+    host: hostIn(identifier),
+    resolver: directory.config.dns_resolver,
+    permitted: directory.config.challenge_permitted_ip_ranges,
+    excluded: directory.config.challenge_excluded_ip_ranges,
+    allowsLoopback: isOnLoopback(directory.url),
+    token,
+    authorization,
+    digest: world.env.crypto.sha256(utf8(authorization)),
+  };
+  const subject = `${type} for ${identifier.value}`;
+  return PROOFS[type](validation, wanted, world.signal).then(
+    (wrong) => (wrong ? problem('incorrectResponse', `${subject}: ${wrong}`) : undefined),
+    (failure: Error) => problem(type === 'dns-01' ? 'dns' : 'connection', `${subject}: ${failure.message}`),
+  );
+}

@@ -1,0 +1,99 @@
+/** Every ACME request runs once, outside of the kernel's transaction: it spends a nonce, and may look at another host. */
+import { pkiAcmeMessage, pkiAcmeStart } from '@holdfast/api/endpoints/pki-acme';
+import { assert } from '../../../../base/assert.ts';
+import { EMPTY } from '../../../../base/bytes.ts';
+import { Refusal } from '../../../../base/refusal.ts';
+import { type Context, type Handler, type Route, routes } from '../../../../model/logical/context.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import type { Response } from '../../../../model/logical/request.ts';
+import { rawAnswer } from '../encoding.ts';
+import type { Call } from '../settings.ts';
+import { changeAccount, changeKey, newAccount } from './accounts.ts';
+import { finalizeOrder, orderedCertificate, revokeOrdered } from './certificates.ts';
+import { answerAuthorization, answerChallenge, answerOrder } from './challenges.ts';
+import { type Directory, type DirectoryParameters, directoryAt } from './config.ts';
+import { type Exchange, type Message, verifiedMessage } from './message.ts';
+import { newNonce } from './nonces.ts';
+import { listOrders, newOrder } from './orders.ts';
+import { problemDocument } from './problem.ts';
+
+const RESOURCES: Readonly<Record<string, (message: Message) => Promise<Response>>> = {
+  'new-account': newAccount,
+  'account/{kid}': changeAccount,
+  'key-change': changeKey,
+  'new-order': newOrder,
+  orders: listOrders,
+  'order/{order_id}': answerOrder,
+  'order/{order_id}/finalize': finalizeOrder,
+  'order/{order_id}/cert': orderedCertificate,
+  'authorization/{auth_id}': answerAuthorization,
+  'challenge/{auth_id}/{challenge_type}': answerChallenge,
+  'revoke-cert': revokeOrdered,
+};
+
+export const acmeRoutes: readonly Route[] = [
+  ...routes(pkiAcmeStart, (path) => ({
+    read: exchanging(async ({ directory }, { request }: Call<typeof pkiAcmeStart>) =>
+      path.endsWith('directory')
+        ? shownDirectory(directory)
+        : { ...rawAnswer('application/json', EMPTY), status: request.method === 'HEAD' ? 200 : 204 },
+    ),
+  })),
+  ...routes(pkiAcmeMessage, (path) => {
+    const resource = RESOURCES[path.split('acme/')[1] ?? ''];
+    assert(resource !== undefined, `ACME has no resource at ${path}`);
+    return {
+      update: exchanging(async (exchange, { fields }: Call<typeof pkiAcmeMessage>) =>
+        resource(await verifiedMessage(exchange, fields)),
+      ),
+    };
+  }),
+];
+
+function shownDirectory({ url, config }: Directory): Response {
+  return {
+    bare: {
+      newNonce: `${url}new-nonce`,
+      newAccount: `${url}new-account`,
+      newOrder: `${url}new-order`,
+      revokeCert: `${url}revoke-cert`,
+      keyChange: `${url}key-change`,
+      meta: { externalAccountRequired: config.eab_policy !== 'not-required' },
+    },
+  };
+}
+
+type AcmeEndpoint = (typeof pkiAcmeStart | typeof pkiAcmeMessage)[number];
+
+/** `answer` gets the call for its request and fields; its transaction is over. */
+function exchanging<E extends AcmeEndpoint>(
+  answer: (exchange: Exchange, call: Context<E>) => Promise<Response>,
+): Handler<E> {
+  const answered = async (call: Context<E>, world: World): Promise<Response> => {
+    const { env, defaultLeaseTtlMs, maxLeaseTtlMs, request, mount } = call;
+    // Both endpoints have these parameters.
+    const directory = await world.read((view) => directoryAt(view, call.fields as DirectoryParameters));
+    const url = directory.url + request.path.slice(mount.path.length + directory.path.length);
+    const response = await answer(
+      { world, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url },
+      call,
+    );
+    return { ...response, headers: { link: `<${directory.url}directory>;rel="index"`, ...response.headers } };
+  };
+  return reaching<E, Context<E>, Response>({
+    ask: async (call) => call,
+    async reach(call, world) {
+      const response = await answered(call, world).catch(problemAnswer);
+      return { ...response, headers: { ...response.headers, 'replay-nonce': newNonce(world) } };
+    },
+    handle: async (_, response) => response,
+  });
+}
+
+function problemAnswer(failure: unknown): Response {
+  if (!(failure instanceof Refusal)) throw failure;
+  return {
+    ...rawAnswer('application/problem+json', JSON.stringify(problemDocument(failure))),
+    status: failure.status,
+  };
+}

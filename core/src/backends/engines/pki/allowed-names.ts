@@ -1,0 +1,154 @@
+/** Which host names, addresses and mailboxes a role allows. Letter case means nothing in a domain. */
+
+import { type Bytes, toHex } from '../../../base/bytes.ts';
+import { inRanges } from '../../../base/cidr.ts';
+import { matchesAny } from '../../../base/glob.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { OtherName } from '../../../base/x509/names.ts';
+import { isObjectId } from '../../../base/x509/write-values.ts';
+import { templateOfCaller } from '../../../model/logical/caller.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import { parseTemplate, renderTemplate } from '../../../model/policy/template.ts';
+import type { Role } from './role.ts';
+
+/** Its conversion of international names (UTS 46) is pure. */
+declare const URL: { parse(url: string): { readonly hostname: string } | null };
+
+const HOST_LETTERS_MAX = 253;
+const LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/i;
+
+/** The name as DNS has it, perhaps below "*."; undefined when it is no host name. */
+export function asciiHost(name: string): string | undefined {
+  if (name.length > HOST_LETTERS_MAX + 1) return undefined;
+  const star = name.startsWith('*.') ? '*.' : '';
+  const rest = name.slice(star.length);
+  if (/[^\p{L}\p{M}\p{N}.-]/u.test(rest)) return undefined;
+  const host = /^[\w.-]*$/.test(rest) ? rest : (URL.parse(`http://${rest}`)?.hostname ?? '');
+  const bare = host.replace(/\.$/, '');
+  return bare.length <= HOST_LETTERS_MAX && bare.split('.').every((label) => LABEL.test(label))
+    ? star + host
+    : undefined;
+}
+
+/** The same, and with a partial wildcard such as `web*.example.com`. */
+export function dnsNameOf(name: string): string | undefined {
+  const parts = split(name);
+  if (parts?.wildcard === undefined || parts.domain === '' || !isHostLike(parts)) return asciiHost(name);
+  const dot = name.indexOf('.');
+  const domain = asciiHost(name.slice(dot + 1));
+  return domain && `${name.slice(0, dot)}.${domain}`;
+}
+
+type Parts = {
+  /** In lower case, as are the others. */
+  readonly whole: string;
+  /** Without mailbox and wildcard label. */
+  readonly domain: string;
+  readonly isEmail: boolean;
+  readonly wildcard: string | undefined;
+};
+
+/** Undefined for a name that no role allows. A wildcard is one "*" in the first label of a host (RFC 6125, 6.4.3). */
+function split(name: string): Parts | undefined {
+  const whole = lowerAscii(name);
+  const [host = '', mailbox, more] = whole.split('@').reverse();
+  const isEmail = mailbox !== undefined;
+  if (more !== undefined) return undefined;
+  if (!host.includes('*'))
+    return host === '' ? undefined : { whole, domain: host, isEmail, wildcard: undefined };
+  const [, wildcard, domain = ''] = /^([^.*]*\*[^.*]*)(?:\.([^*]*))?$/.exec(host) ?? [];
+  return isEmail || wildcard === undefined ? undefined : { whole, domain, isEmail, wildcard };
+}
+
+/** toLowerCase alone would turn the Kelvin sign into a k. */
+function lowerAscii(name: string): string {
+  return name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+}
+
+function isHostLike({ domain, wildcard = '*' }: Parts): boolean {
+  return (
+    (domain === '' || asciiHost(domain) !== undefined) &&
+    wildcard.split('*').every((half) => half === '' || LABEL.test(half))
+  );
+}
+
+export function allowsName(role: Role, name: string): boolean {
+  const parts = split(name);
+  if (parts === undefined || (role.enforce_hostnames && !isHostLike(parts))) return false;
+  const { whole, domain, isEmail, wildcard } = parts;
+  if (wildcard !== undefined && !role.allow_wildcard_certificates) return false;
+  const isBelow = (parent: string) =>
+    role.allow_subdomains && (domain.endsWith(`.${parent}`) || (wildcard !== undefined && domain === parent));
+  const isIn = (allowed: string) =>
+    isBelow(allowed) ||
+    (role.allow_bare_domains && (whole === allowed || (isEmail && domain === allowed))) ||
+    (role.allow_glob_domains && allowed.includes('*') && matchesAny([allowed], whole));
+  return (
+    role.allow_any_name ||
+    (role.allow_localhost &&
+      ['localhost', 'localdomain'].some((local) => domain === local || isBelow(local))) ||
+    role.allowed_domains.some((allowed) => isIn(lowerAscii(allowed)))
+  );
+}
+
+/** `address` has 4 or 16 bytes. */
+export function allowsAddress(
+  { allow_ip_sans, allowed_ip_sans_cidr: ranges }: Role,
+  address: Bytes,
+): boolean {
+  return allow_ip_sans && (ranges.length === 0 || inRanges(addressText(address), ranges));
+}
+
+export function addressText(address: Bytes): string {
+  return address.length === 4 ? address.join('.') : toHex(address).replace(/.{4}(?!$)/g, '$&:');
+}
+
+export function allowsCommonName(role: Role, name: string): boolean {
+  const kinds = role.cn_validations;
+  return (
+    kinds.includes('disabled') ||
+    (kinds.includes(name.includes('@') ? 'email' : 'hostname') && allowsName(role, name))
+  );
+}
+
+/** `<oid>;UTF8:<value>`. */
+export function parseOtherName(given: string, before: string): OtherName {
+  const wrong = (why: string) => badRequest(`${before}: ${why} in other SAN ${JSON.stringify(given)}`);
+  if (!given.includes(';')) throw wrong('expected a semicolon');
+  const [, id = '', type = '', value] = /^([^;]*);([^:]*):(.*)$/s.exec(given) ?? [];
+  if (value === undefined) throw wrong('expected a colon');
+  if (!/^utf-?8$/i.test(type)) throw wrong('only utf8 other SANs are supported; found non-supported type');
+  if (!isObjectId(id)) throw wrong('expected an oid');
+  return { id, value };
+}
+
+/** Undefined allows all. */
+export function allowedOtherNames({ allowed_other_sans: allowed }: Role): readonly OtherName[] | undefined {
+  return allowed.join() === '*'
+    ? undefined
+    : allowed.map((one) => parseOtherName(one, 'error parsing allowed_other_sans'));
+}
+
+/** The role with the identity of the caller in its templates. A value that is missing, or holds a "*" or a separator, allows nothing. */
+export async function roleOfCaller(
+  role: Role,
+  { tx, caller }: Pick<Context, 'tx' | 'caller'>,
+): Promise<Role> {
+  if (!role.allowed_domains_template && !role.allowed_uri_sans_template) return role;
+  const identity = await templateOfCaller(tx, caller);
+  const filled = (separators: RegExp) => (pattern: string) => {
+    const template = parseTemplate(pattern);
+    const result = template && renderTemplate(template, identity);
+    if (result === undefined) return [];
+    // A value that is the whole pattern has no neighbours to reach into.
+    const forbidden = result.values[0] === result.path ? /\*/ : separators;
+    return result.values.some((value) => forbidden.test(value)) ? [] : [result.path];
+  };
+  return {
+    ...role,
+    ...(role.allowed_domains_template && { allowed_domains: role.allowed_domains.flatMap(filled(/[*@]/)) }),
+    ...(role.allowed_uri_sans_template && {
+      allowed_uri_sans: role.allowed_uri_sans.flatMap(filled(/[*/?#]/)),
+    }),
+  };
+}

@@ -1,0 +1,154 @@
+/** Adds and removes issuers and keys. A mount holds each certificate and each key once. */
+
+import { ISSUER_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';
+import { concat, equalConstantTime, toHex } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import type { KeyPair } from '../../../base/keys.ts';
+import { paceOf } from '../../../base/pace.ts';
+import type { Certificate } from '../../../base/x509/certificate.ts';
+import { type KeyFacts, keyFactsOf, keyIdOf } from '../../../base/x509/key-facts.ts';
+import { isSignedAnyhowBy } from '../../../base/x509/signature.ts';
+import {
+  type Catalog,
+  changeCatalog,
+  getCatalog,
+  ISSUER_USAGES,
+  type Issuer,
+  isHeld,
+  issuerCertificate,
+  keyOfIssuer,
+  type ListedKey,
+  type NamedKey,
+  type Place,
+  shortHash,
+} from './catalog.ts';
+import { serialHex, withColons } from './encoding.ts';
+import { checkCount, defaultsOf } from './settings.ts';
+
+export type Added<T> = { readonly entry: T; readonly isNew: boolean };
+
+export async function addKey(
+  place: Place,
+  pair: KeyPair,
+  name = '',
+  id = uuid(place.env.entropy),
+): Promise<Added<NamedKey>> {
+  const { view, env } = place;
+  const catalog = await getCatalog(view);
+  const keyHash = shortHash(env, pair.publicKey);
+  const known = catalog.keys.filter(isHeld).find((key) => key.keyHash === keyHash);
+  if (known !== undefined) return { entry: known, isNew: false };
+  const subjectKeyId = subjectKeyIdOf(env, pair);
+  const awaited = catalog.keys.find(
+    (key) => !isHeld(key) && (key.id === id || key.subjectKeyId === subjectKeyId),
+  );
+  // Callers made the pair, or read it by keyPairIn.
+  const entry = {
+    ...(keyFactsOf(pair.publicKey) as KeyFacts),
+    id: awaited?.id ?? id,
+    name: name || (awaited?.name ?? ''),
+    keyHash,
+  };
+  view.put(`key/${entry.id}`, concat(pair.publicKey, pair.privateKey));
+  await changeCatalog(place, {
+    keys: withKey(catalog, entry),
+    defaultKey: catalog.defaultKey || entry.id,
+    defaultIssuer:
+      catalog.defaultIssuer || (catalog.issuers.find((issuer) => issuer.keyHash === keyHash)?.id ?? ''),
+  });
+  return { entry, isNew: true };
+}
+
+/** The keys of the catalog, with a new or a changed one. */
+export function withKey({ keys }: Catalog, key: ListedKey): readonly ListedKey[] {
+  return checkCount('the list of keys', [...keys.filter(({ id }) => id !== key.id), key]);
+}
+
+export function subjectKeyIdOf(env: Env, { publicKey }: KeyPair): string {
+  return withColons(toHex(keyIdOf(env, publicKey)));
+}
+
+export async function addIssuer(
+  place: Place,
+  certificate: Certificate,
+  name = '',
+  algorithm = '',
+  id = uuid(place.env.entropy),
+): Promise<Added<Issuer>> {
+  const { view, env } = place;
+  const catalog = await getCatalog(view);
+  const parents = (await isChild(env, certificate, certificate)) ? [id] : [];
+  const others: Issuer[] = [];
+  const pace = paceOf(env);
+  for (const other of catalog.issuers) {
+    const theirs = await issuerCertificate(view, other);
+    if (equalConstantTime(theirs.der, certificate.der)) return { entry: other, isNew: false };
+    if (await isChild(env, certificate, theirs)) parents.push(other.id);
+    others.push(
+      (await isChild(env, theirs, certificate)) ? { ...other, parents: [...other.parents, id] } : other,
+    );
+    await pace();
+  }
+  const entry: Issuer = {
+    id,
+    name,
+    parents,
+    serial: serialHex(certificate.serial),
+    subjectHash: shortHash(env, certificate.subject),
+    keyHash: shortHash(env, certificate.publicKey),
+    settings: {
+      ...defaultsOf(ISSUER_SETTINGS),
+      usage: possibleUsages(certificate),
+      revocation_signature_algorithm: algorithm,
+    },
+  };
+  view.put(`issuer/${id}`, certificate.der);
+  await changeCatalog(place, {
+    issuers: checkCount('the list of issuers', [...others, entry]),
+    defaultIssuer: catalog.defaultIssuer || (keyOfIssuer(catalog, entry) ? id : ''),
+  });
+  return { entry, isNew: true };
+}
+
+export function possibleUsages({ signsLists }: Certificate): readonly string[] {
+  return ISSUER_USAGES.filter((usage) => signsLists || usage !== 'crl-signing');
+}
+
+async function isChild(env: Env, child: Certificate, parent: Certificate): Promise<boolean> {
+  const isNamed = equalConstantTime(child.issuer, parent.subject);
+  return isNamed && (await isSignedAnyhowBy(env, child, parent.publicKey));
+}
+
+export async function replaceIssuer(place: Place, issuer: Issuer): Promise<Catalog> {
+  const { issuers } = await getCatalog(place.view);
+  return changeCatalog(place, { issuers: issuers.map((other) => (other.id === issuer.id ? issuer : other)) });
+}
+
+/** The revocations and the number of its CRL stay, for the day on which it is imported again. */
+export async function removeIssuers(place: Place, removed: readonly Issuer[]): Promise<void> {
+  const { issuers, defaultIssuer } = await getCatalog(place.view);
+  const ids = new Set(removed.map(({ id }) => id));
+  const stays = (id: string) => !ids.has(id);
+  for (const id of ids) place.view.delete(`issuer/${id}`);
+  await changeCatalog(place, {
+    issuers: issuers
+      .filter(({ id }) => stays(id))
+      .map((issuer) => ({
+        ...issuer,
+        parents: issuer.parents.filter(stays),
+        settings: { ...issuer.settings, manual_chain: issuer.settings.manual_chain.filter(stays) },
+      })),
+    defaultIssuer: stays(defaultIssuer) ? defaultIssuer : '',
+  });
+}
+
+export async function removeKeys(place: Place, removed: readonly ListedKey[]): Promise<void> {
+  const { keys, defaultKey } = await getCatalog(place.view);
+  const ids = new Set(removed.map(({ id }) => id));
+  for (const id of ids) place.view.delete(`key/${id}`);
+  await changeCatalog(place, {
+    keys: keys.filter(({ id }) => !ids.has(id)),
+    defaultKey: ids.has(defaultKey) ? '' : defaultKey,
+  });
+}

@@ -1,0 +1,210 @@
+/**
+ * The issuers and keys of a mount. One entry names them all, so a reference costs one cached read. Certificates and private
+ * keys never change, and have entries of their own.
+ */
+
+import type { ISSUER_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';
+import { type Bytes, EMPTY, toHex } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { lowerUuid } from '../../../base/ids.ts';
+import type { KeyPair, Sign } from '../../../base/keys.ts';
+import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
+import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
+import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import { partsOf } from '../../../base/x509/values.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import type { Page } from '../../../model/logical/page.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { isPlainName, type Settings } from './settings.ts';
+
+export type Issuer = {
+  readonly id: string;
+  readonly name: string;
+  readonly serial: string;
+  /** Issuers that agree in both hashes are one authority, with one CRL. */
+  readonly subjectHash: string;
+  readonly keyHash: string;
+  /** Ids of the issuers whose key signed this one; a root is among its own. */
+  readonly parents: readonly string[];
+  readonly settings: Omit<Settings<typeof ISSUER_SETTINGS>, 'issuer_name'>;
+  readonly revocationTime?: number;
+};
+
+export type NamedKey = KeyFacts & { readonly id: string; readonly name: string; readonly keyHash: string };
+
+/** An import brought all of this key but its secret. The key takes over id and name when it arrives. */
+export type AwaitedKey = Pick<NamedKey, 'id' | 'name' | 'type'> & { readonly subjectKeyId: string };
+
+export type ListedKey = NamedKey | AwaitedKey;
+
+export type Catalog = {
+  readonly issuers: readonly Issuer[];
+  readonly keys: readonly ListedKey[];
+  /** Ids, or ''. */
+  readonly defaultIssuer: string;
+  readonly defaultKey: string;
+  readonly followsLatest: boolean;
+  readonly changeTime: number;
+};
+
+/** The storage of a mount, in a request or in a job. */
+export type Place = Pick<Context, 'view' | 'env'>;
+export type ReadPlace = Pick<Context, 'env'> & { readonly view: ReadTx };
+
+export const ISSUER_USAGES = ['crl-signing', 'issuing-certificates', 'ocsp-signing', 'read-only'] as const;
+
+export const KEY_AWAITED =
+  'the import left the private key on the source server; write your copy to keys/import, or import with -source-raw';
+
+export const CATALOG = 'catalog';
+const NOTHING: Catalog = {
+  issuers: [],
+  keys: [],
+  defaultIssuer: '',
+  defaultKey: '',
+  followsLatest: false,
+  changeTime: 0,
+};
+
+export async function getCatalog(view: ReadTx): Promise<Catalog> {
+  return (await getFrozenJson<Catalog>(view, CATALOG)) ?? NOTHING;
+}
+
+export async function changeCatalog({ view, env }: Place, change: Partial<Catalog>): Promise<Catalog> {
+  const catalog = { ...(await getCatalog(view)), ...change, changeTime: env.clock.now() };
+  putJson(view, CATALOG, catalog);
+  return catalog;
+}
+
+function isDefault(reference: string): boolean {
+  return reference.toLowerCase() === 'default';
+}
+
+function referred<T extends Issuer | ListedKey>(
+  all: readonly T[],
+  defaultId: string,
+  reference: string,
+): T | undefined {
+  const wanted = isDefault(reference) ? defaultId : lowerUuid(reference);
+  return wanted === ''
+    ? undefined
+    : (all.find(({ id }) => id === wanted) ?? all.find(({ name }) => name === reference));
+}
+
+export function findIssuer(catalog: Catalog, reference = 'default'): Issuer | undefined {
+  return referred(catalog.issuers, catalog.defaultIssuer, reference);
+}
+
+export function findKey(catalog: Catalog, reference = 'default'): ListedKey | undefined {
+  return referred(catalog.keys, catalog.defaultKey, reference);
+}
+
+/** Without words before it, the answer is Vault's 500: Terraform tells by that status that an issuer was deleted. */
+function missing(kind: string, reference: string, before: string | undefined): never {
+  const why = isDefault(reference)
+    ? `no default ${kind} currently configured`
+    : `unable to find PKI ${kind} for reference: ${reference}`;
+  throw before === undefined ? new Refusal(500, errorList([why])) : badRequest(before + why);
+}
+
+export function requireIssuer(catalog: Catalog, reference = 'default', before?: string): Issuer {
+  return findIssuer(catalog, reference) ?? missing('issuer', reference, before);
+}
+
+export function requireKey(catalog: Catalog, reference = 'default', before?: string): ListedKey {
+  return findKey(catalog, reference) ?? missing('key', reference, before);
+}
+
+export function isHeld(key: ListedKey): key is NamedKey {
+  return 'keyHash' in key;
+}
+
+export function keyOfIssuer({ keys }: Catalog, issuer: Issuer): NamedKey | undefined {
+  return keys.find((key): key is NamedKey => isHeld(key) && key.keyHash === issuer.keyHash);
+}
+
+export function authorityOf({ subjectHash, keyHash }: Issuer): string {
+  return `${subjectHash}-${keyHash}`;
+}
+
+export function isRoot({ id, parents }: Issuer): boolean {
+  return parents.includes(id);
+}
+
+export function shortHash({ crypto }: Env, der: Bytes): string {
+  return toHex(crypto.sha256(der).subarray(0, 16));
+}
+
+/** The name, when an issuer or a key may have it. */
+export function freeName(catalog: Catalog, kind: 'issuer' | 'key', name = '', ownId = ''): string {
+  if (name === '') return name;
+  if (isDefault(name)) throw badRequest(`reserved keyword 'default' can not be used as ${kind} name`);
+  if (!isPlainName(name)) throw badRequest(`${kind} name contained invalid characters`);
+  const holder = (kind === 'key' ? findKey : findIssuer)(catalog, name);
+  if (holder !== undefined && holder.id !== ownId) throw badRequest(`${kind} name already in use`);
+  return name;
+}
+
+/** The catalog named it, so another request has deleted it since. */
+function gone(): never {
+  throw new Refusal(503, 'the issuers of this mount have just changed; try again');
+}
+
+export async function issuerCertificate(view: ReadTx, { id }: Issuer): Promise<Certificate> {
+  return (await view.parsed(`issuer/${id}`, readCertificate)) ?? gone();
+}
+
+/** `sign` is the opened key. It lives as long as the barrier caches the entry, so a seal releases it. */
+type StoredKey = { readonly pair: KeyPair; sign: Sign | undefined };
+
+function parseKey(bytes: Bytes): StoredKey {
+  const [publicKey = EMPTY, privateKey = EMPTY] = partsOf(bytes).map(({ whole }) => whole);
+  return { pair: { publicKey, privateKey }, sign: undefined };
+}
+
+async function storedKey(view: ReadTx, { id }: NamedKey): Promise<StoredKey> {
+  return (await view.parsed(`key/${id}`, parseKey)) ?? gone();
+}
+
+export async function pairOf(view: ReadTx, key: NamedKey): Promise<KeyPair> {
+  return (await storedKey(view, key)).pair;
+}
+
+export async function signOf({ view, env }: ReadPlace, key: NamedKey): Promise<Sign> {
+  const stored = await storedKey(view, key);
+  stored.sign ??= env.crypto.keys.signing(stored.pair.privateKey);
+  return stored.sign;
+}
+
+/** The issuer, then its parents, the nearest first. Cross-signed issuers make circles: each comes once. */
+export function chainOf(catalog: Catalog, issuer: Issuer): readonly Issuer[] {
+  const found = (ids: readonly string[]) => ids.flatMap((id) => findIssuer(catalog, id) ?? []);
+  if (issuer.settings.manual_chain.length > 0) return found(issuer.settings.manual_chain);
+  const chain = new Map([[issuer.id, issuer]]);
+  for (const { parents } of chain.values()) for (const parent of found(parents)) chain.set(parent.id, parent);
+  return [...chain.values()];
+}
+
+export function chainDers(view: ReadTx, chain: readonly Issuer[]): Promise<readonly Bytes[]> {
+  return Promise.all(chain.map(async (issuer) => (await issuerCertificate(view, issuer)).der));
+}
+
+/** The answer to a LIST of issuers or keys. */
+export function listById<T extends Issuer | ListedKey>(
+  all: readonly T[],
+  page: Page,
+  info: (one: T) => Json,
+): Response {
+  const listed = all
+    .filter(({ id }) => id > (page.after ?? ''))
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .slice(0, page.limit);
+  return {
+    data: {
+      keys: listed.map(({ id }) => id),
+      key_info: Object.fromEntries(listed.map((one) => [one.id, info(one)])),
+    },
+  };
+}

@@ -1,0 +1,137 @@
+/** Builds CRLs outside of transactions, one at a time for each authority. Readers who wait together share one build. */
+
+import { type Bytes, concat } from '../../../base/bytes.ts';
+import type { Slot } from '../../../base/memory.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { type ListEntry, signList, visitList, writeEntry } from '../../../base/x509/write-list.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { authorityFor } from './authority.ts';
+import { authorityOf, type Issuer } from './catalog.ts';
+import { lowestListNumber, unifiedListNumber } from './crl-number.ts';
+import {
+  baseOf,
+  crlConfig,
+  currentList,
+  getHead,
+  getStamp,
+  isDelta,
+  isUnified,
+  LIST_KINDS,
+  type ListKind,
+  periodMs,
+  type SignedList,
+  storeList,
+} from './crl-store.ts';
+import { listedPrefixes, revokedIssuers } from './listed.ts';
+import { keyPages, listedEntry } from './stored.ts';
+
+type Queue = { last: Promise<unknown>; readonly waiting: Map<string, Promise<SignedList>> };
+
+const QUEUES_BY_AUTHORITY: Slot<Map<string, Queue>> = { create: () => new Map() };
+
+/** A list that shows everything from before this call. With `isForced` a new one in any case. */
+export function buildList(
+  world: World,
+  issuer: Issuer,
+  kind: ListKind,
+  isForced = false,
+): Promise<SignedList> {
+  const queues = world.instance.memory(QUEUES_BY_AUTHORITY);
+  const name = authorityOf(issuer);
+  const queue: Queue = queues.get(name) ?? { last: Promise.resolve(), waiting: new Map() };
+  queues.set(name, queue);
+  const task = `${kind} ${isForced}`;
+  const shared = queue.waiting.get(task);
+  if (shared !== undefined) return shared;
+  const built = queue.last.then(() => {
+    queue.waiting.delete(task);
+    return (isForced ? build : ensure)(world, issuer, kind);
+  });
+  const leave = (): void => {
+    if (queue.last === ended) queues.delete(name);
+  };
+  const ended = built.then(leave, leave);
+  queue.waiting.set(task, built);
+  queue.last = ended;
+  return built;
+}
+
+async function ensure(world: World, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+  return (
+    (await world.read((view) => currentList({ ...world, view }, issuer, kind))) ?? build(world, issuer, kind)
+  );
+}
+
+async function build(world: World, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+  const { env } = world;
+  const base = isDelta(kind) ? await ensure(world, issuer, baseOf(kind)) : undefined;
+  const { authority, config, stamp, heads } = await world.read(async (view) => ({
+    authority: await authorityFor({ view, env }, issuer.id, 'crl-signing'),
+    config: await crlConfig.get(view),
+    stamp: await getStamp(view, kind),
+    heads: await Promise.all(LIST_KINDS.map((one) => getHead(view, issuer, one))),
+  }));
+  const thisUpdate = env.clock.now();
+  const facts = {
+    // All kinds count in one sequence (RFC 5280, 5.2.3).
+    number: Math.max(
+      lowestListNumber(world.epochs()),
+      isUnified(kind) ? unifiedListNumber(thisUpdate) : 0,
+      ...heads.map((head) => 1 + (head?.number ?? 0)),
+    ),
+    baseNumber: base?.head.number,
+    thisUpdate,
+    nextUpdate: thisUpdate + periodMs(config.expiry),
+    stamp,
+  };
+  const entries =
+    config.disable || (base && !config.enable_delta)
+      ? []
+      : await entriesOf(world, issuer, kind, base, config.max_crl_entries);
+  return storeList(world, issuer, kind, facts, await signList(authority, { ...facts, entries }, paceOf(env)));
+}
+
+async function entriesOf(
+  world: World,
+  issuer: Issuer,
+  kind: ListKind,
+  base: SignedList | undefined,
+  entriesMax: number,
+): Promise<readonly Bytes[]> {
+  const inBase = new Set<bigint>();
+  if (base) await visitList(base.der, paceOf(world.env), ({ serial }) => inBase.add(serial));
+  const parts: Bytes[] = [];
+  let count = 0;
+  for await (const entries of revocationPages(world, issuer, kind)) {
+    count += entries.length;
+    if (entriesMax > 0 && count > entriesMax)
+      throw new Refusal(
+        500,
+        `error building CRL: more certificates are revoked than max_crl_entries (${entriesMax}) in config/crl allows; raise it, or run tidy`,
+      );
+    parts.push(concat(...entries.filter(({ serial }) => !inBase.has(serial)).map(writeEntry)));
+  }
+  return parts;
+}
+
+/** Each serial number once. Only the lists of a set can meet one twice. */
+async function* revocationPages(
+  world: World,
+  issuer: Issuer,
+  kind: ListKind,
+): AsyncGenerator<readonly ListEntry[]> {
+  const issuers = await world.read((view) => revokedIssuers(view, issuer));
+  yield issuers;
+  const seen = new Set(issuers.map(({ serial }) => serial));
+  for (const prefix of listedPrefixes(issuer, isUnified(kind))) {
+    for await (const keys of keyPages(world, prefix)) {
+      const entries: ListEntry[] = [];
+      for (const entry of keys.map(listedEntry)) {
+        if (!seen.has(entry.serial)) entries.push(entry);
+        if (isUnified(kind)) seen.add(entry.serial);
+      }
+      yield entries;
+    }
+  }
+}

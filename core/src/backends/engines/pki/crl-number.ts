@@ -1,0 +1,20 @@
+/**
+ * CRL numbers never repeat or fall (RFC 5280, 5.2.3). A failover or a restore may lose the lists that clients already have, and
+ * nobody knows how many. So the numbers jump ahead to the time of that event, in microseconds: no mount signs that many lists.
+ */
+import type { EpochStart } from '../../../model/logical/context.ts';
+
+/** Where a clock was behind that of the previous event, the numbers still jump by this many lists. */
+const JUMP_MIN = 1_000_000;
+
+/** The lowest number of a list that is signed or served now. 1 for a cluster that was never promoted or restored. */
+export function lowestListNumber(epochs: readonly EpochStart[]): number {
+  return epochs
+    .slice(1)
+    .reduce((lowest, { time }) => Math.max(lowest + JUMP_MIN, 1000 * Math.floor(time)), 1);
+}
+
+/** Each cluster signs the unified lists itself. Numbered by the time, they rise for a client that changes clusters. */
+export function unifiedListNumber(now: number): number {
+  return 1000 * Math.floor(now);
+}

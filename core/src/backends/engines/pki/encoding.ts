@@ -1,0 +1,164 @@
+/** Serial numbers, times, certificates and keys as clients write and read them. */
+
+import { hasDamagedBlock, pem, pemBlocks } from '@holdfast/api/pem';
+import { type Bytes, EMPTY, equalConstantTime, fromBase64, toBase64, utf8 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import type { KeyPair } from '../../../base/keys.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
+import { type KeyFacts, keyFactsOf, traditionalKey } from '../../../base/x509/key-facts.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import type { Response } from '../../../model/logical/request.ts';
+
+/** A serial number as it stands in storage keys: whole bytes in lower-case hexadecimal. */
+export function serialHex(serial: bigint): string {
+  const digits = (serial < 0n ? -serial : serial).toString(16);
+  return digits.length % 2 === 0 ? digits : `0${digits}`;
+}
+
+/** The same for a number as people write it; undefined when it is none. */
+export function parseSerial(given: string): string | undefined {
+  const digits = given.slice(0, 512).replace(/^(?:serial=|0x)|[\s:.-]/gi, '');
+  return /^[0-9a-f]{1,128}$/i.test(digits) ? serialHex(BigInt(`0x${digits}`)) : undefined;
+}
+
+const COLON = 0x3a;
+
+export function withColons(hex: string): string {
+  // A list has up to a million, and a pattern takes several times as long.
+  const codes: number[] = [];
+  for (let at = 0; at < hex.length; at++) {
+    if (at > 0 && at % 2 === 0) codes.push(COLON);
+    codes.push(hex.charCodeAt(at));
+  }
+  return String.fromCharCode(...codes);
+}
+
+/** Certificates have four digits for a year. */
+const TIME_MAX = 253_402_300_799_000;
+
+/** RFC 3339. */
+export function parseMoment(name: string, given: string): number {
+  const day = /^([1-9]\d{3}-\d\d-\d\d)T\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/i.exec(given)?.[1];
+  const ms = day === undefined ? Number.NaN : Date.parse(given.toUpperCase());
+  // Date takes the 30th of February for a day in March.
+  if (day !== undefined && ms <= TIME_MAX && rfc3339(Date.parse(day)).startsWith(day)) return ms;
+  throw badRequest(`${name} ${JSON.stringify(given.slice(0, 64))} is not a time like 2030-12-31T23:59:59Z`);
+}
+
+/** Without a line end at its end. */
+export function pemOf(der: Bytes, label = 'CERTIFICATE'): string {
+  return pem(label, toBase64(der)).trimEnd();
+}
+
+export type Block = { readonly label: string; readonly der: Bytes };
+
+/** Above a certificate with a thousand usual names. */
+export const DOCUMENT_LETTERS_MAX: number = 128 * 1024;
+
+/** Refusal 400 for a block that is cut or encrypted. */
+export function blocksIn(given: string, lettersMax = DOCUMENT_LETTERS_MAX): readonly Block[] {
+  if (given.length > lettersMax) throw badRequest(`the PEM text is longer than ${lettersMax} bytes`);
+  if (/BEGIN ENCRYPTED|4,ENCRYPTED/.test(given))
+    throw badRequest('the private key is encrypted; decrypt it first, with "openssl pkey -in FILE"');
+  const blocks = pemBlocks(given).map(({ label, base64 }) => ({ label, der: fromBase64(base64) ?? EMPTY }));
+  if (hasDamagedBlock(given) || blocks.some(({ label }) => /^(?:PKCS ?#?7|CMS)/.test(label)))
+    throw badRequest('provided PEM block contained no data: a block is damaged or lacks its END line');
+  return blocks.filter(({ label }) => !label.startsWith('EC PARAM'));
+}
+
+/** One certificate, alone or followed by its chain. */
+export function certificateIn(given: string): Certificate {
+  const blocks = blocksIn(given);
+  if (blocks.length === 0)
+    throw badRequest(
+      'certificate could not be PEM-decoded; give the contents of the file, as certificate=@FILE',
+    );
+  const certificates = blocks.map(({ der }) => readCertificate(der));
+  const [first] = certificates;
+  if (first === undefined || !certificates.every((one) => one !== undefined))
+    throw badRequest('certificate could not be parsed');
+  const isInChain = (one: Certificate) =>
+    one.isAuthority &&
+    certificates.some((other) => other !== one && equalConstantTime(other.issuer, one.subject));
+  if (!certificates.slice(1).every(isInChain))
+    throw badRequest(
+      'the PEM text contains several certificates that are not one chain; give one in each request',
+    );
+  return first;
+}
+
+/** The one block whose label ends so, among certificates and other blocks. Refusal 400 when there are several. */
+export function onlyBlock(given: string, label: string): Block | undefined {
+  const blocks = blocksIn(given);
+  const [wanted, more] = blocks.filter((block) => block.label.endsWith(label));
+  if (more !== undefined)
+    throw badRequest(`the PEM text contains more than one ${label}; give one in each request`);
+  return wanted ?? blocks[0];
+}
+
+/** Undefined for all but private keys that can sign. */
+export function keyPairIn({ crypto }: Env, { label, der }: Block): KeyPair | undefined {
+  const key = crypto.keys.read(pemOf(der, label));
+  return (
+    key?.privateKey && keyFactsOf(key.publicKey) && { publicKey: key.publicKey, privateKey: key.privateKey }
+  );
+}
+
+export type Formats = { readonly format: string; readonly private_key_format: string };
+
+export function checkFormat({ format }: Formats): void {
+  if (!['pem', 'der', 'pem_bundle'].includes(format))
+    throw badRequest('the "format" path parameter must be "pem", "der", or "pem_bundle"');
+}
+
+export function inFormat({ format }: Formats, der: Bytes, label?: string): string {
+  return format === 'der' ? toBase64(der) : pemOf(der, label);
+}
+
+export function shownPrivateKey(formats: Formats, { privateKey }: KeyPair, { type }: KeyFacts) {
+  const [label, der] =
+    formats.private_key_format === 'pkcs8'
+      ? (['PRIVATE KEY', privateKey] as const)
+      : traditionalKey(privateKey, type);
+  return { private_key: inFormat(formats, der, label), private_key_type: type };
+}
+
+/** The document, for pem_bundle between its key and its chain. */
+export function inBundle(
+  { format }: Formats,
+  document: string,
+  key: string | undefined,
+  chain: readonly string[] = [],
+): string {
+  return format === 'pem_bundle'
+    ? [...(key === undefined ? [] : [key]), document, ...chain].join('\n')
+    : document;
+}
+
+export const DER_CERTIFICATE = 'application/pkix-cert';
+export const PEM_CERTIFICATES = 'application/pem-certificate-chain';
+
+/** 204 for nothing, as in Vault. */
+export function rawAnswer(contentType: string, content: Bytes | string): Response {
+  return {
+    status: content.length === 0 ? 204 : 200,
+    raw: { contentType, bytes: typeof content === 'string' ? utf8(content) : content },
+  };
+}
+
+/** 304 for a client that has the document. As in Vault, the mount must be tuned to pass the header. */
+export function notModified(
+  { request, mount }: Pick<Context, 'request' | 'mount'>,
+  changeTime: number,
+): Response | undefined {
+  const header = 'if-modified-since';
+  const isPassed = mount.config.passthroughRequestHeaders.some((name) => name.toLowerCase() === header);
+  if (!isPassed || !(changeTime < Date.parse(request.headers[header] ?? ''))) return undefined;
+  return {
+    ...rawAnswer('text/plain', EMPTY),
+    status: 304,
+    headers: { 'last-modified': new Date(changeTime).toUTCString() },
+  };
+}

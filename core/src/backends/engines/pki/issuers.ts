@@ -1,0 +1,245 @@
+/** issuers, issuer/{issuer_ref}, config/issuers, and the deletion of all. */
+
+import {
+  ISSUER_SETTINGS,
+  pkiConfigIssuers,
+  pkiIssuer,
+  pkiIssuers,
+  pkiReplaceRoot,
+  pkiRevokeIssuer,
+  pkiRoot,
+} from '@holdfast/api/endpoints/pki-issuers';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Certificate } from '../../../base/x509/certificate.ts';
+import { keyFactsOf } from '../../../base/x509/key-facts.ts';
+import { algorithmNamed } from '../../../base/x509/signature.ts';
+import { type Route, routes } from '../../../model/logical/context.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { isReset } from '../../../model/logical/patch.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import {
+  type Catalog,
+  chainDers,
+  chainOf,
+  changeCatalog,
+  findIssuer,
+  freeName,
+  getCatalog,
+  ISSUER_USAGES,
+  type Issuer,
+  isRoot,
+  issuerCertificate,
+  keyOfIssuer,
+  listById,
+  type Place,
+  requireIssuer,
+} from './catalog.ts';
+import { possibleUsages, removeIssuers, removeKeys, replaceIssuer } from './catalog-changes.ts';
+import { missingListWarnings, outdateListsEverywhere } from './crl-store.ts';
+import { pemOf, withColons } from './encoding.ts';
+import { recordIssuerRevocation } from './revocation.ts';
+import { referenceWarnings } from './role.ts';
+import { type Call, defaultsOf, warningsOf, withGiven } from './settings.ts';
+import { shownRevocation } from './stored.ts';
+import { checkUrls, hasUrls, templateWarning } from './urls.ts';
+
+export const issuerRoutes: readonly Route[] = [
+  ...routes(pkiIssuers, () => ({ list })),
+  ...routes(pkiIssuer, () => ({ read, update: change, patch: change, delete: remove })),
+  ...routes(pkiRevokeIssuer, () => ({ update: revoke })),
+  ...routes(pkiConfigIssuers, () => ({
+    read: async ({ view }) => ({ data: shownDefault(await getCatalog(view)) }),
+    update: (call) => setDefault(call, 'default'),
+  })),
+  ...routes(pkiReplaceRoot, () => ({ update: (call) => setDefault(call, 'next') })),
+  ...routes(pkiRoot, () => ({ delete: removeAll })),
+];
+
+async function list({ view, fields }: Call<typeof pkiIssuers>): Promise<Response> {
+  const catalog = await getCatalog(view);
+  return listById(catalog.issuers, pageOf(fields), (issuer) => ({
+    issuer_name: issuer.name,
+    is_default: issuer.id === catalog.defaultIssuer,
+    serial_number: withColons(issuer.serial),
+    key_id: keyOfIssuer(catalog, issuer)?.id ?? '',
+  }));
+}
+
+/** The members that need no token. */
+export async function publicIssuer(view: ReadTx, catalog: Catalog, issuer: Issuer): Promise<Json> {
+  const chain = (await chainDers(view, chainOf(catalog, issuer))).map((der) => `${pemOf(der)}\n`);
+  return { issuer_id: issuer.id, issuer_name: issuer.name, certificate: chain[0], ca_chain: chain };
+}
+
+async function shown(view: ReadTx, catalog: Catalog, issuer: Issuer): Promise<Json> {
+  const { settings } = issuer;
+  return {
+    ...defaultsOf(ISSUER_SETTINGS),
+    ...settings,
+    ...(await publicIssuer(view, catalog, issuer)),
+    key_id: keyOfIssuer(catalog, issuer)?.id ?? '',
+    manual_chain: settings.manual_chain.length === 0 ? null : settings.manual_chain,
+    usage: settings.usage.join(),
+    revoked: issuer.revocationTime !== undefined,
+    ...(issuer.revocationTime !== undefined && shownRevocation(issuer.revocationTime)),
+  };
+}
+
+async function read({ view, fields }: Call<typeof pkiIssuer>): Promise<Response> {
+  const catalog = await getCatalog(view);
+  return { data: await shown(view, catalog, requireIssuer(catalog, fields.issuer_ref)) };
+}
+
+async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
+  const { view, fields, request } = call;
+  const catalog = await getCatalog(view);
+  const old = requireIssuer(catalog, fields.issuer_ref);
+  const certificate = await issuerCertificate(view, old);
+  const before =
+    request.operation === 'patch'
+      ? { ...old.settings, issuer_name: old.name }
+      : { ...defaultsOf(ISSUER_SETTINGS), usage: possibleUsages(certificate) };
+  const { issuer_name, ...asked } = withGiven(ISSUER_SETTINGS, before, call);
+  if (!ISSUER_SETTINGS.leaf_not_after_behavior.choices.includes(asked.leaf_not_after_behavior)) {
+    throw badRequest(
+      'Unknown value for field `leaf_not_after_behavior`. Possible values are `always_enforce_err`, `err`, `truncate`, and `permit`.',
+    );
+  }
+  checkUrls(asked, asked.enable_aia_url_templating);
+  const settings = {
+    ...asked,
+    usage: usagesOf(isReset(request, 'usage') ? possibleUsages(certificate) : asked.usage, old, certificate),
+    manual_chain: manualChain(catalog, old, asked.manual_chain),
+    revocation_signature_algorithm: algorithmName(asked.revocation_signature_algorithm, certificate),
+  };
+  const issuer = { ...old, name: freeName(catalog, 'issuer', issuer_name, old.id), settings };
+  if (settings.revocation_signature_algorithm !== old.settings.revocation_signature_algorithm)
+    outdateListsEverywhere(call);
+  const changed = await replaceIssuer(call, issuer);
+  return {
+    data: await shown(view, changed, issuer),
+    warnings: warningsOf(
+      ...(old.settings.usage.includes('crl-signing') ? missingListWarnings(changed, [issuer]) : []),
+      ...(issuer.name === old.name ? [] : await referenceWarnings(view, [old.name])),
+      hasUrls(settings) && (await templateWarning(view, issuer)),
+    ),
+  };
+}
+
+function usagesOf(asked: readonly string[], issuer: Issuer, certificate: Certificate): readonly string[] {
+  if (!asked.every((usage) => ISSUER_USAGES.some((known) => known === usage)))
+    throw badRequest(
+      `Unable to parse specified usages: [${asked.join(' ')}] - valid values are ${ISSUER_USAGES.join()}`,
+    );
+  if (issuer.revocationTime !== undefined && asked.includes('issuing-certificates'))
+    throw badRequest(
+      'This issuer was revoked; unable to modify its usage to include certificate signing again. Reissue this certificate (preferably with a new key) and modify that entry instead.',
+    );
+  if (!certificate.signsLists && asked.includes('crl-signing'))
+    throw badRequest(
+      "This issuer's underlying certificate lacks the CRLSign KeyUsage value; unable to set CRLSigningUsage on this issuer as a result.",
+    );
+  return ISSUER_USAGES.filter((usage) => usage === 'read-only' || asked.includes(usage));
+}
+
+function manualChain(catalog: Catalog, issuer: Issuer, references: readonly string[]): readonly string[] {
+  const ids = references.map(
+    (reference, at) => (at === 0 && reference === 'self' ? issuer : requireIssuer(catalog, reference, '')).id,
+  );
+  if (ids.length > 0 && ids[0] !== issuer.id)
+    throw badRequest(
+      `expected first cert in chain to be a self-reference, but was: ${references[0]}/${ids[0]}`,
+    );
+  return ids;
+}
+
+function algorithmName(asked: string, { publicKey }: Certificate): string {
+  if (asked === '') return asked;
+  const algorithm = algorithmNamed(asked);
+  if (algorithm === undefined)
+    throw badRequest(
+      `Unknown signature algorithm value: ${asked} - valid values are like SHA256WithRSA, SHA384WithRSAPSS, ECDSAWithSHA512, Ed25519`,
+    );
+  const type = keyFactsOf(publicKey)?.type ?? 'unknown';
+  if (!algorithm.scheme.kind.startsWith(type))
+    throw badRequest(`unable to use issuer of type ${type} to sign with ${algorithm.name}`);
+  return algorithm.name;
+}
+
+async function remove(call: Call<typeof pkiIssuer>): Promise<Response> {
+  const catalog = await getCatalog(call.view);
+  const issuer = findIssuer(catalog, call.fields.issuer_ref);
+  if (issuer === undefined) return { data: null };
+  await removeIssuers(call, [issuer]);
+  const wasDefault = issuer.id === catalog.defaultIssuer;
+  return {
+    data: null,
+    warnings: warningsOf(
+      wasDefault &&
+        `Deleted issuer ${issuer.id} (via issuer_ref ${call.fields.issuer_ref}); this was configured as the default issuer. Operations without an explicit issuer will not work until a new default is configured.`,
+      ...(await referenceWarnings(call.view, [issuer.name, issuer.id, wasDefault ? 'default' : ''])),
+    ),
+  };
+}
+
+async function removeAll(call: Place): Promise<Response> {
+  const { issuers, keys } = await getCatalog(call.view);
+  await removeIssuers(call, issuers);
+  await removeKeys(call, keys);
+  return {
+    warnings: [
+      'DELETE /root deletes all keys and issuers; prefer the new DELETE /key/:key_ref and DELETE /issuer/:issuer_ref for finer granularity, unless removal of all keys and issuers is desired.',
+    ],
+  };
+}
+
+async function revoke(call: Call<typeof pkiRevokeIssuer>): Promise<Response> {
+  const { view, env } = call;
+  const catalog = await getCatalog(view);
+  const old = requireIssuer(catalog, call.fields.issuer_ref);
+  if (old.revocationTime !== undefined) return { data: await shown(view, catalog, old) };
+  const usage = old.settings.usage.filter((one) => one !== 'issuing-certificates');
+  const issuer = { ...old, settings: { ...old.settings, usage }, revocationTime: env.clock.now() };
+  const parent = catalog.issuers.find(({ id }) => id !== old.id && old.parents.includes(id));
+  await recordIssuerRevocation(call, await issuerCertificate(view, old), parent, issuer.revocationTime);
+  return {
+    data: await shown(view, await replaceIssuer(call, issuer), issuer),
+    warnings: warningsOf(
+      isRoot(old) &&
+        "This issuer is a self-signed (potentially root) certificate. This means it may not be considered revoked if there is not an external, cross-signed variant of this certificate. This issuer's serial number will not appear on its own CRL.",
+      parent === undefined &&
+        "This issuer lacks another parent issuer within the mount. This means it will not appear on any other CRLs and may not be considered revoked by clients. Consider adding this issuer to its issuer's CRL as well if it is not self-signed.",
+      old.id === catalog.defaultIssuer &&
+        'This issuer is currently configured as the default issuer for this mount; operations such as certificate issuance may not work until a new default issuer is selected.',
+    ),
+  };
+}
+
+function shownDefault({ defaultIssuer, followsLatest }: Catalog): Json {
+  return { default: defaultIssuer, default_follows_latest_issuer: followsLatest };
+}
+
+async function setDefault(
+  call: Call<typeof pkiConfigIssuers | typeof pkiReplaceRoot>,
+  unnamed: string,
+): Promise<Response> {
+  const { view, fields, given } = call;
+  const reference = fields.default || unnamed;
+  if (reference === 'default')
+    throw badRequest("Invalid issuer specification; must be non-empty and can't be 'default'.");
+  const issuer = requireIssuer(await getCatalog(view), reference, 'Error resolving issuer reference: ');
+  const catalog = await changeCatalog(call, {
+    defaultIssuer: issuer.id,
+    ...(given.has('default_follows_latest_issuer') && {
+      followsLatest: fields.default_follows_latest_issuer,
+    }),
+  });
+  return {
+    data: shownDefault(catalog),
+    warnings: warningsOf(
+      !keyOfIssuer(catalog, issuer) &&
+        'This selected default issuer has no key associated with it. Some operations like issuing certificates and signing CRLs will be unavailable with the requested default issuer until a key is imported or the default issuer is changed.',
+    ),
+  };
+}

@@ -1,0 +1,76 @@
+/** Plans and makes the certificate of a role, for the API and for ACME. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import { isEmptyName, newSerial, signCertificate } from '../../../base/x509/sign.ts';
+import type { SigningRequest } from '../../../base/x509/signing-request.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import { encoderOf } from '../certificate-encoder.ts';
+import { type Authority, signingWith } from './authority.ts';
+import type { Place } from './catalog.ts';
+import { checkNameKinds, verbatimLeaf } from './csr.ts';
+import { serialHex } from './encoding.ts';
+import { checkIssued, limitsLeaves, usageWarning } from './issuer-limits.ts';
+import { endWithin, lifetimeOf, type MountTimes } from './lifetime.ts';
+import { namingOf, unusedNames, type Wish } from './naming.ts';
+import { type Role, roleProfile } from './role.ts';
+import { warningsOf } from './settings.ts';
+import { putCertificate } from './stored.ts';
+import { urlProfile } from './urls.ts';
+
+export type LeafOrder = {
+  readonly role: Role;
+  readonly authority: Authority;
+  readonly wish: Wish;
+  readonly key: KeyFacts;
+  readonly csr?: SigningRequest;
+  readonly isVerbatim?: boolean;
+  /** A lifetime beyond that of the issuer is cut. */
+  readonly isLenient?: boolean;
+};
+
+export type Leaf = {
+  readonly der: Bytes;
+  readonly serial: string;
+  readonly notAfter: number;
+  readonly warnings: readonly string[];
+};
+
+/** Checks the request. The returned function signs, checks the certificate against its chain, and stores it. */
+export async function planLeaf(
+  place: Place & MountTimes & Pick<Context, 'instance'>,
+  order: LeafOrder,
+): Promise<(publicKey: Bytes) => Promise<Leaf>> {
+  const { view, env } = place;
+  const { role, authority, wish, csr } = order;
+  const naming = await namingOf(env, role, wish, csr);
+  if (csr && !order.isVerbatim && role.use_csr_sans) checkNameKinds(csr);
+  const { notBefore, ...lifetime } = lifetimeOf(place, role, wish);
+  const notAfter = endWithin(env, authority, lifetime.notAfter, order.isLenient === true);
+  const profile = { ...roleProfile(role, order.key), ...(await urlProfile(view, authority.issuer)) };
+  const verbatim = csr && order.isVerbatim ? verbatimLeaf(csr) : undefined;
+  const holder = verbatim ?? naming;
+  const isChecked = verbatim !== undefined || (await limitsLeaves(place, authority));
+  const warnings = warningsOf(
+    ...(verbatim ? [unusedNames(wish, 'sign-verbatim takes all names from the CSR')] : naming.warnings),
+    ...lifetime.warnings,
+    usageWarning(authority, profile.extendedKeyUsages),
+    isEmptyName(holder.subject) &&
+      naming.names === undefined &&
+      'The certificate has neither a subject nor an alternative name. Most clients will reject it.',
+  );
+  return async (publicKey) => {
+    const serial = newSerial(env.entropy);
+    const der = await signCertificate(encoderOf(place), signingWith(authority, role), {
+      serial,
+      publicKey,
+      notBefore,
+      notAfter,
+      profile,
+      ...holder,
+    });
+    if (isChecked) await checkIssued(place, authority, der);
+    if (!role.no_store) putCertificate(view, serial, der);
+    return { der, serial: serialHex(serial), notAfter, warnings };
+  };
+}

@@ -1,0 +1,27 @@
+/** Where the CRLs and the OCSP responder find the revocations of an issuer. */
+
+import type { ListEntry } from '../../../base/x509/write-list.ts';
+import { isSplit } from '../../../model/mounts/split-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { authorityOf, getCatalog, type Issuer } from './catalog.ts';
+import { wholeSeconds } from './settings.ts';
+import { listsOf } from './stored.ts';
+import { UNIFIED_PREFIX } from './unified.ts';
+
+/** Folders of `<serial>/<seconds>`. A unified list has this cluster's own too: it may not have reported them yet. */
+export function listedPrefixes(issuer: Issuer, isUnified: boolean): readonly string[] {
+  const own = listsOf(issuer).map((list) => `listed/${list}/`);
+  return isUnified ? [...own, ...own.map((prefix) => UNIFIED_PREFIX + prefix)] : own;
+}
+
+/** The revoked issuers that `issuer` signed. In a set, only the cluster that revoked one has it below `listed/`. */
+export async function revokedIssuers(view: ReadTx, issuer: Issuer): Promise<readonly ListEntry[]> {
+  if (!isSplit(view)) return [];
+  const { issuers } = await getCatalog(view);
+  const signers = issuers.filter((one) => authorityOf(one) === authorityOf(issuer)).map(({ id }) => id);
+  return issuers.flatMap(({ id, parents, serial, revocationTime }) =>
+    revocationTime !== undefined && parents.some((parent) => parent !== id && signers.includes(parent))
+      ? [{ serial: BigInt(`0x${serial}`), time: 1000 * wholeSeconds(revocationTime) }]
+      : [],
+  );
+}

@@ -1,0 +1,213 @@
+/** The subject and the alternative names of a certificate: those that request and CSR ask for, if the role allows each. */
+
+import type { WISH_FIELDS } from '@holdfast/api/endpoints/pki-fields';
+import type { Bytes } from '../../../base/bytes.ts';
+import { addressBytes } from '../../../base/cidr.ts';
+import type { Env } from '../../../base/env.ts';
+import { matchesAny } from '../../../base/glob.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Names, NO_NAMES, type OtherName, writeNames, writeSubject } from '../../../base/x509/names.ts';
+import type { Holder } from '../../../base/x509/sign.ts';
+import type { SigningRequest } from '../../../base/x509/signing-request.ts';
+import {
+  addressText,
+  allowedOtherNames,
+  allowsAddress,
+  allowsCommonName,
+  allowsName,
+  dnsNameOf,
+  parseOtherName,
+} from './allowed-names.ts';
+import type { Role } from './role.ts';
+import { checkCount, type Settings, warningsOf } from './settings.ts';
+
+type WishValues = Settings<typeof WISH_FIELDS> & { readonly user_ids: readonly string[] };
+export type Wish = { readonly [name in keyof WishValues]?: WishValues[name] | undefined };
+
+export type Naming = Pick<Holder, 'subject' | 'names'> & { readonly warnings: readonly string[] };
+
+/** Of all names of one request together. */
+const LETTERS_MAX: number = 64 * 1024;
+
+export async function namingOf(env: Env, role: Role, wish: Wish, csr?: SigningRequest): Promise<Naming> {
+  const commonName = (role.use_csr_common_name && csr?.subjectNames.commonName) || wish.common_name || '';
+  const fromCsr = role.use_csr_sans ? csr : undefined;
+  checkSize(wish, fromCsr);
+  if (commonName === '' && role.require_cn)
+    throw badRequest(
+      'the common_name field is required, or must be provided in a CSR with "use_csr_common_name" set to true, unless "require_cn" is set to false',
+    );
+  if (commonName !== '' && (/\p{Cc}/u.test(commonName) || !allowsCommonName(role, commonName)))
+    throw badRequest(`common name ${commonName} not allowed by this role`);
+  const listed = fromCsr ? [] : present(wish.alt_names);
+  const asked = wish.exclude_cn_from_sans ? listed : [commonName, ...listed];
+  const given = fromCsr?.alternativeNames ?? NO_NAMES;
+  const names: Names = {
+    dnsNames: await allowed(env, role, 'subject alternate name', [
+      ...given.dnsNames,
+      ...asked.flatMap((name) => dnsNameOf(name) ?? []),
+    ]),
+    emailAddresses: await allowed(env, role, 'email address', [
+      ...given.emailAddresses,
+      ...asked.filter((name) => name.includes('@')),
+    ]),
+    ipAddresses: addressesOf(role, wish, fromCsr),
+    uris: urisOf(role, wish, fromCsr),
+  };
+  const dropped = listed.find((name) => !name.includes('@') && dnsNameOf(name) === undefined);
+  if (dropped !== undefined)
+    throw badRequest(
+      `subject alternate name ${dropped} is not a valid DNS name and cannot be included as a SAN`,
+    );
+  const { ip_sans, uri_sans } = wish;
+  return {
+    subject: subjectFor(role, commonName, wish, csr),
+    names: writeNames(names, othersOf(role, wish, fromCsr)),
+    warnings: warningsOf(
+      fromCsr && unusedNames({ ip_sans, uri_sans }, 'the role has use_csr_sans, and takes them from the CSR'),
+      !wish.exclude_cn_from_sans &&
+        /^[^\s@:/]+\.[^\s@:/]+$/.test(commonName) &&
+        dnsNameOf(commonName) === undefined &&
+        !names.dnsNames.includes(commonName) &&
+        `The common name ${commonName} is not a valid DNS name, so it is not among the alternative names. TLS clients will not match it.`,
+    ),
+  };
+}
+
+/** A warning for the fields of a request that have no effect, because the names come from its CSR. */
+export function unusedNames(wish: Wish, why: string): string | false {
+  const unused = (['ip_sans', 'uri_sans', 'other_sans', 'user_ids'] as const).filter(
+    (field) => present(wish[field]).length > 0,
+  );
+  return unused.length > 0 && `These fields were ignored, because ${why}: ${unused.join(', ')}`;
+}
+
+function present(values: readonly string[] = []): readonly string[] {
+  return values.filter((value) => value !== '');
+}
+
+function checkSize(wish: Wish, csr: SigningRequest | undefined): void {
+  const all = [
+    wish.common_name,
+    wish.serial_number,
+    wish.alt_names,
+    wish.ip_sans,
+    wish.uri_sans,
+    wish.other_sans,
+    wish.user_ids,
+  ].flatMap((value) => value ?? []);
+  checkCount('the list of names', all);
+  if (csr)
+    checkCount(
+      'the list of names in the CSR',
+      [...Object.values(csr.alternativeNames), csr.otherNames].flat(),
+    );
+  if (all.reduce((sum, name) => sum + name.length, 0) > LETTERS_MAX)
+    throw badRequest(`the names are longer than ${LETTERS_MAX} bytes together`);
+}
+
+/** IA5String without spaces and control characters. */
+export function isVisibleAscii(name: string): boolean {
+  return /^[!-~]+$/.test(name);
+}
+
+async function allowed(
+  env: Env,
+  role: Role,
+  kind: string,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  const pace = paceOf(env);
+  for (const name of names) {
+    if (!/^[ -~]+$/.test(name) || !allowsName(role, name))
+      throw badRequest(`${kind} ${name} not allowed by this role`);
+    await pace();
+  }
+  return [...new Set(names)].sort();
+}
+
+function addressesOf(role: Role, wish: Wish, csr: SigningRequest | undefined): readonly Bytes[] {
+  const asked = csr?.alternativeNames.ipAddresses ?? present(wish.ip_sans);
+  if (asked.length > 0 && !role.allow_ip_sans)
+    throw badRequest(
+      `IP Subject Alternative Names are not allowed in this role, but was provided ${csr ? 'some via CSR' : `[${asked.join(' ')}]`}`,
+    );
+  return asked.map((given) => {
+    const address = typeof given === 'string' ? addressBytes(given) : given;
+    if (address?.length !== 4 && address?.length !== 16)
+      throw badRequest(`the value ${JSON.stringify(String(given))} is not a valid IP address`);
+    if (allowsAddress(role, address)) return address;
+    throw badRequest(`the IP address "${addressText(address)}" is not allowed in this role`);
+  });
+}
+
+/** Go cannot parse a certificate with a URI that has a bad escape, port or host. */
+function isUri(uri: string): boolean {
+  const host = /^[^/?#]*\/\/(?:[^/?#]*@)?([^/?#]*)/.exec(uri)?.[1] ?? '';
+  return (
+    isVisibleAscii(uri) &&
+    !/^:|^[^?]*%(?![\da-f]{2})/i.test(uri) &&
+    /^(?:\[[\da-f:.]+\]|[^[\]:.\\^`{|}]+(?:\.[^[\]:.\\^`{|}]+)*)?(?::\d*)?$/i.test(host)
+  );
+}
+
+function urisOf(role: Role, wish: Wish, csr: SigningRequest | undefined): readonly string[] {
+  const uris = csr?.alternativeNames.uris ?? present(wish.uri_sans);
+  const way = csr ? 'CSR' : 'the API';
+  for (const uri of uris) {
+    if (role.allowed_uri_sans.length === 0)
+      throw badRequest(
+        `URI Subject Alternative Names are not allowed in this role, but were provided via ${way}`,
+      );
+    if (!matchesAny(role.allowed_uri_sans, uri))
+      throw badRequest(
+        `URI Subject Alternative Names were provided via ${way} which are not valid for this role`,
+      );
+    if (!isUri(uri))
+      throw badRequest(`the provided URI Subject Alternative Name ${JSON.stringify(uri)} is not a valid URI`);
+  }
+  return uris;
+}
+
+function othersOf(role: Role, wish: Wish, csr: SigningRequest | undefined): readonly OtherName[] {
+  const others = [
+    ...present(wish.other_sans).map((one) => parseOtherName(one, 'could not parse requested other SAN')),
+    ...(csr?.otherNames ?? []),
+  ];
+  const rules = others.length === 0 ? undefined : allowedOtherNames(role);
+  if (rules === undefined) return others;
+  for (const { id, value } of others) {
+    const patterns = rules.filter((rule) => rule.id === id).map((rule) => rule.value);
+    if (patterns.length === 0) throw badRequest(`other SAN OID ${id} not allowed by this role`);
+    if (!matchesAny(patterns, value))
+      throw badRequest(`other SAN ${value} not allowed for OID ${id} by this role`);
+  }
+  return others;
+}
+
+function subjectFor(role: Role, commonName: string, wish: Wish, csr: SigningRequest | undefined): Bytes {
+  const inCsr = role.serial_number_source === 'json' ? '' : csr?.subjectNames.serialNumber;
+  const serial = wish.serial_number || inCsr || '';
+  if (serial !== '' && !matchesAny(role.allowed_serial_numbers, serial))
+    throw badRequest(`serial_number ${serial} not allowed by this role`);
+  const userId = present(wish.user_ids?.length ? wish.user_ids : csr?.subjectNames.userIds);
+  for (const id of userId) {
+    const isNamed = role.allowed_user_ids.some((one) => one.toLowerCase() === id.toLowerCase());
+    if (!isNamed && !matchesAny(role.allowed_user_ids, id))
+      throw badRequest(`user_id ${id} is not allowed by this role`);
+  }
+  const { country, province, locality, organization } = role;
+  return writeSubject({
+    country,
+    province,
+    locality,
+    organization,
+    streetAddress: role.street_address,
+    postalCode: role.postal_code,
+    organizationalUnit: role.ou,
+    commonName: [commonName],
+    serialNumber: [serial],
+    userId,
+  });
+}

@@ -1,0 +1,74 @@
+/** Types and sizes of keys, and handlers that make one. */
+
+import type { Endpoint } from '@holdfast/api';
+import type { KEY_FIELDS } from '@holdfast/api/endpoints/pki-fields';
+import type { KeyPair, KeyType } from '../../../base/keys.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import type { Context, Handler } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { Settings } from './settings.ts';
+
+/** The first size is the default. */
+const SIZES = { rsa: [2048, 3072, 4096, 8192], ec: [256, 224, 384, 521] } as const;
+
+export const RSA_BITS_MIN = 2048;
+
+export function wantedKey(
+  { key_type: type, key_bits: given }: Settings<typeof KEY_FIELDS>,
+  before = '',
+): KeyFacts {
+  if (type === 'ed25519') return { type, bits: 0 };
+  if (type !== 'rsa' && type !== 'ec') throw badRequest(`${before}unknown key type ${type}`);
+  const size = given || SIZES[type][0];
+  if (type === 'rsa' && size < RSA_BITS_MIN)
+    throw badRequest(`${before}RSA keys < ${RSA_BITS_MIN} bits are unsafe and not supported: got ${size}`);
+  if (!SIZES[type].some((one) => one === size))
+    throw badRequest(`${before}unsupported bit length for ${type.toUpperCase()} key: ${size}`);
+  return { type, bits: size };
+}
+
+export function checkSignatureBits(size: number): void {
+  if (![0, 256, 384, 512].includes(size)) throw badRequest(`unsupported hash signature algorithm: ${size}`);
+}
+
+export function noManagedKeys(): Refusal {
+  return badRequest('this server has no managed keys; use the type "internal", or import a key');
+}
+
+/** A request that has passed its checks. */
+export type KeyPlan = {
+  readonly key: KeyFacts;
+  /** A key that is there already. */
+  readonly pair?: KeyPair;
+  readonly finish: (pair: KeyPair) => Promise<Response>;
+};
+
+function typeOf(key: KeyFacts): KeyType {
+  // wantedKey has checked the size.
+  return (
+    key.type === 'ed25519' ? key.type : `${key.type === 'rsa' ? 'rsa-' : 'ecdsa-p'}${key.bits}`
+  ) as KeyType;
+}
+
+/** An RSA key takes up to seconds, and is made between two transactions. The second one plans again. */
+export function withNewKey<E extends Endpoint>(plan: (call: Context<E>) => Promise<KeyPlan>): Handler<E> {
+  return reaching<E, KeyType, KeyPair & { readonly type: KeyType }>({
+    async atOnce(call) {
+      const { key, pair, finish } = await plan(call);
+      if (pair === undefined && key.type === 'rsa') return undefined;
+      return finish(
+        pair ?? (await call.env.crypto.keys.generatePair(typeOf(key), { turn: call.mount.accessor })),
+      );
+    },
+    ask: async (call) => typeOf((await plan(call)).key),
+    reach: async (type, world) => ({ ...(await world.env.crypto.keys.generatePair(type, world)), type }),
+    async handle(call, made) {
+      const { key, finish } = await plan(call);
+      if (typeOf(key) !== made.type)
+        throw new Refusal(503, 'the role has just changed its type of key; try again');
+      return finish(made);
+    },
+  });
+}

@@ -1,0 +1,93 @@
+/** The OCSP responder. As in Vault, a serial number of a known issuer is good unless it was revoked. */
+
+import { pkiOcspByGet, pkiOcspByPost } from '@holdfast/api/endpoints/pki-revocation';
+import { type Bytes, EMPTY, fromBase64Lines } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import {
+  isAskedOf,
+  readStatusRequest,
+  type Status,
+  type StatusQuestion,
+  signStatuses,
+  statusResponse,
+} from '../../../base/x509/responder.ts';
+import { algorithmNamed } from '../../../base/x509/signature.ts';
+import { type Route, routes } from '../../../model/logical/context.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { type Authority, authorityFor, canSign } from './authority.ts';
+import { findIssuer, getCatalog, type Issuer, issuerCertificate, type Place } from './catalog.ts';
+import { crlConfig, isUnifiedAt, periodMs } from './crl-store.ts';
+import { rawAnswer, serialHex } from './encoding.ts';
+import { listedPrefixes, revokedIssuers } from './listed.ts';
+import { listedEntry } from './stored.ts';
+
+export const ocspRoutes: readonly Route[] = [
+  ...routes(pkiOcspByPost, (path) => ({ update: (call) => respond(call, path, call.fields.req) })),
+  ...routes(pkiOcspByGet, (path) => ({ read: (call) => respond(call, path, call.fields.req) })),
+];
+
+/** Vault's 2,048 bytes, in base64. */
+const REQUEST_LETTERS_MAX = 2732;
+
+function answer(status: number, der: Bytes): Response {
+  return { ...rawAnswer('application/ocsp-response', der), status };
+}
+
+async function respond(place: Place, path: string, encoded = ''): Promise<Response> {
+  const { view, env } = place;
+  const config = await crlConfig.get(view);
+  if (config.ocsp_disable) return answer(401, statusResponse('unauthorized'));
+  const request =
+    encoded.length > REQUEST_LETTERS_MAX ? undefined : readStatusRequest(fromBase64Lines(encoded) ?? EMPTY);
+  const first = request?.questions[0];
+  if (!request || !first) return answer(400, statusResponse('malformed'));
+  const issuer = await responderFor(place, first);
+  if (issuer === undefined) return answer(401, statusResponse('unauthorized'));
+  const authority = await authorityFor(place, issuer.id, 'ocsp-signing');
+  const isUnified = await isUnifiedAt(view, path);
+  const statuses = await Promise.all(
+    request.questions.map((question) => statusOf(place, authority, question, isUnified)),
+  );
+  // Go's OCSP clients cannot check a signature with PSS.
+  const algorithm = algorithmNamed(authority.algorithm.name.replace('PSS', '')) ?? authority.algorithm;
+  return answer(
+    200,
+    await signStatuses(
+      { ...authority, algorithm },
+      request,
+      statuses,
+      env.clock.now(),
+      periodMs(config.ocsp_expiry),
+    ),
+  );
+}
+
+/** The default issuer answers "unknown" for the certificates of strangers. */
+async function responderFor({ view, env }: Place, question: StatusQuestion): Promise<Issuer | undefined> {
+  const catalog = await getCatalog(view);
+  const asked: Issuer[] = [];
+  const pace = paceOf(env);
+  for (const issuer of catalog.issuers) {
+    if (isAskedOf(env, question, await issuerCertificate(view, issuer))) asked.push(issuer);
+    await pace();
+  }
+  return (asked.length > 0 ? asked : [findIssuer(catalog)]).find(
+    (issuer) => issuer && canSign(catalog, issuer, 'ocsp-signing'),
+  );
+}
+
+async function statusOf(
+  { view, env }: Place,
+  { issuer, certificate }: Authority,
+  question: StatusQuestion,
+  isUnified: boolean,
+): Promise<Status> {
+  if (!isAskedOf(env, question, certificate)) return 'unknown';
+  for (const prefix of listedPrefixes(issuer, isUnified)) {
+    const [key] = await view.scan(`${prefix}${serialHex(question.serial)}/`, 1);
+    if (key !== undefined) return listedEntry(key).time;
+  }
+  return (
+    (await revokedIssuers(view, issuer)).find(({ serial }) => serial === question.serial)?.time ?? 'good'
+  );
+}

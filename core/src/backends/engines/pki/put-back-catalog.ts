@@ -1,0 +1,174 @@
+/** Lost issuers, keys and defaults. Each comes back with its id, beside those that this cluster has added since. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { readCertificate } from '../../../base/x509/certificate.ts';
+import {
+  type Collection,
+  DESTROYS_KEY,
+  type LostRule,
+  type Mending,
+} from '../../../model/logical/lost-writes.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import {
+  CATALOG,
+  type Catalog,
+  changeCatalog,
+  findIssuer,
+  findKey,
+  freeName,
+  getCatalog,
+  type Issuer,
+  isHeld,
+  issuerCertificate,
+  type ListedKey,
+} from './catalog.ts';
+import { addIssuer, removeIssuers, removeKeys, replaceIssuer, withKey } from './catalog-changes.ts';
+import { outdateListsEverywhere } from './crl-store.ts';
+import { recordIssuerRevocation } from './revocation.ts';
+
+const ENTRY = { path: 'issuers', collectionOf: (key: string) => (key === CATALOG ? key : undefined) };
+const GONE = 'this cluster has deleted it, and the stranded set contains only a change of its settings';
+
+const parsed = (stored: Bytes | undefined) => stored && parseJsonEntry<Catalog>(stored);
+
+/** Issuers and keys have a row each at `<kind>/<id>`, which comes and goes with them. */
+function listed<T extends Issuer | ListedKey>(
+  kind: 'issuer' | 'key',
+  of: (catalog: Catalog) => readonly T[],
+) {
+  return {
+    ...ENTRY,
+    kind,
+    needs: [`${kind}/`],
+    items(stored) {
+      const catalog = parsed(stored);
+      return new Map((catalog ? of(catalog) : []).map((one) => [one.id, one]));
+    },
+    find: async ({ view }, id) => of(await getCatalog(view)).find((one) => one.id === id),
+    itemPath: (id) => `${kind}/${id}`,
+    mayBeLost: ({ id, lost, here }, keys) =>
+      keys.length === 0 || (lost !== undefined && here !== undefined) || keys.includes(`${kind}/${id}`),
+  } satisfies Partial<Collection<T>>;
+}
+
+const KEYS: Collection<ListedKey> = {
+  ...listed('key', ({ keys }) => keys),
+  change: (at, { lost, here }) => ({
+    name: (lost ?? here)?.name,
+    ...(lost === undefined && { danger: DESTROYS_KEY }),
+    apply: () => (lost ? storeKey(at, lost, here) : here && deleteKey(at, here)),
+  }),
+  restricts: ({ lost }) => lost === undefined,
+};
+
+const ISSUERS: Collection<Issuer> = {
+  ...listed('issuer', ({ issuers }) => issuers),
+  // Each cluster finds the parents among the issuers that it has.
+  compared: (issuer) => ({ ...issuer, parents: undefined }),
+  change: (at, { lost, here }) => ({
+    name: (lost ?? here)?.name,
+    ...(lost === undefined && { danger: DESTROYS_KEY }),
+    apply: () => (lost ? storeIssuer(at, lost, here) : here && removeIssuers(at, [here])),
+  }),
+  restricts: ({ here }) => here !== undefined,
+};
+
+type Default = Partial<Pick<Catalog, 'defaultIssuer' | 'defaultKey' | 'followsLatest'>>;
+
+const DEFAULTS: Collection<Default> = {
+  ...ENTRY,
+  kind: 'config',
+  items(stored) {
+    const { defaultIssuer = '', defaultKey = '', followsLatest = false } = parsed(stored) ?? {};
+    return new Map<string, Default>([
+      ['issuers', { defaultIssuer, followsLatest }],
+      ['keys', { defaultKey }],
+    ]);
+  },
+  find: async ({ view }, id) => DEFAULTS.items(await view.get(CATALOG), CATALOG).get(id),
+  itemPath: (id) => `config/${id}`,
+  change: (at, { lost = {}, here }) => ({
+    ...(!(here?.defaultIssuer || here?.defaultKey) && { state: 'ready' }),
+    async apply() {
+      const catalog = await getCatalog(at.view);
+      const { defaultIssuer, defaultKey } = lost;
+      if (
+        (defaultIssuer && !findIssuer(catalog, defaultIssuer)) ||
+        (defaultKey && !findKey(catalog, defaultKey))
+      )
+        throw badRequest(`this cluster lacks ${defaultIssuer || defaultKey}: put it back first`);
+      await changeCatalog(at, lost);
+    },
+  }),
+};
+
+export const CATALOG_RULES: readonly LostRule[] = [
+  KEYS,
+  ISSUERS,
+  DEFAULTS,
+  // These rows come back with their item, and their keys are their paths.
+  ...['issuer', 'key'].map(
+    (kind): LostRule => ({
+      kind,
+      reason: '',
+      pathOf: (key) => (key.startsWith(`${kind}/`) ? key : undefined),
+    }),
+  ),
+];
+
+async function storeKey(at: Mending, lost: ListedKey, here: ListedKey | undefined): Promise<void> {
+  const catalog = await getCatalog(at.view);
+  freeName(catalog, 'key', lost.name, lost.id);
+  const pair = at.related.get(`key/${lost.id}`);
+  if (isHeld(lost)) {
+    const twin = catalog.keys
+      .filter(isHeld)
+      .find(({ id, keyHash }) => keyHash === lost.keyHash && id !== lost.id);
+    if (twin !== undefined) throw badRequest(`this cluster has imported the same key as ${twin.id}`);
+    if (pair === undefined && here === undefined) throw badRequest(GONE);
+  }
+  if (pair !== undefined) at.view.put(`key/${lost.id}`, pair);
+  const key = here !== undefined && isHeld(here) ? { ...here, name: lost.name } : lost;
+  await changeCatalog(at, { keys: withKey(catalog, key) });
+}
+
+async function deleteKey(at: Mending, key: ListedKey): Promise<void> {
+  const user = (await getCatalog(at.view)).issuers.find(
+    ({ keyHash }) => isHeld(key) && keyHash === key.keyHash,
+  );
+  if (user !== undefined) throw badRequest(`the issuer ${user.id} uses this key on this cluster`);
+  await removeKeys(at, [key]);
+}
+
+async function storeIssuer(at: Mending, lost: Issuer, here: Issuer | undefined): Promise<void> {
+  const before = await getCatalog(at.view);
+  freeName(before, 'issuer', lost.name, lost.id);
+  const stored = here ?? (await addLostIssuer(at, lost));
+  // A revocation is never taken back.
+  const revocationTime = here?.revocationTime ?? lost.revocationTime;
+  const settings =
+    here?.revocationTime === undefined ? lost.settings : { ...lost.settings, usage: here.settings.usage };
+  await replaceIssuer(at, {
+    ...lost,
+    settings,
+    parents: stored.parents,
+    ...(revocationTime !== undefined && { revocationTime }),
+  });
+  // The default is a write of its own.
+  const catalog = await changeCatalog(at, { defaultIssuer: before.defaultIssuer });
+  if (revocationTime !== here?.revocationTime) {
+    const parent = catalog.issuers.find(({ id }) => id !== lost.id && stored.parents.includes(id));
+    await recordIssuerRevocation(at, await issuerCertificate(at.view, lost), parent, at.env.clock.now());
+  }
+  outdateListsEverywhere(at);
+}
+
+async function addLostIssuer(at: Mending, { id, name }: Issuer): Promise<Issuer> {
+  const der = at.related.get(`issuer/${id}`);
+  const certificate = der && readCertificate(der);
+  if (certificate === undefined) throw badRequest(GONE);
+  const { entry, isNew } = await addIssuer(at, certificate, name, '', id);
+  if (!isNew) throw badRequest(`this cluster has imported the same certificate as the issuer ${entry.id}`);
+  return entry;
+}

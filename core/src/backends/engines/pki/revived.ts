@@ -1,0 +1,23 @@
+/** Certificates that a former primary revoked, also those that it issued in the loss window: they go on the CRL again. */
+
+import type { FindRevived } from '../../../model/logical/lost-writes.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { withColons } from './encoding.ts';
+import { recordRevocation } from './revocation.ts';
+import { getRevocation, REVOKED_PREFIX, type Revocation } from './stored.ts';
+
+export const pkiRevived: FindRevived = async (at, key, lost) => {
+  if (!key.startsWith(REVOKED_PREFIX) || lost === undefined) return undefined;
+  const serial = key.slice(REVOKED_PREFIX.length);
+  const revocation = parseJsonEntry<Revocation>(lost);
+  const now = at.env.clock.now();
+  if (revocation.notAfter <= now || (await getRevocation(at.view, serial)) !== undefined) return undefined;
+  // Dated now, so that it belongs to the next delta CRL.
+  return {
+    kind: 'certificate',
+    name: withColons(serial),
+    path: `${mountRequestPath(at.mount)}cert/${withColons(serial)}`,
+    revoke: () => recordRevocation(at, serial, { ...revocation, time: now }),
+  };
+};

@@ -1,0 +1,109 @@
+/** Records revocations. Each costs three small entries, however long the CRL is: its next reader has it rebuilt. */
+
+import { EMPTY, equalConstantTime } from '../../../base/bytes.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Certificate } from '../../../base/x509/certificate.ts';
+import { isSignedBy } from '../../../base/x509/signature.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { authorityOf, getCatalog, type Issuer, issuerCertificate, type Place, shortHash } from './catalog.ts';
+import {
+  crlConfig,
+  hasUnified,
+  missingListWarnings,
+  outdateLists,
+  outdateListsEverywhere,
+  outdateUnified,
+} from './crl-store.ts';
+import { serialHex, withColons } from './encoding.ts';
+import {
+  CERTIFICATE_PREFIX,
+  getRevocation,
+  listedKey,
+  REVOKED_PREFIX,
+  type Revocation,
+  shownRevocation,
+} from './stored.ts';
+import { report } from './unified.ts';
+
+/** The issuer of this mount that signed a certificate. */
+export async function signerOf({ view, env }: Place, certificate: Certificate): Promise<Issuer | undefined> {
+  const named = shortHash(env, certificate.issuer);
+  for (const issuer of (await getCatalog(view)).issuers) {
+    if (
+      issuer.subjectHash === named &&
+      (await isSignedBy(env, certificate, (await issuerCertificate(view, issuer)).publicKey))
+    )
+      return issuer;
+  }
+  return undefined;
+}
+
+/** A lease ends with its certificate, give or take so much. */
+const EXPIRED_WITHIN_MS = 2000;
+
+export async function revokeCertificate(place: Place, certificate: Certificate): Promise<Response> {
+  const { view, env } = place;
+  const serial = serialHex(certificate.serial);
+  const keyHash = shortHash(env, certificate.publicKey);
+  const catalog = await getCatalog(view);
+  const own = catalog.issuers.find((issuer) => issuer.serial === serial && issuer.keyHash === keyHash);
+  if (own !== undefined) throw badRequest(`adding issuer (id: ${own.id}) to its own CRL is not allowed`);
+  let revocation = await getRevocation(view, serial);
+  if (revocation === undefined) {
+    const now = env.clock.now();
+    if (certificate.notAfter < now + EXPIRED_WITHIN_MS)
+      return {
+        warnings: [`certificate with serial ${withColons(serial)} already expired; refusing to add to CRL`],
+      };
+    revocation = await revocationOf(place, certificate, now);
+    await recordRevocation(place, serial, revocation);
+  }
+  const { time, list } = revocation;
+  const signers = catalog.issuers.filter((issuer) => authorityOf(issuer) === list);
+  return {
+    data: { ...shownRevocation(time), state: 'revoked' },
+    warnings: missingListWarnings(catalog, signers),
+  };
+}
+
+export async function revocationOf(
+  place: Place,
+  certificate: Certificate,
+  time: number,
+): Promise<Revocation> {
+  const signer = await signerOf(place, certificate);
+  return {
+    time,
+    notAfter: certificate.notAfter,
+    list: signer ? authorityOf(signer) : shortHash(place.env, certificate.issuer),
+  };
+}
+
+export async function recordRevocation(place: Place, serial: string, revocation: Revocation): Promise<void> {
+  const { view } = place;
+  putJson(view, REVOKED_PREFIX + serial, revocation);
+  view.put(listedKey(serial, revocation), EMPTY);
+  if (!(await crlConfig.get(view)).auto_rebuild) outdateLists(place);
+  if (!(await hasUnified(view))) return;
+  report(view, { kind: 'revoked', serial, ...revocation });
+  outdateUnified(place, 'here');
+}
+
+/** An imported issuer may have the serial number of another certificate here, which stays as it is. */
+export async function recordIssuerRevocation(
+  place: Place,
+  certificate: Certificate,
+  parent: Issuer | undefined,
+  now: number,
+): Promise<void> {
+  const { view } = place;
+  const serial = serialHex(certificate.serial);
+  const revocation = { time: now, notAfter: certificate.notAfter, list: parent ? authorityOf(parent) : '' };
+  if (equalConstantTime((await view.get(CERTIFICATE_PREFIX + serial)) ?? EMPTY, certificate.der)) {
+    if (await getRevocation(view, serial)) return outdateListsEverywhere(place);
+    putJson(view, REVOKED_PREFIX + serial, revocation);
+  }
+  if (parent) view.put(listedKey(serial, revocation), EMPTY);
+  outdateListsEverywhere(place);
+}

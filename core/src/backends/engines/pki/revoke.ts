@@ -1,0 +1,128 @@
+/** revoke, revoke-with-key, and the end of a lease. */
+
+import type { Endpoint } from '@holdfast/api';
+import { pkiRevoke, pkiRevokeWithKey } from '@holdfast/api/endpoints/pki-revocation';
+import { equalConstantTime } from '../../../base/bytes.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Certificate } from '../../../base/x509/certificate.ts';
+import { type Context, type Handler, type Route, routes } from '../../../model/logical/context.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { isSplit } from '../../../model/mounts/split-view.ts';
+import { getCatalog, type Issuer, type Place } from './catalog.ts';
+import { buildList } from './crl-build.ts';
+import { crlConfig, currentHead, type ListPlace, listSigners } from './crl-store.ts';
+import { certificateIn, onlyBlock, parseSerial, serialHex } from './encoding.ts';
+import { importedPair } from './import.ts';
+import { revokeCertificate, signerOf } from './revocation.ts';
+import type { Call } from './settings.ts';
+import { CERTIFICATE_PREFIX, getCertificate, putCertificate, shownRevocation } from './stored.ts';
+import { report, unifiedRevocations } from './unified.ts';
+
+export const revokeRoutes: readonly Route[] = [
+  ...routes(pkiRevoke, () => ({
+    update: afterBase(revoke),
+  })),
+  ...routes(pkiRevokeWithKey, () => ({ update: afterBase(revokeWithKey) })),
+];
+
+export function revokeLeased(internal: Json, { write, env }: World): Promise<void> {
+  return write(async (view) => {
+    const certificate = await getCertificate(view, String(internal['serial']));
+    if (certificate !== undefined) await revokeCertificate({ view, env }, certificate);
+  });
+}
+
+/** With auto_rebuild a revocation belongs to the next delta, so the complete lists must be there before it. */
+function afterBase<E extends Endpoint>(handle: (call: Context<E>) => Promise<Response>): Handler<E> {
+  return reaching<E, readonly Issuer[], unknown>({
+    atOnce: async (call) => ((await withoutBase(call)).length === 0 ? handle(call) : undefined),
+    ask: withoutBase,
+    reach: (issuers, world) => Promise.all(issuers.map((issuer) => buildList(world, issuer, 'complete'))),
+    handle,
+  });
+}
+
+async function withoutBase(place: ListPlace): Promise<readonly Issuer[]> {
+  if (!(await crlConfig.get(place.view)).auto_rebuild) return [];
+  const signers = listSigners(await getCatalog(place.view));
+  const heads = await Promise.all(signers.map((issuer) => currentHead(place, issuer, 'complete')));
+  return signers.filter((_, at) => heads[at] === undefined);
+}
+
+async function revoke(call: Call<typeof pkiRevoke>): Promise<Response> {
+  await reportPromptly(call);
+  return (await revokeElsewhere(call)) ?? revokeCertificate(call, await named(call));
+}
+
+/** The job sends the outbox as soon as the request has committed. */
+async function reportPromptly({
+  view,
+  mount,
+  mounts,
+}: Pick<Context, 'view' | 'mount' | 'mounts'>): Promise<void> {
+  if (!isSplit(view)) return;
+  const config = await crlConfig.get(view);
+  if (config.unified_crl || config.cross_cluster_revocation) view.afterCommit(() => mounts.wakeJobs(mount));
+}
+
+/** For the serial number of a certificate that another cluster of the set may have issued. */
+async function revokeElsewhere({ view, env, fields }: Call<typeof pkiRevoke>): Promise<Response | undefined> {
+  const serial = isSplit(view) && !fields.certificate ? parseSerial(fields.serial_number ?? '') : undefined;
+  if (serial === undefined || (await view.get(CERTIFICATE_PREFIX + serial)) !== undefined) return undefined;
+  const config = await crlConfig.get(view);
+  const [known] = config.unified_crl ? await unifiedRevocations(view, serial) : [];
+  if (known !== undefined) return { data: { ...shownRevocation(known.time), state: 'revoked' } };
+  if (!config.cross_cluster_revocation) return undefined;
+  report(view, { kind: 'requested', serial, time: env.clock.now() });
+  return {
+    data: { state: 'pending' },
+    warnings: [
+      'This cluster does not have the certificate. The revocation is pending until the cluster that issued it receives the request. If no cluster has it, tidy_revocation_queue removes the request.',
+    ],
+  };
+}
+
+async function named(call: Call<typeof pkiRevoke | typeof pkiRevokeWithKey>): Promise<Certificate> {
+  const { serial_number: serial, certificate } = call.fields;
+  if (serial && certificate)
+    throw badRequest('Must provide either the certificate or the serial to revoke; not both.');
+  if (certificate) return brought(call, certificateIn(certificate));
+  if (!serial) throw badRequest('The serial number or certificate to revoke must be provided.');
+  const stored = await getCertificate(call.view, parseSerial(serial));
+  if (stored !== undefined) return stored;
+  const hint = isSplit(call.view)
+    ? ' If another cluster issued it, revoke it there, or provide "certificate".'
+    : '';
+  throw badRequest(`certificate with serial ${serial} not found.${hint}`);
+}
+
+/** A certificate of no_store, of an imported issuer, or one that a failover left behind, is stored now. */
+export async function brought(place: Place, certificate: Certificate): Promise<Certificate> {
+  const stored = await getCertificate(place.view, serialHex(certificate.serial));
+  if (stored !== undefined) {
+    if (equalConstantTime(stored.message, certificate.message)) return stored;
+    throw badRequest(
+      "certificate with same serial but unequal value already present in this cluster's storage; refusing to revoke",
+    );
+  }
+  if ((await signerOf(place, certificate)) === undefined)
+    throw badRequest(
+      'unable to verify signature on presented cert from any present issuer in this mount; certificates from previous CAs will need to have their issuing CA and key re-imported if revocation is necessary',
+    );
+  putCertificate(place.view, certificate.serial, certificate.der);
+  return certificate;
+}
+
+async function revokeWithKey(call: Call<typeof pkiRevokeWithKey>): Promise<Response> {
+  if (!call.fields.private_key)
+    throw badRequest('Must have private key to revoke via the /revoke-with-key path.');
+  const certificate = await named(call);
+  const block = onlyBlock(call.fields.private_key, 'PRIVATE KEY');
+  if (block === undefined) throw badRequest('provided key PEM block contained no data or failed to parse');
+  const { publicKey } = await importedPair(call.env, block, 0);
+  if (!equalConstantTime(publicKey, certificate.publicKey))
+    throw badRequest("provided private key does not match certificate's public key");
+  await reportPromptly(call);
+  return revokeCertificate(call, certificate);
+}

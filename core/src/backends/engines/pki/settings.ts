@@ -1,0 +1,117 @@
+/** Roles and configurations are stored under the names of their declared fields, with durations in ms. */
+
+import type { Endpoint, Field, Fields } from '@holdfast/api';
+import { isIdentifier } from '../../../base/identifier.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { parseDuration } from '../../../base/time.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+type Declared = Readonly<Record<string, Field>>;
+
+/** The context of a handler that serves all paths of an endpoint. */
+export type Call<Paths extends readonly Endpoint[]> = Context<Paths[number]>;
+
+type Values<D extends Declared> = Fields<Omit<Endpoint, 'fields'> & { readonly fields: D }>;
+export type Settings<D extends Declared> = {
+  readonly [name in keyof Values<D>]: NonNullable<Values<D>[name]>;
+};
+
+function mapped<D extends Declared>(
+  declared: D,
+  value: (name: string, field: Field) => unknown,
+): Settings<D> {
+  // Each caller gives a value of the type of its field.
+  return Object.fromEntries(
+    Object.entries(declared).map(([name, field]) => [name, value(name, field)]),
+  ) as Settings<D>;
+}
+
+export function defaultsOf<D extends Declared>(declared: D): Settings<D> {
+  return mapped(declared, (_, field) =>
+    field.type === 'duration'
+      ? parseDuration(field.default)
+      : (field.default ?? (field.type === 'list' ? [] : '')),
+  );
+}
+
+/** `before` with the values that the request gave. */
+export function withGiven<D extends Declared>(
+  declared: D,
+  before: NoInfer<Settings<D>>,
+  { fields, given }: { readonly fields: Json; readonly given: ReadonlySet<string> },
+): Settings<D> {
+  return mapped(declared, (name, { type }) => {
+    if (!given.has(name)) return (before as Json)[name];
+    const value = fields[name];
+    if (type === 'duration') checkDuration(name, Number(value));
+    // Terraform says [""] for no usages, and wants to read it back.
+    return Array.isArray(value)
+      ? checkCount(name, value).filter((item) => item !== '' || name.endsWith('key_usage'))
+      : value;
+  });
+}
+
+/** Ten times the names that public authorities put into a certificate. */
+const ITEMS_MAX = 1000;
+
+export function checkCount<T>(name: string, items: readonly T[]): readonly T[] {
+  if (items.length > ITEMS_MAX)
+    throw badRequest(`${name} has ${items.length} entries; the limit is ${ITEMS_MAX}`);
+  return items;
+}
+
+export function wholeSeconds(ms: number): number {
+  return Math.floor(ms / 1000);
+}
+
+export function shownSettings<D extends Declared>(declared: D, settings: Settings<D>): Json {
+  const values: Json = settings;
+  return mapped(declared, (name, { type }) =>
+    type === 'duration' ? wholeSeconds(Number(values[name])) : values[name],
+  );
+}
+
+/**
+ * A configuration of the mount. `initial` has the defaults that a declaration cannot say. `needsFormat3` says whether it has a
+ * restriction that format 2 would ignore.
+ */
+export function configAt<D extends Declared>(
+  key: string,
+  declared: D,
+  initial: Partial<Settings<D>> = {},
+  needsFormat3: (settings: Settings<D>) => boolean = () => false,
+) {
+  let defaults: Settings<D> | undefined;
+  const get = async (view: ReadTx): Promise<Settings<D>> => {
+    defaults ??= { ...defaultsOf(declared), ...initial };
+    // An entry may be older than a setting.
+    return { ...defaults, ...(await getFrozenJson<Settings<D>>(view, key)) };
+  };
+  return {
+    get,
+    read: async ({ view }: Pick<Context, 'view'>): Promise<Response> => ({
+      data: shownSettings(declared, await get(view)),
+    }),
+    /** Stores the values of the request. A refusal after it ends the transaction, so checks may follow. */
+    async change(call: Pick<Context, 'view' | 'given'> & { readonly fields: Json }): Promise<Settings<D>> {
+      const settings = withGiven(declared, await get(call.view), call);
+      putJson(call.view, key, settings, needsFormat3(settings) ? 3 : 2);
+      return settings;
+    },
+  };
+}
+
+/** The texts whose condition held. */
+export function warningsOf(...texts: readonly (string | false | undefined)[]): readonly string[] {
+  return texts.filter((one): one is string => typeof one === 'string' && one !== '');
+}
+
+const NAME_LENGTH_MAX = 512;
+
+export function isPlainName(name: string): boolean {
+  return name.length <= NAME_LENGTH_MAX && isIdentifier(name);
+}

@@ -1,0 +1,143 @@
+/** resign-crls and sign-revocation-list: lists whose entries come from the request. */
+
+import { pkiResignCrls, pkiSignRevocationList } from '@holdfast/api/endpoints/pki-revocation';
+import { fromBase64Lines, toBase64 } from '../../../base/bytes.ts';
+import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { AUTHORITY_KEY_ID } from '../../../base/x509/certificate.ts';
+import { isSignedBy } from '../../../base/x509/signature.ts';
+import { Malformed } from '../../../base/x509/values.ts';
+import {
+  CRL_NUMBER,
+  DELTA_CRL,
+  type ListEntry,
+  signList,
+  visitList,
+  writeEntry,
+} from '../../../base/x509/write-list.ts';
+import { type Extensions, isObjectId } from '../../../base/x509/write-values.ts';
+import { type Route, routes } from '../../../model/logical/context.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { type Authority, authorityFor } from './authority.ts';
+import { listPem } from './crl.ts';
+import { blocksIn, parseMoment, parseSerial, serialHex, withColons } from './encoding.ts';
+import { membersOf } from './role.ts';
+import { type Call, checkCount } from './settings.ts';
+
+export const signListRoutes: readonly Route[] = [
+  ...routes(pkiResignCrls, () => ({ update: combine })),
+  ...routes(pkiSignRevocationList, () => ({ update: signGiven })),
+];
+
+type ListCall = Call<typeof pkiResignCrls | typeof pkiSignRevocationList>;
+
+/** Some 80,000 entries. */
+const LIST_LETTERS_MAX: number = 4 * 1024 * 1024;
+
+function checkedAuthority(call: ListCall): Promise<Authority> {
+  const { fields } = call;
+  if (!/^(?:pem|der)$/i.test(fields.format)) throw badRequest(`unknown format value of ${fields.format}`);
+  if (fields.next_update <= 0) throw badRequest('next_update parameter must be greater than 0');
+  if (fields.crl_number < 0) throw badRequest('crl_number parameter must be 0 or greater');
+  if (fields.delta_crl_base_number < -1)
+    throw badRequest('delta_crl_base_number parameter must be -1 or greater');
+  return authorityFor(call, fields.issuer_ref, 'crl-signing');
+}
+
+async function signed(
+  { env, fields }: ListCall,
+  authority: Authority,
+  entries: readonly ListEntry[],
+  extensions: Extensions = [],
+): Promise<Json> {
+  const pace = paceOf(env);
+  const thisUpdate = env.clock.now();
+  const draft = {
+    number: fields.crl_number,
+    baseNumber: fields.delta_crl_base_number < 0 ? undefined : fields.delta_crl_base_number,
+    thisUpdate,
+    nextUpdate: thisUpdate + fields.next_update,
+    entries: await mapInTurns(entries, pace, writeEntry),
+    extensions,
+  };
+  const der = await signList(authority, draft, pace);
+  return { crl: fields.format.toLowerCase() === 'der' ? toBase64(der) : `${await listPem(env, der)}\n` };
+}
+
+async function combine(call: Call<typeof pkiResignCrls>): Promise<Response> {
+  const authority = await checkedAuthority(call);
+  const entries = new Map<bigint, ListEntry>();
+  const warnings: string[] = [];
+  const take = (entry: ListEntry): void => {
+    const known = entries.get(entry.serial) ?? entry;
+    if (known.time !== entry.time)
+      warnings.push(
+        `Duplicate serial ${withColons(serialHex(entry.serial))} with different revocation times detected, using oldest revocation time`,
+      );
+    entries.set(entry.serial, known.time < entry.time ? known : entry);
+  };
+  for (const [at, given] of (call.fields.crls ?? []).entries()) {
+    const blocks = blocksIn(given, LIST_LETTERS_MAX);
+    if (blocks.length === 0) throw badRequest(`failed decoding crl ${at}: invalid crl; it has no PEM block`);
+    for (const { der } of blocks) {
+      const list = await visitList(der, paceOf(call.env), take).catch((failure: unknown) => {
+        throw failure instanceof Malformed ? badRequest(`failed decoding crl ${at}: malformed crl`) : failure;
+      });
+      if (!(await isSignedBy(call.env, list, authority.certificate.publicKey)))
+        throw badRequest(`CRL index: ${at} was not signed by requested issuer`);
+    }
+  }
+  return { data: await signed(call, authority, [...entries.values()]), warnings };
+}
+
+async function signGiven(call: Call<typeof pkiSignRevocationList>): Promise<Response> {
+  const authority = await checkedAuthority(call);
+  const seen = new Set<string>();
+  const entries = await mapInTurns(
+    itemsOf('revoked_certs', call.fields.revoked_certs),
+    paceOf(call.env),
+    (item, at): ListEntry => {
+      const { serial_number, revocation_time, extensions } = membersOf(item);
+      const serial = parseSerial(scalar(serial_number));
+      if (serial === undefined) throw badRequest(`failed parsing serial_number from entry ${at}`);
+      if (seen.has(serial)) throw badRequest(`duplicate serial number: ${withColons(serial)}`);
+      seen.add(serial);
+      const when = scalar(revocation_time);
+      return {
+        serial: BigInt(`0x${serial}`),
+        time: /^\d{1,11}$/.test(when)
+          ? 1000 * Number(when)
+          : parseMoment(`entry ${at}: revocation_time`, when),
+        extensions: givenExtensions(extensions),
+      };
+    },
+  );
+  return { data: await signed(call, authority, entries, givenExtensions(call.fields.extensions)) };
+}
+
+function scalar(value: unknown): string {
+  return typeof value === 'object' || value === undefined ? '' : String(value);
+}
+
+function itemsOf(name: string, value: unknown): readonly unknown[] {
+  if (Array.isArray(value)) return value;
+  if (value) throw badRequest(`${name} must be a list of objects`);
+  return [];
+}
+
+function givenExtensions(given: unknown): Extensions {
+  const taken = new Set([AUTHORITY_KEY_ID, CRL_NUMBER, DELTA_CRL]);
+  return checkCount('extensions', itemsOf('extensions', given))
+    .map(membersOf)
+    .map((item, at) => {
+      const id = scalar(item['id']);
+      const value = typeof item['value'] === 'string' ? fromBase64Lines(item['value']) : undefined;
+      if (!isObjectId(id) || value === undefined)
+        throw badRequest(
+          `failed parsing extension entry ${at}: it needs an oid as "id" and base64 as "value"`,
+        );
+      if (taken.has(id)) throw badRequest(`extension id ${id} is reserved, or given twice`);
+      taken.add(id);
+      return [id, { critical: /^(?:true|1)$/i.test(scalar(item['critical'])), value }];
+    });
+}

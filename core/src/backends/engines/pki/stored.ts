@@ -1,0 +1,89 @@
+/**
+ * Issued certificates and their revocations. An issue writes one entry and reads none of them, however many there are.
+ *
+ *   certs/<serial>                     DER
+ *   revoked/<serial>                   Revocation
+ *   listed/<list>/<serial>/<seconds>   nothing: the keys alone give a CRL or an OCSP answer
+ *
+ * A list is that of an authority. When the issuer of a certificate is gone, it is the hash of its name, and counts for every
+ * issuer of that name.
+ */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
+import type { ListEntry } from '../../../base/x509/write-list.ts';
+import type { Page } from '../../../model/logical/page.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { authorityOf, type Catalog, type Issuer } from './catalog.ts';
+import { serialHex } from './encoding.ts';
+import { wholeSeconds } from './settings.ts';
+
+export const CERTIFICATE_PREFIX = 'certs/';
+export const REVOKED_PREFIX = 'revoked/';
+export const METADATA_PREFIX = 'metadata/';
+
+export type Revocation = { readonly time: number; readonly notAfter: number; readonly list: string };
+
+export function putCertificate(view: Tx, serial: bigint, der: Bytes): void {
+  view.put(CERTIFICATE_PREFIX + serialHex(serial), der);
+}
+
+export async function getCertificate(
+  view: ReadTx,
+  serial: string | undefined,
+): Promise<Certificate | undefined> {
+  const der = serial === undefined ? undefined : await view.get(CERTIFICATE_PREFIX + serial);
+  return der && readCertificate(der);
+}
+
+export function getRevocation(view: ReadTx, serial: string): Promise<Revocation | undefined> {
+  return getJson<Revocation>(view, REVOKED_PREFIX + serial);
+}
+
+export function listedKey(serial: string, revocation: Revocation): string {
+  return `listed/${revocation.list}/${serial}/${wholeSeconds(revocation.time)}`;
+}
+
+export function listedEntry(key: string): ListEntry {
+  const [serial, seconds] = key.split('/').slice(-2);
+  return { serial: BigInt(`0x${serial}`), time: 1000 * Number(seconds) };
+}
+
+export function listsOf(issuer: Issuer): readonly string[] {
+  return [authorityOf(issuer), issuer.subjectHash];
+}
+
+export function issuerOfRevocation({ issuers }: Catalog, { list }: Revocation): Issuer | undefined {
+  return issuers.find((issuer) => listsOf(issuer).includes(list));
+}
+
+export function shownRevocation(ms: number | undefined): Json {
+  return {
+    revocation_time: wholeSeconds(ms ?? 0),
+    revocation_time_rfc3339: ms === undefined ? '' : rfc3339(ms),
+  };
+}
+
+const PAGE_KEYS_MAX = 256;
+
+/** The keys below a prefix. Each page has a transaction of its own, so new certificates make nothing begin again. */
+export async function* keyPages(
+  { read, env }: Pick<World, 'read' | 'env'>,
+  prefix: string,
+  page: Page = {},
+): AsyncGenerator<readonly string[]> {
+  const pace = paceOf(env);
+  let after = page.after && prefix + page.after;
+  for (let left = page.limit ?? Number.POSITIVE_INFINITY; left > 0; left -= PAGE_KEYS_MAX) {
+    const keys = await read((view) => view.scan(prefix, Math.min(left, PAGE_KEYS_MAX), after));
+    yield keys;
+    if (keys.length < PAGE_KEYS_MAX) return;
+    after = keys.at(-1);
+    await pace();
+  }
+}

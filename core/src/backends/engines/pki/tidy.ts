@@ -1,0 +1,139 @@
+/** tidy, tidy-status, tidy-cancel and config/auto-tidy. */
+import {
+  AUTO_TIDY_SETTINGS,
+  pkiConfigAutoTidy,
+  pkiTidy,
+  pkiTidyCancel,
+  pkiTidyStatus,
+  TIDY_SETTINGS,
+} from '@holdfast/api/endpoints/pki-revocation';
+import { badRequest } from '../../../base/refusal.ts';
+import { goDuration, rfc3339 } from '../../../base/time.ts';
+import { type Context, type Route, routes } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Place } from './catalog.ts';
+import { type Call, defaultsOf, shownSettings, withGiven } from './settings.ts';
+import { autoTidyConfig, ENABLED_TIME, storedCounts, wakeTidy } from './tidy-job.ts';
+import { beginRun, getRun, NO_COUNTS, putRun, type TidySettings } from './tidy-run.ts';
+
+export const tidyRoutes: readonly Route[] = [
+  ...routes(pkiTidy, () => ({ update: begin })),
+  ...routes(pkiTidyCancel, () => ({ update: cancel })),
+  ...routes(pkiTidyStatus, () => ({
+    read: reaching({
+      ask: async ({ mount }: Call<typeof pkiTidyStatus>) => mount,
+      reach: (mount, world) => storedCounts(world, mount),
+      handle: async (call, counts) => ({ data: { ...(await status(call)), ...counts } }),
+    }),
+  })),
+  ...routes(pkiConfigAutoTidy, () => ({ read: readConfig, update: configure })),
+];
+
+const ONE_OF =
+  'Enable at least one tidy operation to be run (tidy_cert_store / tidy_revoked_certs / tidy_revoked_cert_issuer_associations / tidy_expired_issuers / tidy_move_legacy_ca_bundle / tidy_revocation_queue / tidy_cross_cluster_revoked_certs / tidy_acme).';
+
+function hasWork(settings: TidySettings): boolean {
+  return Object.entries(settings).some(([name, value]) => name.startsWith('tidy_') && value);
+}
+
+function checkBuffers(settings: TidySettings): void {
+  for (const [name, value] of Object.entries(settings)) {
+    if (name.endsWith('safety_buffer') && Number(value) < 1000)
+      throw badRequest(`${name} must be greater than zero`);
+  }
+}
+
+async function begin(call: Call<typeof pkiTidy>): Promise<Response> {
+  const asked = withGiven(TIDY_SETTINGS, defaultsOf(TIDY_SETTINGS), call);
+  const settings = {
+    ...asked,
+    tidy_revoked_certs: asked.tidy_revoked_certs || call.fields.tidy_revocation_list,
+  };
+  checkBuffers(settings);
+  if ((await getRun(call.view))?.state === 'Running')
+    return { warnings: ['Tidy operation already in progress.'] };
+  beginRun(call, settings);
+  wakeTidy(call);
+  return {
+    status: 202,
+    warnings: [
+      hasWork(settings)
+        ? "Tidy operation successfully started. Any information from the operation will be printed to Vault's server logs."
+        : `Manual tidy requested but no tidy operations were set. ${ONE_OF}`,
+    ],
+  };
+}
+
+async function cancel(call: Call<typeof pkiTidyCancel>): Promise<Response> {
+  const run = await getRun(call.view);
+  if (run?.state !== 'Running')
+    return { warnings: ['Tidy operation cannot be cancelled as none is currently running.'] };
+  putRun(call.view, { ...run, state: 'Cancelled', time: call.env.clock.now() });
+  return { data: await status(call) };
+}
+
+async function status({ view, mount }: Pick<Context, 'view' | 'mount'>): Promise<Json> {
+  const run = await getRun(view);
+  const blank = [
+    ...Object.keys({ ...TIDY_SETTINGS, ...NO_COUNTS }),
+    'error',
+    'message',
+    'time_started',
+    'time_finished',
+    'last_auto_tidy_finished',
+    'current_cert_store_count',
+    'current_revoked_cert_count',
+  ];
+  const inactive = {
+    ...Object.fromEntries(blank.map((name) => [name, null])),
+    state: 'Inactive',
+    internal_backend_uuid: mount.uuid,
+  };
+  if (run === undefined) return inactive;
+  return {
+    ...inactive,
+    ...shownSettings(TIDY_SETTINGS, run.settings),
+    ...run.counts,
+    pause_duration: goDuration(run.settings.pause_duration),
+    state: run.state,
+    time_started: rfc3339(run.startTime),
+    last_auto_tidy_finished: rfc3339(run.state === 'Running' ? run.startTime : run.time),
+    ...(run.state === 'Running'
+      ? { message: `Tidying: ${run.checked} entries checked` }
+      : { time_finished: rfc3339(run.time) }),
+  };
+}
+
+async function readConfig({ view }: Place): Promise<Response> {
+  const config = await autoTidyConfig.get(view);
+  return {
+    data: { ...shownSettings(AUTO_TIDY_SETTINGS, config), pause_duration: goDuration(config.pause_duration) },
+  };
+}
+
+async function configure(call: Call<typeof pkiConfigAutoTidy>): Promise<Response> {
+  const wasEnabled = (await autoTidyConfig.get(call.view)).enabled;
+  const config = await autoTidyConfig.change(
+    call.fields.tidy_revocation_list
+      ? {
+          ...call,
+          fields: { ...call.fields, tidy_revoked_certs: true },
+          given: new Set([...call.given, 'tidy_revoked_certs']),
+        }
+      : call,
+  );
+  checkBuffers(config);
+  if (config.enabled && !hasWork(config))
+    throw badRequest(`Auto-tidy enabled but no tidy operations were requested. ${ONE_OF}`);
+  if (config.publish_stored_certificate_count_metrics && !config.maintain_stored_certificate_counts)
+    throw badRequest(
+      'Can not publish a running storage metrics count to metrics without first maintaining that count.  Enable `maintain_stored_certificate_counts` to enable `publish_stored_certificate_count_metrics`.',
+    );
+  if (config.max_startup_backoff_duration < config.min_startup_backoff_duration)
+    throw badRequest('max_startup_backoff_duration must be greater or equal to min_startup_backoff_duration');
+  if (config.enabled && !wasEnabled) putJson(call.view, ENABLED_TIME, call.env.clock.now());
+  wakeTidy(call);
+  return readConfig(call);
+}

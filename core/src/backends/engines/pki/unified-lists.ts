@@ -1,0 +1,61 @@
+/** certs/unified-revoked and certs/revocation-queue. Both include what this cluster has not reported yet. */
+
+import { paceOf } from '../../../base/pace.ts';
+import type { Page } from '../../../model/logical/page.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { withColons } from './encoding.ts';
+import { keyPages, REVOKED_PREFIX } from './stored.ts';
+import {
+  outboxKey,
+  QUEUE_PREFIX,
+  type QueuedRequest,
+  UNIFIED_REVOKED_PREFIX,
+  unifiedRevocations,
+} from './unified.ts';
+
+export function listUnifiedRevoked(world: World, page: Page, clusterId: string): Promise<Json> {
+  return listed(world, page, [UNIFIED_REVOKED_PREFIX, REVOKED_PREFIX], async (view, serial) => {
+    const clusters = (await unifiedRevocations(view, serial)).map(({ cluster }) => cluster);
+    return { revoking_clusters: clusters.length > 0 ? clusters : [clusterId] };
+  });
+}
+
+export function listQueue(world: World, page: Page, clusterId: string): Promise<Json> {
+  return listed(
+    world,
+    page,
+    [QUEUE_PREFIX, outboxKey({ kind: 'requested', serial: '' })],
+    async (view, serial) => ({
+      requesting_cluster: (await getJson<QueuedRequest>(view, QUEUE_PREFIX + serial))?.cluster ?? clusterId,
+    }),
+  );
+}
+
+async function listed(
+  world: World,
+  page: Page,
+  prefixes: readonly string[],
+  infoOf: (view: ReadTx, serial: string) => Promise<Json>,
+): Promise<Json> {
+  const serials = new Set<string>();
+  for (const prefix of prefixes) {
+    for await (const keys of keyPages(world, prefix, page)) {
+      if (world.signal.aborted) throw world.signal.reason;
+      for (const key of keys) serials.add(key.slice(prefix.length));
+    }
+  }
+  const pace = paceOf(world.env);
+  const keys: string[] = [];
+  const info: Record<string, Json> = {};
+  for (const serial of [...serials].sort().slice(0, page.limit)) {
+    if (world.signal.aborted) throw world.signal.reason;
+    const shown = withColons(serial);
+    keys.push(shown);
+    info[shown] = await world.read((view) => infoOf(view, serial));
+    await pace();
+  }
+  return { keys, key_info: info };
+}

@@ -1,0 +1,129 @@
+/** <mount>/config/ca and <mount>/issuers/import: making or submitting a key that signs. */
+import type { Fields } from '@holdfast/api';
+import { sshConfigCa, sshIssuersImport, sshIssuersImportNamed } from '@holdfast/api/endpoints/ssh';
+import { withoutMark } from '@holdfast/api/text';
+import { toBase64 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import {
+  DEFAULT_REF,
+  findByKey,
+  findIssuer,
+  getIssuers,
+  type Issuer,
+  type Issuers,
+  NO_ISSUERS,
+  putIssuers,
+  shownIssuer,
+  withIssuer,
+} from './issuer.ts';
+import { makePair, wantedKey } from './new-key.ts';
+import { readPrivateKey } from './openssh/private-key.ts';
+import { publicKeyLine, readPublicKey } from './openssh/public-key.ts';
+import { givenKey } from './openssh/wire.ts';
+
+type Given = Fields<typeof sshConfigCa>;
+type Halves = Pick<Issuer, 'publicKey' | 'privateKey'>;
+
+const CONFIGURED = 'keys are already configured; delete them before reconfiguring';
+
+const configure = reaching<typeof sshConfigCa, Given, Halves>({
+  async ask({ view, fields }) {
+    await unconfigured(view, fields);
+    return fields;
+  },
+  reach: halvesOf,
+  async handle({ view, env, fields }, halves) {
+    const before = await unconfigured(view, fields);
+    const awaiting = findIssuer(before, DEFAULT_REF);
+    if (awaiting && awaiting !== findByKey(before, halves.publicKey)) throw badRequest(CONFIGURED);
+    const issuer = {
+      ...(awaiting ?? { ...halves, id: uuid(env.entropy), name: '' }),
+      privateKey: halves.privateKey,
+    };
+    putIssuers(view, { ...withIssuer(before, issuer), defaultId: issuer.id });
+    return fields.private_key ? NO_CONTENT : { data: { public_key: halves.publicKey } };
+  },
+});
+
+const add = reaching<typeof sshIssuersImport, Given, Halves>({
+  ask: async ({ fields }) => fields,
+  reach: halvesOf,
+  async handle({ view, env, fields }, halves) {
+    const before = await getIssuers(view);
+    const known = findByKey(before, halves.publicKey);
+    const issuer = known
+      ? { ...known, privateKey: halves.privateKey }
+      : { ...halves, id: uuid(env.entropy), name: fields.issuer_name ?? '' };
+    putIssuers(view, { ...withIssuer(before, issuer), ...(fields.set_default && { defaultId: issuer.id }) });
+    const warnings = ['An issuer with the provided public key already exists, returning the existing issuer'];
+    return { data: shownIssuer(issuer), ...(known && { warnings }) };
+  },
+});
+
+export const authorityRoutes: readonly Route[] = [
+  route(sshConfigCa, {
+    async read({ view }: Context<typeof sshConfigCa>) {
+      const issuer = findIssuer(await getIssuers(view), DEFAULT_REF);
+      // Terraform knows this sentence.
+      if (issuer === undefined) throw badRequest("keys haven't been configured yet");
+      return { data: { public_key: issuer.publicKey } };
+    },
+    update: configure,
+    async delete({ view }) {
+      putIssuers(view, NO_ISSUERS);
+      return NO_CONTENT;
+    },
+  }),
+  route(sshIssuersImport, { update: add }),
+  route(sshIssuersImportNamed, { update: add }),
+];
+
+/** Refusal 400 unless the two texts are the halves of one key. */
+export function submittedHalves({ crypto }: Env, publicText: string, privateText: string): Halves {
+  const pair = givenKey('Unable to parse private_key as an SSH private key', privateText, (file) =>
+    readPrivateKey(crypto.keys, file),
+  );
+  const publicKey = submittedLine(publicText);
+  if (publicKeyLine(readPublicKey(publicKey)) !== publicKeyLine(pair.publicKey))
+    throw badRequest('public_key does not match private_key');
+  return { publicKey, privateKey: toBase64(pair.privateKey) };
+}
+
+export function submittedLine(text: string): string {
+  const line = publicKeyLine(
+    givenKey('Unable to parse public_key as an SSH public key', text, readPublicKey),
+  );
+  // Terraform compares the text with what it gave, and hosts trust every line of it.
+  const given = withoutMark(text);
+  return given.startsWith(line.trimEnd()) && !/[\r\n]/.test(given.trimEnd()) ? given : line;
+}
+
+async function halvesOf(given: Given, world: World): Promise<Halves> {
+  const { public_key: publicText, private_key: privateText, generate_signing_key: generates } = given;
+  if (generates && (publicText || privateText)) {
+    throw badRequest('public_key and private_key must not be set when generate_signing_key is set to true');
+  }
+  if (publicText && privateText) return submittedHalves(world.env, publicText, privateText);
+  if (generates === false) throw badRequest(`missing ${publicText ? 'private_key' : 'public_key'}`);
+  if (publicText || privateText) {
+    throw badRequest(
+      'only one of public_key and private_key set; both must be set to use, or both must be blank to auto-generate',
+    );
+  }
+  const pair = await makePair(wantedKey(given.key_type, given.key_bits), world);
+  return { publicKey: publicKeyLine(pair.publicKey), privateKey: toBase64(pair.privateKey) };
+}
+
+/** An authority without its private half takes that half. */
+async function unconfigured(view: ReadTx, given: Given): Promise<Issuers> {
+  const issuers = await getIssuers(view);
+  const present = findIssuer(issuers, DEFAULT_REF);
+  if (present && (present.privateKey || !given.private_key)) throw badRequest(CONFIGURED);
+  return issuers;
+}

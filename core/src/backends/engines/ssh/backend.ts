@@ -1,0 +1,37 @@
+/** Logins by SSH: certificates that hosts check by themselves, and one-time passwords that they ask about. */
+
+import { sshTidyDynamicKeys } from '@holdfast/api/endpoints/ssh';
+import type { Backend } from '../../../model/logical/backend.ts';
+import { route } from '../../../model/logical/context.ts';
+import { keysAt } from '../../../model/logical/key-material.ts';
+import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { authorityRoutes } from './authority.ts';
+import { issuerRoutes } from './issuers.ts';
+import { credsRoute, lookupRoute, PASSWORDS, revivedPassword, revokePassword, verifyRoute } from './otp.ts';
+import { sshPutBack } from './put-back.ts';
+import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
+import { issueRoute, signRoute } from './sign.ts';
+
+export const sshBackend: Backend = {
+  name: 'ssh',
+  kind: 'secret',
+  version: CORE_PLUGIN_VERSION,
+  keyMaterial: keysAt([[/^issuers$/, 'config/ca']], ['config/ca', 'config/issuers', 'issuer/{issuer_ref}']),
+  routes: [
+    rolesRoute,
+    roleRoute,
+    zeroAddressRoute,
+    credsRoute,
+    lookupRoute,
+    verifyRoute,
+    signRoute,
+    issueRoute,
+    ...authorityRoutes,
+    ...issuerRoutes,
+    route(sshTidyDynamicKeys, { delete: async () => ({ data: { message: 'Removed 0 of 0 host keys.' } }) }),
+  ],
+  localPaths: [PASSWORDS],
+  secrets: { revoke: revokePassword },
+  putBack: sshPutBack,
+  revived: revivedPassword,
+};

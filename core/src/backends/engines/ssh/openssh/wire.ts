@@ -1,0 +1,42 @@
+/** The data types of SSH (RFC 4251, section 5). */
+import { type BinaryReader, BinaryWriter, MalformedBinary } from '../../../../base/binary.ts';
+import { type Bytes, concat, EMPTY, utf8 } from '../../../../base/bytes.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+
+/** The file of a private RSA key of 16,384 bits has 13,000. */
+const KEY_LETTERS_MAX = 32_768;
+const NAME_BYTES_MAX = 64;
+
+/** Each part behind its length. */
+export function strings(parts: readonly (Bytes | string)[]): Bytes {
+  const writer = new BinaryWriter();
+  for (const part of parts) writer.bytes32(typeof part === 'string' ? utf8(part) : part);
+  return writer.finish();
+}
+
+/** The name of an algorithm. */
+export function readName(reader: BinaryReader): string {
+  return String.fromCharCode(...reader.bytes32().subarray(0, NAME_BYTES_MAX));
+}
+
+/** A number without zeros before it. */
+export function unsigned(number: Bytes): Bytes {
+  const first = number.findIndex((byte) => byte !== 0);
+  return first < 0 ? EMPTY : number.subarray(first);
+}
+
+/** A positive number in two's complement. */
+export function mpint(number: Bytes): Bytes {
+  const digits = unsigned(number);
+  return (digits[0] ?? 0) > 127 ? concat(Uint8Array.of(0), digits) : digits;
+}
+
+/** What `read` makes of a key that a client gave. Refusal 400 that begins with `failed` when it is malformed. */
+export function givenKey<T>(failed: string, given: string, read: (given: string) => T): T {
+  if (given.length > KEY_LETTERS_MAX) throw badRequest(`${failed}: it is longer than any key`);
+  try {
+    return read(given);
+  } catch (error) {
+    throw error instanceof MalformedBinary ? badRequest(`${failed}: ${error.message}`) : error;
+  }
+}

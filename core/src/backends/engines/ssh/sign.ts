@@ -1,0 +1,101 @@
+/** <mount>/sign/<role> and <mount>/issue/<role>. The role decides in a transaction; the work with keys follows it. */
+import { sshIssue, sshSign } from '@holdfast/api/endpoints/ssh';
+import { EMPTY, fromBase64, toHex } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { templateOfCaller } from '../../../model/logical/caller.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { DEFAULT_REF, getIssuers, issuerOf } from './issuer.ts';
+import { makePair, type NewKey, wantedKey } from './new-key.ts';
+import { certify, type Signer, type Terms } from './openssh/certificate.ts';
+import { privateKeyFile } from './openssh/private-key.ts';
+import { blobOf, type KeyShape, type PublicKey, readPublicKey } from './openssh/public-key.ts';
+import { givenKey } from './openssh/wire.ts';
+import { getRole, type Role } from './role.ts';
+import { type Application, checkKey, keyIdOf, termsOf, warningsOf } from './terms.ts';
+
+type Approval<Key> = {
+  readonly key: Key;
+  readonly application: Application;
+  readonly terms: Omit<Terms, 'keyId'>;
+  readonly signer: Signer;
+};
+
+export const signRoute = route(sshSign, {
+  update: reaching<typeof sshSign, Approval<PublicKey>, Response>({
+    async ask(call) {
+      const { role: name, public_key: given } = call.fields;
+      const role = await getRole(call.view, name);
+      if (role === undefined) throw badRequest(`Unknown role: ${name}`);
+      if (!given) throw badRequest('missing public_key');
+      return approve(call, role, givenKey('failed to parse public_key as SSH key', given, readPublicKey));
+    },
+    reach: (approval, { env }) => signed(env, approval),
+    handle: async (_, answer) => answer,
+  }),
+});
+
+export const issueRoute = route(sshIssue, {
+  update: reaching<typeof sshIssue, Approval<NewKey>, Response>({
+    async ask(call) {
+      const { fields } = call;
+      const role = await getRole(call.view, fields.role);
+      if (role === undefined) throw badRequest(`unknown role: ${fields.role}`);
+      return approve(call, role, wantedKey(fields.key_type, fields.key_bits));
+    },
+    async reach(approval, world) {
+      const pair = await makePair(approval.key, world);
+      const answer = await signed(world.env, { ...approval, key: pair.publicKey });
+      return {
+        ...answer,
+        data: { private_key: privateKeyFile(world.env.crypto.keys, pair), ...answer.data },
+      };
+    },
+    handle: async ({ fields }, answer) => ({
+      ...answer,
+      data: { ...answer.data, private_key_type: fields.key_type },
+    }),
+  }),
+});
+
+async function approve<Key extends KeyShape>(
+  call: Context<typeof sshSign> | Context<typeof sshIssue>,
+  role: Role,
+  key: Key,
+): Promise<Approval<Key>> {
+  const { fields, defaultLeaseTtlMs, maxLeaseTtlMs } = call;
+  if (role.key_type !== 'ca')
+    throw badRequest(`role "${fields.role}" issues one-time passwords: use creds/${fields.role}`);
+  checkKey(role, key);
+  const token = call.caller?.token;
+  const identity = await templateOfCaller(call.tx, call.caller);
+  const application = {
+    role,
+    fields,
+    displayName: token?.displayName ?? '',
+    identity,
+    now: call.env.clock.now(),
+    defaultLeaseTtlMs,
+    maxLeaseTtlMs,
+  };
+  const terms = termsOf(application);
+  const issuer = issuerOf(await getIssuers(call.view), role.issuer_ref ?? DEFAULT_REF);
+  if (issuer.privateKey === '')
+    throw badRequest(
+      'only the public key of this CA was imported; write the key pair to issuers/import, or import with -source-raw',
+    );
+  const signer = {
+    privateKey: fromBase64(issuer.privateKey) ?? EMPTY,
+    publicKey: readPublicKey(issuer.publicKey),
+    algorithm: role.algorithm_signer,
+  };
+  return { key, application, terms, signer };
+}
+
+async function signed(env: Env, { key, application, terms, signer }: Approval<PublicKey>): Promise<Response> {
+  const keyId = keyIdOf(application, toHex(env.crypto.sha256(blobOf(key))));
+  const { line, serial } = await certify(env, signer, key, { ...terms, keyId });
+  return { data: { serial_number: serial, signed_key: line }, warnings: warningsOf(application) };
+}

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { engineWorld } from '../../../testing/backends/engine.ts';
+import { publicKeyLine, readPublicKey } from './openssh/public-key.ts';
+
+const ANYBODY = { key_type: 'ca', allow_user_certificates: true, allowed_users: '*', default_user: 'alice' };
+
+async function authority() {
+  const world = await engineWorld('ssh');
+  const line = String((await world.write('config/ca', { key_type: 'ed25519' }))['public_key']);
+  await world.write('roles/any', ANYBODY);
+  return { ...world, line };
+}
+
+test('a public key is read as people save and paste it, and refused when it is cut', async () => {
+  const { line, refusal } = await authority();
+  const digits = line.trim().split(' ')[1] ?? '';
+  const putty = `---- BEGIN SSH2 PUBLIC KEY ----\r\nComment: "mine"\r\n${digits.slice(0, 64)}\r\n${digits.slice(64)}\r\n---- END SSH2 PUBLIC KEY ----`;
+  for (const form of [digits, `\uFEFF ${line.trim()} me@home\r\n`, `no-pty ssh-ed25519\t${digits}`, putty]) {
+    assert.equal(publicKeyLine(readPublicKey(form)), line);
+  }
+  for (let length = 1; length < digits.length; length += 3) {
+    assert.match(await refusal('sign/any', { public_key: digits.slice(0, length) }), /^failed to parse/);
+  }
+});
+
+test('an authority is replaced only after its deletion, and only by two halves of one key', async () => {
+  const { line, write, refusal, ask } = await authority();
+  const { private_key } = await write('issue/any', { key_type: 'ed25519' });
+  assert.match(await refusal('config/ca'), /already configured/);
+  await ask('delete', 'ssh/config/ca');
+  assert.match(await refusal('config/ca', { private_key, public_key: line }), /does not match private_key/);
+  assert.deepEqual((await ask('read', 'ssh/config/ca')).errors, ["keys haven't been configured yet"]);
+});
+
+test('a role signs with its own issuer, or with the default one', async () => {
+  const { line, write } = await authority();
+  await write('issuers/import/next', { key_type: 'ec' });
+  await write('roles/early', { ...ANYBODY, issuer_ref: 'next' });
+  const isByNext = async (role: string) => {
+    const { signed_key } = await write(`sign/${role}`, { public_key: line });
+    return Buffer.from(String(signed_key).split(' ')[1] ?? '', 'base64').includes('nistp256');
+  };
+  assert.deepEqual([await isByNext('any'), await isByNext('early')], [false, true]);
+  await write('config/issuers', { default: 'next' });
+  assert.ok(await isByNext('any'));
+});
+
+test('a password ends with its first use, and at its time even while its lease waits', async () => {
+  const { write, refusal, env } = await engineWorld('ssh');
+  await write('roles/otp', { key_type: 'otp', default_user: 'alice', cidr_list: '10.0.0.0/8, fd00::/8' });
+  const used = String((await write('creds/otp', { ip: 'FD00::1' }))['key']);
+  const late = (await write('creds/otp', { ip: '10.0.0.1' }))['key'];
+  assert.deepEqual(await write('verify', { otp: `${used.toUpperCase()}\n` }), {
+    ip: 'fd00::1',
+    role_name: 'otp',
+    username: 'alice',
+  });
+  assert.equal(await refusal('verify', { otp: used }), 'OTP not found');
+  await env.clock.advance(768 * 3_600_000);
+  assert.equal(await refusal('verify', { otp: late }), 'OTP not found');
+});

@@ -1,0 +1,205 @@
+/** What a role lets a certificate say. Every function refuses with 400 what goes beyond the role. */
+
+import type { Fields } from '@holdfast/api';
+import type { sshSign } from '@holdfast/api/endpoints/ssh';
+import { parseBool } from '@holdfast/api/values';
+import { badRequest } from '../../../base/refusal.ts';
+import {
+  parseTemplate,
+  type Rendered,
+  renderTemplate,
+  type TemplateIdentity,
+} from '../../../model/policy/template.ts';
+import { namesOf } from './new-key.ts';
+import type { Options, Terms } from './openssh/certificate.ts';
+import type { KeyShape } from './openssh/public-key.ts';
+import { type CaRole, itemsOf, optionsOf, secondsOf } from './role.ts';
+
+export type Application = {
+  readonly role: CaRole;
+  readonly fields: Omit<Fields<typeof sshSign>, 'public_key'>;
+  /** Of the caller's token. */
+  readonly displayName: string;
+  readonly identity: TemplateIdentity | undefined;
+  readonly now: number;
+  readonly defaultLeaseTtlMs: number;
+  readonly maxLeaseTtlMs: number;
+};
+
+/** OpenSSH reads no certificate with more. */
+const PRINCIPALS_MAX = 256;
+/** A packet of OpenSSH holds no more. */
+const ASKED_LETTERS_MAX = 256 * 1024;
+
+/** All but the key id, which may tell of a key that is still to be made. */
+export function termsOf(application: Application): Omit<Terms, 'keyId'> {
+  const { role, fields } = application;
+  if (fields.key_id && !role.allow_user_key_ids) throw badRequest('setting key_id is not allowed by role');
+  const type = fields.cert_type.trim().toLowerCase();
+  if (type !== 'user' && type !== 'host') throw badRequest("cert_type must be either 'user' or 'host'");
+  if (!role[`allow_${type}_certificates`]) throw badRequest(`cert_type '${type}' is not allowed by role`);
+  const options = optionsOf('critical_options', fields.critical_options);
+  const extensions = optionsOf('extensions', fields.extensions);
+  checkTexts(
+    [
+      fields.key_id ?? '',
+      fields.valid_principals ?? [],
+      Object.entries(options),
+      Object.entries(extensions),
+    ].flat(2),
+  );
+  const now = Math.floor(application.now / 1000);
+  return {
+    type,
+    principals: principalsOf(application, type),
+    validAfter: Math.max(0, now - role.not_before_duration),
+    validBefore: now + ttlOf(application),
+    criticalOptions: withFlags(criticalOptionsOf(role, withFlags(options))),
+    extensions: withFlags(extensionsOf(application, extensions)),
+  };
+}
+
+export function keyIdOf({ role, fields, displayName }: Application, keyHash: string): string {
+  const values = new Map([
+    ['token_display_name', displayName],
+    ['role_name', fields.role],
+    ['public_key_hash', keyHash],
+  ]);
+  const format = role.key_id_format || `vault-${displayName && '{{token_display_name}}-'}{{public_key_hash}}`;
+  return fields.key_id || format.replace(/\{\{(\w+)\}\}/g, (whole, name) => values.get(name) ?? whole);
+}
+
+export function warningsOf(application: Application): readonly string[] {
+  const { role, fields } = application;
+  if (Object.keys(fields.extensions ?? {}).length > 0) return [];
+  return beyond(role.default_extensions, Object.keys(extensionsOf(application, {}))).map(
+    (name) => `The certificate lacks the extension "${name}": its template needs a token with an entity.`,
+  );
+}
+
+export function checkKey({ allowed_user_key_lengths: allowed }: CaRole, key: KeyShape): void {
+  if (Object.keys(allowed).length === 0) return;
+  const failed = 'public_key failed to meet the key requirements';
+  const names = namesOf(key).filter((name) => Object.hasOwn(allowed, name));
+  if (names.length === 0) throw badRequest(`${failed}: key of type ${key.family} is not allowed`);
+  const saysSize = (name: string) => /nistp|ed25519/.test(name);
+  if (!names.some((name) => allowed[name]?.some((bits) => bits === key.bits || saysSize(name)))) {
+    throw badRequest(`${failed}: key is of an invalid size: ${key.bits}`);
+  }
+}
+
+function checkTexts(texts: readonly string[]): void {
+  if (texts.reduce((sum, text) => sum + text.length, 0) > ASKED_LETTERS_MAX) {
+    throw badRequest(
+      `key id, principals, options and extensions have more than ${ASKED_LETTERS_MAX} characters`,
+    );
+  }
+  // A reader in C would see the name end there.
+  if (texts.some((text) => text.includes('\0')))
+    throw badRequest('a certificate cannot contain the character NUL');
+}
+
+function principalsOf(application: Application, type: Terms['type']): readonly string[] {
+  const { role, identity } = application;
+  const list = type === 'user' ? 'allowed_users' : 'allowed_domains';
+  const principals = [...new Set(itemsOf(askedPrincipals(application, type)))].sort();
+  if (principals.length > PRINCIPALS_MAX)
+    throw badRequest(`a certificate has at most ${PRINCIPALS_MAX} principals`);
+  if (principals.length === 0) {
+    if (role.allow_empty_principals) return principals;
+    throw badRequest('empty valid principals not allowed by role');
+  }
+  // Only the role's own star allows all: one that a template gives is a name like any other.
+  if (role[list] === '*') return principals;
+  const names = role[`${list}_template`] ? renderedNames(role, role[list], identity) : role[list];
+  const allowed = new Set(itemsOf(names));
+  if (allowed.size === 0) throw badRequest('role is not configured to allow any principals');
+  const wrong = principals.find(
+    (name) => !(type === 'user' ? allowed.has(name) : isAllowedHost(role, allowed, name)),
+  );
+  if (wrong !== undefined) throw badRequest(`${wrong} is not a valid value for valid_principals`);
+  return principals;
+}
+
+function askedPrincipals({ role, fields, identity }: Application, type: Terms['type']): string {
+  const given = fields.valid_principals?.join() ?? '';
+  // Clients send an empty text for a parameter that their user left out.
+  if (itemsOf(given).length > 0 || type === 'host') return given;
+  return role.default_user_template ? renderedNames(role, role.default_user, identity) : role.default_user;
+}
+
+function isAllowedHost(role: CaRole, domains: ReadonlySet<string>, name: string): boolean {
+  if (role.allow_bare_domains && domains.has(name)) return true;
+  return role.allow_subdomains && [...domains].some((domain) => name.endsWith(`.${domain}`));
+}
+
+function ttlOf({ role, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Application): number {
+  const asked = secondsOf('ttl', fields.ttl);
+  const max = role.max_ttl || Math.floor(maxLeaseTtlMs / 1000);
+  if (asked > max) throw badRequest(`ttl is larger than maximum allowed ${max}`);
+  return Math.min(max, asked || role.ttl || Math.floor(defaultLeaseTtlMs / 1000));
+}
+
+function criticalOptionsOf(role: CaRole, asked: Options): Options {
+  if (Object.keys(asked).length === 0) return role.default_critical_options;
+  const wrong =
+    role.allowed_critical_options === '' ? [] : beyond(asked, itemsOf(role.allowed_critical_options));
+  if (wrong.length > 0) throw badRequest(`critical options not on allowed list: [${wrong.join(' ')}]`);
+  return asked;
+}
+
+function extensionsOf({ role, identity }: Application, asked: Options): Options {
+  if (Object.keys(asked).length > 0) {
+    const wrong = role.allowed_extensions === '*' ? [] : beyond(asked, itemsOf(role.allowed_extensions));
+    if (wrong.length > 0) throw badRequest(`extensions [${wrong.join(' ')}] are not on allowed list`);
+    return asked;
+  }
+  if (!role.default_extensions_template) return role.default_extensions;
+  const known = Object.entries(role.default_extensions).filter(
+    ([, value]) => identity || !value.includes('{{'),
+  );
+  return Object.fromEntries(known.map(([name, value]) => [name, rendered(value, identity).path]));
+}
+
+/** The options of OpenSSH's PROTOCOL.certkeys that have no value. With one, OpenSSH calls the certificate corrupt. */
+const FLAG = /^(?:permit-(?:pty|user-rc|(?:X11|agent|port)-forwarding)|(?:no-touch|verify)-required)$/;
+
+/** YAML and Terraform users write a flag as true or false. */
+function withFlags(options: Options): Options {
+  const entries = Object.entries(options).flatMap(([name, value]) => {
+    if (!FLAG.test(name) || value === '') return [[name, value]];
+    const isSet = parseBool(value);
+    if (isSet === undefined) throw badRequest(`"${name}" is a flag: its value must be empty, true or false`);
+    return isSet ? [[name, '']] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+function beyond(options: Options, allowed: readonly string[]): readonly string[] {
+  return Object.keys(options).filter((name) => !allowed.includes(name));
+}
+
+/** A list of names, in which each value of the entity stays one name unless the role says otherwise. */
+function renderedNames(role: CaRole, text: string, identity: TemplateIdentity | undefined): string {
+  const { path, values } = rendered(text, identity);
+  if (role.allow_commas_in_identity_templates) return path;
+  if (values.some((value) => value.includes(',')))
+    throw notRendered(text, 'a value of the entity contains a comma; see allow_commas_in_identity_templates');
+  if (values.some((value) => value !== value.trim()))
+    throw notRendered(text, 'a value of the entity begins or ends with a space');
+  return path;
+}
+
+/** For a token without an entity the text stays as it is, so that the plain names of a list still count. */
+function rendered(text: string, identity: TemplateIdentity | undefined): Rendered {
+  if (identity === undefined || !text.includes('{{')) return { path: text, values: [] };
+  const template = parseTemplate(text);
+  if (template === undefined) throw notRendered(text, 'its braces are unbalanced');
+  const filled = renderTemplate(template, identity);
+  if (filled === undefined) throw notRendered(text, 'the entity lacks one of its values');
+  return filled;
+}
+
+function notRendered(text: string, reason: string): Error {
+  return badRequest(`template '${text}' could not be rendered -> ${reason}`);
+}

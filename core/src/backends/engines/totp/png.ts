@@ -1,0 +1,52 @@
+/** PNG with one bit a pixel. It is small without compression, so each row is a stored block of deflate (RFC 1951). */
+
+import { BinaryWriter } from '../../../base/binary.ts';
+import { type Bytes, concat, EMPTY, utf8 } from '../../../base/bytes.ts';
+import { crcOf } from '../../../base/crc.ts';
+import type { Steps } from '../../../base/pace.ts';
+
+const SIGNATURE = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
+/** Bit depth 1, greyscale, deflate, the one method of filters, no interlace. */
+const FORMAT = [1, 0, 0, 0, 0];
+const NO_FILTER = 0;
+const ZLIB_HEADER = 0x7801;
+/** The stream may be cut into chunks anywhere. The sum of one chunk is a step. */
+const CHUNK_BYTES = 16_384;
+const ADLER_MODULUS = 65_521;
+
+/** A set bit of a row is white; the highest bit of a byte is its first pixel. */
+export function* blackAndWhitePng(width: number, rows: readonly Bytes[]): Steps<Bytes> {
+  const crc32 = crcOf(0xedb88320);
+  const header = new BinaryWriter().uint32(width).uint32(rows.length).raw(Uint8Array.from(FORMAT)).finish();
+  const pixels = yield* zlibStream(rows);
+  const png = new BinaryWriter().raw(Uint8Array.from(SIGNATURE));
+  const add = (type: string, content: Bytes) => {
+    const chunk = concat(utf8(type), content);
+    png.uint32(content.length).raw(chunk).uint32(crc32(chunk));
+  };
+  add('IHDR', header);
+  for (let at = 0; at < pixels.length; at += CHUNK_BYTES) {
+    add('IDAT', pixels.subarray(at, at + CHUNK_BYTES));
+    yield;
+  }
+  add('IEND', EMPTY);
+  return png.finish();
+}
+
+function* zlibStream(rows: readonly Bytes[]): Steps<Bytes> {
+  const stream = new BinaryWriter().uint16(ZLIB_HEADER);
+  let sum = 1;
+  let sumOfSums = 0;
+  for (const [at, row] of rows.entries()) {
+    const block = concat(Uint8Array.of(NO_FILTER), row);
+    const { length } = block;
+    const isLast = at === rows.length - 1;
+    stream.raw(Uint8Array.of(isLast ? 1 : 0, length, length >> 8, ~length, ~length >> 8)).raw(block);
+    for (const byte of block) {
+      sum = (sum + byte) % ADLER_MODULUS;
+      sumOfSums = (sumOfSums + sum) % ADLER_MODULUS;
+    }
+    yield;
+  }
+  return stream.uint16(sumOfSums).uint16(sum).finish();
+}

@@ -1,0 +1,80 @@
+/** <mount>/backup/{name} and <mount>/restore: a key in the form that Vault and OpenBao write and read. */
+
+import { transitBackup, transitRestore, transitRestoreNamed } from '@holdfast/api/endpoints/transit-keys';
+import { toBase64, utf8 } from '../../../base/bytes.ts';
+import { JSON_FREE_FORM_LIMITS, readJsonBody } from '../../../base/json.ts';
+import { jsonText } from '../../../base/json-text.ts';
+import { JSON_FREE_FORM_STRING_MAX } from '../../../base/limits.ts';
+import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { base64Bytes } from './base64.ts';
+import { attempt } from './batch.ts';
+import { ItemFailure, internalError, userError } from './failure.ts';
+import { deleteKey, getKey, type Key, keyName, putKey, putVersion, usableKey, versionsFrom } from './key.ts';
+import { hasRecovered } from './recovered.ts';
+import { fromVault, toVault } from './vault-policy.ts';
+
+const TOO_LONG = `This backup is longer than the ${JSON_FREE_FORM_STRING_MAX} characters that restore accepts; trim the key, or save a snapshot.`;
+const WITHOUT_RECOVERED =
+  "This backup lacks the key's recovered keys, which Vault's format cannot hold. Rewrap their ciphertexts first, or save a snapshot.";
+
+export const backupRoute = route(transitBackup, { read: backup });
+
+async function backup({ env, view, fields }: Context<typeof transitBackup>): Promise<Response> {
+  const key = await usableKey(view, fields.name);
+  if (key === undefined) throw internalError(`key ${JSON.stringify(fields.name)} not found`);
+  if (!key.exportable) throw internalError('exporting is disallowed on the policy');
+  if (!key.allowPlaintextBackup) throw internalError('plaintext backup is disallowed on the policy');
+  const next: Key = { ...key, backupInfo: { time: env.clock.now(), version: key.latestVersion } };
+  putKey(view, next);
+  const versions = await versionsFrom(view, key, Math.max(1, key.minAvailableVersion));
+  const pace = paceOf(env);
+  const document = await inTurns(toVault(env, { key: next, versions }), pace);
+  const data = { backup: toBase64(utf8(await inTurns(jsonText(document), pace))) };
+  const warnings = [
+    ...(data.backup.length > JSON_FREE_FORM_STRING_MAX ? [TOO_LONG] : []),
+    ...(hasRecovered({ key, versions }) ? [WITHOUT_RECOVERED] : []),
+  ];
+  return warnings.length > 0 ? { data, warnings } : { data };
+}
+
+type Restore = {
+  readonly env: Context['env'];
+  readonly view: Context['view'];
+  readonly fields: {
+    readonly backup: string | undefined;
+    readonly force: boolean;
+    readonly name?: string;
+  };
+};
+
+async function restore({ env, view, fields }: Restore): Promise<Response> {
+  if ((fields.backup ?? '') === '') throw userError("'backup' must be supplied");
+  const pace = paceOf(env);
+  const document = await inTurns(backupDocument(fields.backup ?? ''), pace);
+  const { key, versions } = await inTurns(fromVault(env, document, fields.name ?? ''), pace);
+  const name = keyName(key.name);
+  const before = await getKey(view, name);
+  if (before !== undefined && !fields.force)
+    throw internalError(`key ${JSON.stringify(name)} already exists`);
+  if (before !== undefined) deleteKey(view, before);
+  putKey(view, { ...key, restoreInfo: { time: env.clock.now(), version: key.latestVersion } });
+  for (const [number, version] of versions) putVersion(view, name, number, version);
+  return NO_CONTENT;
+}
+
+function* backupDocument(encoded: string): Steps<unknown> {
+  const bytes = attempt(() => base64Bytes(encoded));
+  if (bytes instanceof ItemFailure) throw internalError(bytes.text);
+  try {
+    return yield* readJsonBody(bytes, JSON_FREE_FORM_LIMITS);
+  } catch (failure) {
+    if (!(failure instanceof Refusal)) throw failure;
+    throw internalError('the backup cannot be read: it is not JSON');
+  }
+}
+
+export const restoreRoute = route(transitRestore, { update: restore });
+export const restoreNamedRoute = route(transitRestoreNamed, { update: restore });

@@ -1,0 +1,234 @@
+/**
+ * Requests that bring many items, and those that bring one. Each item succeeds or fails by itself; the work goes on in
+ * steps, so that a large batch leaves room for other requests.
+ */
+
+import type { Env, Signal } from '../../../base/env.ts';
+import { exactNumberText } from '../../../base/json.ts';
+import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import type { Request, Response } from '../../../model/logical/request.ts';
+import { ItemFailure, internalError, userError } from './failure.ts';
+
+/** Items and letters of one step: some 5 ms of work on the main thread. */
+const STEP_ITEMS_MAX = 128;
+const STEP_LETTERS_MAX: number = 1024 * 1024;
+const LARGE_LETTERS_MIN: number = 256 * 1024;
+
+/** What an item says, by member; `reference` comes back with the answer. */
+export type Item = {
+  readonly texts: Readonly<Record<string, string | undefined>>;
+  readonly keyVersion: number;
+  readonly reference: string;
+};
+
+/** One item of the request's own fields. */
+export function single(texts: Item['texts'], keyVersion = 0): readonly Item[] {
+  return [{ texts, keyVersion, reference: '' }];
+}
+
+type Needed = { readonly name: string; readonly missing: string };
+
+/** The items of `batch_input`, of which every one needs `required`. Fails in Vault's words for one of another shape. */
+export function batchItems(
+  env: Env,
+  input: unknown,
+  names: readonly string[],
+  required?: Needed,
+): Promise<readonly Item[]> {
+  return readItems(env, input, names, (member) => member, required);
+}
+
+/** `understood` gives what a member of an item counts as. */
+async function readItems(
+  env: Env,
+  input: unknown,
+  names: readonly string[],
+  understood: (member: unknown, name: string) => unknown,
+  required?: Needed,
+): Promise<readonly Item[]> {
+  if (!Array.isArray(input)) throw unreadable(`source data must be an array or slice, got ${goType(input)}`);
+  if (input.length === 0) throw userError('missing batch input to process');
+  const mistakes: string[] = [];
+  const known = [...names, 'reference'];
+  const items = await mapInTurns(input, paceOf(env), (value: unknown, i): Item => {
+    if (goType(value) !== 'map[string]interface {}')
+      throw unreadable(`[${i}] expected a map, got '${goType(value)}'`);
+    const members = value as Readonly<Record<string, unknown>>;
+    const texts: Record<string, string> = {};
+    for (const name of known) {
+      const member = understood(members[name], name);
+      if (typeof member === 'string') texts[name] = member;
+      else if (member === null && name === 'plaintext') {
+        // It would come back from decryption as an empty text.
+        mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '<nil>'`);
+      } else if (member !== undefined && member !== null) {
+        mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '${goType(member)}'`);
+      }
+    }
+    if (required !== undefined && !(required.name in members)) {
+      mistakes.push(`'[${i}].${required.name}' ${required.missing}`);
+    }
+    const keyVersion = understood(members['key_version'], 'key_version') ?? 0;
+    if (!Number.isSafeInteger(keyVersion)) {
+      mistakes.push(
+        `'[${i}].key_version' expected type 'int', got unconvertible type '${goType(keyVersion)}'`,
+      );
+    }
+    return { texts, keyVersion: Number(keyVersion), reference: texts['reference'] ?? '' };
+  });
+  if (mistakes.length > 0) {
+    const list = mistakes.slice(0, MISTAKES_TOLD_MAX).map((mistake) => `* ${mistake}`);
+    throw unreadable(`${mistakes.length} error(s) decoding:\n\n${list.join('\n')}`);
+  }
+  return items;
+}
+
+/**
+ * The items of sign, verify and hmac, which Vault reads as maps of texts. A number counts as its digits, and the
+ * `key_version` of an item has no effect.
+ */
+export function textItems(env: Env, input: unknown, names: readonly string[]): Promise<readonly Item[]> {
+  return readItems(env, input, names, (member, name) =>
+    name === 'key_version' ? 0 : (digitsOf(member) ?? member),
+  );
+}
+
+function digitsOf(value: unknown): string | undefined {
+  return typeof value === 'number' ? String(value) : exactNumberText(value);
+}
+
+const MISTAKES_TOLD_MAX = 10;
+
+function unreadable(why: string): ItemFailure {
+  return internalError(`failed to parse batch input: ${why}`);
+}
+
+/** What Go calls the type of a JSON value. */
+function goType(value: unknown): string {
+  if (value === null) return 'nil';
+  if (Array.isArray(value)) return '[]interface {}';
+  if (typeof value === 'number' || exactNumberText(value) !== undefined) return 'json.Number';
+  return typeof value === 'object'
+    ? 'map[string]interface {}'
+    : typeof value === 'boolean'
+      ? 'bool'
+      : 'string';
+}
+
+/** The result of `work`, or the failure that it ends with; what is no failure of the item ends all. */
+export function attempt<T>(work: () => T): T | ItemFailure {
+  try {
+    return work();
+  } catch (failure) {
+    if (failure instanceof ItemFailure) return failure;
+    throw failure;
+  }
+}
+
+/**
+ * `work` for each item at the same time, with the failures of items in their places. Other requests get turns between
+ * the starts: deriving a key pair takes half a millisecond of the main thread.
+ */
+export async function attemptAll<T>(
+  env: Env,
+  items: readonly Item[],
+  work: (item: Item) => Promise<T>,
+): Promise<readonly (T | ItemFailure)[]> {
+  const pace = paceOf(env);
+  const started: Promise<{ readonly value: T } | { readonly failure: unknown }>[] = [];
+  for (const item of items) {
+    started.push(
+      work(item).then(
+        (value) => ({ value }),
+        (failure: unknown) => ({ failure }),
+      ),
+    );
+    await pace();
+  }
+  return (await Promise.all(started)).map((outcome) => {
+    if ('value' in outcome) return outcome.value;
+    if (outcome.failure instanceof ItemFailure) return outcome.failure;
+    throw outcome.failure;
+  });
+}
+
+/** `work` over all items in steps, results in order. Ends early when nobody waits for them any more. */
+export async function inSteps<T>(
+  env: Env,
+  items: readonly Item[],
+  signal: Signal | undefined,
+  work: (step: readonly Item[], from: number) => Promise<readonly T[]>,
+): Promise<readonly T[]> {
+  const done: T[] = [];
+  const pace = paceOf(env);
+  while (done.length < items.length) {
+    if (signal?.aborted) throw new Refusal(503, 'the operation was cancelled');
+    let end = done.length;
+    let letters = 0;
+    while (end < items.length && end - done.length < STEP_ITEMS_MAX && letters < STEP_LETTERS_MAX) {
+      letters += lettersOf(items[end] as Item);
+      end += 1;
+    }
+    done.push(...(await work(items.slice(done.length, end), done.length)));
+    await pace();
+  }
+  return done;
+}
+
+/** Whether these items keep the threads busy for more than a moment. */
+export function isLarge(items: readonly Item[]): boolean {
+  return (
+    items.length > STEP_ITEMS_MAX || items.reduce((sum, item) => sum + lettersOf(item), 0) > LARGE_LETTERS_MIN
+  );
+}
+
+/** Whether a request is large by the count of its items alone, which shows before anybody reads them. */
+export function hasManyItems({ body }: Request): boolean {
+  const input = body['batch_input'];
+  return Array.isArray(input) && input.length > STEP_ITEMS_MAX;
+}
+
+function lettersOf({ texts }: Item): number {
+  return Object.values(texts).reduce((sum, text) => sum + (text?.length ?? 0), 0);
+}
+
+/** How a batch is answered when items failed. */
+export type Strictness =
+  /** With 200; the items tell. */
+  | 'lenient'
+  /** With 400 or 500, or with the status that the caller wants when others succeeded. */
+  | { readonly partialFailureCode: number | undefined };
+
+/** The answer for one item, or for a batch. `without` is what an item that failed has besides its error. */
+export async function answerItems(
+  env: Env,
+  isBatch: boolean,
+  items: readonly Item[],
+  results: readonly (Readonly<Record<string, unknown>> | ItemFailure)[],
+  strictness: Strictness,
+  without: Readonly<Record<string, unknown>> = {},
+): Promise<Response> {
+  if (!isBatch) {
+    const [result] = results;
+    if (result instanceof ItemFailure) throw result;
+    return { data: { ...result } };
+  }
+  const batch_results = await mapInTurns(results, paceOf(env), (result, i) => ({
+    ...(result instanceof ItemFailure ? { ...without, error: result.text } : result),
+    reference: items[i]?.reference ?? '',
+  }));
+  const failures = results.filter((result) => result instanceof ItemFailure);
+  if (failures.length === 0 || strictness === 'lenient') return { data: { batch_results } };
+  const status = failures.some((failure) => failure.status === 400) ? 400 : 500;
+  const wanted = strictness.partialFailureCode;
+  if (wanted === undefined || failures.length === results.length) return { status, data: { batch_results } };
+  if (wanted >= 200 && wanted <= 599) return { status: wanted, data: { batch_results } };
+  return {
+    status,
+    data: { batch_results },
+    warnings: [
+      `invalid HTTP response code override from partial_failure_response_code, reverting to ${status}`,
+    ],
+  };
+}

@@ -1,0 +1,21 @@
+/** <mount>/cache-config: a number that clients set and read back. Entries are cached below the engines anyway. */
+import { transitCacheConfig } from '@holdfast/api/endpoints/transit-keys';
+import { route } from '../../../model/logical/context.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { userError } from './failure.ts';
+
+type Cache = { readonly size: number };
+
+const ENTRY = 'config/cache';
+const SIZE_MIN = 10;
+
+export const cacheConfigRoute = route(transitCacheConfig, {
+  read: async ({ view }) => ({ data: { size: (await getJson<Cache>(view, ENTRY))?.size ?? 0 } }),
+  update: async ({ view, fields: { size } }) => {
+    if (size !== 0 && size < SIZE_MIN) {
+      throw userError(`size must be 0 or a value greater or equal to ${SIZE_MIN}`);
+    }
+    putJson(view, ENTRY, { size } satisfies Cache);
+    return { data: { size } };
+  },
+});

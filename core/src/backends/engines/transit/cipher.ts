@@ -1,0 +1,300 @@
+/**
+ * Encryption and decryption with a key: `vault:v<version>:` and the base64 of nonce || ciphertext || tag. Nonces are random;
+ * those of convergent keys follow from key, context and plaintext, so that equal plaintexts look equal and different ones
+ * never share a nonce.
+ */
+import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../../base/bytes.ts';
+import { type Cipher, type CipherTask, NONCE_BYTES } from '../../../base/ciphers.ts';
+import type { Env } from '../../../base/env.ts';
+import type { RsaPadding } from '../../../base/keys.ts';
+import { JSON_FREE_FORM_STRING_MAX } from '../../../base/limits.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { base64Bytes } from './base64.ts';
+import { attempt, type Item } from './batch.ts';
+import { ItemFailure, internalError, userError } from './failure.ts';
+import type { Key, KeyVersion, Versions } from './key.ts';
+import { KEY_TYPES } from './key-type.ts';
+import { paddingOf } from './padding.ts';
+
+export const PREFIX = 'vault:v';
+const CONVERGENT_KEY_BYTES = 32;
+
+/** A key with those of its versions that a request needs. */
+export type Ring = { readonly key: Key; readonly versions: Versions };
+
+export type Encrypted = { readonly ciphertext: string; readonly key_version: number };
+
+/** The bytes of one of an item's texts; none when it is missing. */
+function bytesOf(item: Item, name: string): Bytes {
+  const text = item.texts[name];
+  return text === undefined || text === '' ? EMPTY : base64Bytes(text);
+}
+
+function associatedData(item: Item, key: Key, index: number): Bytes {
+  if ((item.texts['associated_data'] ?? '') === '') return EMPTY;
+  if (KEY_TYPES[key.type].cipher === undefined) {
+    throw userError(`'[${index}].associated_data' provided for non-AEAD cipher suite ${key.type}`);
+  }
+  const found = attempt(() => bytesOf(item, 'associated_data'));
+  if (!(found instanceof ItemFailure)) return found;
+  throw internalError(`unable to get associated_data/additional_data from factory[0]: ${found.text}`);
+}
+
+function versionOf({ key, versions }: Ring, number: number): KeyVersion {
+  const version = number < key.minDecryptionVersion ? undefined : versions.get(number);
+  if (version === undefined) throw userError('no such key version');
+  return version;
+}
+
+const MISSING_CONTEXT =
+  "missing 'context' for key derivation; the key was created using a derived key, which means additional, per-request information must be included in order to perform operations with the key";
+
+/** `length` bytes of key for `context`; a key that is not derived is the same for all. */
+export function keyFor(env: Env, key: Key, version: KeyVersion, context: Bytes, length: number): Bytes {
+  const secret = fromBase64(version.secret ?? '') ?? EMPTY;
+  if (!key.derived) return secret;
+  if (context.length === 0) throw userError(MISSING_CONTEXT);
+  if (key.kdf === 'hkdf') return env.crypto.hkdf(secret, EMPTY, context, length);
+  // One round of the counter mode: 256 bits, counted from 0.
+  const bits = Uint8Array.of(0, 0, 1, 0);
+  return env.crypto.macKey(secret).mac(concat(new Uint8Array(4), context, bits));
+}
+
+function convergentVersion(key: Key, version: KeyVersion): number {
+  return key.convergent ? (version.convergentVersion ?? key.convergentVersion) : 0;
+}
+
+/** The version that new data gets. Fails for one that may not be used for it. */
+export function encryptionVersion(key: Key, asked: number): number {
+  if (asked === 0) return key.latestVersion;
+  if (asked < 0) throw userError('requested version for encryption is negative');
+  if (asked > key.latestVersion) {
+    throw userError('requested version for encryption is higher than the latest key version');
+  }
+  if (asked < key.minEncryptionVersion) {
+    throw userError('requested version for encryption is less than the minimum encryption key version');
+  }
+  return asked;
+}
+
+type Sealing = { readonly number: number; readonly task: CipherTask; readonly head: Bytes };
+
+function sealing(
+  env: Env,
+  ring: Ring,
+  cipher: Cipher,
+  item: Item,
+  message: Bytes,
+  number: number,
+  aad: Bytes,
+): Sealing {
+  const { key } = ring;
+  const { keyBytes = 0 } = KEY_TYPES[key.type];
+  const version = versionOf(ring, number);
+  const context = bytesOf(item, 'context');
+  const given = bytesOf(item, 'nonce');
+  const scheme = convergentVersion(key, version);
+  if (given.length > 0 && scheme !== 1) throw userError('provided nonce not allowed for this key');
+  const derived = keyFor(env, key, version, context, keyBytes + (scheme > 2 ? CONVERGENT_KEY_BYTES : 0));
+  const macKey = scheme > 2 ? derived.slice(keyBytes) : context;
+  const nonce = nonceFor(env, NONCE_BYTES[cipher], scheme, message, given, macKey);
+  const task = {
+    kind: 'seal' as const,
+    cipher,
+    key: derived.slice(0, keyBytes),
+    nonce,
+    aad,
+    message,
+  };
+  return { number, task, head: scheme === 1 ? EMPTY : nonce };
+}
+
+function nonceFor(
+  env: Env,
+  length: number,
+  scheme: number,
+  message: Bytes,
+  given: Bytes,
+  macKey: Bytes,
+): Bytes {
+  if (scheme === 0) return env.entropy.bytes(length);
+  if (scheme > 1) return env.crypto.macKey(macKey).mac(message).slice(0, length);
+  if (given.length === length) return given;
+  throw userError(
+    `base64-decoded nonce must be ${length} bytes long when using convergent encryption with this key`,
+  );
+}
+
+/** Encrypts the `plaintext` of each item; `from` is the place of the first within its batch. */
+export async function encryptItems(
+  env: Env,
+  ring: Ring,
+  items: readonly Item[],
+  from: number,
+): Promise<readonly (Encrypted | ItemFailure)[]> {
+  const pace = paceOf(env);
+  const messages = items.map((item) => attempt(() => bytesOf(item, 'plaintext')));
+  // A message of megabytes is copied once for its decoding, and once more for a thread.
+  await pace();
+  return encryptMessages(env, ring, items, messages, from);
+}
+
+/** The same with plaintexts that are no base64 any more. */
+export async function encryptMessages(
+  env: Env,
+  ring: Ring,
+  items: readonly Item[],
+  messages: readonly (Bytes | ItemFailure)[],
+  from: number,
+): Promise<readonly (Encrypted | ItemFailure)[]> {
+  const { key } = ring;
+  const { encrypts, cipher } = KEY_TYPES[key.type];
+  const prepared = items.map((item, i) =>
+    attempt(() => {
+      const message = messages[i] as Bytes | ItemFailure;
+      if (message instanceof ItemFailure) throw message;
+      const padding = paddingOf(item, key.type, from + i, 'encrypt_padding_scheme');
+      const aad = associatedData(item, key, from + i);
+      if (!encrypts) throw userError(`message encryption not supported for key type ${key.type}`);
+      const number = encryptionVersion(key, item.keyVersion);
+      return cipher === undefined
+        ? { number, message, padding, publicKey: versionOf(ring, number).publicKey ?? '' }
+        : sealing(env, ring, cipher, item, message, number, aad);
+    }),
+  );
+  const sealed = await env.crypto.ciphers.run(
+    prepared.flatMap((one) => ('task' in one && !(one instanceof ItemFailure) ? [one.task] : [])),
+  );
+  let next = 0;
+  return Promise.all(
+    prepared.map(async (one): Promise<Encrypted | ItemFailure> => {
+      if (one instanceof ItemFailure) return one;
+      const ciphertext =
+        'task' in one
+          ? concat(one.head, sealed[next++] as Bytes)
+          : await encryptWithRsa(env, one.publicKey, one.padding, one.message);
+      if (ciphertext instanceof ItemFailure) return ciphertext;
+      const text = `${PREFIX}${one.number}:${toBase64(ciphertext)}`;
+      if (text.length <= JSON_FREE_FORM_STRING_MAX) return { ciphertext: text, key_version: one.number };
+      return userError('plaintext is too long: decrypt would refuse its ciphertext; the limit is 3 MiB');
+    }),
+  );
+}
+
+async function encryptWithRsa(
+  env: Env,
+  publicKey: string,
+  padding: RsaPadding,
+  message: Bytes,
+): Promise<Bytes | ItemFailure> {
+  try {
+    return await env.crypto.keys.encrypt(fromBase64(publicKey) as Bytes, padding, message);
+  } catch (failure) {
+    if (!(failure instanceof Refusal) || failure.status !== 400) throw failure;
+    return internalError(
+      'failed to RSA encrypt the plaintext: crypto/rsa: message too long for RSA key size',
+    );
+  }
+}
+
+/** `vault:v<version>:<rest>`, as `what` has it. Fails in Vault's words. */
+export function versioned(text: string, what: string): { readonly number: number; readonly rest: string } {
+  const whole = text.trim();
+  if (!whole.startsWith(PREFIX)) throw userError(`invalid ${what}: no prefix`);
+  const colon = whole.indexOf(':', PREFIX.length);
+  if (colon < 0) throw userError(`invalid ${what}: wrong number of fields`);
+  const digits = whole.slice(PREFIX.length, colon);
+  if (!/^[+-]?\d{1,15}$/.test(digits)) {
+    throw userError(`invalid ${what}: version number could not be decoded`);
+  }
+  return { number: Number(digits), rest: whole.slice(colon + 1) };
+}
+
+/** Which versions the `name` of all items was made with, as far as they say it. */
+export function versionsNamed(key: Key, items: readonly Item[], name: string): ReadonlySet<number> {
+  const numbers = new Set<number>();
+  for (const { texts } of items) {
+    const found = /^\s*vault:v\+?(\d{1,15}):/.exec((texts[name] ?? '').slice(0, HEAD_LETTERS_MAX));
+    if (found !== null) numbers.add(Math.max(1, Number(found[1])));
+  }
+  return new Set(
+    [...numbers].filter((number) => number <= key.latestVersion && number >= key.minDecryptionVersion),
+  );
+}
+
+const HEAD_LETTERS_MAX = 100;
+
+export const TOO_OLD = 'ciphertext or signature version is disallowed by policy (too old)';
+
+type Opening = {
+  readonly version: KeyVersion;
+  readonly message: Bytes;
+  readonly padding: RsaPadding;
+  readonly task: CipherTask | undefined;
+};
+
+function opening(env: Env, ring: Ring, item: Item, index: number): Opening {
+  const { key } = ring;
+  const { cipher, keyBytes = 0, encrypts } = KEY_TYPES[key.type];
+  const text = item.texts['ciphertext'] ?? '';
+  if (text === '') throw userError('missing ciphertext to decrypt');
+  const context = bytesOf(item, 'context');
+  const given = bytesOf(item, 'nonce');
+  const padding = paddingOf(item, key.type, index, 'decrypt_padding_scheme');
+  const aad = associatedData(item, key, index);
+  if (!encrypts) throw userError(`message decryption not supported for key type ${key.type}`);
+  const { number: named, rest } = versioned(text, 'ciphertext');
+  // The first ciphertexts of Vault counted from zero.
+  const number = named === 0 ? 1 : named;
+  if (number > key.latestVersion) throw userError('invalid ciphertext: version is too new');
+  if (number < key.minDecryptionVersion) throw userError(TOO_OLD);
+  const version = versionOf(ring, number);
+  const scheme = convergentVersion(key, version);
+  if (scheme === 1 && given.length === 0) throw userError('invalid convergent nonce supplied');
+  const decoded = attempt(() => base64Bytes(rest));
+  if (decoded instanceof ItemFailure) throw userError('invalid ciphertext: could not decode base64');
+  if (cipher === undefined) return { version, message: decoded, padding, task: undefined };
+  const derived = keyFor(env, key, version, context, keyBytes).slice(0, keyBytes);
+  const head = scheme === 1 ? 0 : NONCE_BYTES[cipher];
+  const nonce = scheme === 1 ? given : decoded.slice(0, head);
+  if (nonce.length !== NONCE_BYTES[cipher]) throw userError('invalid ciphertext length');
+  const message = decoded.subarray(head);
+  return { version, message, padding, task: { kind: 'open', cipher, key: derived, nonce, aad, message } };
+}
+
+/** The plaintext of each item's `ciphertext`. */
+export async function decryptItems(
+  env: Env,
+  ring: Ring,
+  items: readonly Item[],
+  from: number,
+): Promise<readonly (Bytes | ItemFailure)[]> {
+  const pace = paceOf(env);
+  const prepared = items.map((item, i) => attempt(() => opening(env, ring, item, from + i)));
+  await pace();
+  const opened = await env.crypto.ciphers.run(
+    prepared.flatMap((one) => (one instanceof ItemFailure || one.task === undefined ? [] : [one.task])),
+  );
+  let next = 0;
+  return Promise.all(
+    prepared.map(async (one): Promise<Bytes | ItemFailure> => {
+      if (one instanceof ItemFailure) return one;
+      if (one.task === undefined) return decryptWithRsa(env, one);
+      const name = ring.key.type.endsWith('chacha20-poly1305') ? 'chacha20poly1305' : 'cipher';
+      return opened[next++] ?? userError(`${name}: message authentication failed`);
+    }),
+  );
+}
+
+async function decryptWithRsa(
+  env: Env,
+  { version, padding, message }: Opening,
+): Promise<Bytes | ItemFailure> {
+  const privateKey = fromBase64(version.privateKey ?? '') ?? EMPTY;
+  if (privateKey.length === 0) {
+    return internalError('cannot decrypt ciphertext, key version does not have a private counterpart');
+  }
+  const plaintext = await env.crypto.keys.decrypt(privateKey, padding, message);
+  return plaintext ?? internalError('failed to RSA decrypt the ciphertext: crypto/rsa: decryption error');
+}

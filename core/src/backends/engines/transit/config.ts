@@ -1,0 +1,61 @@
+/** <mount>/keys/{name}/config. */
+import { transitKeyConfig } from '@holdfast/api/endpoints/transit-keys';
+import { type Context, route } from '../../../model/logical/context.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { autoRotatePeriod } from './create.ts';
+import { userError } from './failure.ts';
+import { type Key, putKey, requireStoredKey } from './key.ts';
+import { shownKey } from './shown.ts';
+
+type Call = Context<typeof transitKeyConfig>;
+
+export const keyConfigRoute = route(transitKeyConfig, { update: configure });
+
+async function configure(call: Call): Promise<Response> {
+  const { view, fields } = call;
+  const key = await requireStoredKey(
+    view,
+    fields.name,
+    `no existing key named ${fields.name} could be found`,
+  );
+  const next: Key = {
+    ...key,
+    minDecryptionVersion: versionLimit(key, 'decryption', fields.min_decryption_version) || 1,
+    minEncryptionVersion: versionLimit(key, 'encryption', fields.min_encryption_version),
+    deletionAllowed: fields.deletion_allowed ?? key.deletionAllowed,
+    exportable: key.exportable || (fields.exportable ?? false),
+    allowPlaintextBackup: key.allowPlaintextBackup || (fields.allow_plaintext_backup ?? false),
+    autoRotatePeriodMs:
+      fields.auto_rotate_period === undefined
+        ? key.autoRotatePeriodMs
+        : autoRotatePeriod(fields.auto_rotate_period),
+  };
+  checkLimits(next);
+  if (JSON.stringify(next) !== JSON.stringify(key)) {
+    if (key.minAvailableVersion > next.minEncryptionVersion) {
+      throw userError('min encryption version should not be less than min available version');
+    }
+    if (key.minAvailableVersion > next.minDecryptionVersion) {
+      throw userError('min decryption version should not be less then min available version');
+    }
+    putKey(view, next);
+  }
+  const shown = await shownKey(call, next);
+  if (fields.min_decryption_version !== 0) return shown;
+  return { ...shown, warnings: ['since Vault 0.3, transit key numbering starts at 1; forcing minimum to 1'] };
+}
+
+/** The oldest version for one of the two uses, as it was when nothing is asked. */
+function versionLimit(key: Key, use: 'decryption' | 'encryption', asked: number | undefined): number {
+  if (asked === undefined) return use === 'decryption' ? key.minDecryptionVersion : key.minEncryptionVersion;
+  if (asked < 0) throw userError(`min ${use} version cannot be negative`);
+  if (asked <= key.latestVersion) return asked;
+  throw userError(`cannot set min ${use} version of ${asked}, latest key version is ${key.latestVersion}`);
+}
+
+function checkLimits({ minEncryptionVersion: encryption, minDecryptionVersion: decryption }: Key): void {
+  if (encryption === 0 || encryption >= decryption) return;
+  throw userError(
+    `cannot set min encryption/decryption values; min encryption version of ${encryption} must be greater than or equal to min decryption version of ${decryption}`,
+  );
+}

@@ -1,0 +1,70 @@
+/** Making a key: what its type allows, and the first version. */
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { internalError, userError } from './failure.ts';
+import { type Key, type KeyVersion, putKey, putVersion } from './key.ts';
+import { KEY_TYPES, type KeyType } from './key-type.ts';
+import { type Maker, makeVersion } from './make-version.ts';
+
+export type NewKey = {
+  readonly name: string;
+  readonly type: KeyType;
+  readonly derived: boolean;
+  readonly convergent: boolean;
+  readonly exportable?: boolean;
+  readonly allowPlaintextBackup?: boolean;
+  readonly autoRotatePeriodMs?: number;
+  readonly keySize?: number;
+};
+
+export type Made = { readonly key: Key; readonly version: KeyVersion };
+
+const HOUR_MS = 3_600_000;
+
+/** The period in whole seconds. Fails for one below an hour that is not 0. */
+export function autoRotatePeriod(ms: number | undefined): number {
+  const period = Math.trunc((ms ?? 0) / 1000) * 1000;
+  if (period === 0 || period >= HOUR_MS) return period;
+  throw userError('auto rotate period must be 0 to disable or at least an hour');
+}
+
+/** Settings of a key without versions. Fails when its type cannot have them. */
+export function blankKey(wanted: NewKey): Key {
+  const { name, type, derived, convergent } = wanted;
+  const { derives, converges } = KEY_TYPES[type];
+  if (!derives && (derived || convergent)) {
+    throw internalError(`key derivation and convergent encryption not supported for keys of type ${type}`);
+  }
+  if (!converges && convergent) {
+    throw internalError(`convergent encryption not supported for keys of type ${type}`);
+  }
+  return {
+    name,
+    type,
+    derived,
+    kdf: 'hkdf',
+    convergent,
+    convergentVersion: convergent ? -1 : 0,
+    exportable: wanted.exportable ?? false,
+    allowPlaintextBackup: wanted.allowPlaintextBackup ?? false,
+    deletionAllowed: false,
+    latestVersion: 0,
+    minAvailableVersion: 0,
+    minDecryptionVersion: 1,
+    minEncryptionVersion: 0,
+    autoRotatePeriodMs: wanted.autoRotatePeriodMs ?? 0,
+    ...(wanted.keySize !== undefined && { keySize: wanted.keySize }),
+    imported: false,
+    allowImportedRotation: false,
+  };
+}
+
+/** A key with its first version, stored nowhere yet. */
+export async function makeKey(maker: Maker, wanted: NewKey): Promise<Made> {
+  const blank = blankKey(wanted);
+  return { key: { ...blank, latestVersion: 1 }, version: await makeVersion(maker, blank) };
+}
+
+export function putMade(view: Tx, { key, version }: Made): void {
+  putKey(view, key);
+  putVersion(view, key.name, key.latestVersion, version);
+}

@@ -1,0 +1,78 @@
+/** <mount>/decrypt/{name}. */
+import { transitDecrypt } from '@holdfast/api/endpoints/transit';
+import { type Bytes, toBase64 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { answerItems, batchItems, type Item, inSteps, isLarge, single } from './batch.ts';
+import { decryptItems, type Ring, versionsNamed } from './cipher.ts';
+import { requireSameContext } from './encrypt.ts';
+import { ItemFailure, userError } from './failure.ts';
+import { getVersions, type Key, requireKey } from './key.ts';
+import { KEY_TYPES } from './key-type.ts';
+import { chosenRing, hasRecovered, withAmbiguity, withRecovered } from './recovered.ts';
+import { type Work, working } from './working.ts';
+
+const NAMES = ['ciphertext', 'context', 'nonce', 'associated_data', 'padding_scheme'];
+
+export const decryptRoute = route(transitDecrypt, { update: working(decrypt) });
+
+async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): Promise<Work> {
+  const isBatch = fields.batch_input !== undefined;
+  const { ciphertext = '', context, nonce, associated_data, padding_scheme } = fields;
+  if (!isBatch && ciphertext === '') throw userError('missing ciphertext to decrypt');
+  const items = isBatch
+    ? await batchItems(env, fields.batch_input, NAMES, {
+        name: 'ciphertext',
+        missing: 'missing ciphertext to decrypt',
+      })
+    : single({ ciphertext, context, nonce, associated_data, padding_scheme });
+  requireSameContext(items);
+  const key = await requireKey(view, fields.name, 'encryption key not found');
+  const ring = await decryptionRing(view, key, items, fields.recovered_key);
+  const strictness = { partialFailureCode: fields.partial_failure_response_code };
+  return {
+    isLong: decryptsSlowly(ring, items),
+    async answer(env, signal) {
+      const results = await inSteps(env, items, signal, async (step, from) =>
+        (await plaintextsOf(env, ring, step, from)).map((one) =>
+          one instanceof ItemFailure ? one : { plaintext: toBase64(one) },
+        ),
+      );
+      return withAmbiguity(
+        await answerItems(env, isBatch, items, results, strictness, { plaintext: '' }),
+        ring,
+        items,
+      );
+    },
+  };
+}
+
+/** The private half of an RSA key takes its time. */
+export function decryptsSlowly(ring: Ring, items: readonly Item[]): boolean {
+  return KEY_TYPES[ring.key.type].cipher === undefined || hasRecovered(ring) || isLarge(items);
+}
+
+/** The key with the versions that the ciphertexts name. */
+export async function decryptionRing(
+  view: ReadTx,
+  key: Key,
+  items: readonly Item[],
+  recoveredKey = 0,
+): Promise<Ring> {
+  const versions = await getVersions(view, key.name, versionsNamed(key, items, 'ciphertext'));
+  return chosenRing({ key, versions }, recoveredKey);
+}
+
+/** `from` is the place of the first item within its batch. */
+export function plaintextsOf(
+  env: Env,
+  ring: Ring,
+  items: readonly Item[],
+  from: number,
+): Promise<readonly (Bytes | ItemFailure)[]> {
+  const isPlaintext = (result: Bytes | ItemFailure) => !(result instanceof ItemFailure);
+  return withRecovered(ring, items, 'ciphertext', isPlaintext, (one, some) =>
+    decryptItems(env, one, some, from),
+  );
+}

@@ -1,0 +1,148 @@
+/** <mount>/hmac/{name}, with the hash in the path or not, and the half of verify that is about HMACs. */
+import { transitHmac, transitHmacAlgorithm } from '@holdfast/api/endpoints/transit';
+import { type Bytes, EMPTY, equalConstantTime, fromBase64, toBase64 } from '../../../base/bytes.ts';
+import type { HashAlgorithm } from '../../../base/keys.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { base64Bytes } from './base64.ts';
+import { answerItems, attempt, type Item, inSteps, isLarge, single, textItems } from './batch.ts';
+import { PREFIX, versioned, versionsNamed } from './cipher.ts';
+import { ItemFailure, userError } from './failure.ts';
+import { getVersions, type Key, type KeyVersion, requireKey, type Versions } from './key.ts';
+import { withRecovered } from './recovered.ts';
+import { inputOf, isHash } from './signature.ts';
+import { type Work, working } from './working.ts';
+
+type Call = Context<typeof transitHmac> | Context<typeof transitHmacAlgorithm>;
+
+async function hmac({ env, view, fields }: Call): Promise<Work> {
+  const key = await requireKey(view, fields.name, 'encryption key not found');
+  const number = hmacVersion(key, fields.key_version);
+  const secret = secretOf(usable(key, await getVersions(view, key.name, [number]), number));
+  const hash = hashNamed(
+    ('urlalgorithm' in fields && fields.urlalgorithm) || fields.algorithm,
+    (name) => `unsupported algorithm ${name}`,
+  );
+  const isBatch = fields.batch_input !== undefined;
+  if (!isBatch && fields.input === undefined) throw userError('missing input for HMAC');
+  const items = isBatch
+    ? await textItems(env, fields.batch_input, ['input'])
+    : single({ input: fields.input });
+  return {
+    isLong: isLarge(items),
+    async answer(env, signal) {
+      const results = await inSteps(env, items, signal, async (step) => {
+        const inputs = step.map((item) => attempt(() => inputOf(item, 'missing input for HMAC')));
+        const macs = await macsOf(env, hash, inputs, () => secret);
+        return macs.map((mac) =>
+          mac instanceof ItemFailure ? mac : { hmac: `${PREFIX}${number}:${toBase64(mac)}` },
+        );
+      });
+      return answerItems(env, isBatch, items, results, 'lenient');
+    },
+  };
+}
+
+export const hmacRoute = route(transitHmac, { update: working(hmac) });
+export const hmacAlgorithmRoute = route(transitHmacAlgorithm, { update: working(hmac) });
+
+/** The version that makes HMACs. */
+function hmacVersion(key: Key, asked: number): number {
+  if (asked === 0 || asked === key.latestVersion) return key.latestVersion;
+  if (key.minEncryptionVersion > 0 && asked < key.minEncryptionVersion) {
+    throw userError('cannot generate HMAC: version is too old (disallowed by policy)');
+  }
+  if (asked < 0) throw userError('key version does not exist (cannot be negative)');
+  if (asked > key.latestVersion) {
+    throw userError(`key version does not exist; latest key version is ${key.latestVersion}`);
+  }
+  return asked;
+}
+
+function usable(key: Key, versions: Versions, number: number): KeyVersion {
+  const version = number < key.minDecryptionVersion ? undefined : versions.get(number);
+  if (version === undefined) throw userError('no such key version');
+  return version;
+}
+
+function secretOf(version: KeyVersion): Bytes {
+  const secret = fromBase64(version.hmacKey) ?? EMPTY;
+  if (secret.length === 0) throw userError('no HMAC key exists for that key version');
+  return secret;
+}
+
+function hashNamed(name: string, unknown: (name: string) => string): HashAlgorithm {
+  if (name === 'none') throw userError('algorithm cannot be none');
+  if (!isHash(name)) throw userError(unknown(JSON.stringify(name)));
+  return name;
+}
+
+/** The HMAC of each input that is one; `keyOf` gives its key by place. */
+async function macsOf(
+  env: Context['env'],
+  hash: HashAlgorithm,
+  inputs: readonly (Bytes | ItemFailure)[],
+  keyOf: (place: number) => Bytes,
+): Promise<readonly (Bytes | ItemFailure)[]> {
+  const tasks = inputs.flatMap((message, i) =>
+    message instanceof ItemFailure ? [] : [{ kind: 'hmac' as const, hash, key: keyOf(i), message }],
+  );
+  const macs = await env.crypto.ciphers.run(tasks);
+  let next = 0;
+  return inputs.map((input) => (input instanceof ItemFailure ? input : (macs[next++] as Bytes)));
+}
+
+type Proof = { readonly mac: Bytes; readonly secret: Bytes; readonly input: Bytes };
+
+/** Says whether the `hmac` of each item is that of its `input`. */
+export async function verifyHmacs(
+  view: ReadTx,
+  name: string,
+  items: readonly Item[],
+  isBatch: boolean,
+  hashName: string,
+): Promise<Work> {
+  const key = await requireKey(view, name, 'encryption key not found');
+  const hash = hashNamed(hashName, (given) => `invalid hash algorithm ${given}`);
+  const versions = await getVersions(view, key.name, versionsNamed(key, items, 'hmac'));
+  return {
+    isLong: isLarge(items),
+    async answer(env, signal) {
+      const results = await inSteps(env, items, signal, (step) =>
+        withRecovered({ key, versions }, step, 'hmac', isValid, async (ring, some) => {
+          const proofs = some.map((item) => attempt(() => proofOf(ring.key, ring.versions, item)));
+          const inputs = proofs.map((proof) => (proof instanceof ItemFailure ? proof : proof.input));
+          const macs = await macsOf(env, hash, inputs, (i) => (proofs[i] as Proof).secret);
+          return macs.map((mac, i) => {
+            if (mac instanceof ItemFailure) return mac;
+            const valid = equalConstantTime(mac, (proofs[i] as Proof).mac);
+            // A batch leaves out what is false.
+            return isBatch && !valid ? {} : { valid };
+          });
+        }),
+      );
+      return answerItems(env, isBatch, items, results, 'lenient');
+    },
+  };
+}
+
+export function isValid(result: { readonly valid?: boolean } | ItemFailure): boolean {
+  return !(result instanceof ItemFailure) && result.valid === true;
+}
+
+function proofOf(key: Key, versions: Versions, item: Item): Proof {
+  const input = inputOf(item);
+  const text = item.texts['hmac'];
+  if (text === undefined) throw userError('missing hmac');
+  if (!text.trim().startsWith(PREFIX)) throw userError('invalid HMAC to verify: no prefix');
+  const { number, rest } = versioned(text, 'HMAC');
+  const mac = attempt(() => base64Bytes(rest));
+  if (mac instanceof ItemFailure) {
+    throw userError(`unable to decode verification HMAC as base64: ${mac.text}`);
+  }
+  if (number > key.latestVersion) throw userError('invalid HMAC: version is too new');
+  if (number < key.minDecryptionVersion) {
+    throw userError('cannot verify HMAC: version is too old (disallowed by policy)');
+  }
+  return { mac, secret: secretOf(usable(key, versions, number)), input };
+}

@@ -1,0 +1,188 @@
+/**
+ * Keys as they are stored, in the mount's own storage: `policy/<name>` has the settings, `version/<name>/<number>` the
+ * material of each version. So using a key reads two small entries however often it was rotated, and writes none: any
+ * number of requests use one key at a time.
+ */
+
+import type { Env } from '../../../base/env.ts';
+import { isIdentifier } from '../../../base/identifier.ts';
+import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { userError } from './failure.ts';
+import type { KeyType } from './key-type.ts';
+
+export type Key = {
+  readonly name: string;
+  readonly type: KeyType;
+  /** Each context has a key of its own; the stored one is never used itself. */
+  readonly derived: boolean;
+  /** Imported keys, and those from before Vault 0.6, derive by the counter mode of NIST SP 800-108. */
+  readonly kdf: 'hkdf' | 'counter';
+  readonly convergent: boolean;
+  /** How nonces follow from plaintexts where a version does not say it: 1 or 2, or -1 when all versions do. */
+  readonly convergentVersion: number;
+  readonly exportable: boolean;
+  readonly allowPlaintextBackup: boolean;
+  readonly deletionAllowed: boolean;
+  /** Nobody may use it until it is restored. */
+  readonly softDeleted?: true;
+  readonly latestVersion: number;
+  /** Older versions are gone; 0 until the key is trimmed. */
+  readonly minAvailableVersion: number;
+  readonly minDecryptionVersion: number;
+  /** 0 allows the latest only. */
+  readonly minEncryptionVersion: number;
+  /** 0 is never. */
+  readonly autoRotatePeriodMs: number;
+  /** Of `hmac` keys, bytes. */
+  readonly keySize?: number;
+  /** Its latest version was made elsewhere. */
+  readonly imported: boolean;
+  readonly allowImportedRotation: boolean;
+  readonly backupInfo?: Event;
+  readonly restoreInfo?: Event;
+};
+
+/** Milliseconds since 1970, and the latest version at that time. */
+export type Event = { readonly time: number; readonly version: number };
+
+export type KeyVersion = {
+  readonly creationTime: number;
+  /** Base64. What HMACs are made with, for `hmac` keys the key itself. */
+  readonly hmacKey: string;
+  /**
+   * Base64 of a symmetric key. For `ed25519` the 64 bytes that Vault keeps, seed and public key: a derived key follows
+   * from all of them.
+   */
+  readonly secret?: string;
+  /** Base64 of PKCS#8. Missing when only the public half was imported. */
+  readonly privateKey?: string;
+  /** Base64 of SubjectPublicKeyInfo. */
+  readonly publicKey?: string;
+  readonly convergentVersion?: number;
+  /** Base64 of DER. */
+  readonly certificates?: readonly string[];
+  /** What former primaries generated under the same number (recovered.ts). It goes with this entry. */
+  readonly recovered?: readonly RecoveredKey[];
+};
+
+export type RecoveredKey = {
+  readonly settings: Pick<Key, 'type' | 'derived' | 'kdf' | 'convergent' | 'convergentVersion'>;
+  readonly version: Omit<KeyVersion, 'recovered'>;
+};
+
+export type Versions = ReadonlyMap<number, KeyVersion>;
+
+/** Most versions of one key: deleting it is one record (RECORD_OPS_MAX). Daily rotation takes ten years to get here. */
+export const VERSIONS_MAX = 4000;
+
+const KEYS = 'policy/';
+
+/** `name`, when a key can have it. Refusal 404 as for any path that leads nowhere. */
+export function keyName(name: string): string {
+  if (isIdentifier(name)) return name;
+  throw new Refusal(
+    404,
+    'unsupported path; the name of a key has letters, digits and "_", and within it also "-" and "."',
+  );
+}
+
+function versionPrefix(name: string): string {
+  return `version/${name}/`;
+}
+
+export function getKey(view: ReadTx, name: string): Promise<Key | undefined> {
+  return getJson<Key>(view, KEYS + keyName(name));
+}
+
+/** The key to work with. Fails for one that is soft-deleted. */
+export async function usableKey(view: ReadTx, name: string): Promise<Key | undefined> {
+  const key = await getKey(view, name);
+  if (key?.softDeleted) throw userError('refusing to use soft-deleted key');
+  return key;
+}
+
+/** The same, or Vault's failure with `missing`. */
+export async function requireKey(view: ReadTx, name: string, missing: string): Promise<Key> {
+  return present(await usableKey(view, name), missing);
+}
+
+/** The key to change its settings, whether it may be used or not; or Vault's failure with `missing`. */
+export async function requireStoredKey(view: ReadTx, name: string, missing: string): Promise<Key> {
+  return present(await getKey(view, name), missing);
+}
+
+function present(key: Key | undefined, missing: string): Key {
+  if (key === undefined) throw userError(missing);
+  return key;
+}
+
+export function putKey(view: Tx, key: Key): void {
+  putJson(view, KEYS + key.name, key);
+}
+
+export function listKeys(
+  view: ReadTx,
+  page?: { readonly after?: string; readonly limit?: number },
+): Promise<readonly string[]> {
+  return view.list(KEYS, page);
+}
+
+export function putVersion(view: Tx, name: string, number: number, version: KeyVersion): void {
+  putJson(view, versionPrefix(name) + number, version);
+}
+
+/** Those of `numbers` that are there. */
+export async function getVersions(view: ReadTx, name: string, numbers: Iterable<number>): Promise<Versions> {
+  const found = new Map<number, KeyVersion>();
+  for (const number of new Set(numbers)) {
+    const version = await getJson<KeyVersion>(view, versionPrefix(name) + number);
+    if (version !== undefined) found.set(number, version);
+  }
+  return found;
+}
+
+/** Every version from `first` to the latest, in order. */
+export function versionsFrom(view: ReadTx, key: Key, first: number): Promise<Versions> {
+  const numbers = Array.from({ length: key.latestVersion - first + 1 }, (_, i) => first + i);
+  return getVersions(view, key.name, numbers);
+}
+
+/** Versions that decrypt and verify. */
+export function usableVersions(view: ReadTx, key: Key): Promise<Versions> {
+  return versionsFrom(view, key, key.minDecryptionVersion);
+}
+
+/** `convert` of each version, by number. A key pair takes about a millisecond, and a key may have thousands. */
+export function* converting<From, To>(
+  versions: Iterable<readonly [number, From]>,
+  convert: (version: From) => To,
+): Steps<ReadonlyMap<number, To>> {
+  const converted = new Map<number, To>();
+  for (const [number, version] of versions) {
+    converted.set(number, convert(version));
+    yield;
+  }
+  return converted;
+}
+
+/** The member `keys` of an answer. */
+export async function shownVersions<T>(
+  env: Env,
+  versions: Versions,
+  show: (version: KeyVersion) => T,
+): Promise<Readonly<Record<string, T>>> {
+  return Object.fromEntries(await inTurns(converting(versions, show), paceOf(env)));
+}
+
+/** Deletes the versions from `first` to `last`. */
+export function deleteVersions(view: Tx, name: string, first: number, last: number): void {
+  for (let number = first; number <= last; number++) view.delete(versionPrefix(name) + number);
+}
+
+export function deleteKey(view: Tx, key: Key): void {
+  view.delete(KEYS + key.name);
+  deleteVersions(view, key.name, Math.max(1, key.minAvailableVersion), key.latestVersion);
+}

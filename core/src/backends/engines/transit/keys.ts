@@ -1,0 +1,81 @@
+/** <mount>/keys and <mount>/keys/{name}. */
+import { transitKey, transitKeys } from '@holdfast/api/endpoints/transit-keys';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { pageOf } from '../../../model/logical/page.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { base64Bytes } from './base64.ts';
+import { attempt } from './batch.ts';
+import { autoRotatePeriod, blankKey, type Made, makeKey, type NewKey, putMade } from './create.ts';
+import { ItemFailure, userError } from './failure.ts';
+import { deleteKey, getKey, keyName, listKeys } from './key.ts';
+import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, isKeyType } from './key-type.ts';
+import { changed } from './rotate.ts';
+import { shownKey } from './shown.ts';
+
+type Call = Context<typeof transitKey>;
+
+export const keysRoute = route(transitKeys, {
+  list: async ({ view, fields }) => ({ data: { keys: await listKeys(view, pageOf(fields)) } }),
+});
+
+export const keyRoute = route(transitKey, {
+  read,
+  update: reaching({
+    ask: wantedKey,
+    reach: async (wanted, world) => wanted && (await makeKey(world, wanted)),
+    handle: create,
+  }),
+  delete: remove,
+});
+
+async function read(call: Call): Promise<Response> {
+  const key = await getKey(call.view, call.fields.name);
+  if (key === undefined) return {};
+  const context = attempt(() => base64Bytes(call.fields.context ?? ''));
+  if (context instanceof ItemFailure) throw userError('failed to base64-decode context');
+  return shownKey(call, key, context);
+}
+
+/** What is to be made; undefined when a key of that name is there. */
+async function wantedKey({ view, fields }: Call): Promise<NewKey | undefined> {
+  const { type, derived, convergent_encryption: convergent, key_size: keySize } = fields;
+  const autoRotatePeriodMs = autoRotatePeriod(fields.auto_rotate_period);
+  if (convergent && !derived) throw userError('convergent encryption requires derivation to be enabled');
+  if (!isKeyType(type)) throw userError(`unknown key type ${type}`);
+  if (keySize !== 0 && type !== 'hmac') throw userError(`key_size is not valid for algorithm ${type}`);
+  if (keySize !== 0 && (keySize < HMAC_KEY_BYTES_MIN || keySize > HMAC_KEY_BYTES_MAX)) {
+    throw userError(`invalid key_size ${keySize}`);
+  }
+  const name = keyName(fields.name);
+  if ((await getKey(view, name)) !== undefined) return undefined;
+  const wanted: NewKey = {
+    name,
+    type,
+    derived,
+    convergent,
+    exportable: fields.exportable ?? false,
+    allowPlaintextBackup: fields.allow_plaintext_backup ?? false,
+    autoRotatePeriodMs,
+    ...(keySize !== 0 && { keySize }),
+  };
+  blankKey(wanted);
+  return wanted;
+}
+
+async function create(call: Call, made: Made | undefined): Promise<Response> {
+  const before = await getKey(call.view, call.fields.name);
+  if (before !== undefined) return shownKey(call, before);
+  if (made === undefined) throw changed();
+  putMade(call.view, made);
+  return shownKey(call, made.key);
+}
+
+async function remove({ view, fields }: Call): Promise<Response> {
+  const key = await getKey(view, fields.name);
+  const refused = (why: string) => userError(`error deleting policy ${fields.name}: ${why}`);
+  if (key === undefined) throw refused('could not delete key; not found');
+  if (!key.deletionAllowed) throw refused('deletion is not allowed for this key');
+  deleteKey(view, key);
+  return NO_CONTENT;
+}

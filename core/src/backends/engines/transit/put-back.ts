@@ -1,0 +1,290 @@
+/**
+ * Lost keys and rotations: without them, what clients encrypted in the loss window stays unreadable. An encryption writes
+ * nothing, so even an untouched key may be in use here. Put-back therefore adds lost key material first, and takes material
+ * away only in a second step that needs `cas`.
+ */
+
+import { badRequest } from '../../../base/refusal.ts';
+import {
+  copyRows,
+  type LostRows,
+  type Mending,
+  type PutBack,
+  type PutBackPlan,
+  type Restriction,
+} from '../../../model/logical/lost-writes.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import {
+  deleteKey,
+  deleteVersions,
+  getKey,
+  getVersions,
+  type Key,
+  type KeyVersion,
+  putKey,
+  putVersion,
+  type RecoveredKey,
+  type Versions,
+} from './key.ts';
+
+const ROW = /^(?:policy\/([^/]+)|version\/([^/]+)\/(\d+))$/;
+
+const BOTH_CHANGED =
+  'both clusters changed this key: deleting it would make what this cluster has encrypted unreadable';
+const IN_USE =
+  'it destroys or disables a key version that this cluster may have encrypted with since the failover';
+const SETTINGS_DIFFER = 'this cluster has changed the settings of the key since the failover';
+const DELETED_HERE = 'this cluster has deleted the key since the failover: only the lost versions come back';
+const TRIMMED_HERE = 'this cluster has trimmed the version numbers that the lost key material needs';
+
+/** A key as the former primary left it. */
+type Lost = {
+  readonly name: string;
+  /** Undefined when it deleted the key. */
+  readonly key: Key | undefined;
+  /** Those that it wrote, in order. */
+  readonly versions: Versions;
+};
+
+export const transitPutBack: PutBack = {
+  kind: 'key',
+  pathOf(key) {
+    const name = nameIn(key);
+    return name && `keys/${name}`;
+  },
+  async plan(at, rows) {
+    const name = nameIn([...rows.keys()][0] ?? '') ?? '';
+    const here = await getKey(at.view, name);
+    const lost = lostKey(name, rows, here);
+    if (here === undefined)
+      return at.untouched || (lost.versions.size === 0 && lost.key === undefined)
+        ? copyRows(at, rows)
+        : remake(at.view, lost);
+    if (lost.key === undefined) return deletion(at, here);
+    const missing = await missingMaterial(at.view, lost.key, lost.versions);
+    if (at.untouched && keepsLatest(here, lost.key) && (await onlyAdds(at.view, here, lost, missing)))
+      return copyRows(at, rows);
+    if (missing.size > 0) return addition(at.view, here, lost.key, missing);
+    return settings(at.view, here, lost.key);
+  },
+  restrictions,
+};
+
+/** Applies them in ways that an operator can undo: a lost deletion as a soft one, a lost trim as a minimum version. */
+async function restrictions(
+  { view, isNew }: Mending,
+  rows: LostRows,
+  plan: PutBackPlan,
+): Promise<readonly Restriction[]> {
+  const name = nameIn([...rows.keys()][0] ?? '') ?? '';
+  const here = await getKey(view, name);
+  if (here === undefined || here.softDeleted || isNew) return [];
+  const { key: lost, versions } = lostKey(name, rows, here);
+  if (lost === undefined || lost.softDeleted)
+    return [{ danger: IN_USE, apply: () => putKey(view, { ...here, softDeleted: true }) }];
+  const isStricter =
+    lost.minDecryptionVersion > here.minDecryptionVersion ||
+    lost.minEncryptionVersion > here.minEncryptionVersion ||
+    (here.deletionAllowed && !lost.deletionAllowed);
+  if (!isStricter) return [];
+  const latestAtFailover = Math.min(lost.latestVersion + 1, ...versions.keys()) - 1;
+  const apply = async () => {
+    // The minimum may be a lost version.
+    if (plan.state === 'ready') await plan.apply();
+    const key = (await getKey(view, name)) ?? here;
+    const limit = (...minimums: number[]) => Math.min(key.latestVersion, Math.max(...minimums));
+    const minDecryptionVersion = limit(key.minDecryptionVersion, lost.minDecryptionVersion);
+    const minEncryption = limit(key.minEncryptionVersion, lost.minEncryptionVersion);
+    putKey(view, {
+      ...key,
+      deletionAllowed: key.deletionAllowed && lost.deletionAllowed,
+      minDecryptionVersion,
+      minEncryptionVersion: minEncryption && Math.max(minEncryption, minDecryptionVersion),
+    });
+  };
+  return [
+    lost.minDecryptionVersion > latestAtFailover ? { apply, danger: IN_USE } : { apply, isCertain: true },
+  ];
+}
+
+function nameIn(row: string): string | undefined {
+  const found = ROW.exec(row);
+  return found?.[1] ?? found?.[2];
+}
+
+function lostKey(name: string, rows: LostRows, here: Key | undefined): Lost {
+  const versions: [number, KeyVersion][] = [];
+  let key = here;
+  for (const [row, bytes] of rows) {
+    const number = ROW.exec(row)?.[3];
+    if (number === undefined) key = bytes && parseJsonEntry<Key>(bytes);
+    else if (bytes !== undefined) versions.push([Number(number), parseJsonEntry(bytes)]);
+  }
+  return { name, key, versions: new Map(versions.sort(([a], [b]) => a - b)) };
+}
+
+/** A version with the keys that were recovered into it, each by itself. */
+function materialOf(key: Key, { recovered = [], ...version }: KeyVersion): readonly RecoveredKey[] {
+  const { type, derived, kdf, convergent, convergentVersion } = key;
+  return [{ settings: { type, derived, kdf, convergent, convergentVersion }, version }, ...recovered];
+}
+
+function isSameMaterial(a: KeyVersion, b: KeyVersion): boolean {
+  return (
+    a.hmacKey === b.hmacKey &&
+    a.secret === b.secret &&
+    a.privateKey === b.privateKey &&
+    a.publicKey === b.publicKey
+  );
+}
+
+/** What this cluster lacks of the lost versions, by number. */
+async function missingMaterial(view: ReadTx, key: Key, versions: Versions) {
+  const stored = await getVersions(view, key.name, versions.keys());
+  const missing = new Map<number, readonly RecoveredKey[]>();
+  for (const [number, version] of versions) {
+    const there = stored.get(number);
+    const known = there === undefined ? [] : materialOf(key, there);
+    const lacking = materialOf(key, version).filter(
+      (one) => !known.some((other) => isSameMaterial(one.version, other.version)),
+    );
+    if (lacking.length > 0) missing.set(number, lacking);
+  }
+  return missing;
+}
+
+/** Whether the version that this cluster encrypts with still decrypts under the lost settings. */
+function keepsLatest(here: Key, lost: Key): boolean {
+  return lost.minDecryptionVersion <= here.latestVersion && lost.latestVersion >= here.latestVersion;
+}
+
+/** Whether the lost rows leave every version of this cluster as it is, but for its certificates. */
+async function onlyAdds(
+  view: ReadTx,
+  here: Key,
+  lost: Lost,
+  missing: ReadonlyMap<number, unknown>,
+): Promise<boolean> {
+  const stored = await getVersions(view, here.name, lost.versions.keys());
+  return (
+    lost.key?.minAvailableVersion === here.minAvailableVersion &&
+    [...stored].every(([number, { recovered }]) => !missing.has(number) && recovered === undefined)
+  );
+}
+
+/** Adds the lost material, and leaves the settings of this cluster alone. */
+async function addition(
+  view: Tx,
+  here: Key,
+  lost: Key,
+  missing: ReadonlyMap<number, readonly RecoveredKey[]>,
+): Promise<PutBackPlan> {
+  const numbers = [...missing.keys()].filter((number) => number >= here.minAvailableVersion);
+  if (numbers.length === 0) return refused('write', TRIMMED_HERE);
+  const latestVersion = Math.max(here.latestVersion, ...numbers);
+  const stored = await getVersions(view, here.name, [here.latestVersion, ...numbers]);
+  return {
+    action: 'write',
+    state: 'ready',
+    isPartial: true,
+    apply() {
+      const { recovered: _ofLatest, ...latest } = stored.get(here.latestVersion) as KeyVersion;
+      // A number that the former primary has used is never generated again. Where its material does not fit the key of
+      // this cluster, the latest material here also takes that number.
+      for (let number = here.latestVersion + 1; number < latestVersion; number++)
+        putVersion(view, here.name, number, latest);
+      for (const number of numbers) {
+        const lacking = missing.get(number) ?? [];
+        const [first, ...others] = lacking;
+        const adopts = !stored.has(number) && first !== undefined && isInterchangeable(here, lost);
+        const base = adopts ? first.version : (stored.get(number) ?? latest);
+        const recovered = [...(stored.get(number)?.recovered ?? []), ...(adopts ? others : lacking)];
+        putVersion(view, here.name, number, { ...base, ...(recovered.length > 0 && { recovered }) });
+      }
+      putKey(view, { ...here, latestVersion });
+    },
+  };
+}
+
+/** Whether a version of `lost` can encrypt as a version of `here`, without becoming exportable by that. */
+function isInterchangeable(here: Key, lost: Key): boolean {
+  const members = [
+    'type',
+    'derived',
+    'kdf',
+    'convergent',
+    'convergentVersion',
+    'keySize',
+    'imported',
+  ] as const;
+  return members.every((member) => here[member] === lost[member]) && (lost.exportable || !here.exportable);
+}
+
+/** The lost settings on the key of this cluster, which has all lost material. */
+function settings(view: Tx, here: Key, lost: Key): PutBackPlan {
+  const minAvailableVersion = Math.max(here.minAvailableVersion, lost.minAvailableVersion);
+  const limit = (version: number) => Math.min(here.latestVersion, Math.max(version, minAvailableVersion));
+  const { softDeleted: _here, ...usable } = here;
+  const next: Key = {
+    ...usable,
+    ...(lost.softDeleted && { softDeleted: true }),
+    exportable: here.exportable || lost.exportable,
+    allowPlaintextBackup: here.allowPlaintextBackup || lost.allowPlaintextBackup,
+    deletionAllowed: lost.deletionAllowed,
+    autoRotatePeriodMs: lost.autoRotatePeriodMs,
+    minAvailableVersion: limit(0),
+    minDecryptionVersion: limit(lost.minDecryptionVersion),
+    minEncryptionVersion: limit(lost.minEncryptionVersion),
+  };
+  const members = Object.keys({ ...here, ...next }) as (keyof Key)[];
+  if (members.every((member) => here[member] === next[member]))
+    return { action: 'write', state: 'same', apply() {} };
+  const destroys = next.minAvailableVersion > here.minAvailableVersion;
+  return {
+    action: destroys ? 'destroy' : 'write',
+    state: 'conflict',
+    danger: destroys || next.minDecryptionVersion > here.minDecryptionVersion ? IN_USE : SETTINGS_DIFFER,
+    apply() {
+      deleteVersions(view, here.name, Math.max(1, here.minAvailableVersion), next.minAvailableVersion - 1);
+      putKey(view, next);
+    },
+  };
+}
+
+function deletion({ view, untouched }: Mending, here: Key): PutBackPlan {
+  if (!untouched) return refused('destroy', BOTH_CHANGED);
+  return { action: 'destroy', state: 'conflict', danger: IN_USE, apply: () => deleteKey(view, here) };
+}
+
+/** The versions from before the loss window went with the key. */
+function remake(view: Tx, { name, key, versions }: Lost): PutBackPlan | undefined {
+  if (key === undefined || !versions.has(key.latestVersion)) return undefined;
+  let first = key.latestVersion;
+  while (versions.has(first - 1)) first--;
+  return {
+    action: 'write',
+    state: 'conflict',
+    danger: DELETED_HERE,
+    apply() {
+      for (const [number, version] of versions) if (number >= first) putVersion(view, name, number, version);
+      putKey(view, {
+        ...key,
+        minAvailableVersion: first,
+        minDecryptionVersion: Math.max(first, key.minDecryptionVersion),
+        minEncryptionVersion: Math.max(first, key.minEncryptionVersion),
+      });
+    },
+  };
+}
+
+function refused(action: PutBackPlan['action'], danger: string): PutBackPlan {
+  return {
+    action,
+    state: 'conflict',
+    danger,
+    apply() {
+      throw badRequest(danger);
+    },
+  };
+}

@@ -1,0 +1,107 @@
+/** A key as clients see it: settings, and what is public of its usable versions. */
+import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { certificateChain, pem } from '../../../base/x509/pem.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import {
+  type Event,
+  type Key,
+  type KeyVersion,
+  type RecoveredKey,
+  shownVersions,
+  usableVersions,
+} from './key.ts';
+import { KEY_TYPES } from './key-type.ts';
+import { ed25519Point } from './make-version.ts';
+import { derivedPoint } from './signature.ts';
+
+/** The answer with `key`. `context` asks for the public keys that a derived key has in it. */
+export async function shownKey(
+  { env, view }: Pick<Context, 'env' | 'view'>,
+  key: Key,
+  context?: Bytes,
+): Promise<Response> {
+  const { encrypts, signs, derives, publicName } = KEY_TYPES[key.type];
+  const versions = await usableVersions(view, key);
+  const withRecovered = new Map([...versions].filter(([, { recovered }]) => recovered !== undefined));
+  const recovered = await shownVersions(env, withRecovered, (version) =>
+    (version.recovered ?? []).map((one) => shownRecovered(env, key, one, context)),
+  );
+  const keys = await shownVersions(env, versions, (version) =>
+    publicName === undefined
+      ? Math.floor(version.creationTime / 1000)
+      : shownVersion(env, key, version, publicName, context),
+  );
+  return {
+    data: {
+      name: key.name,
+      type: key.type,
+      derived: key.derived,
+      deletion_allowed: key.deletionAllowed,
+      min_available_version: key.minAvailableVersion,
+      min_decryption_version: key.minDecryptionVersion,
+      min_encryption_version: key.minEncryptionVersion,
+      latest_version: key.latestVersion,
+      exportable: key.exportable,
+      allow_plaintext_backup: key.allowPlaintextBackup,
+      supports_encryption: encrypts,
+      supports_decryption: encrypts,
+      supports_signing: signs,
+      supports_derivation: derives,
+      auto_rotate_period: key.autoRotatePeriodMs / 1000,
+      imported_key: key.imported,
+      ...(key.softDeleted && { soft_deleted: true }),
+      ...(key.keySize !== undefined && { key_size: key.keySize }),
+      ...(key.imported && { imported_key_allow_rotation: key.allowImportedRotation }),
+      ...(key.backupInfo && { backup_info: shownEvent(key.backupInfo) }),
+      ...(key.restoreInfo && { restore_info: shownEvent(key.restoreInfo) }),
+      ...(key.derived && derivation(key)),
+      ...(key.type !== 'hmac' && { keys }),
+      ...(withRecovered.size > 0 && { recovered_keys: recovered }),
+    },
+  };
+}
+
+function shownRecovered(env: Env, key: Key, { settings, version }: RecoveredKey, context?: Bytes): Json {
+  return {
+    type: settings.type,
+    creation_time: rfc3339(version.creationTime),
+    ...(version.publicKey !== undefined && {
+      public_key: publicKey(env, { ...key, ...settings }, version, context),
+    }),
+  };
+}
+
+function shownEvent({ time, version }: Event): Json {
+  return { time: rfc3339(time), version };
+}
+
+function derivation(key: Key): Json {
+  return {
+    ...(key.kdf === 'hkdf'
+      ? { kdf: 'hkdf_sha256' }
+      : { kdf: 'hmac-sha256-counter', kdf_mode: 'hmac-sha256-counter' }),
+    convergent_encryption: key.convergent,
+    ...(key.convergent && { convergent_encryption_version: key.convergentVersion }),
+  };
+}
+
+function shownVersion(env: Env, key: Key, version: KeyVersion, name: string, context?: Bytes): Json {
+  return {
+    name,
+    public_key: publicKey(env, key, version, context),
+    certificate_chain: certificateChain(version.certificates ?? []),
+    creation_time: rfc3339(version.creationTime),
+  };
+}
+
+function publicKey(env: Env, key: Key, version: KeyVersion, context?: Bytes): string {
+  const { publicKey: der = '' } = version;
+  if (key.type !== 'ed25519') return pem('PUBLIC KEY', der);
+  if (!key.derived) return toBase64(ed25519Point(fromBase64(der) as Bytes));
+  return context === undefined || context.length === 0
+    ? ''
+    : toBase64(derivedPoint(env, key, version, context));
+}

@@ -1,0 +1,37 @@
+/** <mount>/sign/{name}, with the hash in the path or not. */
+import { transitSign, transitSignAlgorithm } from '@holdfast/api/endpoints/transit';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { answerItems, attemptAll, inSteps, single, textItems } from './batch.ts';
+import { getVersions, requireKey } from './key.ts';
+import { checkOptions, signatureOptions, signItem } from './signature.ts';
+import { type LongWork, workingLong } from './working.ts';
+
+type Call = Context<typeof transitSign> | Context<typeof transitSignAlgorithm>;
+
+async function sign({ env, view, fields }: Call): Promise<LongWork> {
+  const options = signatureOptions(fields);
+  const key = await requireKey(view, fields.name, 'signing key not found');
+  checkOptions(key, options, 'signing');
+  const isBatch = fields.batch_input !== undefined;
+  const { input = '', context, key_version: asked } = fields;
+  const items = isBatch
+    ? await textItems(env, fields.batch_input, ['input', 'context'])
+    : single({ input, context });
+  const ring = { key, versions: await getVersions(view, key.name, [asked || key.latestVersion]) };
+  return {
+    async answer(env, signal) {
+      const results = await inSteps(env, items, signal, (step) =>
+        attemptAll(env, step, async (item) => {
+          const { publicKey, ...signed } = await signItem(env, ring, item, options, asked);
+          if (publicKey === undefined) return signed;
+          // The member has another name in a batch.
+          return isBatch ? { ...signed, publickey: publicKey } : { ...signed, public_key: publicKey };
+        }),
+      );
+      return answerItems(env, isBatch, items, results, 'lenient', { key_version: 0 });
+    },
+  };
+}
+
+export const signRoute = route(transitSign, { update: workingLong(sign) });
+export const signAlgorithmRoute = route(transitSignAlgorithm, { update: workingLong(sign) });

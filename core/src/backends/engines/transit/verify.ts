@@ -1,0 +1,66 @@
+/** <mount>/verify/{name}: signatures and HMACs, with the hash in the path or not. */
+import { transitVerify, transitVerifyAlgorithm } from '@holdfast/api/endpoints/transit';
+import { type Context, route } from '../../../model/logical/context.ts';
+import { answerItems, attemptAll, type Item, inSteps, isLarge, single, textItems } from './batch.ts';
+import { versionsNamed } from './cipher.ts';
+import { userError } from './failure.ts';
+import { isValid, verifyHmacs } from './hmac.ts';
+import { getVersions, requireKey } from './key.ts';
+import { hasRecovered, withRecovered } from './recovered.ts';
+import { checkOptions, hashName, signatureOptions, verifyItem } from './signature.ts';
+import { type Work, working } from './working.ts';
+
+type Call = Context<typeof transitVerify> | Context<typeof transitVerifyAlgorithm>;
+
+async function verify({ env, view, fields }: Call): Promise<Work> {
+  const isBatch = fields.batch_input !== undefined;
+  const { input = '', context, signature, hmac } = fields;
+  const items = isBatch
+    ? await textItems(env, fields.batch_input, ['input', 'context', 'signature', 'hmac'])
+    : single({ input, context, signature, hmac });
+  if (proofOf(items, isBatch) === 'hmac') {
+    return verifyHmacs(view, fields.name, items, isBatch, hashName(fields));
+  }
+  const options = signatureOptions(fields);
+  const key = await requireKey(view, fields.name, 'signature verification key not found');
+  const ring = { key, versions: await getVersions(view, key.name, versionsNamed(key, items, 'signature')) };
+  // A recovered key may be of another type.
+  if (!hasRecovered(ring)) checkOptions(key, options, 'verification');
+  return {
+    isLong: isLarge(items),
+    async answer(env, signal) {
+      const results = await inSteps(env, items, signal, (step) =>
+        withRecovered(ring, step, 'signature', isValid, (one, some) =>
+          attemptAll(env, some, async (item) => {
+            checkOptions(one.key, options, 'verification');
+            return { valid: await verifyItem(env, one, item, options) };
+          }),
+        ),
+      );
+      return answerItems(env, isBatch, items, results, 'lenient', { valid: false });
+    },
+  };
+}
+
+/** What the items bring to be verified: all the same. */
+function proofOf(items: readonly Item[], isBatch: boolean): 'signature' | 'hmac' {
+  const found = new Set(
+    items.map(({ texts }) =>
+      texts['signature'] !== undefined ? 'signature' : texts['hmac'] !== undefined ? 'hmac' : 'none',
+    ),
+  );
+  const hasBoth = found.has('signature') && found.has('hmac');
+  if (!isBatch && found.has('none')) {
+    throw userError("neither a 'signature' nor an 'hmac' were given to verify");
+  }
+  if (hasBoth) {
+    throw userError("elements of batch_input must all provide 'signature' or all provide 'hmac'");
+  }
+  const proof = found.has('signature') ? 'signature' : 'hmac';
+  if (!found.has(proof)) throw userError("no batch_input elements have 'signature' or 'hmac'");
+  if (found.has('none')) throw userError(`some elements of batch_input are missing '${proof}'`);
+  return proof;
+}
+
+export const verifyRoute = route(transitVerify, { update: working(verify) });
+export const verifyAlgorithmRoute = route(transitVerifyAlgorithm, { update: working(verify) });

@@ -1,0 +1,150 @@
+/**
+ * The valid paths from a certificate to trust anchors. OpenSSL validates each (RFC 5280, section 6). It tries only one issuer
+ * for each certificate, so the candidates of a cross-signed hierarchy are listed here.
+ */
+import { equalConstantTime } from '../bytes.ts';
+import { EXTENDED_KEY_USAGES } from '../certificate-profile.ts';
+import type { Env } from '../env.ts';
+import type { PathRules, PathVerdict } from '../libraries.ts';
+import type { Certificate } from './certificate.ts';
+import { excludedName } from './exclusions.ts';
+
+/** From the leaf to a trust anchor. */
+export type Chain = readonly Certificate[];
+
+/** `others` are not trusted, and may come in any order. */
+export type Pool = { readonly others: readonly Certificate[]; readonly trusted: readonly Certificate[] };
+
+export type Found = {
+  readonly chains: readonly Chain[];
+  /** Why there is none although the CA is known. */
+  readonly wrong?: string;
+};
+
+/** Clients choose the certificates, and so the work. Real hierarchies are five deep, with a handful of paths. */
+const CHAIN_LENGTH_MAX = 16;
+const LINKS_MAX = 200;
+const PATHS_MAX = 32;
+/** Names times exclusions of one certificate and one CA. */
+const COMPARISONS_MAX = 20_000;
+
+const NOT_AUTHORIZED = 'a root or intermediate certificate is not authorized to sign for this name';
+
+export function isSame(a: Certificate, b: Certificate): boolean {
+  return a === b || (a.serial === b.serial && equalConstantTime(a.der, b.der));
+}
+
+export async function chainsFrom(
+  { libraries }: Pick<Env, 'libraries'>,
+  leaf: Certificate,
+  pool: Pool,
+  rules: PathRules,
+): Promise<Found> {
+  const chains: Chain[] = [];
+  let wrong: string | undefined;
+  for (const path of candidatePaths(leaf, pool)) {
+    const verdict = await libraries.validatePath(
+      path.map(({ der }) => der),
+      rules,
+    );
+    if (verdict?.check === 'issuer') continue;
+    const mistake = verdict ? explained(verdict, path, rules) : exclusionMistake(path, rules);
+    if (mistake === undefined) chains.push(path);
+    wrong ??= mistake;
+  }
+  return chains.length > 0 || wrong === undefined ? { chains } : { chains, wrong };
+}
+
+/** Shortest first. */
+function candidatePaths(leaf: Certificate, { others, trusted }: Pool): readonly Chain[] {
+  if (trusted.some((one) => isSame(one, leaf))) return [[leaf]];
+  const paths: Chain[] = [];
+  const open: Chain[] = [[leaf]];
+  for (const below of open) {
+    for (const anchor of issuersAmong(trusted, below)) paths.push([...below, anchor]);
+    if (paths.length >= PATHS_MAX || below.length + 1 >= CHAIN_LENGTH_MAX) break;
+    for (const above of issuersAmong(others, below)) {
+      const isTop =
+        trusted.some((one) => isSame(one, above)) && equalConstantTime(above.subject, above.issuer);
+      const isLoop = below.slice(1).some((one) => isSameHolder(one, above));
+      if (!isTop && !isLoop && open.length < LINKS_MAX) open.push([...below, above]);
+    }
+  }
+  return paths.slice(0, PATHS_MAX);
+}
+
+export function isSameHolder(a: Certificate, b: Certificate): boolean {
+  return equalConstantTime(a.subject, b.subject) && equalConstantTime(a.publicKey, b.publicKey);
+}
+
+function issuersAmong(candidates: readonly Certificate[], below: Chain): readonly Certificate[] {
+  // A chain is never empty.
+  const { issuer, authorityKeyId } = below.at(-1) as Certificate;
+  const found: Certificate[] = [];
+  for (const one of candidates) {
+    const isNamed =
+      authorityKeyId.length > 0 && one.subjectKeyId.length > 0
+        ? equalConstantTime(one.subjectKeyId, authorityKeyId)
+        : equalConstantTime(one.subject, issuer);
+    if (isNamed && one.isAuthority && ![...below, ...found].some((known) => isSame(known, one)))
+      found.push(one);
+  }
+  return found;
+}
+
+function exclusionMistake(path: Chain, { skipped }: PathRules): string | undefined {
+  if (skipped.includes('name-constraints')) return undefined;
+  const count = (names: Certificate['alternativeNames']) => Object.values(names).flat().length;
+  for (const [at, authority] of path.entries()) {
+    const exclusions = count(authority.constraints.excluded);
+    for (const below of exclusions > 0 ? path.slice(0, at) : []) {
+      if (exclusions * count(below.alternativeNames) > COMPARISONS_MAX)
+        return 'too many names to compare with the name constraints';
+      const name = excludedName(authority, below);
+      if (name !== undefined) return `${NOT_AUTHORIZED}: ${JSON.stringify(name)} is excluded by a constraint`;
+    }
+  }
+  return undefined;
+}
+
+/** In Go's words where it has some: clients of Vault look for them. */
+function explained({ check, depth, reason }: PathVerdict, path: Chain, { time = 0 }: PathRules): string {
+  const { notBefore, notAfter, subjectNames, alternativeNames } = path[depth] ?? (path[0] as Certificate);
+  const shown = (ms: number) => `${new Date(ms).toISOString().slice(0, 19)}Z`;
+  switch (check) {
+    case 'time':
+      return `certificate has expired or is not yet valid: current time ${shown(time)} is ${time < notBefore ? `before ${shown(notBefore)}` : `after ${shown(notAfter)}`}`;
+    case 'path-length':
+      return 'too many intermediates for path length constraint';
+    case 'name-constraints': {
+      const { dnsNames, emailAddresses, uris } = alternativeNames;
+      const names = [...new Set([subjectNames.commonName, ...dnsNames, ...emailAddresses, ...uris])];
+      return `${NOT_AUTHORIZED}: ${reason} in the certificate for ${JSON.stringify(names.filter(Boolean).slice(0, 5))}`;
+    }
+    default:
+      return reason;
+  }
+}
+
+/** Whether the extended key usage lets it prove who a client is. */
+export function allowsClients({ extendedKeyUsages: usages }: Certificate): boolean {
+  return (
+    usages === undefined ||
+    usages.includes(EXTENDED_KEY_USAGES.clientauth) ||
+    usages.includes(EXTENDED_KEY_USAGES.any)
+  );
+}
+
+/** The paths of a client's certificate. As in Go, each CA in a path must allow client authentication too. */
+export async function clientChains(
+  env: Pick<Env, 'libraries' | 'clock'>,
+  leaf: Certificate,
+  pool: Pool,
+): Promise<Found> {
+  const found = await chainsFrom(env, leaf, pool, { time: env.clock.now(), skipped: [], isOfClient: true });
+  const chains = found.chains.filter((chain) => chain.every(allowsClients));
+  if (chains.length > 0) return { chains };
+  return found.chains.length > 0
+    ? { chains, wrong: 'certificate specifies an incompatible key usage' }
+    : found;
+}

@@ -1,0 +1,53 @@
+/** Type, size and id of a public key, read from its DER without a call to OpenSSL. */
+
+import { type Bytes, EMPTY } from '../bytes.ts';
+import { element } from '../der.ts';
+import type { Env } from '../env.ts';
+import { bits, context, objectId, sequenceOf, wellFormed, wholeNumber } from './values.ts';
+import { sequence } from './write-values.ts';
+
+export type KeyFacts = {
+  readonly type: 'rsa' | 'ec' | 'ed25519';
+  /** 0 for Ed25519, as in Vault. */
+  readonly bits: number;
+};
+
+const RSA = '1.2.840.113549.1.1.1';
+const EC = '1.2.840.10045.2.1';
+const ED25519 = '1.3.101.112';
+const CURVE_BITS: Readonly<Record<string, number>> = {
+  '1.3.132.0.33': 224,
+  '1.2.840.10045.3.1.7': 256,
+  '1.3.132.0.34': 384,
+  '1.3.132.0.35': 521,
+};
+
+/** Undefined for a key that cannot stand in a certificate here. */
+export function keyFactsOf(publicKey: Bytes): KeyFacts | undefined {
+  return wellFormed((): KeyFacts | undefined => {
+    const [algorithm, key] = sequenceOf(publicKey);
+    const [id, parameters] = sequenceOf(algorithm?.whole);
+    const name = objectId(id);
+    const content = bits(key);
+    if (name === ED25519) return { type: 'ed25519', bits: 0 };
+    if (name === RSA)
+      return { type: 'rsa', bits: wholeNumber(sequenceOf(content)[0]?.content ?? EMPTY).toString(2).length };
+    const size = name === EC ? CURVE_BITS[objectId(parameters)] : undefined;
+    return size === undefined ? undefined : { type: 'ec', bits: size };
+  });
+}
+
+/** RFC 5280, 4.2.1.2, the first method. */
+export function keyIdOf({ crypto }: Pick<Env, 'crypto'>, publicKey: Bytes): Bytes {
+  return crypto.digest('sha1', bits(sequenceOf(publicKey)[1]));
+}
+
+/** A private key in the older form of its type, PKCS#1 or SEC 1, with its label for PEM. Ed25519 has only PKCS#8. */
+export function traditionalKey(pkcs8: Bytes, type: KeyFacts['type']): readonly [label: string, der: Bytes] {
+  if (type === 'ed25519') return ['PRIVATE KEY', pkcs8];
+  const [, algorithm, inner] = sequenceOf(pkcs8);
+  if (type === 'rsa') return ['RSA PRIVATE KEY', inner?.content ?? EMPTY];
+  const curve = element(context(0), sequenceOf(algorithm?.whole)[1]?.whole ?? EMPTY);
+  const parts = sequenceOf(inner?.content).map(({ whole }) => whole);
+  return ['EC PRIVATE KEY', sequence(...parts.toSpliced(2, 0, curve))];
+}

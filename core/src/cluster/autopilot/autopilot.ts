@@ -1,0 +1,162 @@
+/**
+ * Autopilot runs on the active node of a Raft cluster, in every DR role. Each round observes the servers (`health.ts`) and
+ * applies the next changes (`plan.ts`).
+ */
+
+import type { Check } from '@holdfast/api/failover';
+import type { RaftState } from '@holdfast/api/raft-state';
+import type { Log, Signal } from '../../base/env.ts';
+import { createScope, orAborted, type Scope, ScopeEnded } from '../../base/scope.ts';
+import type { AutopilotControl, AutopilotDeps } from '../../model/ha/autopilot.ts';
+import { readSettings } from '../../model/ha/autopilot-settings.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { type AutopilotState, describeState } from './describe.ts';
+import { assessHealth } from './health.ts';
+import { type Change, planChanges } from './plan.ts';
+import { logHealthChanges, raftCheck, reportMetrics, withdrawRemoved } from './reports.ts';
+import { type Migration, upgradeOf } from './upgrade.ts';
+
+type Survey = AutopilotState & {
+  readonly stored: Migration | undefined;
+  /** On the monotonic clock. */
+  readonly time: number;
+  /** How long the Raft members took to answer. */
+  readonly askedMs: number;
+};
+
+const MIGRATION_KEY = 'own/core/raft/upgrade';
+const ROUND_MS = 1000;
+/** While a new server waits for its vote, the cluster may not survive a failure. */
+const ROUND_MS_JOINING = 250;
+const JOINING_MS_MAX = 5000;
+/** An older survey says nothing about the present. */
+const SURVEY_AGE_MS_MAX = 10_000;
+
+const LOG_LINES: { readonly [kind in Change['kind']]: string } = {
+  promote: 'promoting server',
+  demote: 'demoting server',
+  remove: 'removing dead server',
+  'step-down': 'transferring leadership',
+};
+
+export class Autopilot implements AutopilotControl {
+  readonly #deps: AutopilotDeps;
+  readonly #log: Log;
+  #scope: Scope | undefined;
+  #latest: Survey | undefined;
+  /** On the monotonic clock. */
+  #lastReconcile = Number.NEGATIVE_INFINITY;
+  /** A failure that repeats is logged once. */
+  #loggedFailure = '';
+
+  constructor(deps: AutopilotDeps) {
+    this.#deps = deps;
+    this.#log = deps.env.log.named('autopilot');
+  }
+
+  start(): void {
+    this.#scope = createScope();
+    this.#scope.run(
+      (signal) => this.#loop(signal),
+      (failure) => this.#failed(failure),
+    );
+  }
+
+  async stop(): Promise<void> {
+    await this.#scope?.end();
+    this.#scope = undefined;
+  }
+
+  async state(apiLevel: string): Promise<RaftState> {
+    return describeState(await this.#survey(), apiLevel);
+  }
+
+  checks(): readonly Check[] {
+    if (this.#scope === undefined) return [];
+    const latest = this.#latest;
+    const isCurrent = latest && this.#deps.env.clock.monotonic() - latest.time < SURVEY_AGE_MS_MAX;
+    return [raftCheck(isCurrent ? latest.servers : undefined)];
+  }
+
+  async #loop(signal: Signal): Promise<void> {
+    for (;;) {
+      try {
+        await orAborted(this.#round(signal), signal);
+        this.#loggedFailure = '';
+      } catch (failure) {
+        if (failure instanceof ScopeEnded) return;
+        this.#failed(failure);
+      }
+      const isJoining = this.#latest?.servers.some(
+        ({ voter, nonVoter, stableMs }) => !voter && !nonVoter && stableMs < JOINING_MS_MAX,
+      );
+      const roundMs = Math.min(
+        isJoining ? ROUND_MS_JOINING : ROUND_MS,
+        this.#deps.intervals?.updateIntervalMs ?? ROUND_MS,
+      );
+      await this.#deps.env.timers.sleep(roundMs, signal);
+    }
+  }
+
+  async #round(signal: Signal): Promise<void> {
+    const { env, store, ha, intervals } = this.#deps;
+    const { servers, settings, upgrade, stored, time, askedMs } = await this.#survey();
+    if (signal.aborted) return;
+    reportMetrics(env.metrics, servers, askedMs);
+    if (time - this.#lastReconcile < (intervals?.reconcileIntervalMs ?? 0)) return;
+    this.#lastReconcile = time;
+    const migration = upgrade.kind === 'migrating' ? upgrade.migration : undefined;
+    if (migration?.version !== stored?.version) {
+      await store.transact(async (tx) =>
+        migration ? putJson(tx, MIGRATION_KEY, migration) : tx.delete(MIGRATION_KEY),
+      );
+    }
+    for (const change of planChanges(servers, settings, upgrade)) {
+      // Membership changes are not fenced, and this node may have been paused since the survey.
+      await ha.confirmLease();
+      if (signal.aborted) return;
+      if (this.#loggedFailure === '') this.#log.write('info', LOG_LINES[change.kind], { id: change.id });
+      await this.#apply(change);
+    }
+  }
+
+  async #survey(): Promise<Survey> {
+    const { env, store, raft, ha } = this.#deps;
+    const begun = env.clock.monotonic();
+    const [{ servers, askedMs }, heartbeats, settings, stored] = await Promise.all([
+      raft.servers().then((found) => ({ servers: found, askedMs: env.clock.monotonic() - begun })),
+      ha.members(),
+      store.read(readSettings),
+      store.read((tx) => getJson<Migration>(tx, MIGRATION_KEY)),
+    ]);
+    const time = env.clock.monotonic();
+    const previous = this.#latest?.servers ?? [];
+    const elapsedMs = time - (this.#latest?.time ?? time);
+    const seen = { leaderId: raft.nodeId, servers, heartbeats, elapsedMs, now: env.clock.now() };
+    const health = assessHealth(previous, { ...seen, multiplier: ha.multiplier ?? 1 }, settings);
+    logHealthChanges(this.#log, previous, health);
+    withdrawRemoved(env.metrics, previous, health);
+    this.#latest = {
+      servers: health,
+      settings,
+      upgrade: upgradeOf(health, settings, stored),
+      stored,
+      time,
+      askedMs,
+    };
+    return this.#latest;
+  }
+
+  #apply({ kind, id }: Change): Promise<void> {
+    const { raft, stepDown } = this.#deps;
+    if (kind === 'step-down') return stepDown();
+    return kind === 'remove' ? raft.remove(id) : raft.setVoter(id, kind === 'promote');
+  }
+
+  #failed(failure: unknown): void {
+    const reason = String(failure);
+    if (reason !== this.#loggedFailure)
+      this.#log.write('warn', 'failed to reconcile the servers; retrying', { reason });
+    this.#loggedFailure = reason;
+  }
+}

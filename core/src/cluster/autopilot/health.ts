@@ -1,0 +1,169 @@
+/**
+ * The health of each server, from its heartbeat, its Raft member and its store. Pure.
+ *
+ * The durations that autopilot acts on count only the time in which this node was watching. They start at zero on a new
+ * active node, and neither a process pause nor a step of the wall clock adds to them.
+ */
+
+import type { RaftProblem } from '@holdfast/api/raft-state';
+import { NODE_ECHO_MS } from '../../base/limits.ts';
+import type { Settings } from '../../model/ha/autopilot-settings.ts';
+import type { Member } from '../../model/ha/nodes.ts';
+import type { RaftServer } from '../../model/ha/raft.ts';
+import { heartbeatOf } from '../../model/ha/raft.ts';
+
+export type ServerHealth = RaftServer & {
+  /** It is the active node. */
+  readonly leader: boolean;
+  /** Undefined while it is healthy. */
+  readonly problem: RaftProblem | undefined;
+  /** The Vault API level in its heartbeat. */
+  readonly apiLevel: string | undefined;
+  /** The age of its heartbeat. */
+  readonly lastContactMs: number;
+  /** The last known state of its member. */
+  readonly lastRaft: RaftServer['raft'];
+  /** What was wrong with its store when the server last answered. */
+  readonly storeProblem: RaftProblem | undefined;
+  /** For how long its member has not answered. */
+  readonly raftSilentMs: number;
+  /** For how long there was neither a heartbeat nor an answer of its member. */
+  readonly silentMs: number;
+  /** For how long it has been healthy, or unhealthy. */
+  readonly stableMs: number;
+  /** When that began, ms since 1970. For display only. */
+  readonly stableSince: number;
+  /** It has been unhealthy for longer than an election takes. */
+  readonly hasLastingProblem: boolean;
+};
+
+export type Observation = {
+  readonly leaderId: string;
+  readonly servers: readonly RaftServer[];
+  readonly heartbeats: readonly Member[];
+  /** Since the previous observation, on the monotonic clock. */
+  readonly elapsedMs: number;
+  readonly now: number;
+  /** `performance_multiplier`. */
+  readonly multiplier: number;
+};
+
+/** A longer gap between two observations is a pause or an outage of the observer. */
+const STEP_MS_MAX = 3000;
+/** A heartbeat of this age shows that its node is running. */
+const FRESH_MS: number = 3 * NODE_ECHO_MS;
+/** A voter that is unhealthy for less keeps its place: terms differ for a moment in every election. */
+const FAILED_MS = 3000;
+
+export function assessHealth(
+  previous: readonly ServerHealth[],
+  seen: Observation,
+  settings: Settings,
+): readonly ServerHealth[] {
+  const reference = seen.servers.find(({ id }) => id === seen.leaderId);
+  return seen.servers.map((server) => {
+    const before = previous.find(({ id }) => id === server.id);
+    const stepMs = before === undefined ? 0 : Math.min(seen.elapsedMs, STEP_MS_MAX);
+    const leader = server.id === seen.leaderId;
+    const heartbeat = heartbeatOf(server, seen.heartbeats);
+    const lastContactMs = leader ? 0 : (heartbeat?.lastEchoAgoMs ?? (before?.lastContactMs ?? 0) + stepMs);
+    const answers = server.raft !== undefined;
+    const isRunning =
+      leader || answers || (heartbeat !== undefined && lastContactMs <= FRESH_MS * seen.multiplier);
+    const facts = {
+      ...server,
+      leader,
+      apiLevel: heartbeat?.version ?? before?.apiLevel,
+      lastContactMs,
+      lastRaft: server.raft ?? (server.hasMember ? before?.lastRaft : undefined),
+      storeProblem: storeProblem(server, before, reference, settings),
+      raftSilentMs: answers || !server.hasMember ? 0 : (before?.raftSilentMs ?? 0) + stepMs,
+      silentMs: isRunning ? 0 : (before?.silentMs ?? 0) + stepMs,
+    };
+    const problem =
+      reportedDamage(server) ??
+      (leader ? undefined : heartbeatProblem(heartbeat, settings)) ??
+      raftProblem(facts, reference?.raft, settings) ??
+      facts.storeProblem;
+    const stable =
+      before !== undefined && isHealthy(before) === (problem === undefined)
+        ? { stableMs: before.stableMs + stepMs, stableSince: before.stableSince }
+        : { stableMs: 0, stableSince: seen.now };
+    const hasLastingProblem = problem !== undefined && stable.stableMs >= FAILED_MS * seen.multiplier;
+    return { ...facts, ...stable, problem, hasLastingProblem };
+  });
+}
+
+export function isHealthy({ problem }: ServerHealth): boolean {
+  return problem === undefined;
+}
+
+export function isDead({ silentMs }: ServerHealth, settings: Settings): boolean {
+  return settings.cleanupDeadServers && silentMs > settings.deadServerLastContactThresholdMs;
+}
+
+/** How many more voters may fail before the quorum is lost. As in Vault, a sealed voter counts as failed. */
+export function failureTolerance(servers: readonly ServerHealth[]): number {
+  const voters = servers.filter(({ voter }) => voter);
+  return Math.max(0, voters.filter(isHealthy).length - (Math.floor(voters.length / 2) + 1));
+}
+
+/** The same, if the failures come one by one and autopilot promotes a spare after each. */
+export function optimisticFailureTolerance(servers: readonly ServerHealth[]): number {
+  const tolerance = failureTolerance(servers);
+  const spares = servers.filter((server) => !server.voter && !server.nonVoter && isHealthy(server));
+  // A promotion needs a quorum.
+  return tolerance === 0 ? 0 : tolerance + spares.length;
+}
+
+function heartbeatProblem(heartbeat: Member | undefined, settings: Settings): RaftProblem | undefined {
+  if (heartbeat === undefined) return 'no-contact';
+  // A threshold below the heartbeat interval would make every server flap.
+  if (heartbeat.lastEchoAgoMs > Math.max(settings.lastContactThresholdMs, 2 * NODE_ECHO_MS))
+    return 'no-contact';
+  return heartbeat.sealed ? 'sealed' : undefined;
+}
+
+/** It comes first, because it is also why such a node is sealed or sends no heartbeat. */
+function reportedDamage({ store, isLogDamaged }: RaftServer): RaftProblem | undefined {
+  if (isLogDamaged) return 'log-damaged';
+  return typeof store === 'object' && store.state !== 'complete' ? `store-${store.state}` : undefined;
+}
+
+function storeProblem(
+  server: RaftServer,
+  before: ServerHealth | undefined,
+  reference: RaftServer | undefined,
+  settings: Settings,
+): RaftProblem | undefined {
+  const { store } = server;
+  if (store === undefined) return undefined;
+  if (store === 'unknown') {
+    // `last_contact_threshold` decides when silence makes a server unhealthy.
+    const isSilent = server.hasMember && server.raft === undefined;
+    return isSilent && before?.store !== undefined ? before.storeProblem : 'store-unknown';
+  }
+  if (store.state !== 'complete') return `store-${store.state}`;
+  if (store.problem !== undefined) return 'store-stalled';
+  const newest = typeof reference?.store === 'object' ? reference.store : store;
+  if ((newest.swapped ?? 0) > store.applied && store.prepared === undefined) return 'store-incomplete';
+  return newest.applied - store.applied > settings.maxTrailingLogs ? 'trailing' : undefined;
+}
+
+function raftProblem(
+  server: RaftServer & Pick<ServerHealth, 'lastRaft' | 'raftSilentMs'>,
+  reference: RaftServer['raft'],
+  settings: Settings,
+): RaftProblem | undefined {
+  if (!server.hasMember) return undefined;
+  if (server.lastRaft === undefined || server.raftSilentMs > settings.lastContactThresholdMs) {
+    return 'raft-unreachable';
+  }
+  if (server.raft === undefined || reference === undefined) return undefined;
+  if (server.raft.term !== reference.term) return 'other-term';
+  // A store trails by commits. One large commit is thousands of etcd's entries.
+  if (server.store !== undefined) return undefined;
+  return reference.appliedIndex - server.raft.appliedIndex > settings.maxTrailingLogs
+    ? 'trailing'
+    : undefined;
+}

@@ -1,0 +1,78 @@
+/** The health of a Raft cluster as metrics, log lines and a readiness check. */
+import type { Check } from '@holdfast/api/failover';
+import { RAFT_PROBLEMS } from '@holdfast/api/raft-state';
+import type { Log, Metrics } from '../../base/env.ts';
+import { go, warn } from '../../replication/operations/readiness/check.ts';
+import { failureTolerance, isHealthy, type ServerHealth } from './health.ts';
+
+/** Vault's names. `askedMs` is how long the members took to answer: a contact is known to be no older than its question. */
+export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[], askedMs: number): void {
+  metrics.gauge('vault.autopilot.healthy', Number(servers.every(isHealthy)));
+  metrics.gauge('vault.autopilot.failure_tolerance', failureTolerance(servers));
+  metrics.gauge('vault.raft.peers', servers.length);
+  const own = servers.find(({ leader }) => leader)?.raft;
+  for (const server of servers) {
+    const { id, leader, voter, lastContactMs, lastRaft } = server;
+    const peer = { peer_id: id };
+    metrics.gauge('vault.autopilot.node.healthy', Number(isHealthy(server)), { node_id: id });
+    reportStore(metrics, server);
+    if (leader) continue;
+    metrics.gauge('vault.raft_storage.follower.last_heartbeat_ms', lastContactMs, peer);
+    if (voter) metrics.sample('vault.raft.leader.lastContact', askedMs + server.raftSilentMs);
+    if (own === undefined || lastRaft === undefined) continue;
+    const delta = Math.max(0, own.appliedIndex - lastRaft.appliedIndex);
+    metrics.gauge('vault.raft_storage.follower.applied_index_delta', delta, peer);
+  }
+}
+
+/** -1 stands for unknown, and for no copy. */
+function reportStore(metrics: Metrics, { id, store, isLogDamaged }: ServerHealth): void {
+  if (store === undefined) return;
+  const known = store === 'unknown' ? undefined : store;
+  const node = { node_id: id };
+  const flag = (holds: boolean) => (known === undefined ? -1 : Number(holds));
+  const isComplete = known?.state === 'complete' && known.problem === undefined;
+  metrics.gauge('vault.autopilot.node.store_complete', flag(isComplete), node);
+  metrics.gauge('vault.autopilot.node.damaged', isLogDamaged ? 1 : flag(known?.state === 'damaged'), node);
+  metrics.gauge('vault.autopilot.node.copy_percent', known?.copy?.percent ?? -1, node);
+}
+
+/** A removed server would stay unhealthy for as long as its gauges are retained. */
+export function withdrawRemoved(
+  metrics: Metrics,
+  previous: readonly ServerHealth[],
+  servers: readonly ServerHealth[],
+): void {
+  if (previous.length === 0 || previous.some(({ id }) => !servers.some((server) => server.id === id)))
+    metrics.withdraw(/^vault\.(autopilot\.node|raft_storage\.follower)\./);
+}
+
+/** A new server is unhealthy until it has started, which is not worth a line. */
+export function logHealthChanges(
+  log: Log,
+  previous: readonly ServerHealth[],
+  servers: readonly ServerHealth[],
+): void {
+  for (const { id, problem } of servers) {
+    const before = previous.find((server) => server.id === id);
+    if (before === undefined || isHealthy(before) === (problem === undefined)) continue;
+    if (problem === undefined) log.write('info', 'server is healthy', { id });
+    else log.write('warn', 'server is unhealthy', { id, reason: `it ${RAFT_PROBLEMS[problem]}` });
+  }
+}
+
+/** A cluster that has a quorum can serve and take over, so this check never fails. */
+export function raftCheck(servers: readonly ServerHealth[] | undefined): Check {
+  const inspect = 'Run "holdfast operator raft autopilot state" on this cluster';
+  if (servers === undefined)
+    return warn('storage', 'raft', 'The health of the Raft nodes is unknown.', `${inspect}.`);
+  const tolerance = failureTolerance(servers);
+  const problems = servers.flatMap(({ id, problem }) =>
+    problem ? [`Node ${id} ${RAFT_PROBLEMS[problem]}.`] : [],
+  );
+  const reason = [...problems, `The Raft failure tolerance is ${tolerance}.`].join(' ');
+  if (problems.length > 0)
+    return warn('storage', 'raft', reason, `${inspect}, then repair or remove the node.`);
+  if (tolerance > 0 || servers.length === 1) return go('storage', 'raft', reason);
+  return warn('storage', 'raft', reason, 'Run at least three voters.');
+}

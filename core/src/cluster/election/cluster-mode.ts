@@ -1,0 +1,122 @@
+/** The HA state as one vault of a cluster node sees it. A vault that has been replaced is never active again. */
+
+import { NotActive } from '../../base/refusal.ts';
+import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
+import type { HaMode } from '../../node/ha-mode.ts';
+import { ensureMaterial } from '../../replication/link/enroll/node-material.ts';
+import type { TlsMaterial } from '../../replication/link/network.ts';
+import type { Store } from '../../storage/barrier/store.ts';
+import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { ClusterParts, Election } from './election.ts';
+import { type ClusterState, leadershipOf } from './state.ts';
+
+export class ClusterMode implements HaMode {
+  readonly idleState = 'standby';
+  readonly database: HaMode['database'];
+  readonly follower: HaMode['follower'];
+  readonly multiplier: HaMode['multiplier'];
+  readonly #parts: ClusterParts;
+  readonly #election: Election;
+  readonly #clusterState: () => ClusterState;
+
+  constructor(
+    parts: ClusterParts,
+    election: Election,
+    ledger: Pick<FollowingLedger, 'catchUp'>,
+    clusterState: () => ClusterState,
+  ) {
+    this.follower =
+      parts.exclusiveUse === undefined
+        ? {
+            catchUp: (ownKeys) => ledger.catchUp(ownKeys),
+            isReadGranted: () => parts.membership.isReadGranted(),
+          }
+        : undefined;
+    this.database = parts.database;
+    this.multiplier = parts.consensus?.multiplier;
+    this.#parts = parts;
+    this.#election = election;
+    this.#clusterState = clusterState;
+  }
+
+  leader(): NodeInfo | undefined {
+    const { membership } = this.#parts;
+    if (this.database.isUnreachable()) return undefined;
+    return this.#clusterState().kind === 'active' ? membership.self : membership.leader();
+  }
+
+  members(): Promise<readonly Member[]> {
+    return this.#parts.leaser.members();
+  }
+
+  activeSeenAgoMs = (): number | undefined => this.#parts.membership.activeSeenAgoMs();
+
+  otherAddresses = (): readonly string[] => this.#parts.membership.otherAddresses();
+
+  otherNodes = (): readonly Member[] => this.#parts.membership.otherNodes();
+
+  /** A standby needs no lease: it answers about itself, or has caught up with the storage. */
+  confirmLease(): Promise<void> | undefined {
+    const state = this.#state();
+    return state === undefined ? Promise.reject(new NotActive()) : leadershipOf(state)?.confirm();
+  }
+
+  leaseLeftMs(): number {
+    const state = this.#state();
+    const leadership = state && leadershipOf(state);
+    return leadership?.isCertain() ? leadership.lease.until() - this.#parts.env.clock.monotonic() : 0;
+  }
+
+  commitFailure(): NotActive {
+    return new NotActive();
+  }
+
+  yieldToIntactNode(): boolean {
+    const state = this.#state();
+    if (state?.instance.ledger.member?.awaitsCopy() !== true) return false;
+    leadershipOf(state)?.end('resigning', 'the stored data of this node is damaged');
+    return true;
+  }
+
+  isSteppingDown(): boolean {
+    const state = this.#state();
+    return state === undefined || (state.kind !== 'standby' && state.leadership.status !== 'held');
+  }
+
+  ensureTls(store: Store): Promise<TlsMaterial> {
+    return ensureMaterial(store, this.#parts.env);
+  }
+
+  async withWriteAccess<T>(work: () => Promise<T>): Promise<T> {
+    const state = this.#state();
+    if (state === undefined) throw new NotActive();
+    return state.kind === 'standby' ? this.#election.runInit(state.instance.vault.node, work) : work();
+  }
+
+  async unsealed(next: { standBy(): Promise<void> }): Promise<void> {
+    await next.standBy();
+    this.#parts.timer.wake();
+  }
+
+  async sealed(): Promise<void> {
+    const state = this.#state();
+    if (state === undefined || state.kind === 'standby') return;
+    state.leadership.end('resigning', 'sealed');
+    await state.leadership.finished;
+  }
+
+  /** Resolves when this node is a standby. */
+  async stepDown(): Promise<void> {
+    const state = this.#state();
+    if (state === undefined || state.kind === 'standby') throw new NotActive();
+    this.#election.stepDown();
+    state.leadership.end('resigning', 'step-down');
+    await state.leadership.finished;
+  }
+
+  /** Undefined unless this vault is the node's current one. */
+  #state(): ClusterState | undefined {
+    const state = this.#clusterState();
+    return state.instance.ha === this ? state : undefined;
+  }
+}

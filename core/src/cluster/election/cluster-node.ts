@@ -1,0 +1,118 @@
+/** Wires one node of an HA cluster, whose nodes share a storage. `leader-loop.ts` has its life cycle. */
+
+import type { Env, Signal } from '../../base/env.ts';
+import { createScope } from '../../base/scope.ts';
+import type { NodeInfo } from '../../model/ha/nodes.ts';
+import { createVault, type Vault, type VaultDeps } from '../../node/vault.ts';
+import { leasedNetwork } from '../../replication/link/leased-network.ts';
+import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import { KeyProofs } from '../../storage/seal/key-proofs.ts';
+import { SealMemory } from '../../storage/seal/seal-memory.ts';
+import { Autopilot } from '../autopilot/autopilot.ts';
+import type { Leaser } from '../lease/lease.ts';
+import { ClusterMode } from './cluster-mode.ts';
+import { type AskVersion, commitVersionOf } from './commit-version.ts';
+import type { Consensus } from './consensus.ts';
+import { DatabaseMonitor } from './database-monitor.ts';
+import { type ClusterParts, Election } from './election.ts';
+import { ExclusiveUse } from './exclusive-use.ts';
+import { FailureLog } from './failure-log.ts';
+import { activeClusterPort, findDestination } from './forwarding.ts';
+import { LeaderLoop } from './leader-loop.ts';
+import { Membership } from './membership.ts';
+import { PollTimer } from './poll-timer.ts';
+import { handleRequest } from './requests.ts';
+import { type Instance, leadershipOf } from './state.ts';
+import type { ClusterStorage } from './storage.ts';
+import { VersionCheck } from './version-check.ts';
+
+export type ClusterNodeDeps = {
+  readonly env: Env;
+  readonly storage: ClusterStorage;
+  readonly leaser: Leaser;
+  /** What this node advertises to the others. */
+  readonly info: NodeInfo;
+  /** `ha_enabled` is off: while another node uses the storage, this one refuses requests instead of forwarding them. */
+  readonly alone?: boolean;
+  readonly consensus?: Consensus;
+  /** Ends the wait for the first ledger. */
+  readonly signal?: Signal;
+  /** Without it a performance standby reads the storage for every catch-up. */
+  readonly askVersion?: AskVersion | undefined;
+  readonly vault: Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
+};
+
+export interface ClusterNode extends Vault {
+  /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
+  storeWentBack(reason: string): void;
+  /** See `LeaderLoop.reopen`. */
+  reopen(): Promise<void>;
+}
+
+/** Opens the storage and starts as a sealed standby. The storage stays open when the node is closed. */
+export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
+  const { env, storage, leaser, consensus, askVersion: ask } = deps;
+  const database = new DatabaseMonitor(env, leaser, consensus);
+  const parts: ClusterParts = {
+    env,
+    storage,
+    leaser,
+    database,
+    consensus,
+    membership: new Membership(env, leaser, deps.info),
+    exclusiveUse: deps.alone ? new ExclusiveUse(env.clock, env.log.named('core')) : undefined,
+    failures: new FailureLog(env, database),
+    timer: new PollTimer(env),
+  };
+  const election = new Election(parts);
+  const { keyProofs = new KeyProofs(), sealMemory = new SealMemory() } = deps.vault;
+
+  async function openInstance(signal: Signal, previous?: FollowingLedger): Promise<Instance> {
+    const ledger = await storage.openLedger(signal, previous);
+    const activeNode = () => activeClusterPort(parts, loop.state.instance);
+    const follower = ask === undefined ? ledger : new VersionCheck({ env, ledger, activeNode, ask });
+    const ha = new ClusterMode(parts, election, follower, () => loop.state);
+    const network = leasedNetwork(deps.vault.network, ha);
+    try {
+      const vault = await createVault({
+        ...deps.vault,
+        env,
+        ledger,
+        ha,
+        keyProofs,
+        sealMemory,
+        network,
+        createAutopilot: (given) => new Autopilot(given),
+      });
+      return { ledger, ha, vault };
+    } catch (error) {
+      await ledger.close();
+      throw error;
+    }
+  }
+
+  const first = await openInstance(deps.signal ?? createScope().signal);
+  const loop: LeaderLoop = new LeaderLoop({ ...parts, election, openInstance }, first);
+  const vault = () => loop.state.instance.vault;
+  loop.start();
+
+  return {
+    get core() {
+      return vault().core;
+    },
+    handle: (request) => handleRequest(parts, loop.state, request),
+    elsewhere: (head) => findDestination(parts, () => loop.state.instance, head),
+    forwardedBy: () =>
+      leadershipOf(loop.state)?.isCertain() && vault().node.isServing()
+        ? vault().node.cluster()?.tls
+        : undefined,
+    commitVersion: () => commitVersionOf(loop.state),
+    isPredecessor: async (certificate) => (await vault().isPredecessor?.(certificate)) === true,
+    refreshHeaders: async () => vault().refreshHeaders?.(),
+    cors: () => vault().cors?.(),
+    uiHeaders: () => vault().uiHeaders?.(),
+    storeWentBack: (reason) => loop.storeWentBack(reason),
+    reopen: () => loop.reopen(),
+    close: () => loop.close(),
+  };
+}

@@ -1,0 +1,134 @@
+/**
+ * Tracks whether this node can reach the shared database, or a quorum of its Raft cluster. An outage would block every read for a long time, so the lease
+ * row is probed continuously and clients get an error at once.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Env, Signal } from '../../base/env.ts';
+import { LEASE_MS, LEASE_TRY_MS_MAX, REACH_LOOK_MS } from '../../base/limits.ts';
+import { PendingCalls } from '../../base/pending-calls.ts';
+import { orAborted } from '../../base/scope.ts';
+import { DatabaseUnreachable } from '../../model/ha/state.ts';
+import type { Leaser } from '../lease/lease.ts';
+import type { Consensus } from './consensus.ts';
+
+export const DATABASE_UNREACHABLE = 'this cluster cannot reach its database; try again later';
+
+/** It begins with Vault's text for this state, which clients match. */
+export const NO_QUORUM =
+  'local node not active but active cluster node not found: this node cannot reach a quorum of its Raft cluster';
+
+/** What clients and the log are told about an outage, by the kind of the storage. */
+const TEXTS = {
+  database: {
+    refusal: DATABASE_UNREACHABLE,
+    lost: 'this node cannot reach its database; retrying',
+    restored: 'the database connection is restored',
+  },
+  raft: {
+    refusal: NO_QUORUM,
+    lost: 'this node cannot reach a quorum of its Raft cluster; retrying',
+    restored: 'the quorum of the Raft cluster is restored',
+  },
+} as const;
+
+export class DatabaseMonitor {
+  readonly #env: Env;
+  readonly #log: Env['log'];
+  readonly #ask: () => Promise<unknown>;
+  readonly #texts: (typeof TEXTS)[keyof typeof TEXTS];
+  readonly #multiplier: number;
+  #probing: Promise<void> | undefined;
+  /** When the database last answered, on the monotonic clock. */
+  #answered: number;
+  /** Why the last probe failed. */
+  #problem: string | undefined;
+  #loggedOutage = false;
+  readonly #waiting = new PendingCalls();
+
+  constructor(env: Env, leaser: Pick<Leaser, 'holder'>, consensus?: Consensus) {
+    this.#texts = consensus === undefined ? TEXTS.database : TEXTS.raft;
+    this.#env = env;
+    this.#multiplier = consensus?.multiplier ?? 1;
+    this.#ask = () => consensus?.confirmQuorum() ?? leaser.holder();
+    this.#log = env.log.named('core');
+    this.#answered = env.clock.monotonic();
+  }
+
+  /** What clients are told during an outage. */
+  get problem(): string {
+    return this.#texts.refusal;
+  }
+
+  /** Whether the outage has outlasted any lease. */
+  isUnreachable(): boolean {
+    return (
+      this.#problem !== undefined &&
+      this.#env.clock.monotonic() - this.#answered >= LEASE_MS * this.#multiplier
+    );
+  }
+
+  /** Whether the last probe failed, however short the outage is. */
+  isFailing(): boolean {
+    return this.#problem !== undefined;
+  }
+
+  /** The result of `work`, or DatabaseUnreachable if an outage is detected first. The work itself continues. */
+  orUnreachable<T>(work: Promise<T>): Promise<T> {
+    if (this.isUnreachable())
+      return Promise.race([work, Promise.reject(new DatabaseUnreachable(this.problem))]);
+    return new Promise<T>((resolve, reject) => {
+      const id = this.#waiting.add({ resolve, reject });
+      work.then(
+        (result) => this.#waiting.take(id)?.resolve(result),
+        (failure: unknown) => this.#waiting.take(id)?.reject(failure),
+      );
+    });
+  }
+
+  /** `isUnreachable` after one more short probe, so that no request is refused once the database is back. */
+  async isStillUnreachable(): Promise<boolean> {
+    if (this.isUnreachable()) await Promise.race([this.#probe(), this.#env.timers.sleep(LEASE_TRY_MS_MAX)]);
+    return this.isUnreachable();
+  }
+
+  async watch(signal: Signal): Promise<void> {
+    for (;;) {
+      await orAborted(this.#probe(), signal);
+      await this.#env.timers.sleep(REACH_LOOK_MS, signal);
+    }
+  }
+
+  /** Notes that some query succeeded. */
+  answered(): void {
+    this.#answered = this.#env.clock.monotonic();
+    this.#problem = undefined;
+    this.#publish();
+  }
+
+  /** Concurrent callers share one probe. */
+  #probe(): Promise<void> {
+    this.#probing ??= this.#ask()
+      .then(
+        () => this.answered(),
+        (error: unknown) => {
+          this.#problem = messageOf(error);
+          this.#publish();
+        },
+      )
+      .finally(() => {
+        this.#probing = undefined;
+      });
+    return this.#probing;
+  }
+
+  #publish(): void {
+    const outage = this.isUnreachable();
+    if (outage) this.#waiting.rejectAll(() => new DatabaseUnreachable(this.problem));
+    if (outage === this.#loggedOutage) return;
+    this.#loggedOutage = outage;
+    if (outage) {
+      const reason = this.#problem ?? '';
+      this.#log.write('warn', this.#texts.lost, { reason });
+    } else this.#log.write('info', this.#texts.restored);
+  }
+}

@@ -1,0 +1,203 @@
+/** Disaster recovery between two clusters of three nodes each: whichever node is asked, and whichever is active. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { testEnv } from '../../base/testing/env.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { UnwrapRefused } from '../../replication/link/enroll/unwrap.ts';
+import { MemoryNetwork } from '../../replication/testing/memory-network.ts';
+import { fileOf, snapshotOf } from '../../replication/testing/snapshot.ts';
+import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
+import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
+
+const DR_POLICY = `
+path "sys/replication/dr/secondary/*" { capabilities = ["update", "sudo"] }
+path "sys/seal" { capabilities = ["update", "sudo"] }`;
+
+async function pair({ autoSeals = false } = {}) {
+  const env = testEnv();
+  const network = new MemoryNetwork(env.timers);
+  const clusters: SeveralNodes[] = [];
+  const make = (prefix: string) => {
+    const settings = sealsOf(new TestKeyService(env).wrapper());
+    const made = new SeveralNodes({
+      ...(autoSeals && { seals: () => settings }),
+      env,
+      prefix,
+      network: (address) => network.at(address),
+      unwrapAtPrimary: async ({ apiAddress, token }) => {
+        const at = clusters.find(({ nodes }) => nodes.some(({ name }) => apiAddress.includes(`//${name}.`)));
+        const by = at?.nodes.find(({ name }) => apiAddress.includes(`//${name}.`));
+        if (at === undefined || by === undefined) throw new UnwrapRefused(404, 'Not Found');
+        const answer = await at.call(by, 'update', 'sys/wrapping/unwrap', {}, token);
+        if (answer.status !== 200) throw new UnwrapRefused(answer.status, JSON.stringify(answer.json));
+        return answer.json['data'] as Json;
+      },
+    });
+    clusters.push(made);
+    return made;
+  };
+  const a = make('a');
+  const b = make('b');
+  await a.begin();
+  await b.begin();
+  return { a, b };
+}
+
+/** The nodes of `cluster` that stand by, or all of them when none is active. */
+function standby(cluster: SeveralNodes): Node {
+  const found = cluster.nodes.find((node) => node !== cluster.active() && node.state === 'standby');
+  assert.ok(found !== undefined, 'no node stands by');
+  return found;
+}
+
+async function order(cluster: SeveralNodes, path: string, body: Json = {}, token?: string): Promise<Json> {
+  const asked = cluster.call(standby(cluster), 'update', `sys/replication/dr/${path}`, body, token);
+  const { status, json } = await cluster.settle(asked);
+  assert.ok(status < 300, `${path}: ${status} ${JSON.stringify(json)}`);
+  return json;
+}
+
+async function secondaryToken(cluster: SeveralNodes, id: string): Promise<string> {
+  const { wrap_info: info } = await order(cluster, 'primary/secondary-token', { id });
+  return (info as { token: string }).token;
+}
+
+async function put(cluster: SeveralNodes, key: string, value: string): Promise<void> {
+  const { status, json } = await cluster.settle(
+    cluster.call(standby(cluster), 'update', `cubbyhole/${key}`, { value }),
+  );
+  assert.equal(status, 204, JSON.stringify(json));
+}
+
+async function inSync(primary: SeveralNodes, secondary: SeveralNodes): Promise<number> {
+  return secondary.until('the secondary holds what the primary holds', () => {
+    const [ours, theirs] = [primary, secondary].map((cluster) => cluster.active()?.vault.core.barrier);
+    if (ours === undefined || theirs === undefined || theirs.sealed()) return false;
+    return ours.ledger.head().root === theirs.ledger.head().root;
+  });
+}
+
+test('links follow the active node on both sides, and any node accepts DR commands', async () => {
+  const { a, b } = await pair();
+  await order(a, 'primary/enable');
+  await a.settle(a.call(standby(a), 'update', 'sys/policies/acl/dr', { policy: DR_POLICY }));
+  const made = await a.settle(
+    a.call(standby(a), 'update', 'auth/token/create-orphan', { type: 'batch', policies: ['dr'], ttl: '8h' }),
+  );
+  const drToken = (made.json['auth'] as { client_token: string }).client_token;
+  await put(a, 'k', '1');
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+
+  // The others notice that their data has other keys.
+  const others = b.nodes.filter((node) => node !== b.active());
+  await b.until('the others are sealed', () => others.every((node) => node.state === 'sealed'));
+  b.keys = a.keys;
+  b.token = a.token;
+  for (const node of others) {
+    const { json } = await b.settle(b.ask(node, 'read', 'sys/seal-status'));
+    assert.match(String(json['seal_reason']), /unseal this node with the unseal keys of that primary/);
+    await b.unseal(node);
+    const health = await b.settle(b.call(node, 'read', 'sys/health'));
+    assert.deepEqual([health.status, health.json['standby']], [472, true]);
+  }
+
+  const first = a.active() as Node;
+  first.pause();
+  await a.until(
+    'another node of the primary is active',
+    () => a.active() !== undefined && a.active() !== first,
+  );
+  await put(a, 'k', '2');
+  await inSync(a, b);
+  first.resume();
+
+  const follower = b.active() as Node;
+  follower.pause();
+  await b.until(
+    'another node of the secondary is active',
+    () => b.active() !== undefined && b.active() !== follower,
+  );
+  await put(a, 'k', '3');
+  await inSync(a, b);
+  follower.resume();
+  await b.until('the first follower stands by', () => follower.state === 'standby');
+
+  await order(a, 'primary/demote');
+  await order(b, 'secondary/promote', {}, drToken);
+  await put(b, 'k', '4');
+  await order(a, 'secondary/update-primary', { token: await secondaryToken(b, 'a') }, drToken);
+  await put(b, 'k', '5');
+  await inSync(b, a);
+  const { json } = await b.settle(b.call(standby(b), 'read', 'cubbyhole/k'));
+  assert.deepEqual(json['data'], { value: '5' });
+  for (const node of a.nodes) assert.notEqual(node.state, 'sealed', 'they have the keys already');
+  await a.close();
+  await b.close();
+});
+
+test('the standby nodes of a fenced cluster fail health checks, as its active node does', async () => {
+  const { a, b } = await pair();
+  await order(a, 'primary/enable');
+  await a.settle(a.call(standby(a), 'update', 'sys/policies/acl/dr', { policy: DR_POLICY }));
+  const made = await a.settle(
+    a.call(standby(a), 'update', 'auth/token/create-orphan', { type: 'batch', policies: ['dr'], ttl: '8h' }),
+  );
+  const drToken = (made.json['auth'] as { client_token: string }).client_token;
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+  const promoted = b.call(
+    b.active() as Node,
+    'update',
+    'sys/replication/dr/secondary/promote',
+    { force: true },
+    drToken,
+  );
+  assert.equal((await b.settle(promoted)).status, 200);
+  await a.until('the old primary is fenced', () => a.active()?.state === 'fenced');
+  for (const node of a.nodes) {
+    await a.until(`${node.name} answers 503`, async () => {
+      const { status } = await a.settle(a.call(node, 'read', 'sys/health'));
+      return status === 503;
+    });
+  }
+  assert.equal(a.nodes.filter(({ state }) => state === 'standby').length, 2);
+  await a.close();
+  await b.close();
+});
+
+function allUnderKeyOf(cluster: SeveralNodes, other: Node | undefined): Promise<number> {
+  const rootKey = String(other?.vault.core.barrier.rootKey());
+  const isOpen = ({ vault: { core } }: Node) =>
+    !core.barrier.sealed() && String(core.barrier.rootKey()) === rootKey;
+  return cluster.until(
+    'every node has the new root key',
+    () => cluster.nodes.every(isOpen) && cluster.active() !== undefined,
+  );
+}
+
+test('the standby nodes of a new secondary with an auto seal unseal themselves under the new root key', async () => {
+  const { a, b } = await pair({ autoSeals: true });
+  await order(a, 'primary/enable');
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+  await allUnderKeyOf(b, a.active());
+  await a.close();
+  await b.close();
+});
+
+test('every node unseals itself after the forced restore of another cluster with the same key service', async () => {
+  const env = testEnv();
+  const settings = sealsOf(new TestKeyService(env).wrapper());
+  const [a, b] = ['a', 'b'].map((prefix) => new SeveralNodes({ env, prefix, seals: () => settings }));
+  assert.ok(a && b);
+  await a.begin(1);
+  await b.begin();
+  const [from, to] = [a.active()?.vault.core, b.active()?.vault.core];
+  assert.ok(from && to);
+  const file = fileOf(await a.settle(snapshotOf(from)));
+  await b.settle(to.replication.restore({ file, force: true, seal: (swap) => to.seal.seal(swap) }));
+  await allUnderKeyOf(b, a.active());
+  await a.close();
+  await b.close();
+});

@@ -1,0 +1,170 @@
+/** What a standby does: it follows the WAL of the active node and polls for the leader lease until it wins it. */
+import type { Env, Signal } from '../../base/env.ts';
+import { NODE_ECHO_MS, STEP_DOWN_MS } from '../../base/limits.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import { orAborted } from '../../base/scope.ts';
+import type { Node } from '../../node/node.ts';
+import type { Lease, Leaser } from '../lease/lease.ts';
+import { Precedence } from '../lease/precedence.ts';
+import type { Consensus } from './consensus.ts';
+import type { DatabaseMonitor } from './database-monitor.ts';
+import type { ExclusiveUse } from './exclusive-use.ts';
+import type { FailureLog } from './failure-log.ts';
+import { type InitRequest, PendingInit } from './init-request.ts';
+import type { Membership } from './membership.ts';
+import type { PollTimer } from './poll-timer.ts';
+import type { Instance } from './state.ts';
+import type { ClusterStorage } from './storage.ts';
+import { Succession } from './succession.ts';
+
+/** The parts of a cluster node that outlive its vaults. */
+export type ClusterParts = {
+  readonly env: Env;
+  readonly storage: ClusterStorage;
+  readonly leaser: Leaser;
+  readonly membership: Membership;
+  readonly database: DatabaseMonitor;
+  /** Present on a node without `ha_enabled`. */
+  readonly exclusiveUse: ExclusiveUse | undefined;
+  /** Present on a member of a Raft cluster. */
+  readonly consensus: Consensus | undefined;
+  readonly failures: FailureLog;
+  readonly timer: PollTimer;
+};
+
+/** `init` is set when the lease was taken only to run it. */
+export type Won = { readonly lease: Lease; readonly init?: InitRequest | undefined };
+
+const ALREADY_INITIALIZED = 'Vault is already initialized';
+
+export class Election {
+  readonly #parts: ClusterParts;
+  readonly #succession: Succession;
+  /** On the monotonic clock. */
+  #notBefore = 0;
+  #init: InitRequest | undefined;
+
+  constructor(parts: ClusterParts) {
+    const { env, leaser, membership, database, consensus, timer } = parts;
+    this.#parts = parts;
+    this.#succession = new Succession(env.clock, membership, consensus?.multiplier);
+    // Forwarding must not depend on the poll, which may be waiting for a stalled storage.
+    leaser.watch?.(() => {
+      const holder = leaser.lastRenewal?.()?.holder;
+      if (holder !== undefined) database.answered();
+      if (membership.noteLeader(holder)) timer.wake();
+    });
+  }
+
+  async campaign(instance: Instance, signal: Signal): Promise<Won> {
+    const { env, storage, membership, consensus, failures, timer } = this.#parts;
+    const { node } = instance.vault;
+    const precedence = new Precedence(env.clock);
+    let wasSealed = isSealed(node);
+    // Autopilot counts a node as failed until its heartbeat reports the unseal.
+    const hasNews = () => isSealed(node) !== wasSealed;
+    const pause = () => timer.wait(signal, hasNews() ? 0 : this.#quietMs());
+    for (let refreshed = Number.NEGATIVE_INFINITY; ; await pause()) {
+      try {
+        const now = env.clock.monotonic();
+        const isDue = now - refreshed >= NODE_ECHO_MS || hasNews();
+        if (isDue) {
+          [refreshed, wasSealed] = [now, isSealed(node)];
+          // Without a quorum these calls wait long, and a shutdown must not.
+          const isServing = node.standbyReads()?.isServing();
+          const reads = isServing === undefined ? undefined : ({ kind: 'asking', isServing } as const);
+          await orAborted(membership.heartbeat(wasSealed, reads), signal);
+          await orAborted(node.refresh(), signal);
+        }
+        // A database may lose its last commits, which only a standby that has seen them can put back. Raft loses none.
+        if ((isDue || consensus === undefined) && !storage.followsByItself?.())
+          await orAborted(instance.ledger.follow(), signal);
+        const won = await this.#poll(node, precedence);
+        if (won !== undefined) return won;
+        failures.succeeded();
+      } catch (error) {
+        if (signal.aborted) throw signal.reason;
+        precedence.pollFailed();
+        failures.failed(error);
+      }
+    }
+  }
+
+  /** Leaves the lease to other nodes for `ms`, times `performance_multiplier`. */
+  abstain(ms: number): void {
+    const { env, consensus } = this.#parts;
+    this.#notBefore = env.clock.monotonic() + ms * (consensus?.multiplier ?? 1);
+  }
+
+  /** For `sys/step-down`. */
+  stepDown(): void {
+    if (!this.#parts.membership.hasOthers()) return;
+    this.abstain(STEP_DOWN_MS);
+    this.#succession.steppedDown();
+  }
+
+  /** Runs the init once this node holds the lease. */
+  async runInit<T>(node: Node, work: () => Promise<T>): Promise<T> {
+    if (node.reportedState() !== 'uninitialized') throw badRequest(ALREADY_INITIALIZED);
+    if (this.#init !== undefined)
+      throw new Refusal(503, 'this node is writing for another request; try again');
+    const init = new PendingInit(work);
+    this.#init = init;
+    this.#parts.timer.wake();
+    return init.result;
+  }
+
+  /** Until the next heartbeat, or the end of a lease whose release would be reported. Undefined where only polls can tell. */
+  #quietMs(): number | undefined {
+    const renewal = this.#parts.leaser.lastRenewal?.();
+    // A timer may fire a little early.
+    return renewal && Math.ceil(Math.min(renewal.leftMs, NODE_ECHO_MS)) + 2;
+  }
+
+  async #poll(node: Node, precedence: Precedence): Promise<Won | undefined> {
+    const { env, leaser, membership, database, exclusiveUse, consensus } = this.#parts;
+    await membership.readLeader();
+    if (consensus === undefined) database.answered();
+    const leader = membership.otherLeader();
+    if (leader !== undefined) this.#succession.sawActive(leader.id);
+    const mayTry =
+      consensus === undefined
+        ? precedence.polled(leader !== undefined)
+        : leader === undefined && consensus.isVoter();
+    // A sealed node forwards nothing, so it does not name the active node.
+    if (exclusiveUse !== undefined) exclusiveUse.noteHolder(leader?.id);
+    else if (leader !== undefined && node.reportedState() === 'standby') membership.logLeader(leader);
+
+    const init = await this.#pendingInit(node);
+    const isCandidate =
+      node.reportedState() === 'standby' &&
+      env.clock.monotonic() >= this.#notBefore &&
+      !this.#succession.yields();
+    if (init === undefined && !(isCandidate && mayTry)) return undefined;
+    if (whyNotLead(this.#parts) !== undefined) return undefined;
+    const lease = await leaser.acquire(membership.self);
+    if (lease === undefined) return undefined;
+    if (init !== undefined) this.#init = undefined;
+    return { lease, init };
+  }
+
+  /** Refuses a waiting init if another node has initialized the cluster meanwhile. */
+  async #pendingInit(node: Node): Promise<InitRequest | undefined> {
+    const init = this.#init;
+    if (init === undefined) return undefined;
+    await node.refresh();
+    if (node.reportedState() === 'uninitialized') return init;
+    this.#init = undefined;
+    init.refuse(badRequest(ALREADY_INITIALIZED));
+    return undefined;
+  }
+}
+
+export function whyNotLead({ storage, consensus }: ClusterParts): string | undefined {
+  return storage.whyNotLead() ?? consensus?.whyHandOver?.();
+}
+
+export function isSealed(node: Node): boolean {
+  const state = node.reportedState();
+  return state === 'sealed' || state === 'uninitialized';
+}

@@ -1,0 +1,65 @@
+/** Finds where a request goes that this node may not serve. While no node is active, the request waits a bounded time. */
+import { ELSEWHERE_MS_MAX, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { DatabaseUnreachable } from '../../model/ha/state.ts';
+import type { Elsewhere, RequestHead } from '../../requests/kernel/answer.ts';
+import type { ActiveNode } from './commit-version.ts';
+import type { ClusterParts } from './election.ts';
+import type { Instance } from './state.ts';
+
+const NO_ACTIVE_NODE = 'local node not active but active cluster node not found';
+
+/** Undefined when this node answers. `current` is called on every attempt, because a step-down replaces the instance. */
+export async function findDestination(
+  parts: ClusterParts,
+  current: () => Instance,
+  { method, path, noForwarding, refused, declined }: RequestHead,
+): Promise<Elsewhere | undefined> {
+  const { env, database, exclusiveUse, membership } = parts;
+  const deadline = env.clock.monotonic() + ELSEWHERE_MS_MAX * (parts.consensus?.multiplier ?? 1);
+  for (;;) {
+    const instance = current();
+    const state = instance.vault.core.nodeState();
+    if (state === 'sealed' || state === 'uninitialized') return undefined;
+    // Load balancers must skip a node that will never serve.
+    if (state === 'standby' && path === 'sys/health') exclusiveUse?.refuseIfShared();
+    if (instance.vault.answersItself(method, path)) return undefined;
+    if (state === 'standby') {
+      if (!declined && instance.vault.triesOnStandby(method, path)) return undefined;
+      exclusiveUse?.refuseIfShared();
+      const found = activeNode(parts, instance, noForwarding);
+      // A node that alone has lost the database still knows the active node. If that refuses too, all have lost it.
+      if (refused && database.isUnreachable()) membership.forgetLeader();
+      else if (found?.kind === 'forward' || (found !== undefined && !database.isUnreachable())) return found;
+    } else {
+      const confirming = instance.ha.confirmLease();
+      if (confirming === undefined || (await succeeds(confirming))) return undefined;
+    }
+    if (await database.isStillUnreachable()) throw new DatabaseUnreachable(database.problem);
+    if (env.clock.monotonic() >= deadline) throw new Refusal(503, NO_ACTIVE_NODE);
+    await env.timers.sleep(LEASE_TRY_MS_MIN);
+  }
+}
+
+/** Undefined unless this node knows another one to be active, and can reach its cluster port. */
+export function activeClusterPort(parts: ClusterParts, instance: Instance): ActiveNode | undefined {
+  const found = activeNode(parts, instance, false);
+  return found?.kind === 'forward'
+    ? { clusterAddress: found.to.clusterAddress, material: found.material }
+    : undefined;
+}
+
+function activeNode(parts: ClusterParts, { vault }: Instance, noForwarding: boolean): Elsewhere | undefined {
+  const to = parts.membership.otherLeader();
+  if (to === undefined || parts.exclusiveUse !== undefined) return undefined;
+  const material = vault.node.cluster()?.tls;
+  if (!noForwarding && to.clusterAddress !== '') return material && { kind: 'forward', to, material };
+  return to.apiAddress === '' ? undefined : { kind: 'redirect', apiAddress: to.apiAddress };
+}
+
+function succeeds(promise: Promise<void>): Promise<boolean> {
+  return promise.then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,302 @@
+/**
+ * The leader election of one node. This class holds its one state and makes every transition (`state.ts`).
+ *
+ * A standby takes over within its vault. Stepping down closes that vault and opens a new one over the same storage with
+ * the root key still in memory, so nothing of a failure survives and nobody has to unseal.
+ */
+import { messageOf } from '@holdfast/api/values';
+import { assert } from '../../base/assert.ts';
+import { type Bytes, wipe } from '../../base/bytes.ts';
+import type { Log, Signal } from '../../base/env.ts';
+import { NODE_ECHO_MS } from '../../base/limits.ts';
+import { createScope, orAborted, type Scope } from '../../base/scope.ts';
+import { stopwatch } from '../../base/stopwatch.ts';
+import type { OwnMemory } from '../../storage/ledger/commit/own-memory.ts';
+import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { Lease } from '../lease/lease.ts';
+import { type ClusterParts, type Election, isSealed, whyNotLead } from './election.ts';
+import type { InitRequest } from './init-request.ts';
+import { Leadership } from './leadership.ts';
+import { assertTransition, type ClusterState, type Instance, type Leading, leadershipOf } from './state.ts';
+
+export type LeaderLoopDeps = ClusterParts & {
+  readonly election: Election;
+  /** Opens a sealed vault. Its ledger is told what `previous` has seen, to detect lost commits. */
+  readonly openInstance: (signal: Signal, previous?: FollowingLedger) => Promise<Instance>;
+};
+
+/** A lease to lead with. `own` is what the previous vault wrote below own/, when the node restarts with the same lease. */
+type Term = {
+  readonly lease: Lease;
+  readonly init?: InitRequest | undefined;
+  readonly own?: OwnMemory | undefined;
+};
+
+/** How long a node whose takeover failed leaves the lease to others, ms. */
+const FAILED_TAKEOVER_PAUSE_MS = 1000;
+/** How long a Raft node keeps the lease while it reopens its storage, times `performance_multiplier`, ms. */
+const REOPEN_MS_MAX = 5000;
+
+const SHUTTING_DOWN = 'this node is shutting down';
+const REOPENING = 'this node is reopening its storage';
+/** Reasons that an operator caused. All others are logged as warnings. */
+const REQUESTED: ReadonlySet<string> = new Set(['step-down', 'sealed', SHUTTING_DOWN, REOPENING]);
+
+export class LeaderLoop {
+  readonly #deps: LeaderLoopDeps;
+  readonly #log: Log;
+  readonly #scope = createScope();
+  #state: ClusterState;
+  #campaign: Scope | undefined;
+  #reopening: PromiseWithResolvers<void> | undefined;
+
+  constructor(deps: LeaderLoopDeps, instance: Instance) {
+    this.#deps = deps;
+    this.#log = deps.env.log.named('core');
+    this.#state = { kind: 'standby', instance };
+  }
+
+  get state(): ClusterState {
+    return this.#state;
+  }
+
+  start(): void {
+    const failed = (task: string) => (error: unknown) =>
+      this.#log.write('error', `${task} stopped after an error`, { reason: String(error) });
+    this.#scope.run((signal) => this.#deps.database.watch(signal), failed('the database monitor'));
+    this.#scope.run((signal) => this.#run(signal), failed('the leader election'));
+    this.#state.instance.vault.core.seal.start();
+  }
+
+  /** Seals, and releases the lease so that another node takes over at once. */
+  async close(): Promise<void> {
+    await this.#scope.end();
+    const { vault, ledger } = this.#state.instance;
+    try {
+      const rootKey = await vault.core.seal.retire();
+      if (rootKey !== undefined) wipe(rootKey);
+    } finally {
+      await ledger.close();
+      const leadership = leadershipOf(this.#state);
+      if (leadership !== undefined) await this.#release(leadership);
+    }
+  }
+
+  /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
+  storeWentBack(reason: string): void {
+    if (this.#state.kind === 'standby') this.#deps.storage.retreat();
+    else this.#state.leadership.end('restarting', reason);
+  }
+
+  /** Resolves when a vault over a new ledger has replaced the current one. An active node finishes its requests, and keeps the lease. */
+  reopen(): Promise<void> {
+    this.#reopening ??= Promise.withResolvers();
+    if (this.#state.kind === 'standby') void this.#campaign?.end();
+    else this.#state.leadership.end('restarting', REOPENING);
+    return this.#reopening.promise;
+  }
+
+  #become(next: ClusterState): void {
+    assertTransition(this.#state.kind, next.kind);
+    const replaced = next.instance !== this.#state.instance;
+    assert(
+      replaced === (next.kind === 'standby'),
+      'a vault is replaced exactly when its node becomes a standby',
+    );
+    this.#state = next;
+    this.#deps.consensus?.setActive(next.kind === 'taking-over' || next.kind === 'active');
+    if (!replaced) return;
+    next.instance.vault.core.seal.start();
+    this.#reopening?.resolve();
+    this.#reopening = undefined;
+  }
+
+  async #run(signal: Signal): Promise<void> {
+    for (let kept: Term | undefined; !signal.aborted; ) {
+      const term = kept ?? (await this.#standBy(signal));
+      kept = await this.#lead(term, signal);
+    }
+  }
+
+  async #standBy(signal: Signal): Promise<Term> {
+    for (;;) {
+      if (this.#reopening !== undefined) await this.#replaceVault(signal);
+      const campaign = createScope(signal);
+      this.#campaign = campaign;
+      try {
+        return await this.#deps.election.campaign(this.#state.instance, campaign.signal);
+      } catch (error) {
+        if (signal.aborted || !campaign.signal.aborted) throw error;
+      } finally {
+        void campaign.end();
+      }
+    }
+  }
+
+  /** Leads until the leadership ends, then steps down. Returns the next term if the node keeps the lease. */
+  async #lead({ lease, init, own }: Term, signal: Signal): Promise<Term | undefined> {
+    const leading = { instance: this.#state.instance, leadership: new Leadership(this.#deps.env, lease) };
+    this.#become({ kind: init === undefined ? 'taking-over' : 'initializing', ...leading });
+    const background = this.#startBackground(leading.leadership, signal);
+    try {
+      if (init === undefined) await this.#serve(leading, own, signal);
+      else await this.#initialize(leading, init);
+      if (signal.aborted) return undefined;
+      await this.#stepDown(leading, signal);
+      const keepsLease = await this.#keepsLease(leading.leadership);
+      return keepsLease ? { lease, own: leading.instance.ledger.seen()?.own } : undefined;
+    } finally {
+      await background.end();
+      init?.answer();
+      leading.leadership.finish();
+    }
+  }
+
+  async #serve(leading: Leading, own: OwnMemory | undefined, signal: Signal): Promise<void> {
+    const { leadership } = leading;
+    const shutDown = () => leadership.end('resigning', SHUTTING_DOWN);
+    if (signal.aborted) shutDown();
+    if (this.#reopening !== undefined) leadership.end('restarting', REOPENING);
+    signal.addEventListener('abort', shutDown, { once: true });
+    const setupFailed = stopwatch(this.#deps.env, 'vault.core.leadership_setup_failed');
+    const leadershipLost = stopwatch(this.#deps.env, 'vault.core.leadership_lost');
+    try {
+      await this.#takeOver(leading, own, signal);
+    } catch (error) {
+      setupFailed();
+      this.#deps.election.abstain(FAILED_TAKEOVER_PAUSE_MS);
+      leadership.end('resigning', `the takeover failed: ${messageOf(error)}`);
+    }
+    const reason = await leadership.ended;
+    if (this.#state.kind === 'active') leadershipLost();
+    signal.removeEventListener('abort', shutDown);
+    this.#log.write(REQUESTED.has(reason) ? 'info' : 'warn', 'this node is no longer active', { reason });
+  }
+
+  async #takeOver(leading: Leading, own: OwnMemory | undefined, signal: Signal): Promise<void> {
+    const { storage, membership } = this.#deps;
+    const { instance, leadership } = leading;
+    const continues = membership.servedUntilNow();
+    const lost = await instance.ledger.write(await storage.acquire(), own);
+    // This wait ends only when the ledger can no longer write.
+    instance.ledger
+      .advanced(Number.MAX_SAFE_INTEGER, signal)
+      .catch((error: unknown) => leadership.end('restarting', messageOf(error)));
+    if (!(await instance.vault.node.takeOver({ continues, lost })))
+      return leadership.end('resigning', 'sealed');
+    this.#become({ kind: 'active', ...leading });
+    membership.logLeader(membership.self);
+  }
+
+  async #initialize({ instance, leadership }: Leading, init: InitRequest): Promise<void> {
+    await init.run(async () => instance.ledger.write(await this.#deps.storage.acquire()));
+    leadership.end('resigning', 'the init has ended');
+  }
+
+  async #stepDown(leading: Leading, signal: Signal): Promise<void> {
+    const { storage, membership } = this.#deps;
+    const { leadership } = leading;
+    assert(leadership.status !== 'held', 'a node steps down only after its leadership has ended');
+    this.#become({ kind: 'stepping-down', ...leading });
+    // Requests in flight end sooner when they stop waiting for a storage that takes no commit from this node.
+    const isOrderly =
+      leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
+    if (!isOrderly) storage.retreat();
+    const reopening = createScope(signal);
+    await this.#replaceVault(signal, async () => {
+      if (leadership.status === 'restarting') this.#releaseIfLate(leadership, reopening);
+      else await this.#release(leadership);
+      membership.forgetLeader();
+    }).finally(() => reopening.end());
+  }
+
+  /** Each Raft node has its own store, so another one may serve while this one cannot open its data. */
+  #releaseIfLate(leadership: Leadership, reopening: Scope): void {
+    const { env, consensus, failures } = this.#deps;
+    if (consensus === undefined) return;
+    reopening.run(
+      async (signal) => {
+        await env.timers.sleep(REOPEN_MS_MAX * (consensus.multiplier ?? 1), signal);
+        await leadership.release();
+      },
+      (error) => failures.failed(error),
+    );
+  }
+
+  async #replaceVault(signal: Signal, between?: () => Promise<void>): Promise<void> {
+    const { vault, ledger } = this.#state.instance;
+    const retire = () => vault.core.seal.retire();
+    const rootKey = await (this.#reopening === undefined ? retire() : vault.node.drainRequests(retire));
+    try {
+      this.#deps.storage.retreat();
+      await ledger.close();
+      await between?.();
+      this.#become({ kind: 'standby', instance: await this.#reopen(ledger, rootKey, signal) });
+    } finally {
+      if (rootKey !== undefined) wipe(rootKey);
+    }
+  }
+
+  async #reopen(previous: FollowingLedger, rootKey: Bytes | undefined, signal: Signal): Promise<Instance> {
+    const { openInstance, failures, timer } = this.#deps;
+    for (; ; await timer.wait(signal)) {
+      try {
+        const instance = await openInstance(signal, previous);
+        if (rootKey !== undefined) await instance.vault.reopen(rootKey);
+        failures.succeeded();
+        return instance;
+      } catch (error) {
+        if (signal.aborted) throw signal.reason;
+        failures.failed(error);
+      }
+    }
+  }
+
+  /** Another node may have taken the lease during the restart, and only the storage knows. */
+  async #keepsLease(leadership: Leadership): Promise<boolean> {
+    if (leadership.status !== 'restarting') return false;
+    const mayLead = whyNotLead(this.#deps) === undefined;
+    if (mayLead && (await leadership.lease.renew().catch(() => false))) return true;
+    await this.#release(leadership);
+    return false;
+  }
+
+  /** A lease that cannot be released expires. */
+  #release(leadership: Leadership): Promise<void> {
+    return leadership.release().catch((error: unknown) => this.#deps.failures.failed(error));
+  }
+
+  /** Renews the lease and sends heartbeats until the returned scope ends. */
+  #startBackground(leadership: Leadership, parent: Signal): Scope {
+    const { membership, failures } = this.#deps;
+    const scope = createScope(parent);
+    const renewed = () => {
+      if (this.#state.kind === 'active') membership.noteServing();
+      const unfit = whyNotLead(this.#deps);
+      if (unfit !== undefined) leadership.end('resigning', unfit);
+    };
+    scope.run(
+      (signal) => leadership.keepRenewing(signal, renewed),
+      (error) => leadership.end('resigning', `lease renewal failed: ${messageOf(error)}`),
+    );
+    scope.run(
+      (signal) => this.#sendHeartbeats(signal),
+      (error) => failures.failed(error),
+    );
+    return scope;
+  }
+
+  async #sendHeartbeats(signal: Signal): Promise<void> {
+    const { env, membership, failures } = this.#deps;
+    for (;;) {
+      await env.timers.sleep(NODE_ECHO_MS, signal);
+      const { node } = this.#state.instance.vault;
+      const servesForMs = () => (leadershipOf(this.#state)?.isCertain() ? node.servesForMs() : 0);
+      const reads = { kind: 'granting', servesForMs } as const;
+      await orAborted(
+        membership.heartbeat(isSealed(node), reads).catch((error: unknown) => failures.failed(error)),
+        signal,
+      );
+    }
+  }
+}

@@ -1,0 +1,128 @@
+/** What a node knows about the other nodes: which exist, which one is active, and how long the cluster has been serving. */
+
+import type { Clock, Env, Log } from '../../base/env.ts';
+import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
+import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
+import { FEATURES } from '../../storage/ledger/features.ts';
+import type { Leaser } from '../lease/lease.ts';
+import { ReadGrants, type ReadsRole } from './read-grants.ts';
+
+export class Membership {
+  readonly self: NodeInfo;
+  readonly #leaser: Leaser;
+  readonly #clock: Clock;
+  readonly #log: Log;
+  readonly #readGrants: ReadGrants;
+  #members: readonly Member[] = [];
+  #leader: NodeInfo | undefined;
+  /** ID of the node that the log last named as active. */
+  #loggedLeader = '';
+  /** The latest period, on the monotonic clock, in which some node was known to serve without a gap. */
+  #served = { since: Number.NEGATIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
+
+  constructor(env: Env, leaser: Leaser, self: NodeInfo) {
+    this.self = self;
+    this.#leaser = leaser;
+    this.#clock = env.clock;
+    this.#readGrants = new ReadGrants(env);
+    this.#log = env.log.named('core');
+  }
+
+  /** Reports that this node is alive, and learns which others are. */
+  async heartbeat(sealed: boolean, reads: ReadsRole | undefined): Promise<void> {
+    await this.#leaser.echo({
+      ...this.self,
+      sealed,
+      features: FEATURES,
+      ...this.#readGrants.fields(reads, this.#members),
+    });
+    this.#members = await this.#leaser.members();
+  }
+
+  isReadGranted(): boolean {
+    return this.#readGrants.isGranted(this.#members);
+  }
+
+  async readLeader(): Promise<void> {
+    this.#leader = await this.#leaser.holder();
+    // A longer lease says nothing about a holder that has fallen silent.
+    const ageMs = this.#leaser.lastRenewal?.()?.ageMs ?? 0;
+    if (this.#leader !== undefined && ageMs < LEASE_MS) this.noteServing();
+  }
+
+  /** For a leaser that reports its holder. Returns whether that has changed. */
+  noteLeader(leader: NodeInfo | undefined): boolean {
+    const hasChanged = leader?.id !== this.#leader?.id;
+    this.#leader = leader;
+    if (this.otherLeader() !== undefined) this.noteServing();
+    return hasChanged;
+  }
+
+  /** The lease holder at the last read. */
+  leader(): NodeInfo | undefined {
+    return this.#leader;
+  }
+
+  /** The same, unless it is this node. */
+  otherLeader(): NodeInfo | undefined {
+    return this.#leader?.id === this.self.id ? undefined : this.#leader;
+  }
+
+  forgetLeader(): void {
+    this.#leader = undefined;
+  }
+
+  /** Logs each change of the active node once. */
+  logLeader({ id, hostname, apiAddress: address }: NodeInfo): void {
+    const changed = id !== this.#loggedLeader;
+    this.#loggedLeader = id;
+    if (id === this.self.id) this.#log.write('info', 'acquired the leader lease; this node is active');
+    else if (changed) this.#log.write('info', 'another node is active', { hostname, address });
+  }
+
+  otherAddresses(): readonly string[] {
+    return this.#members
+      .filter(({ id, clusterAddress }) => id !== this.self.id && clusterAddress !== '')
+      .map(({ clusterAddress }) => clusterAddress);
+  }
+
+  /** At the last heartbeat. A restarted node has a new ID, and its earlier process stays listed for a while. */
+  otherNodes(): readonly Member[] {
+    const isRestartOf = (earlier: Member, later: Member) =>
+      later.lastEchoAgoMs < earlier.lastEchoAgoMs &&
+      later.hostname === earlier.hostname &&
+      later.apiAddress === earlier.apiAddress &&
+      later.clusterAddress === earlier.clusterAddress;
+    return this.#members.filter(
+      (node) => node.id !== this.self.id && !this.#members.some((other) => isRestartOf(node, other)),
+    );
+  }
+
+  /** Whether another node is alive to take over. */
+  hasOthers(): boolean {
+    return this.#members.some(
+      ({ id, lastEchoAgoMs }) => id !== this.self.id && lastEchoAgoMs < PROCESS_PAUSE_MS,
+    );
+  }
+
+  /** Undefined if this node has never known of an active node. */
+  activeSeenAgoMs(): number | undefined {
+    const ago = this.#clock.monotonic() - this.#served.last;
+    return Number.isFinite(ago) ? ago : undefined;
+  }
+
+  noteServing(): void {
+    const now = this.#clock.monotonic();
+    const { since, last } = this.#served;
+    this.#served = { since: now - last < PROCESS_PAUSE_MS ? since : now, last: now };
+  }
+
+  /**
+   * Whether the cluster served until a moment ago, and for long enough to have heard from its DR secondaries. A takeover
+   * then need not ask them again whether one was promoted.
+   */
+  servedUntilNow(): boolean {
+    const { since, last } = this.#served;
+    return this.#clock.monotonic() - last < PROCESS_PAUSE_MS && last - since > 2 * STARTUP_CHECK_MS_MAX;
+  }
+}

@@ -1,0 +1,45 @@
+/**
+ * The states of a node in the leader election, and the transitions between them.
+ *
+ *   standby → taking-over → active → stepping-down → standby
+ */
+import { assert } from '../../base/assert.ts';
+import type { HaMode } from '../../node/ha-mode.ts';
+import type { NodeVault } from '../../node/vault.ts';
+import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { Leadership } from './leadership.ts';
+
+/** A vault with its ledger. It leads at most once: stepping down replaces it. */
+export type Instance = { readonly vault: NodeVault; readonly ledger: FollowingLedger; readonly ha: HaMode };
+
+export type Leading = { readonly instance: Instance; readonly leadership: Leadership };
+
+export type ClusterState =
+  /** Follows the WAL of the active node, sealed or not, and polls for the lease. */
+  | { readonly kind: 'standby'; readonly instance: Instance }
+  /** Holds the lease, catches up and starts its role. */
+  | ({ readonly kind: 'taking-over' } & Leading)
+  | ({ readonly kind: 'active' } & Leading)
+  /** Holds the lease only to initialize an empty storage. */
+  | ({ readonly kind: 'initializing' } & Leading)
+  /** Closes the instance that wrote, and opens a new one for reading. */
+  | ({ readonly kind: 'stepping-down' } & Leading);
+
+export type ClusterStateKind = ClusterState['kind'];
+
+const TRANSITIONS: { readonly [from in ClusterStateKind]: readonly ClusterStateKind[] } = {
+  // A standby that reopens its storage gets a new vault.
+  standby: ['taking-over', 'initializing', 'standby'],
+  'taking-over': ['active', 'stepping-down'],
+  active: ['stepping-down'],
+  initializing: ['stepping-down'],
+  'stepping-down': ['standby'],
+};
+
+export function assertTransition(from: ClusterStateKind, to: ClusterStateKind): void {
+  assert(TRANSITIONS[from].includes(to), `illegal HA transition from ${from} to ${to}`);
+}
+
+export function leadershipOf(state: ClusterState): Leadership | undefined {
+  return state.kind === 'standby' ? undefined : state.leadership;
+}

@@ -1,0 +1,26 @@
+/** What the leader election needs of a cluster's storage. A shared engine gives it, and so does the replica of a Raft member. */
+import type { Env, Signal } from '../../base/env.ts';
+import type { FencingToken, RowEngine } from '../../storage/engine/engine.ts';
+import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import { followLedger } from '../../storage/ledger/open.ts';
+
+export interface ClusterStorage {
+  /** For each vault in turn. `previous` is closed, and knows which commits a database may have lost. */
+  openLedger(signal: Signal, previous?: FollowingLedger): Promise<FollowingLedger>;
+  /** As those of `StorageEngine`. */
+  acquire(): Promise<FencingToken>;
+  retreat(): void;
+  /** A node campaigns, and stays active, only while this is undefined. */
+  whyNotLead(): string | undefined;
+  /** Whether the ledger of a standby gets new commits without calls of `follow`. */
+  followsByItself?(): boolean;
+}
+
+export function sharedStorage(engine: RowEngine, env: Env): ClusterStorage {
+  return {
+    openLedger: (_signal, previous) => followLedger(engine, env, previous?.seen()),
+    acquire: () => engine.acquire(),
+    retreat: () => engine.retreat?.(),
+    whyNotLead: () => undefined,
+  };
+}

@@ -1,0 +1,34 @@
+/**
+ * The leader lease: of the nodes that share a storage, only its holder tries to write. The fencing token in every commit
+ * (storage/engine/engine.ts) is what stops any other node from writing.
+ */
+import type { Echo, Member, NodeInfo } from '../../model/ha/nodes.ts';
+
+export interface Lease {
+  /**
+   * On this node's monotonic clock: until then no other node can hold it. Counted from before the request that won or
+   * renewed it was sent.
+   */
+  until(): number;
+  /** False if another node holds it, or the storage did not answer in time. */
+  renew(): Promise<boolean>;
+  /** Lets another node take it at once. Idempotent. */
+  release(): Promise<void>;
+}
+
+/** The latest renewal of a lease that has not expired. */
+export type Renewal = { readonly holder: NodeInfo; readonly ageMs: number; readonly leftMs: number };
+
+export interface Leaser {
+  /** One attempt. Undefined while another node holds it. */
+  acquire(info: NodeInfo): Promise<Lease | undefined>;
+  /** The holder according to the storage. */
+  holder(): Promise<NodeInfo | undefined>;
+  /** Sends a heartbeat. Standbys send them too. */
+  echo(info: Echo): Promise<void>;
+  members(): Promise<readonly Member[]>;
+  /** Where the holder renews the lease with the other nodes, which then need not poll. */
+  lastRenewal?(): Renewal | undefined;
+  /** Sets the one listener that is told of each such renewal, and of the release. */
+  watch?(listener: () => void): void;
+}

@@ -1,0 +1,97 @@
+/**
+ * Decides whether a node claims the leader lease. A claim ends the present lease, so the node first asks the others, as in Raft's
+ * pre-vote: one that alone has lost contact with the holder changes nothing.
+ */
+import { LEASE_RENEW_MS, LEASE_TRY_MS_MIN, RAFT_LEASE_MS } from '../../../base/limits.ts';
+import { Fault } from '../../../base/refusal.ts';
+import type { NodeInfo } from '../../../model/ha/nodes.ts';
+import { type Claim, decodeClaim, isMajority, meetsEveryMajority } from './claim.ts';
+import type { Bid, LeaseParts } from './held-lease.ts';
+import { type Answer, NO_TERM } from './ports.ts';
+
+/** By node. Undefined for one that cannot be reached. */
+type Answers = ReadonlyMap<string, Answer | undefined>;
+
+/** The promises of one round expire within about this time of each other, ms. */
+const SPREAD_MS = 50;
+
+/** Undefined while the lease is held, or too few voters answer. `id` becomes that of the new term. */
+export async function prepareBid(parts: LeaseParts, info: NodeInfo, id: string): Promise<Bid | undefined> {
+  const { record, network, promiser, ms } = parts;
+  const stored = await record.read();
+  const last = stored === undefined ? undefined : decodeClaim(stored);
+  const { generation, voters: present } = network.configuration();
+  if (last !== undefined && last.generation > generation) return undefined;
+  // With peers.json an operator has declared the other voters lost.
+  const inherited = last?.generation === generation ? last.voters : undefined;
+  const voters = inherited ?? present;
+
+  const answers = await survey(parts, last, present, voters);
+  if (!isMajority(present, (node) => isFree(answers.get(node)))) return undefined;
+  if (last !== undefined && answers.get(last.node)?.defends?.id === last.term.id) return undefined;
+  const { newest } = promiser.state();
+  const hasEnded =
+    newest.id === last?.term.id &&
+    [...answers.values()].some((one) => one?.isVacant && one.newest.id === newest.id);
+  if (!hasEnded && !meetsEveryMajority(voters, (node) => answers.get(node) !== undefined))
+    throw new Fault(
+      'too few voters of the last leader lease respond: start them, or recover with peers.json',
+    );
+
+  const term = { number: Math.max(newest.number, last?.term.number ?? 0) + 1, id };
+  const earlierMs = hasEnded || stored === undefined ? 0 : (last?.ms ?? ms);
+  return {
+    info,
+    stored,
+    claim: {
+      term,
+      node: network.self,
+      edition: 0,
+      generation,
+      voters: hasEnded ? present : voters,
+      ms: Math.max(ms, earlierMs),
+    },
+    processes: new Map(
+      [...answers].flatMap(([node, answer]) => (answer ? [[node, answer.process] as const] : [])),
+    ),
+    knowsHolders: inherited !== undefined,
+    earlierMs,
+  };
+}
+
+async function survey(
+  { contacts, network, promiser, ms }: LeaseParts,
+  last: Claim | undefined,
+  present: readonly string[],
+  voters: readonly string[],
+): Promise<Answers> {
+  const answers = new Map<string, Answer | undefined>();
+  const { others } = network.configuration();
+  const isAwaited = (node: string) => others.includes(node) && !answers.has(node);
+  const { term, node: claimant } = last ?? { term: NO_TERM, node: network.self };
+  const wasAnnounced = promiser.state().newest.id === term.id;
+  contacts.askAll({ kind: 'status' }, (node, answer) => answers.set(node, answer));
+  const isWon = () =>
+    isMajority(present, (node) => isFree(answers.get(node))) &&
+    (meetsEveryMajority(voters, (node) => answers.get(node) !== undefined) || !voters.some(isAwaited));
+  const isLost = () => !isMajority(present, (node) => isAwaited(node) || isFree(answers.get(node)));
+  // A promise may expire in a moment, so a silent node is not worth a long wait once a majority has answered.
+  await contacts.until(
+    () => isLost() || isMajority(present, (node) => answers.get(node) !== undefined),
+    ms / 2,
+  );
+  const multiplier = ms / RAFT_LEASE_MS;
+  // The holder may have been paused together with this node, or have recorded its claim just now.
+  await Promise.all([
+    contacts.until(() => isWon() || isLost(), LEASE_RENEW_MS * multiplier),
+    contacts.until(
+      () => !isAwaited(claimant) || promiser.isOver(term),
+      (wasAnnounced ? LEASE_TRY_MS_MIN : 2 * LEASE_RENEW_MS) * multiplier,
+    ),
+  ]);
+  return answers;
+}
+
+function isFree(answer: Answer | undefined): boolean {
+  return answer !== undefined && (answer.promise?.leftMs ?? 0) < SPREAD_MS;
+}

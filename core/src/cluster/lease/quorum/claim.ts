@@ -1,0 +1,61 @@
+/** The value of the lease record: who has claimed the lease last, and whose promises count. Pure. */
+import { isObject } from '@holdfast/api/values';
+import { Fault } from '../../../base/refusal.ts';
+import type { Term } from './ports.ts';
+
+const FORMAT = 1;
+
+export type Claim = {
+  readonly term: Term;
+  readonly node: string;
+  /** Counts the holder's changes, so that a delayed compare-and-swap never finds its value again. */
+  readonly edition: number;
+  readonly generation: number;
+  /** Every lease that may still be valid rests on a majority of these nodes, and is held by one of them. */
+  readonly voters: readonly string[];
+  /** No promise to such a lease is longer. */
+  readonly ms: number;
+};
+
+export function encodeClaim(claim: Claim): string {
+  return JSON.stringify({ format: FORMAT, ...claim });
+}
+
+/** Undefined for a damaged value, which the next claim replaces. */
+export function decodeClaim(stored: string): Claim | undefined {
+  const document = parsed(stored);
+  if (!isObject(document)) return undefined;
+  const { format, term, node, edition, generation, voters, ms } = document;
+  if (typeof format === 'number' && format > FORMAT)
+    throw new Fault('the leader lease was written by a newer version of Holdfast: upgrade this node');
+  if (!isObject(term) || typeof term['number'] !== 'number' || typeof term['id'] !== 'string')
+    return undefined;
+  if (typeof node !== 'string' || !Array.isArray(voters)) return undefined;
+  if (typeof edition !== 'number' || typeof generation !== 'number' || typeof ms !== 'number')
+    return undefined;
+  return {
+    term: { number: term['number'], id: term['id'] },
+    node,
+    edition,
+    generation,
+    voters: voters.map(String),
+    ms,
+  };
+}
+
+export function isMajority(voters: readonly string[], counts: (node: string) => boolean): boolean {
+  return 2 * voters.filter(counts).length > voters.length;
+}
+
+/** Whether every majority includes one that counts. */
+export function meetsEveryMajority(voters: readonly string[], counts: (node: string) => boolean): boolean {
+  return !isMajority(voters, (node) => !counts(node));
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

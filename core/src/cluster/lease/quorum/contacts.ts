@@ -1,0 +1,86 @@
+/** Sends the requests of the leader lease. Every message in either direction also carries its sender's heartbeat. */
+import type { Env } from '../../../base/env.ts';
+import { createScope } from '../../../base/scope.ts';
+import type { Echo, Member } from '../../../model/ha/nodes.ts';
+import type { Answer, LeaseNetwork, Request } from './ports.ts';
+
+/** How long a node that says nothing is still listed, ms. */
+const LISTED_MS = 60_000;
+
+export type ContactsDeps = {
+  readonly env: Pick<Env, 'clock' | 'timers'>;
+  readonly network: LeaseNetwork;
+  /** This node's answer to its own request. */
+  answer(request: Request): Answer;
+  /** Sees every answer of another node first. */
+  heard(answer: Answer): void;
+};
+
+export class Contacts {
+  /** This node's latest heartbeat. */
+  echo: Echo | undefined;
+  readonly #deps: ContactsDeps;
+  readonly #heard = new Map<string, { readonly echo: Echo; readonly at: number }>();
+  readonly #waiting = new Set<() => void>();
+
+  constructor(deps: ContactsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Asks every node, this one first. `answered` gets undefined for one that cannot be reached. */
+  askAll(request: Request, answered: (node: string, answer: Answer | undefined) => void): void {
+    const { network, answer } = this.#deps;
+    answered(network.self, answer(request));
+    for (const node of network.configuration().others) this.#ask(node, request, answered);
+  }
+
+  /** Exchanges heartbeats with the nodes whose last one is at least `ageMs` old. */
+  greet(ageMs: number): void {
+    const { env, network } = this.#deps;
+    const since = env.clock.monotonic() - ageMs;
+    for (const node of network.configuration().others)
+      if ((this.#heard.get(node)?.at ?? since) <= since) this.#ask(node, { kind: 'status' });
+  }
+
+  note(node: string, echo: Echo | undefined): void {
+    if (echo !== undefined) this.#heard.set(node, { echo, at: this.#deps.env.clock.monotonic() });
+  }
+
+  members(activeId: string | undefined): readonly Member[] {
+    const { env, network } = this.#deps;
+    const now = env.clock.monotonic();
+    const { others } = network.configuration();
+    for (const [node, { at }] of this.#heard)
+      if (now - at >= LISTED_MS || !others.includes(node)) this.#heard.delete(node);
+    return [...(this.echo === undefined ? [] : [{ echo: this.echo, at: now }]), ...this.#heard.values()]
+      .map(({ echo, at }) => ({ ...echo, active: echo.id === activeId, lastEchoAgoMs: Math.round(now - at) }))
+      .sort((one, other) => (one.id < other.id ? -1 : 1));
+  }
+
+  /** Whether `holds` became true within `msMax`. It is checked after each answer, and by `recheck`. */
+  async until(holds: () => boolean, msMax: number): Promise<boolean> {
+    if (holds()) return true;
+    const waiting = createScope();
+    const check = () => {
+      if (holds()) void waiting.end();
+    };
+    this.#waiting.add(check);
+    await this.#deps.env.timers.sleep(msMax, waiting.signal).catch(() => undefined);
+    this.#waiting.delete(check);
+    return holds();
+  }
+
+  recheck(): void {
+    for (const check of this.#waiting) check();
+  }
+
+  #ask(node: string, request: Request, answered?: (node: string, answer: Answer | undefined) => void): void {
+    const settle = (answer?: Answer) => {
+      this.note(node, answer?.echo);
+      if (answer !== undefined) this.#deps.heard(answer);
+      answered?.(node, answer);
+      this.recheck();
+    };
+    this.#deps.network.ask(node, { ...request, echo: this.echo }).then(settle, () => settle());
+  }
+}

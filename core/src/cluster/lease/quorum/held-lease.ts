@@ -1,0 +1,240 @@
+/**
+ * One leader lease of a Raft cluster, from its claim to its release. It is valid while a majority of the claim's voters has
+ * promised it, counted from before each request was sent (docs/decisions/0103-lease-without-writes.md).
+ *
+ * Invariants
+ *   -    It is not valid before every earlier lease has ended for good.
+ *   -    A promise counts only from a process that was running before any later claim was recorded. Such a process knows every
+ *        later term that its node has supported, so a lease that expired and is promised again has had no successor.
+ *   -    While it is unknown which voters the record names, it needs a majority of both sets.
+ */
+import type { Env } from '../../../base/env.ts';
+import { LEASE_RENEW_MS, LEASE_TRY_MS_MIN } from '../../../base/limits.ts';
+import type { NodeInfo } from '../../../model/ha/nodes.ts';
+import type { Lease } from '../lease.ts';
+import { type Claim, encodeClaim, meetsEveryMajority } from './claim.ts';
+import type { Contacts } from './contacts.ts';
+import type { Answer, LeaseNetwork, LeaseRecord, Term } from './ports.ts';
+import type { Promiser } from './promiser.ts';
+
+/** The part of a promise that the holder uses. The rest allows for clocks that run at different rates. */
+const USED_PART = 0.98;
+/** A renewal gives up after trying for this many lease periods. A pause of this process counts as one round. */
+const RENEWAL_PERIODS_MAX = 2;
+const NEVER = Number.NEGATIVE_INFINITY;
+
+export type LeaseParts = {
+  readonly env: Pick<Env, 'clock'>;
+  readonly record: LeaseRecord;
+  readonly network: LeaseNetwork;
+  readonly contacts: Contacts;
+  readonly promiser: Promiser;
+  /** The length of this node's leases. */
+  readonly ms: number;
+};
+
+export type Bid = {
+  readonly info: NodeInfo;
+  /** The value of the record that `claim` replaces. */
+  readonly stored: string | undefined;
+  readonly claim: Claim;
+  /** By node, the processes that have answered before the claim. */
+  readonly processes: ReadonlyMap<string, string>;
+  /** Whether the holders of all earlier leases are among the claim's voters. After a recovery they may not be. */
+  readonly knowsHolders: boolean;
+  /** The longest promise to an earlier lease that may still be valid. */
+  readonly earlierMs: number;
+};
+
+export class HeldLease implements Lease {
+  readonly term: Term;
+  readonly #parts: LeaseParts;
+  readonly #bid: Bid;
+  readonly #trusted: Map<string, string>;
+  /** Processes that have started since the record was last seen. */
+  readonly #untrusted = new Map<string, string>();
+  readonly #promisedUntil = new Map<string, number>();
+  /** Nodes that no longer support an earlier lease, and nodes that no longer hold one. */
+  readonly #notSupporting = new Set<string>();
+  readonly #notHolding = new Set<string>();
+  #claim: Claim;
+  /** A change of the record whose outcome is not known yet. */
+  #amendment: Claim | undefined;
+  #phase: 'claiming' | 'claimed' | 'sole' = 'claiming';
+  #end: 'abandoned' | 'released' | undefined;
+  #until = NEVER;
+  #missedRounds = 0;
+  #isReviewing = false;
+
+  constructor(parts: LeaseParts, bid: Bid) {
+    this.term = bid.claim.term;
+    this.#parts = parts;
+    this.#bid = bid;
+    this.#claim = bid.claim;
+    this.#trusted = new Map(bid.processes);
+  }
+
+  /** Request workers go on until the time that they were given, also when the lease has been replaced. */
+  get mayServe(): boolean {
+    return this.#end !== 'released' && this.#now() < this.#until;
+  }
+
+  get isDefended(): boolean {
+    return !this.#isOver() && this.#missedRounds * LEASE_RENEW_MS < this.#parts.ms / 2;
+  }
+
+  /** Records the claim, and waits for earlier leases to end. Unless it gives true, the caller releases the lease. */
+  async win(): Promise<boolean> {
+    const { record, contacts, ms } = this.#parts;
+    const { stored, claim, earlierMs } = this.#bid;
+    if (!(await record.swap(stored, encodeClaim(claim)))) return false;
+    this.#phase = 'claimed';
+    // The last promises to the previous holder expire within a moment.
+    const roundMs = (waited: number) => Math.min(Math.max(LEASE_TRY_MS_MIN / 2, waited), LEASE_RENEW_MS);
+    for (let waited = 0; waited < earlierMs + ms && !this.#isOver(); waited += roundMs(waited)) {
+      this.#askForPromises();
+      if (!(await contacts.until(() => this.#isValid(), roundMs(waited)))) continue;
+      // This round names the holder.
+      this.#askForPromises();
+      return true;
+    }
+    return false;
+  }
+
+  until(): number {
+    return this.#isOver() ? NEVER : this.#until;
+  }
+
+  async renew(): Promise<boolean> {
+    const { contacts, ms } = this.#parts;
+    const before = this.#until;
+    const asked = this.#now();
+    const isRenewed = () => this.#isValid() && (this.#until > before || before >= asked + ms * USED_PART);
+    for (let waited = 0; waited < RENEWAL_PERIODS_MAX * ms && !this.#isOver(); waited += LEASE_RENEW_MS) {
+      this.#askForPromises();
+      await contacts.until(() => isRenewed() || this.#isOver(), LEASE_RENEW_MS);
+      this.#missedRounds = isRenewed() ? 0 : this.#missedRounds + 1;
+      if (this.#missedRounds === 0) return true;
+    }
+    return false;
+  }
+
+  /** Writes nothing. A node that does not get the message waits for its promise to expire. */
+  async release(): Promise<void> {
+    const { contacts, network } = this.#parts;
+    if (this.#end === 'released') return;
+    this.#end = 'released';
+    contacts.recheck();
+    // A term that lost the compare-and-swap must not become known: it could be ordered after the winner's.
+    if (this.#phase === 'claiming') return;
+    const waiting = new Set(network.configuration().others);
+    contacts.askAll({ kind: 'release', term: this.term, isSole: this.#phase === 'sole' }, (node) =>
+      waiting.delete(node),
+    );
+    await contacts.until(() => waiting.size === 0, LEASE_RENEW_MS);
+  }
+
+  /** Ends the lease without telling the other nodes that this one has stopped serving. */
+  abandon(): void {
+    this.#end ??= 'abandoned';
+    this.#parts.contacts.recheck();
+  }
+
+  /** Follows restarts and changes of the Raft configuration, in the background. After a failure the next round tries again. */
+  review(): void {
+    if (this.#isReviewing || this.#phase !== 'sole' || this.#isOver()) return;
+    this.#amendment ??= this.#dueAmendment();
+    if (this.#amendment === undefined && !(this.#untrusted.size > 0 && this.#isValid())) return;
+    this.#isReviewing = true;
+    const ended = (succeeded: boolean) => {
+      this.#isReviewing = false;
+      if (succeeded && !this.#isOver()) this.#askForPromises();
+    };
+    (this.#amendment === undefined ? this.#trustNewProcesses() : this.#amend(this.#amendment)).then(
+      () => ended(true),
+      () => ended(false),
+    );
+  }
+
+  #askForPromises(): void {
+    const { contacts, ms } = this.#parts;
+    const asked = this.#now();
+    const holder = this.#until > NEVER && this.isDefended ? this.#bid.info : undefined;
+    const request = { kind: 'promise', term: this.term, ms, isSole: this.#phase === 'sole', holder } as const;
+    contacts.askAll(request, (node, answer) => {
+      if (answer !== undefined && !this.#isOver()) this.#count(node, answer, asked + ms * USED_PART);
+    });
+  }
+
+  #count(node: string, answer: Answer, until: number): void {
+    if (!answer.mayServe) this.#notHolding.add(node);
+    if (answer.promise?.term.id === this.term.id) {
+      // The node's previous process may have given a promise just before it ended.
+      if (answer.uptimeMs >= this.#bid.earlierMs) this.#notSupporting.add(node);
+      if (this.#trusted.get(node) !== answer.process) this.#untrusted.set(node, answer.process);
+      else this.#promisedUntil.set(node, Math.max(until, this.#promisedUntil.get(node) ?? NEVER));
+    }
+    if (this.#phase !== 'sole' && !this.#haveEarlierEnded()) return;
+    this.#phase = 'sole';
+    const promised = Math.min(
+      this.#promisedBy(this.#claim),
+      this.#promisedBy(this.#amendment ?? this.#claim),
+    );
+    this.#until = Math.max(this.#until, promised);
+    this.review();
+  }
+
+  /** The present voters count too, in case the record came from a damaged copy. */
+  #haveEarlierEnded(): boolean {
+    const sets = [this.#claim.voters, this.#parts.network.configuration().voters];
+    return (
+      sets.every((voters) => meetsEveryMajority(voters, (node) => this.#notSupporting.has(node))) ||
+      (this.#bid.knowsHolders && sets.flat().every((node) => this.#notHolding.has(node)))
+    );
+  }
+
+  #promisedBy({ voters, node }: Claim): number {
+    if (!voters.includes(node)) return NEVER;
+    const times = voters.flatMap((voter) => this.#promisedUntil.get(voter) ?? []).sort((a, b) => b - a);
+    return times[Math.floor(voters.length / 2)] ?? NEVER;
+  }
+
+  #dueAmendment(): Claim | undefined {
+    const { network, ms } = this.#parts;
+    const claim = this.#claim;
+    const { generation, voters: present } = network.configuration();
+    const voters = present.includes(claim.node) ? present : [...present, claim.node];
+    const hasSameVoters =
+      voters.length === claim.voters.length && voters.every((node) => claim.voters.includes(node));
+    if (hasSameVoters && generation === claim.generation && ms === claim.ms) return undefined;
+    const next = { ...claim, edition: claim.edition + 1, generation, voters, ms };
+    // A successor asks only the new voters, so their promises have to cover the time that the lease has already.
+    return this.#promisedBy(next) >= Math.max(this.#until, this.#now()) ? next : undefined;
+  }
+
+  async #amend(next: Claim): Promise<void> {
+    if (!(await this.#parts.record.swap(encodeClaim(this.#claim), encodeClaim(next)))) return this.abandon();
+    [this.#claim, this.#amendment] = [next, undefined];
+  }
+
+  async #trustNewProcesses(): Promise<void> {
+    const started = [...this.#untrusted];
+    if ((await this.#parts.record.read()) !== encodeClaim(this.#claim)) return this.abandon();
+    for (const [node, process] of started) {
+      this.#trusted.set(node, process);
+      this.#untrusted.delete(node);
+    }
+  }
+
+  #isValid(): boolean {
+    return this.until() - this.#now() > LEASE_TRY_MS_MIN;
+  }
+
+  #isOver(): boolean {
+    return this.#end !== undefined || this.#parts.promiser.isOver(this.term);
+  }
+
+  #now(): number {
+    return this.#parts.env.clock.monotonic();
+  }
+}

@@ -1,0 +1,76 @@
+/** What the leader lease of a Raft cluster needs from its node, and its messages (docs/formats/raft-directory.md). */
+import type { Echo, NodeInfo } from '../../../model/ha/nodes.ts';
+
+/** One value in the consensus. Both calls reject with Fault without a quorum. */
+export interface LeaseRecord {
+  /** Linearizable. */
+  read(): Promise<string | undefined>;
+  /** Compare-and-swap. True if the value is `next` afterwards. After a rejection it may still take effect. */
+  swap(before: string | undefined, next: string): Promise<boolean>;
+}
+
+/** The Raft configuration as this node knows it. It may be outdated. */
+export type Configuration = {
+  /** Counts recoveries with `peers.json`. */
+  readonly generation: number;
+  readonly voters: readonly string[];
+  /** Every other node, voter or not. */
+  readonly others: readonly string[];
+};
+
+export interface LeaseNetwork {
+  readonly self: string;
+  configuration(): Configuration;
+  /** `QuorumLeaser.answer` of that node. Messages may be lost, delayed and reordered. */
+  ask(node: string, question: Question): Promise<Answer>;
+}
+
+/** Names one lease. The random `id` orders equal numbers, which a damaged copy of the record can give out. */
+export type Term = { readonly number: number; readonly id: string };
+
+export type Request =
+  | { readonly kind: 'status' }
+  | {
+      readonly kind: 'promise';
+      readonly term: Term;
+      readonly ms: number;
+      /** Every earlier lease has ended for good. */
+      readonly isSole: boolean;
+      /** Set once the lease has been won. */
+      readonly holder?: NodeInfo | undefined;
+    }
+  | { readonly kind: 'release'; readonly term: Term; readonly isSole: boolean };
+
+export type Question = Request & { readonly echo?: Echo | undefined };
+
+export type PromiserState = {
+  /** Random for each start, which forgets all promises. */
+  readonly process: string;
+  readonly uptimeMs: number;
+  /** The newest term that it knows. It promises nothing to an older one. */
+  readonly newest: Term;
+  /** The lease of that term and all earlier ones have ended for good. */
+  readonly isVacant: boolean;
+  readonly promise?:
+    | {
+        readonly term: Term;
+        readonly leftMs: number;
+        readonly ageMs: number;
+        readonly holder?: NodeInfo | undefined;
+      }
+    | undefined;
+};
+
+export type Answer = PromiserState & {
+  /** The node may still be serving under a lease of its own. */
+  readonly mayServe: boolean;
+  /** The term that it is acquiring or holding, unless its renewals fail. */
+  readonly defends?: Term | undefined;
+  readonly echo?: Echo | undefined;
+};
+
+export const NO_TERM: Term = { number: 0, id: '' };
+
+export function isAfter(one: Term, other: Term): boolean {
+  return one.number > other.number || (one.number === other.number && one.id > other.id);
+}

@@ -1,0 +1,55 @@
+/**
+ * Which changes of a Raft cluster's voters keep its data safe. The log is trimmed, and the files of a swap never pass through
+ * it, so a vote does not prove that a node has the data. Pure. An undefined status is unknown, and counts as no store.
+ */
+import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
+
+type Known = StoreStatus | undefined;
+
+/** A store that is further behind would delay the trimming of the log, and a takeover. */
+const TRAILING_COMMITS_MAX = 1000;
+
+/** Whether the node of `store` may become a voter. `all` are the stores of the cluster. */
+export function isCurrent(store: Known, all: readonly Known[]): boolean {
+  return (
+    store !== undefined &&
+    holdsData(store, all) &&
+    all.every((other) => other?.state !== 'complete' || other.applied - store.applied <= TRAILING_COMMITS_MAX)
+  );
+}
+
+/**
+ * Whether the node of a damaged store has to become a voter all the same. A recovery can leave only voters without data. They take
+ * no copy of a damaged store, and only a voter becomes active, where an operator can repair it.
+ */
+export function isLastResort(store: Known, voters: readonly Known[], all: readonly Known[]): boolean {
+  return (
+    store?.state === 'damaged' &&
+    voters.every((voter) => voter?.state === 'incomplete') &&
+    !all.some((other) => other?.state === 'complete')
+  );
+}
+
+/** Undefined if the stores of the voters that would remain are enough. */
+export function whyNoStoreMajority(remaining: readonly Known[], all: readonly Known[]): string | undefined {
+  const holders = remaining.filter((store) => store !== undefined && holdsData(store, all)).length;
+  return holders > remaining.length / 2
+    ? undefined
+    : `only ${holders} of the other ${remaining.length} voters are known to have a complete copy of the data, which is not a majority. See "operator raft autopilot state"`;
+}
+
+/** A store reports itself as complete until it meets a trim, or a swap whose files it lacks, so the others' reports count too. */
+function holdsData(store: StoreStatus, all: readonly Known[]): boolean {
+  const lacksSwapOf = (other: Known) =>
+    other !== undefined &&
+    other.state !== 'incomplete' &&
+    ((other.swapped ?? 0) > store.applied ||
+      (other.prepared !== undefined && other.prepared !== store.prepared && other.problem === undefined));
+  const isBehindLogOf = (other: Known) => (other?.logStart ?? 0) > store.synced.sequence + 1;
+  return (
+    store.state === 'complete' &&
+    store.problem === undefined &&
+    !all.some(lacksSwapOf) &&
+    !all.some(isBehindLogOf)
+  );
+}

@@ -1,0 +1,138 @@
+/** The active node's side of a join. Nothing is changed or stored for a caller that has not proved the current seal. */
+
+import { messageOf } from '@holdfast/api/values';
+import { type Bytes, wipe } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
+import type { RaftCandidate } from '../../model/ha/raft.ts';
+import type { JoinAnswer, JoinChallenge } from '../../model/ha/raft-lifecycle.ts';
+import { tooOldText } from '../../replication/link/program.ts';
+import { unsupported } from '../../storage/ledger/features.ts';
+import { readSealEntries, type SealEntries } from '../../storage/seal/seal-entries.ts';
+import { encodeCopies } from '../../storage/seal/wrapped-root-key.ts';
+import { Challenges } from './challenges.ts';
+import type { RaftHost } from './host.ts';
+import { COMMIT_LOG_FEATURE, encrypt, grantKey } from './join-protocol.ts';
+import type { Lifecycle } from './lifecycle.ts';
+import type { LocalVaultDeps } from './local-vault.ts';
+import { describeSelf, type RaftSettings } from './self.ts';
+import { WrappedSecret } from './wrapped-secret.ts';
+
+export type AdmissionDeps = {
+  readonly env: Env;
+  readonly host: RaftHost;
+  readonly vault: LocalVaultDeps;
+  readonly settings: RaftSettings;
+  readonly life: Lifecycle;
+};
+
+/** How long an answer waits for the conversion before its sender is told to come again, ms. */
+const CONVERSION_WAIT_MS_MAX = 8000;
+/** Each conversion may pause requests, so one that failed is not repeated for so long, ms. */
+const CONVERSION_RETRY_MS = 15_000;
+
+export class Admission {
+  readonly #deps: AdmissionDeps;
+  readonly #challenges: Challenges;
+  readonly #wrappedSecret: WrappedSecret;
+  #failure: { readonly refusal: Refusal; readonly until: number } | undefined;
+
+  constructor(deps: AdmissionDeps) {
+    this.#deps = deps;
+    this.#challenges = new Challenges(deps.env);
+    this.#wrappedSecret = new WrappedSecret({
+      env: deps.env,
+      vault: deps.vault,
+      verify: (key) => deps.life.vault.core.barrier.verifyRootKey(key),
+      signal: deps.life.signal,
+      secret: (secretId) => this.#challenges.secret(secretId),
+    });
+  }
+
+  /** A lone node that could not become a member says so now, before key holders are called. */
+  async challenge(serverId: string): Promise<JoinChallenge> {
+    if (this.#deps.life.state.kind === 'lone') await this.#self();
+    const entries = await this.#entries();
+    const { challenge, secretId } = this.#challenges.issue(serverId, entries);
+    const copies = await this.#wrappedSecret.copies(secretId, entries);
+    return { challenge, wrappedSecret: copies.length === 0 ? undefined : encodeCopies(copies) };
+  }
+
+  async answer(answer: JoinAnswer): Promise<string> {
+    const key = await this.#redeem(answer);
+    try {
+      this.#mustSupportFeatures(answer);
+      return encrypt(this.#deps.env, key, await this.#admit(answer.candidate));
+    } finally {
+      wipe(key);
+    }
+  }
+
+  /** Otherwise the node would become a member, and then refuse the data. */
+  #mustSupportFeatures({ candidate, features = [] }: JoinAnswer): void {
+    const { life } = this.#deps;
+    const format = life.upgradeStatus() === undefined ? [COMMIT_LOG_FEATURE] : [];
+    const lacking = unsupported([...life.vault.core.barrier.ledger.features(), ...format], features);
+    if (lacking.length > 0) throw badRequest(tooOldText(`node "${candidate.id}"`, lacking));
+  }
+
+  /** Returns the key for the grant. */
+  async #redeem(answer: JoinAnswer): Promise<Bytes> {
+    const { env, life } = this.#deps;
+    const entries = await this.#entries();
+    const rootKey = life.vault.core.barrier.rootKey();
+    try {
+      const proof = this.#challenges.redeem(answer, rootKey, entries);
+      const key = grantKey(env, proof, answer);
+      wipe(proof.secret);
+      return key;
+    } finally {
+      wipe(rootKey);
+    }
+  }
+
+  async #entries(): Promise<SealEntries> {
+    const entries = await readSealEntries(this.#deps.life.vault.core.barrier.ledger);
+    if (entries === undefined) throw new Fault('the seal configuration is missing');
+    return entries;
+  }
+
+  async #admit(candidate: RaftCandidate): Promise<Bytes> {
+    const { env, life } = this.#deps;
+    if (life.state.kind === 'lone') await this.#beginConversion(candidate);
+    await life.until(() => life.state.kind !== 'converting', CONVERSION_WAIT_MS_MAX);
+    await life.pause.ended;
+    const { state } = life;
+    if (state.kind === 'lone' && this.#failure !== undefined) throw this.#failure.refusal;
+    if (state.kind !== 'member')
+      throw new Refusal(503, 'the active node is converting its storage to a Raft cluster');
+    const grant = await state.member.cluster.admit(candidate);
+    env.log.named('raft').write('info', 'a node has proved the seal and joins the cluster', {
+      node_id: candidate.id,
+      address: candidate.address,
+      non_voter: candidate.nonVoter,
+    });
+    return grant;
+  }
+
+  async #beginConversion(candidate: RaftCandidate): Promise<void> {
+    const { env, life } = this.#deps;
+    const self = await this.#self();
+    if (candidate.id === self.id || candidate.address === self.address) {
+      throw badRequest('the joining node has the "node_id" or the "cluster_addr" of the active node');
+    }
+    if (life.state.kind !== 'lone' || env.clock.monotonic() < (this.#failure?.until ?? 0)) return;
+    this.#failure = undefined;
+    life.convert(self).catch((error: unknown) => {
+      const status = error instanceof Refusal && error.status === 400 ? 400 : 503;
+      const refusal = new Refusal(status, `the active node could not become a cluster: ${messageOf(error)}`);
+      this.#failure = { refusal, until: env.clock.monotonic() + CONVERSION_RETRY_MS };
+    });
+  }
+
+  #self(): Promise<RaftCandidate> {
+    const { host, vault, settings, life } = this.#deps;
+    const clusterId = life.vault.core.identity()?.clusterId;
+    return describeSelf(host, vault.config, { ...settings, nonVoter: false }, clusterId);
+  }
+}

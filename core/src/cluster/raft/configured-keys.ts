@@ -1,0 +1,19 @@
+/** A joining node must have the cluster's key in its `seal` stanza. Credentials that also reach that key are not enough. */
+import type { KeyWrapper } from '../../storage/seal/key-wrapper.ts';
+import type { SealDeps } from '../../storage/seal/seal.ts';
+
+export function withConfiguredKeysOnly({ seals, sealMemory }: SealDeps): SealDeps {
+  // The health of a seal is remembered by its object.
+  const known = new WeakMap<KeyWrapper, KeyWrapper>();
+  const restricted = (wrapper: KeyWrapper): KeyWrapper => {
+    const { type, name, priority, disabled } = wrapper;
+    const result = known.get(wrapper) ?? {
+      ...{ type, name, priority, disabled },
+      wrap: (plaintext, signal) => wrapper.wrap(plaintext, signal),
+      unwrap: (wrapped, signal) => wrapper.unwrap(wrapped, signal, 'configured-key'),
+    };
+    known.set(wrapper, result);
+    return result;
+  };
+  return { sealMemory, seals: seals && (() => ({ ...seals(), wrappers: seals().wrappers.map(restricted) })) };
+}

@@ -1,0 +1,48 @@
+/**
+ * Turns a lone node into the first member of a cluster. Its data stays where it is, as sequence 0 of an empty commit log.
+ *
+ *   1. note in the embedded store that the member's files are uncommitted
+ *   2. start the member, while the node serves
+ *   3. stop the vault
+ *   4. commit, with one write to the embedded store
+ *
+ * Until step 4 a failure or the next start discards the member.
+ */
+
+import type { RaftCandidate } from '../../model/ha/raft.ts';
+import type { SealEntries } from '../../storage/seal/seal-entries.ts';
+import type { EmbeddedStore } from './embedded-store.ts';
+import type { Member, RaftHost } from './host.ts';
+
+export type ConversionDeps = {
+  readonly host: RaftHost;
+  readonly store: EmbeddedStore;
+  readonly self: RaftCandidate;
+  /** Holds new requests and ends all writing. Returns the seal entries as of then. */
+  stopServing(): Promise<SealEntries>;
+};
+
+/** After a rejection the node is still a lone one. */
+export async function convert({ host, store, self, stopServing }: ConversionDeps): Promise<Member> {
+  await host.saveNodeId(self.id);
+  await store.setUncommittedMember(true);
+  let member: Member | undefined;
+  let entries: SealEntries;
+  try {
+    member = await host.foundCluster(self);
+    entries = await stopServing();
+  } catch (error) {
+    await member?.close();
+    await host.discardMember();
+    await store.setUncommittedMember(false);
+    throw error;
+  }
+  try {
+    await store.becomeFounder(entries);
+  } catch (error) {
+    // A commit that failed may still be on the disk. Only the next start knows, so the member's files stay.
+    await member.close();
+    throw error;
+  }
+  return member;
+}

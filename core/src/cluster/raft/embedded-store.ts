@@ -1,0 +1,115 @@
+/** The embedded store of a Raft node. Its root says what the node is, and each change of that is one commit. */
+import { text, utf8 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import type { FencingToken, Key, StorageEngine, Write } from '../../storage/engine/engine.ts';
+import {
+  becomeMemberStore,
+  isMemberStore,
+  openMemberStore,
+  resetMemberStore,
+} from '../../storage/ledger/folder/member-store.ts';
+import { isMovedToRaft, movedToRaft, pointerTo } from '../../storage/ledger/layout/generations.ts';
+import { CURRENT_ROW } from '../../storage/ledger/layout/rows.ts';
+import type { MemberStore } from '../../storage/ledger/member/store.ts';
+import { parseSealEntries, type SealEntries, sealEntriesJson } from '../../storage/seal/seal-entries.ts';
+
+/** Present while the files of a member may exist although the node is still a lone one. */
+const UNCOMMITTED_ROW: Key = 'raft/uncommitted';
+/** The cluster's seal entries as last seen, so that the node can be unsealed before it reaches a quorum. */
+const SEAL_ROW: Key = 'raft/seal';
+
+/** A member has no data in its store while its cluster keeps the rows of 0.2.0, and after a join until it knows that it does not. */
+export type StoreKind = 'lone' | 'member-without-data' | 'member';
+
+export async function storeKindOf(
+  engine: StorageEngine,
+  sha256: Env['crypto']['sha256'],
+): Promise<StoreKind> {
+  if (await isMemberStore(engine)) return 'member';
+  return (await isMovedToRaft(engine, sha256)) ? 'member-without-data' : 'lone';
+}
+
+export class EmbeddedStore {
+  readonly engine: StorageEngine;
+  readonly fence: FencingToken;
+  readonly #env: Env;
+  readonly #sha256: Env['crypto']['sha256'];
+
+  static async open(env: Env, engine: StorageEngine): Promise<EmbeddedStore> {
+    return new EmbeddedStore(env, engine, await engine.acquire());
+  }
+
+  private constructor(env: Env, engine: StorageEngine, fence: FencingToken) {
+    this.engine = engine;
+    this.#env = env;
+    this.fence = fence;
+    this.#sha256 = (message) => env.crypto.sha256(message);
+  }
+
+  kind(): Promise<StoreKind> {
+    return storeKindOf(this.engine, this.#sha256);
+  }
+
+  async hasUncommittedMember(): Promise<boolean> {
+    return (await this.engine.get(UNCOMMITTED_ROW)) !== undefined;
+  }
+
+  setUncommittedMember(present: boolean): Promise<void> {
+    return this.#commit([{ key: UNCOMMITTED_ROW, value: present ? Uint8Array.of(1) : undefined }]);
+  }
+
+  /** From this commit on, the data is the cluster's. */
+  becomeFounder(entries: SealEntries): Promise<void> {
+    return becomeMemberStore(this.engine, this.fence, this.#env, membership(entries));
+  }
+
+  becomeMemberWithoutData(entries: SealEntries): Promise<void> {
+    return this.#commit([movedToRaft(this.#sha256), ...membership(entries)]);
+  }
+
+  /** From this commit on, the member keeps the data here. Without a `generation` it takes a copy. */
+  async keepData(generation: number | undefined, entries?: SealEntries): Promise<void> {
+    if (generation === undefined) await this.engine.folders?.dropAll();
+    const current =
+      generation === undefined ? { key: CURRENT_ROW, value: undefined } : pointerTo(generation, this.#sha256);
+    await becomeMemberStore(this.engine, this.fence, this.#env, [
+      current,
+      ...(entries ? membership(entries) : []),
+    ]);
+  }
+
+  forReplica(): Promise<MemberStore> {
+    return openMemberStore(this.engine, this.fence, this.#env);
+  }
+
+  async sealEntries(): Promise<SealEntries> {
+    const row = await this.engine.get(SEAL_ROW);
+    return parseSealEntries(row && JSON.parse(text(row)));
+  }
+
+  async saveSealEntries(entries: SealEntries): Promise<void> {
+    const [stored, wanted] = [await this.engine.get(SEAL_ROW), encoded(entries)];
+    if (stored && text(stored) === wanted) return;
+    await this.#commit([{ key: SEAL_ROW, value: utf8(wanted) }]);
+  }
+
+  /** Makes it the empty store of a new node. */
+  reset(): Promise<void> {
+    return resetMemberStore(this.engine, this.fence, [{ key: SEAL_ROW, value: undefined }]);
+  }
+
+  #commit(writes: readonly Write[]): Promise<void> {
+    return this.engine.commit(writes, this.fence, 'urgent');
+  }
+}
+
+function membership(entries: SealEntries): readonly Write[] {
+  return [
+    { key: UNCOMMITTED_ROW, value: undefined },
+    { key: SEAL_ROW, value: utf8(encoded(entries)) },
+  ];
+}
+
+function encoded(entries: SealEntries): string {
+  return JSON.stringify(sealEntriesJson(entries));
+}

@@ -1,0 +1,49 @@
+/** Decides from the storage directory what a starting node is, and repairs what a crash left of a join or a conversion. */
+import { uuid } from '../../base/ids.ts';
+import { Fault } from '../../base/refusal.ts';
+import { HeldKeys } from './held-keys.ts';
+import type { LifecycleDeps } from './lifecycle.ts';
+import { openEmptyVault, openLocalVault } from './local-vault.ts';
+import { recoverRoot } from './lost-root.ts';
+import { MemberData } from './member-data.ts';
+import { describeSelf, type RaftSettings } from './self.ts';
+import type { RaftState } from './state.ts';
+
+const UNKNOWN_MEMBER =
+  'the storage directory has the files of a Raft member, but its "db" folder is not that member\'s: restore the whole directory from one backup, or empty it to join the cluster again';
+
+const MEMBER_FILES_MISSING =
+  'the storage directory has the data of a Raft member, but "raft/member.json" is missing: put the "raft" folder back. If the other nodes have a quorum, empty the whole directory instead, and join the cluster again. If this is the last copy of the data, "operator migrate" copies it into a new directory';
+
+export async function firstState(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {
+  const { env, host, store, vault } = deps;
+  const log = env.log.named('raft');
+  const kind = await store.kind();
+  if (kind !== 'lone') {
+    if (await host.hasMember()) return resume(deps, settings);
+    if (kind === 'member') throw new Fault(MEMBER_FILES_MISSING);
+    log.write('warn', 'the files of the Raft member were deleted; this node starts uninitialized');
+    await store.reset();
+  } else if (await store.hasUncommittedMember()) {
+    log.write('warn', 'a join or a conversion to a Raft cluster was interrupted; discarding its files');
+    await host.discardMember();
+    await store.setUncommittedMember(false);
+  } else if (await host.hasMember()) {
+    if (await recoverRoot(env, store)) return resume(deps, settings);
+    throw new Fault(UNKNOWN_MEMBER);
+  }
+  const local = await openLocalVault(env, vault, store);
+  // A node that has data and no ID has always reported its cluster ID, and keeps that.
+  if (host.nodeId() === undefined && local.vault.core.nodeState() === 'uninitialized') {
+    await host.saveNodeId(uuid(env.entropy));
+  }
+  return { kind: 'lone', local };
+}
+
+async function resume(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {
+  const { env, host, store, vault } = deps;
+  const keys = new HeldKeys(env, vault, await store.sealEntries());
+  const local = await openEmptyVault(env, vault, 'connecting');
+  const member = await host.resumeMember(await describeSelf(host, vault.config, settings));
+  return { kind: 'connecting', local, member, data: new MemberData(deps, member), keys };
+}

@@ -1,0 +1,87 @@
+/** What the life cycle of a Raft node needs from its machine. `server/src/raft/host.ts` provides it. */
+import type { Bytes } from '../../base/bytes.ts';
+import type { Signal } from '../../base/env.ts';
+import type { JoinTarget, JoinTls } from '../../model/ha/join-target.ts';
+import type { RaftCandidate, RaftCluster } from '../../model/ha/raft.ts';
+import type { Json } from '../../model/logical/request.ts';
+import type { Key, RowEngine } from '../../storage/engine/engine.ts';
+import type { ClusterNode, ClusterNodeDeps } from '../election/cluster-node.ts';
+import type { Consensus } from '../election/consensus.ts';
+import type { Leaser } from '../lease/lease.ts';
+import type { CommitLog } from '../replica/commit-log.ts';
+import type { Peers } from '../replica/peers.ts';
+import type { Replica, ReplicaDeps } from '../replica/replica.ts';
+import type { cleanUp } from './upgrade/cleanup.ts';
+import type { Upgrade } from './upgrade/upgrade.ts';
+
+/** The data of a cluster that 0.2.0 has founded, as rows in its etcd. */
+export interface OldRows {
+  readonly engine: RowEngine;
+  /** Once they are frozen: begins the commit log, unless there is one. The engine only reads afterwards. */
+  raise(): Promise<void>;
+  /** Once there is a commit log. Afterwards the values of the other rows may be incomplete. */
+  delete(from: Key, to: Key): Promise<void>;
+  /** Gives the disk space of the deleted rows back. */
+  compact(): Promise<void>;
+}
+
+/** This node's part in the consensus. It runs while the node is sealed. */
+export interface Member extends Consensus {
+  readonly multiplier: number;
+  readonly cluster: RaftCluster;
+  /** Resolves when the cluster has removed this node. */
+  readonly removed: Promise<void>;
+  /** After a start their calls fail until the member has seen a quorum. */
+  readonly log: CommitLog;
+  readonly leaser: Leaser;
+  readonly peers: Peers;
+  /** Undefined if the cluster never had them, or has deleted them. Needs a quorum. */
+  oldRows(): Promise<OldRows | undefined>;
+  /** For a node that is stopping. Resolves when too few voters respond, which is long before a call would time out. */
+  quorumLost(): Promise<void>;
+  /** Also closes the storage. */
+  close(): Promise<void>;
+}
+
+export type ApiRequest = {
+  readonly address: string;
+  readonly tls: JoinTls;
+  readonly path: string;
+  /** With a body it is a PUT, otherwise a GET. */
+  readonly body?: Json;
+  readonly timeoutMs: number;
+};
+
+export type ApiReply = { readonly status: number; readonly json: unknown };
+
+export interface RaftHost {
+  readonly hostname: string;
+  /** Whether the member would still take writes with `bytes` less on its disk. */
+  hasRoom(bytes: number): Promise<boolean>;
+  /** The `node_id` that is configured, or was saved. */
+  nodeId(): string | undefined;
+  saveNodeId(id: string): Promise<void>;
+  /** Refusal 400 names the command that installs etcd when it is missing. */
+  etcdVersion(): Promise<string>;
+
+  /** Whether the storage directory holds the files of a member. */
+  hasMember(): Promise<boolean>;
+  /** Deletes them, and whatever an interrupted attempt left. */
+  discardMember(): Promise<void>;
+  /** Starts the only member of a new cluster, with an empty commit log. */
+  foundCluster(self: RaftCandidate): Promise<Member>;
+  joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member>;
+  /** Does not wait for a quorum. */
+  resumeMember(self: RaftCandidate): Promise<Member>;
+  /** A lone node loads none of these three. */
+  createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode>;
+  startReplica(deps: ReplicaDeps): Promise<Replica>;
+  loadUpgrade(): Promise<{ readonly Upgrade: typeof Upgrade; readonly cleanUp: typeof cleanUp }>;
+
+  /** Refusal 400 for an address, a query or certificates that can never work. */
+  checkTarget(target: JoinTarget): Promise<void>;
+  /** The API addresses that a target stands for now. */
+  addressesOf(target: JoinTarget, signal: Signal): Promise<readonly string[]>;
+  /** One request without a token. Rejects when no response comes. */
+  call(request: ApiRequest, signal: Signal): Promise<ApiReply>;
+}

@@ -1,0 +1,133 @@
+/**
+ * A join from the first challenge to the start of the member. Every attempt asks for a new challenge, so key holders may take any time, and
+ * the active node may change meanwhile.
+ */
+import { messageOf } from '@holdfast/api/values';
+import { type Bytes, wipe } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
+import type { RaftCandidate } from '../../model/ha/raft.ts';
+import type { JoinRequest } from '../../model/ha/raft-lifecycle.ts';
+import type { HeldKeys } from './held-keys.ts';
+import { wipeProof } from './join-protocol.ts';
+import { type Challenge, JoinRefused, type LeaderClient, type Peer } from './leader-client.ts';
+import { RepeatedProblem } from './repeated-problem.ts';
+
+/** Between two attempts, ms: Vault's interval. */
+export const JOIN_RETRY_MS = 2000;
+/** The same once the root key is held, and after a refusal that needs an operator. */
+const ANSWER_RETRY_MS = 500;
+const REFUSED_RETRY_MS = 10_000;
+
+export type JoinerDeps = {
+  readonly env: Env;
+  readonly client: LeaderClient;
+  readonly keys: HeldKeys;
+  readonly request: JoinRequest;
+  readonly self: RaftCandidate;
+  /** The node that gave the first challenge. */
+  readonly peer: Peer;
+};
+
+export class Joiner {
+  readonly keys: HeldKeys;
+  readonly self: RaftCandidate;
+  readonly #deps: JoinerDeps;
+  readonly #problem: RepeatedProblem;
+  #peer: Peer;
+  #pause: Scope | undefined;
+  #refusal: Refusal | undefined;
+
+  constructor(deps: JoinerDeps) {
+    this.keys = deps.keys;
+    this.self = deps.self;
+    this.#deps = deps;
+    this.#peer = deps.peer;
+    this.#problem = new RepeatedProblem(deps.env, 'warn', 'failed to join the raft cluster; retrying');
+  }
+
+  /** The last failure that only an operator can repair. */
+  get refusal(): Refusal | undefined {
+    return this.#refusal;
+  }
+
+  /** For sys/seal-status. */
+  reason(): string {
+    const joining = `this node is joining the Raft cluster at ${this.#peer.address}`;
+    const needsKeys = this.keys.rootKey === undefined && !this.keys.opensByItself();
+    const next = needsKeys ? '; unseal it with the unseal keys of that cluster' : '';
+    const last = this.#problem.last === undefined ? '' : `; last attempt: ${this.#problem.last}`;
+    return joining + next + last;
+  }
+
+  /** Begins the next attempt at once. */
+  wake(): void {
+    void this.#pause?.end();
+  }
+
+  /** Tries until the cluster has admitted this node, and `enter` has started its member with the grant. */
+  async run(enter: (grant: Bytes) => Promise<void>, signal: Signal): Promise<void> {
+    for (;;) {
+      const pause = createScope(signal);
+      this.#pause = pause;
+      let pauseMs = JOIN_RETRY_MS;
+      try {
+        const grant = await this.#attempt(signal);
+        if (grant !== undefined)
+          return await enter(grant)
+            .catch(cannotStart)
+            .finally(() => wipe(grant));
+        this.#problem.solved();
+      } catch (error) {
+        if (signal.aborted) throw signal.reason;
+        pauseMs = this.#failed(error);
+      }
+      await this.#deps.env.timers.sleep(pauseMs, pause.signal).catch(() => undefined);
+      await pause.end();
+      if (signal.aborted) throw signal.reason;
+    }
+  }
+
+  /** Undefined while unseal keys are missing. The attempt then keeps the seal entries current. */
+  async #attempt(signal: Signal): Promise<Bytes | undefined> {
+    const challenge = await this.#challenge(signal);
+    this.#peer = challenge.peer;
+    this.keys.update(challenge.entries);
+    const proof = await this.keys.prove(challenge.wrappedSecret, signal);
+    if (proof === undefined) return undefined;
+    return this.#deps.client.answer(challenge, proof, this.self, signal).finally(() => wipeProof(proof));
+  }
+
+  /** It stays with one node while that responds: the targets may belong to different clusters by mistake. */
+  #challenge(signal: Signal): Promise<Challenge> {
+    const { client, request } = this.#deps;
+    return client.challenge(this.#peer, this.self.id, signal).catch((error: unknown) => {
+      const [only, second] = request.targets;
+      if (only?.kind === 'address' && second === undefined) throw error;
+      return client.firstChallenge(request.targets, this.self.id, signal);
+    });
+  }
+
+  /** Returns the pause before the next attempt. */
+  #failed(error: unknown): number {
+    this.#problem.note(error);
+    // A Refusal comes from a key service.
+    if (!(error instanceof JoinRefused || error instanceof Refusal)) {
+      return this.keys.rootKey === undefined ? JOIN_RETRY_MS : ANSWER_RETRY_MS;
+    }
+    // A node that reports itself as sealed does not keep the root key until an operator comes.
+    if (this.keys.rootKey !== undefined) this.keys.forget();
+    this.#refusal = joinFailure(error);
+    return error instanceof JoinRefused ? REFUSED_RETRY_MS : JOIN_RETRY_MS;
+  }
+}
+
+/** With Vault's status and first words. */
+export function joinFailure(error: unknown): Refusal {
+  return new Refusal(500, `failed to join raft cluster: ${messageOf(error)}`);
+}
+
+function cannotStart(error: unknown): never {
+  throw new JoinRefused(`cannot start the Raft member of this node: ${messageOf(error)}`, error);
+}

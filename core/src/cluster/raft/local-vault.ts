@@ -1,0 +1,57 @@
+/** The vault of a Raft node while it is not a member: over the embedded engine, or over nothing. */
+import type { Env } from '../../base/env.ts';
+import { type HaMode, singleNodeMode } from '../../node/ha-mode.ts';
+import { createVault, type NodeVault, type VaultDeps } from '../../node/vault.ts';
+import type { FencingToken, StorageEngine } from '../../storage/engine/engine.ts';
+import { memoryEngine } from '../../storage/engine/memory.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { openLedger } from '../../storage/ledger/open.ts';
+import { NO_QUORUM } from '../election/database-monitor.ts';
+
+export type LocalVault = { readonly vault: NodeVault; readonly ledger: Ledger };
+
+/** `loading` says what the node does to get the cluster's data; undefined while it has no quorum. */
+export type EmptyVault = LocalVault & { loading(progress: string | undefined): void };
+
+export type LocalVaultDeps = Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
+
+/** A member that has just been started may need so long to answer. Until then its silence is no news, ms. */
+export const CONNECTING_MS = 5000;
+
+export async function openLocalVault(
+  env: Env,
+  deps: LocalVaultDeps,
+  { engine, fence }: { readonly engine: StorageEngine; readonly fence: FencingToken },
+): Promise<LocalVault> {
+  const ledger = await openLedger(engine, fence, env);
+  return { ledger, vault: await createVault({ ...deps, env, ledger }) };
+}
+
+/**
+ * A vault without data. It answers the status endpoints, and `deps.standIn` speaks for its seal. That of a connecting node
+ * reports the missing quorum once a start has had its time.
+ */
+export async function openEmptyVault(
+  env: Env,
+  deps: LocalVaultDeps,
+  state: 'connecting' | 'removed',
+): Promise<EmptyVault> {
+  const engine = memoryEngine();
+  const ledger = await openLedger(engine, await engine.acquire(), env);
+  const since = env.clock.monotonic();
+  const isUnreachable = () => state === 'connecting' && env.clock.monotonic() - since >= CONNECTING_MS;
+  const database = { isUnreachable, problem: NO_QUORUM, orUnreachable: <T>(work: Promise<T>) => work };
+  const ha: HaMode = Object.assign(singleNodeMode(deps), { leader: () => undefined, database });
+  const loading = (progress: string | undefined) => {
+    database.problem = progress === undefined ? NO_QUORUM : `local node not active: ${progress}`;
+  };
+  return { ledger, loading, vault: await createVault({ ...deps, env, ledger, ha, seals: undefined }) };
+}
+
+export async function closeLocalVault({ vault, ledger }: LocalVault): Promise<void> {
+  try {
+    await vault.close();
+  } finally {
+    await ledger.close();
+  }
+}

@@ -1,0 +1,95 @@
+/** What a member of a Raft cluster does in the background. Each task retries until its signal is aborted. */
+import type { Env, Signal } from '../../base/env.ts';
+import { orAborted } from '../../base/scope.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { SEAL_RETRY_MS } from '../../storage/seal/seal-checks.ts';
+import { readSealEntries } from '../../storage/seal/seal-entries.ts';
+import type { ClusterNode, ClusterNodeDeps } from '../election/cluster-node.ts';
+import type { EmbeddedStore } from './embedded-store.ts';
+import type { HeldKeys } from './held-keys.ts';
+import type { Member, RaftHost } from './host.ts';
+import { CONNECTING_MS, type EmptyVault, type LocalVaultDeps } from './local-vault.ts';
+import { RepeatedProblem, retried } from './repeated-problem.ts';
+
+const OPEN_RETRY_MS = 200;
+const SEAL_ENTRIES_MS = 2000;
+const PROGRESS_MS = 500;
+
+export const NO_QUORUM_YET = 'waiting for a quorum of the Raft cluster';
+
+/** Opens the cluster's data as a sealed standby. */
+export async function openMemberNode(
+  deps: Pick<ClusterNodeDeps, 'storage' | 'leaser'> & {
+    readonly env: Env;
+    readonly host: RaftHost;
+    readonly vault: LocalVaultDeps;
+    readonly member: Member;
+  },
+  signal: Signal,
+): Promise<ClusterNode> {
+  const { env, host, member, storage, leaser } = deps;
+  const { apiAddress, clusterAddress, apiLevel: version } = deps.vault.config;
+  const info = { id: member.cluster.nodeId, hostname: host.hostname, apiAddress, clusterAddress, version };
+  const vault = { ...deps.vault, raft: member.cluster, standIn: undefined };
+  const problem = new RepeatedProblem(env, 'warn', 'could not open the data of the Raft cluster; retrying');
+  for (const since = env.clock.monotonic(); ; await env.timers.sleep(OPEN_RETRY_MS, signal)) {
+    try {
+      return await host.createClusterNode({ env, storage, leaser, info, vault, consensus: member, signal });
+    } catch (error) {
+      if (signal.aborted) throw signal.reason;
+      if (env.clock.monotonic() - since >= CONNECTING_MS) problem.note(error);
+    }
+  }
+}
+
+/** Keeps the status of a connecting node current: it lacks a quorum, or `progress` says what it does. */
+export async function showProgress(
+  env: Env,
+  { member, local, progress }: { readonly member: Member; readonly local: EmptyVault; progress(): string },
+  signal: Signal,
+): Promise<void> {
+  for (; ; await env.timers.sleep(PROGRESS_MS, signal)) {
+    await retried(env, NO_QUORUM_YET, signal, () =>
+      member.confirmQuorum().catch((error: unknown) => {
+        local.loading(undefined);
+        throw error;
+      }),
+    );
+    local.loading(progress());
+  }
+}
+
+export async function untilQuorum(env: Env, member: Member, signal: Signal): Promise<void> {
+  const confirm = () =>
+    member.confirmQuorum().then(
+      () => true,
+      () => false,
+    );
+  do await env.timers.sleep(OPEN_RETRY_MS, signal);
+  while (!(await orAborted(confirm(), signal)));
+}
+
+/** The automatic unseal of a node that starts without a quorum. The status reports its failures. */
+export async function unwrapUntilHeld(env: Env, keys: HeldKeys, signal: Signal): Promise<void> {
+  while (keys.isCollecting() && keys.opensByItself()) {
+    await keys.unwrap(signal).catch(() => env.timers.sleep(SEAL_RETRY_MS, signal));
+  }
+}
+
+/** Keeps the node's own copy of the seal entries current, through rekeys and seal migrations. */
+export async function keepSealEntries(
+  env: Env,
+  store: EmbeddedStore,
+  ledger: () => Ledger,
+  signal: Signal,
+): Promise<void> {
+  const problem = new RepeatedProblem(env, 'debug', 'could not refresh the local copy of the seal entries');
+  for (; ; await env.timers.sleep(SEAL_ENTRIES_MS, signal)) {
+    try {
+      const entries = await orAborted(readSealEntries(ledger()), signal);
+      if (entries !== undefined) await store.saveSealEntries(entries);
+    } catch (error) {
+      if (!signal.aborted) problem.note(error);
+    }
+  }
+}

@@ -1,0 +1,121 @@
+/** Wires a node with Raft storage, and gives each request to the vault of its current state. `lifecycle.ts` has the states. */
+import type { Env } from '../../base/env.ts';
+import { ELSEWHERE_MS_MAX } from '../../base/limits.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
+import type { Request } from '../../model/logical/request.ts';
+import type { Vault } from '../../node/vault.ts';
+import type { Elsewhere, HttpAnswer, RequestHead } from '../../requests/kernel/answer.ts';
+import type { StorageEngine } from '../../storage/engine/engine.ts';
+import { KeyProofs } from '../../storage/seal/key-proofs.ts';
+import { SealMemory } from '../../storage/seal/seal-memory.ts';
+import { Admission } from './admission.ts';
+import { EmbeddedStore } from './embedded-store.ts';
+import { firstState } from './first-state.ts';
+import type { RaftHost } from './host.ts';
+import { JoinRequests } from './join-requests.ts';
+import { Lifecycle } from './lifecycle.ts';
+import type { LocalVaultDeps } from './local-vault.ts';
+import type { RaftSettings } from './self.ts';
+import { standInOf } from './stand-in.ts';
+
+export type RaftNodeDeps = {
+  readonly env: Env;
+  readonly host: RaftHost;
+  /** The embedded engine. It stays open when the node is closed. */
+  readonly engine: StorageEngine;
+  readonly settings: RaftSettings;
+  readonly vault: LocalVaultDeps;
+  /** The node cannot continue, and the process must end. */
+  failed(reason: string): void;
+};
+
+export interface RaftNode extends Vault {
+  /** Whether its etcd member runs, and so holds the cluster port. */
+  isMember(): boolean;
+  /** See `Member.quorumLost`. Undefined without a member. */
+  quorumLost(): Promise<void> | undefined;
+}
+
+export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
+  const { env, host, settings, failed } = deps;
+  let life: Lifecycle | undefined;
+  const raftLifecycle: RaftLifecycle = {
+    join: (request) => joins.join(request),
+    challenge: (serverId) => admission.challenge(serverId),
+    answer: (answer) => admission.answer(answer),
+    isRemoved: () => life?.state.kind === 'removed',
+    upgradeStatus: () => life?.upgradeStatus(),
+  };
+  const vault: LocalVaultDeps = {
+    keyProofs: new KeyProofs(),
+    sealMemory: new SealMemory(),
+    ...deps.vault,
+    raftLifecycle,
+    standIn: () => life && standInOf(life),
+    joinProblem: () => life && joins.reason(),
+  };
+  const parts = { env, host, vault, failed, store: await EmbeddedStore.open(env, deps.engine) };
+  life = new Lifecycle(parts, await firstState(parts, settings));
+  const joins = new JoinRequests({ env, host, vault, settings, life });
+  const admission = new Admission({ env, host, vault, settings, life });
+  life.start();
+  joins.start();
+  return facadeOf(life, joins);
+}
+
+function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
+  const elsewhere = (head: RequestHead) => findDestination(life, head);
+  return {
+    isMember: () => life.state.kind !== 'lone',
+    quorumLost: () => ('member' in life.state ? life.state.member.quorumLost() : undefined),
+    get core() {
+      return life.vault.core;
+    },
+    // A lone node routes nothing, which keeps its requests as short as with other storage.
+    get elsewhere() {
+      return life.state.kind === 'lone' ? undefined : elsewhere;
+    },
+    handle: (request) =>
+      request.path === 'sys/unseal' && life.state.kind === 'lone'
+        ? joins.searchNow().then(() => handle(life, request))
+        : handle(life, request),
+    forwardedBy: () => life.vault.forwardedBy?.(),
+    commitVersion: () => life.vault.commitVersion?.(),
+    isPredecessor: async (certificate) => (await life.vault.isPredecessor?.(certificate)) === true,
+    refreshHeaders: async () => life.vault.refreshHeaders?.(),
+    cors: () => life.vault.cors?.(),
+    uiHeaders: () => life.vault.uiHeaders?.(),
+    close: () => life.close(),
+  };
+}
+
+async function handle(life: Lifecycle, request: Request): Promise<HttpAnswer> {
+  if (life.pause.ended !== undefined) await life.pause.ended;
+  const { vault, state } = life;
+  const isWrite = request.operation === 'update';
+  if (isWrite && request.path === 'sys/init' && state.kind === 'lone') {
+    return life.initialize(() => life.vault.handle(request));
+  }
+  const answer = await vault.handle(request);
+  if (vault === life.vault && life.pause.ended === undefined) return answer;
+  // The vault was replaced meanwhile. A request that it refused for that reason goes to its successor.
+  // So does one that waited for its handler in the empty vault of a connecting node, which then looked uninitialized.
+  if (answer.misdirected || (state.kind === 'connecting' && answer.status >= 400))
+    return handle(life, request);
+  if (request.path !== 'sys/unseal' || answer.status !== 200) return answer;
+  // An unseal reports the status of the vault that has its keys now.
+  return handle(life, { ...request, operation: 'read', path: 'sys/seal-status', body: {} });
+}
+
+/** An unsealed node that cannot read its storage yet knows no active node. A request waits for that as on any standby. */
+async function findDestination(life: Lifecycle, head: RequestHead): Promise<Elsewhere | undefined> {
+  if (life.pause.ended !== undefined) await life.pause.ended;
+  const { state } = life;
+  if (state.kind === 'connecting' && state.keys.rootKey !== undefined) {
+    if (state.local.vault.answersItself(head.method, head.path)) return undefined;
+    if (!(await life.until(() => life.state !== state, ELSEWHERE_MS_MAX * state.member.multiplier)))
+      throw new Refusal(503, state.local.vault.core.ha.database.problem);
+  }
+  return life.vault.elsewhere?.(head);
+}

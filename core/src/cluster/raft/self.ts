@@ -1,0 +1,28 @@
+/** What a node says about itself to its Raft cluster. */
+import { badRequest } from '../../base/refusal.ts';
+import type { JoinTarget } from '../../model/ha/join-target.ts';
+import type { RaftCandidate } from '../../model/ha/raft.ts';
+import type { CoreConfig } from '../../requests/kernel/core.ts';
+import type { RaftHost } from './host.ts';
+
+export type RaftSettings = Pick<RaftCandidate, 'nonVoter' | 'upgradeVersion' | 'zone'> & {
+  readonly retryJoin: readonly JoinTarget[];
+};
+
+/** Refusal 400 names what this node lacks to be a member. `fallbackId` is used when it has no `node_id`. */
+export async function describeSelf(
+  host: RaftHost,
+  { clusterAddress, version }: CoreConfig,
+  { nonVoter, upgradeVersion, zone }: Omit<RaftSettings, 'retryJoin'>,
+  fallbackId?: string,
+): Promise<RaftCandidate> {
+  const id = host.nodeId() ?? fallbackId;
+  if (id === undefined) throw badRequest('this node has no "node_id", and its "node-id" file is missing');
+  if (clusterAddress === '') {
+    throw badRequest(
+      `node "${id}" needs "cluster_addr", and no "disable_clustering", to be in a Raft cluster`,
+    );
+  }
+  const address = clusterAddress.replace(/^https:\/\//, '');
+  return { id, address, nonVoter, version, upgradeVersion, zone, etcdVersion: await host.etcdVersion() };
+}

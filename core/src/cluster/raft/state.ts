@@ -1,0 +1,55 @@
+/**
+ * The states of a node with Raft storage, and the transitions between them.
+ *
+ *   lone → converting → connecting → member → removed
+ *   lone (uninitialized) → joining → connecting
+ *
+ * A member starts as `connecting`. A conversion or a join that fails returns to `lone`.
+ */
+import { assert } from '../../base/assert.ts';
+import type { Scope } from '../../base/scope.ts';
+import type { ClusterNode } from '../election/cluster-node.ts';
+import type { HeldKeys } from './held-keys.ts';
+import type { Member } from './host.ts';
+import type { Joiner } from './joiner.ts';
+import type { EmptyVault, LocalVault } from './local-vault.ts';
+import type { MemberData } from './member-data.ts';
+
+export type RaftState =
+  /** All data is in the embedded engine, and no etcd runs. */
+  | { readonly kind: 'lone'; readonly local: LocalVault }
+  /** Still serves from the embedded engine, while its member starts. */
+  | { readonly kind: 'converting'; readonly local: LocalVault }
+  /** Has found a cluster. It waits for the root key, or for the grant. `scope` runs the attempts. */
+  | { readonly kind: 'joining'; readonly local: LocalVault; readonly joiner: Joiner; readonly scope: Scope }
+  /** Its member runs, but its store has yet to catch up with a quorum, or to receive a copy. */
+  | {
+      readonly kind: 'connecting';
+      readonly local: EmptyVault;
+      readonly member: Member;
+      readonly data: MemberData;
+      readonly keys: HeldKeys;
+    }
+  | {
+      readonly kind: 'member';
+      readonly node: ClusterNode;
+      readonly member: Member;
+      readonly data: MemberData;
+    }
+  /** Stays sealed until its directory is deleted. `keys` only describe the seal. */
+  | { readonly kind: 'removed'; readonly local: LocalVault; readonly keys: HeldKeys };
+
+type Kind = RaftState['kind'];
+
+const TRANSITIONS: { readonly [from in Kind]: readonly Kind[] } = {
+  lone: ['converting', 'joining'],
+  converting: ['connecting', 'lone'],
+  joining: ['joining', 'connecting', 'lone'],
+  connecting: ['member', 'removed'],
+  member: ['removed'],
+  removed: [],
+};
+
+export function assertTransition(from: Kind, to: Kind): void {
+  assert(TRANSITIONS[from].includes(to), `illegal Raft transition from ${from} to ${to}`);
+}

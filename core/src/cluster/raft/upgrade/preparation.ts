@@ -1,0 +1,171 @@
+/** Keeps this node's copy of the rows ready, begins it again when it must, and finishes it from the frozen rows. */
+import { messageOf } from '@holdfast/api/values';
+import type { Env, Signal } from '../../../base/env.ts';
+import { Mutex } from '../../../base/mutex.ts';
+import { Fault } from '../../../base/refusal.ts';
+import type { ConversionReport } from '../../../model/ha/nodes.ts';
+import { NoRoom, type StorageEngine } from '../../../storage/engine/engine.ts';
+import { readHead } from '../../../storage/ledger/layout/generations.ts';
+import type { RowKeys } from '../../../storage/ledger/layout/rows.ts';
+import { Divergence } from '../../../storage/ledger/ledger.ts';
+import type { RaftHost } from '../host.ts';
+import { RepeatedProblem } from '../repeated-problem.ts';
+import { currentRows } from './frozen-rows.ts';
+import { COPY_GENERATION, RowCopy, type RowCopyDeps } from './row-copy.ts';
+
+export type PreparationDeps = Pick<RowCopyDeps, 'store'> & {
+  readonly env: Env;
+  readonly host: Pick<RaftHost, 'hasRoom'>;
+  readonly source: StorageEngine;
+};
+
+/** The copy stops this far before the disk is too full for the cluster's writes. The Merkle index follows it, with so much a row. */
+const RESERVE_BYTES = 32 * 1024 * 1024;
+const INDEX_BYTES = 160;
+/** A copy that failed has read much, so the wait before the next doubles between these, ms. */
+const RETRY_MS_MIN = 5000;
+const RETRY_MS_MAX = 300_000;
+const THROTTLE_MS_MAX = 500;
+const PROGRESS_LOG_MS = 5000;
+
+const DAMAGED = 'its data does not match the Merkle root; see sys/replication/merkle-check';
+
+export class Preparation {
+  report: ConversionReport = { state: 'copying', detail: 'it has not begun its copy' };
+  hasBegun = false;
+  readonly #deps: PreparationDeps;
+  readonly #signal: Signal;
+  readonly #turn = new Mutex();
+  readonly #problem: RepeatedProblem;
+  #copy: RowCopy | undefined;
+  #retry = { at: 0, ms: RETRY_MS_MIN };
+  #isFinishing = false;
+
+  constructor(deps: PreparationDeps, signal: Signal) {
+    this.#deps = deps;
+    this.#signal = signal;
+    this.#problem = new RepeatedProblem(
+      deps.env,
+      'warn',
+      'could not copy the data into the store of this node; retrying',
+    );
+  }
+
+  /** Brings the copy up to date. `report` has the outcome. */
+  advance(): Promise<void> {
+    const { env, source } = this.#deps;
+    this.hasBegun = true;
+    return this.#turn.run(async () => {
+      if (this.#isFinishing || env.clock.monotonic() < this.#retry.at) return;
+      try {
+        const { keys } = await currentRows(env, source);
+        if ((await this.#headOf(keys))?.repairing)
+          this.report = { state: 'blocked', detail: 'a Merkle sync is in progress' };
+        else if ((await this.#follows(keys)) || ((await this.#build(keys)) && (await this.#mustFollow(keys))))
+          this.report = { state: 'ready', detail: '' };
+        else await this.#giveUp({ state: 'damaged', detail: DAMAGED });
+      } catch (error) {
+        if (this.#signal.aborted) throw this.#signal.reason;
+        if (error instanceof NoRoom)
+          return this.#giveUp({
+            state: 'blocked',
+            detail: 'its disk has no room for a second copy of the data',
+          });
+        this.report = { state: 'blocked', detail: messageOf(error) };
+        this.#problem.note(error);
+      }
+    });
+  }
+
+  /** While nobody writes: rejects unless the copy equals the rows. */
+  confirm(keys: RowKeys): Promise<void> {
+    if (this.report.state !== 'ready') return Promise.reject(new Fault(this.report.detail));
+    return this.#turn.run(async () => void (await this.#mustFollow(keys)));
+  }
+
+  /**
+   * Returns the generation that has all of the frozen rows. If they are damaged it is too, and the replica replaces it. Undefined
+   * when the rows are being deleted, or when they do not fit on the disk and another node has the data. A node that gives them up
+   * never reads them again.
+   */
+  finish(keys: RowKeys, hasSource: () => boolean): Promise<number | undefined> {
+    this.#isFinishing = true;
+    return this.#turn.run(async () => {
+      try {
+        if (!(await this.#follows(keys))) await this.#build(keys);
+        await this.#copy?.copyOwn();
+        await this.#copy?.close();
+        return COPY_GENERATION;
+      } catch (error) {
+        if (!(error instanceof Divergence || error instanceof NoRoom)) throw error;
+        await this.#copy?.discard();
+        if (error instanceof NoRoom && !hasSource()) {
+          await this.#deps.env.timers.sleep(RETRY_MS_MIN, this.#signal);
+          throw error;
+        }
+        return undefined;
+      }
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#turn.run(async () => this.#copy?.close());
+  }
+
+  async #follows(keys: RowKeys): Promise<boolean> {
+    if (this.#copy?.keys.generation !== keys.generation) return false;
+    try {
+      await this.#copy.follow();
+      return true;
+    } catch (error) {
+      if (error instanceof Divergence) return false;
+      throw error;
+    }
+  }
+
+  async #mustFollow(keys: RowKeys): Promise<true> {
+    if (await this.#follows(keys)) return true;
+    throw new Fault('the data was replaced or repaired during the copy');
+  }
+
+  async #build(keys: RowKeys): Promise<boolean> {
+    const { env, host } = this.#deps;
+    const { clock, timers } = env;
+    let [rows, resumed, logged] = [0, clock.monotonic(), Number.NEGATIVE_INFINITY];
+    const step = async (more: number) => {
+      rows += more;
+      if (!(await host.hasRoom(RESERVE_BYTES + rows * INDEX_BYTES)))
+        throw new NoRoom('no space left on device');
+      this.report = { state: 'copying', detail: `it is copying the data (${rows} rows so far)` };
+      if (clock.monotonic() - logged >= PROGRESS_LOG_MS) {
+        logged = clock.monotonic();
+        env.log
+          .named('raft')
+          .write('info', 'copying the data from etcd into the store of this node', { rows });
+      }
+      // Half of the time is left to requests.
+      await timers.sleep(
+        this.#isFinishing ? 0 : Math.min(clock.monotonic() - resumed, THROTTLE_MS_MAX),
+        this.#signal,
+      );
+      resumed = clock.monotonic();
+    };
+    await this.#copy?.discard();
+    await step(0);
+    this.#copy = new RowCopy({ ...this.#deps, step }, keys);
+    return this.#copy.build();
+  }
+
+  async #giveUp(report: ConversionReport): Promise<void> {
+    const { ms } = this.#retry;
+    this.report = report;
+    this.#problem.note(report.detail);
+    this.#retry = { at: this.#deps.env.clock.monotonic() + ms, ms: Math.min(2 * ms, RETRY_MS_MAX) };
+    await this.#copy?.discard();
+  }
+
+  #headOf(keys: RowKeys): ReturnType<typeof readHead> {
+    const { env, source } = this.#deps;
+    return readHead(source, keys, (message) => env.crypto.sha256(message));
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * A copy of the cluster's rows in a generation of this node's embedded store, made while another node may write them. The entries
+ * are scanned, and the WAL since the start of the scan is replayed over them. The Merkle index is built from the copied entries, never
+ * from the index rows, which 0.2.0 may have left wrong. No root row names the generation, so a start deletes it.
+ */
+import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import {
+  type Entry,
+  type FencingToken,
+  type Key,
+  keyAfter,
+  prefixEnd,
+  type StorageEngine,
+  type Write,
+} from '../../../storage/engine/engine.ts';
+import type { HeadDocument } from '../../../storage/ledger/content.ts';
+import { pagesFrom, withWholeLog } from '../../../storage/ledger/copy/copy.ts';
+import { pointerTo, readHead } from '../../../storage/ledger/layout/generations.ts';
+import {
+  CURRENT_ROW,
+  decodeLogRow,
+  encodeDocument,
+  LOST_LOG_ROW,
+  RowKeys,
+} from '../../../storage/ledger/layout/rows.ts';
+import { Divergence, type EncodedRecord, type Ledger } from '../../../storage/ledger/ledger.ts';
+import { openLedger } from '../../../storage/ledger/open.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
+import { withReads } from './with-reads.ts';
+
+export const COPY_GENERATION = 1;
+
+export type RowCopyDeps = {
+  readonly env: Env;
+  readonly source: StorageEngine;
+  readonly store: { readonly engine: StorageEngine; readonly fence: FencingToken };
+  /** Awaited after each page. It may throttle, or throw to end the work. */
+  step(rows: number): Promise<void>;
+};
+
+const PAGE_BYTES_MAX = 512 * 1024;
+const OURS = new RowKeys(COPY_GENERATION);
+
+/** Its methods throw Divergence when the rows have changed in a way that the WAL does not show. Only a new copy helps then. */
+export class RowCopy {
+  readonly keys: RowKeys;
+  readonly #deps: RowCopyDeps;
+  readonly #sha256 = (message: Bytes): Bytes => this.#deps.env.crypto.sha256(message);
+  #ledger: Ledger | undefined;
+
+  constructor(deps: RowCopyDeps, keys: RowKeys) {
+    this.#deps = deps;
+    this.keys = keys;
+  }
+
+  /** Returns whether the entries have the Merkle root of their head. */
+  async build(): Promise<boolean> {
+    const { env, source, store, step } = this.#deps;
+    const { keys } = this;
+    await this.discard();
+    let document = await this.#head();
+    for await (const page of pagesFrom(source, keys.data, prefixEnd(keys.data), PAGE_BYTES_MAX)) {
+      await this.#store(page);
+      await step(page.length);
+      // After each page, so that a long scan does not outlast the retention of the WAL.
+      document = await this.#replaySince(document);
+    }
+    document = await this.#replaySince(document);
+    await this.#copyLog(document);
+    await this.#store([{ key: keys.head, value: encodeDocument(document, this.#sha256) }]);
+    this.#ledger = await openLedger(this.#asCurrent(), store.fence, env);
+    return !this.#ledger.integrity.isDamaged;
+  }
+
+  /** Applies the WAL up to the stored head, and compares the Merkle roots. */
+  async follow(): Promise<void> {
+    const ledger = this.#ledger;
+    if (ledger === undefined) throw new Divergence('the copy was interrupted');
+    const { head, oldest, repairing, damaged } = await this.#head();
+    for await (const records of this.#records(ledger.head().index, head.index)) await ledger.apply(records);
+    await ledger.truncateBefore(oldest);
+    const { hash, root } = ledger.head();
+    const hasSameState = repairing === ledger.repairing() && damaged === ledger.integrity.isIndexLost;
+    if (hash !== head.hash || root !== head.root || !hasSameState)
+      throw new Divergence('the data was repaired during the copy');
+  }
+
+  /** The entries of own/ are in no WAL entry, so this counts only while nobody writes. */
+  async copyOwn(): Promise<void> {
+    const { source, store } = this.#deps;
+    const { keys } = this;
+    const present = new Set<Key>();
+    for await (const page of pagesFrom(source, keys.ownData, prefixEnd(keys.ownData), PAGE_BYTES_MAX)) {
+      const changed: Entry[] = [];
+      for (const entry of page) {
+        present.add(this.#ourRow(entry.key));
+        const ours = await store.engine.get(this.#ourRow(entry.key));
+        if (ours === undefined || !equalConstantTime(ours, entry.value)) changed.push(entry);
+      }
+      await this.#store(changed);
+    }
+    for await (const page of pagesFrom(store.engine, OURS.ownData, prefixEnd(OURS.ownData), PAGE_BYTES_MAX)) {
+      const gone = page.filter(({ key }) => !present.has(key)).map(({ key }) => ({ key, value: undefined }));
+      if (gone.length > 0) await store.engine.commit(gone, store.fence);
+    }
+    // The deletion of the rows begins with the head.
+    await this.#head();
+  }
+
+  async close(): Promise<void> {
+    const ledger = this.#ledger;
+    this.#ledger = undefined;
+    await ledger?.close({ checkpoint: false });
+  }
+
+  async discard(): Promise<void> {
+    await this.close();
+    await this.#deps.store.engine.folders?.drop(COPY_GENERATION);
+  }
+
+  async #replaySince({ head }: HeadDocument): Promise<HeadDocument> {
+    const now = await this.#head();
+    for await (const records of this.#records(head.index, now.head.index)) {
+      const ops = records.flatMap(({ bytes }) => decodeRecord(bytes).ops);
+      await this.#store(ops.map(({ key, value }) => ({ key: this.keys.dataRow(key), value })));
+    }
+    return now;
+  }
+
+  /** An entry that is missing, or was truncated meanwhile, leaves a hole. */
+  async #copyLog({ oldest, head }: HeadDocument): Promise<void> {
+    const { keys } = this;
+    if (oldest > head.index) return;
+    const last = keys.logRow(head.index);
+    let from = keys.logRow(oldest);
+    const store = (page: readonly Entry[]) =>
+      this.#store(withWholeLog(page, from, keys, [oldest, head.index]));
+    for await (const page of pagesFrom(this.#deps.source, from, keyAfter(last), PAGE_BYTES_MAX)) {
+      await store(page);
+      from = keyAfter(page.at(-1)?.key ?? last);
+      await this.#deps.step(page.length);
+    }
+    if (from <= last) await store([{ key: last, value: LOST_LOG_ROW }]);
+  }
+
+  async *#records(after: number, last: number): AsyncGenerator<readonly EncodedRecord[]> {
+    const { source } = this.#deps;
+    const { keys } = this;
+    const limits = { limit: source.limits.rangeEntriesMax, bytesMax: PAGE_BYTES_MAX };
+    for (let next = after + 1; next <= last; ) {
+      const page = await source.range({ from: keys.logRow(next), to: keys.logRow(last + 1), ...limits });
+      const records = page.flatMap(
+        ({ key, value }) => decodeLogRow(keys.indexOfLogRow(key), value, this.#sha256) ?? [],
+      );
+      if (records.at(-1)?.index !== next + records.length - 1)
+        throw new Divergence('the WAL no longer continues the copy');
+      yield records;
+      next += records.length;
+    }
+  }
+
+  async #head(): Promise<HeadDocument> {
+    const document = await readHead(this.#deps.source, this.keys, this.#sha256);
+    if (document === undefined) throw new Divergence('the data was replaced during the copy');
+    return document;
+  }
+
+  async #store(rows: readonly Write[]): Promise<void> {
+    const { engine, fence } = this.#deps.store;
+    const { batchWritesMax } = engine.limits;
+    const writes = rows.map(({ key, value }) => ({ key: this.#ourRow(key), value }));
+    for (let at = 0; at < writes.length; at += batchWritesMax)
+      await engine.commit(writes.slice(at, at + batchWritesMax), fence);
+  }
+
+  #ourRow(row: Key): Key {
+    return OURS.prefix + row.slice(this.keys.prefix.length);
+  }
+
+  /** The embedded store, as if the copy were its current generation. */
+  #asCurrent(): StorageEngine {
+    const { engine } = this.#deps.store;
+    const pointer = pointerTo(COPY_GENERATION, this.#sha256);
+    return withReads(engine, {
+      get: async (key) => (key === CURRENT_ROW ? pointer.value : engine.get(key)),
+      range: (range) => engine.range(range),
+    });
+  }
+}

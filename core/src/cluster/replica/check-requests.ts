@@ -1,0 +1,75 @@
+/** One member asks all for a scrub that begins now. Request and answers travel in the statuses, so they need no commit. */
+import type { Env } from '../../base/env.ts';
+import { uuid } from '../../base/ids.ts';
+import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
+import type { MemberCheck } from '../../storage/ledger/member/view.ts';
+import type { Peer } from './peers.ts';
+
+/** More than the members that may ask at once. */
+const ANSWERS_MAX = 8;
+
+export class CheckRequests {
+  readonly #env: Pick<Env, 'entropy'>;
+  readonly #nodes: () => readonly Peer[];
+  #wanted: string | undefined;
+  #answers: StoreStatus['checks'];
+
+  /** `nodes` includes this one. */
+  constructor(env: Pick<Env, 'entropy'>, nodes: () => readonly Peer[]) {
+    this.#env = env;
+    this.#nodes = nodes;
+  }
+
+  get wanted(): string | undefined {
+    return this.#wanted;
+  }
+
+  get answers(): StoreStatus['checks'] {
+    return this.#answers;
+  }
+
+  /** Returns the ID of the request. One that is still open stands for it. */
+  ask(): string {
+    this.#wanted ??= uuid(this.#env.entropy);
+    return this.#wanted;
+  }
+
+  /** Scrubs that have begun go on. */
+  withdraw(id: string): void {
+    if (this.#wanted === id) this.#wanted = undefined;
+  }
+
+  /** At each tick. */
+  review(): void {
+    if (this.#wanted !== undefined && this.isAnswered(this.#wanted)) this.#wanted = undefined;
+  }
+
+  /** The requests that this node has yet to answer. */
+  pending(): readonly string[] {
+    return this.#nodes()
+      .flatMap(({ isLive, status }) => (isLive ? (status?.checkWanted ?? []) : []))
+      .filter((id) => this.#answers?.[id] === undefined);
+  }
+
+  answer(ids: readonly string[], isIntact: boolean): void {
+    const all = [...Object.entries(this.#answers ?? {}), ...ids.map((id) => [id, isIntact] as const)];
+    if (ids.length > 0) this.#answers = Object.fromEntries(all.slice(-ANSWERS_MAX));
+  }
+
+  isAnswered(id: string): boolean {
+    return this.#nodes().every(
+      ({ isLive, status }) => !isLive || status?.state !== 'complete' || status.checks?.[id] !== undefined,
+    );
+  }
+
+  results(id: string): Readonly<Record<string, MemberCheck>> {
+    return Object.fromEntries(this.#nodes().map((node) => [node.id, resultOf(node, id)]));
+  }
+}
+
+function resultOf({ isLive, status }: Peer, id: string): MemberCheck {
+  const isIntact = status?.checks?.[id];
+  if (isIntact === false) return 'damaged';
+  if (isLive && status !== undefined && status.state !== 'complete') return status.state;
+  return isIntact ? 'intact' : 'unknown';
+}

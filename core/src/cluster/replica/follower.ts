@@ -1,0 +1,195 @@
+/** Reads the commit log into a member's store while another node writes, and knows when the log does not continue that store. */
+
+import { messageOf } from '@holdfast/api/values';
+import type { Bytes } from '../../base/bytes.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { mapInTurns, paceOf } from '../../base/pace.ts';
+import { Fault } from '../../base/refusal.ts';
+import { DamagedData } from '../../storage/engine/engine.ts';
+import { sweepLog } from '../../storage/ledger/copy/repair.ts';
+import type { EngineLedger } from '../../storage/ledger/engine-ledger.ts';
+import type { IndexPages } from '../../storage/ledger/pages/index-pages.ts';
+import { applyBatch, batchLength } from './apply.ts';
+import { type Commit, decodeCommit, positionAfter } from './commit.ts';
+import type { CommitLog, LogConsistency, LogPage } from './commit-log.ts';
+import type { LocalStore } from './local-store.ts';
+
+const READ_BYTES: number = 1024 * 1024;
+
+/** A page that is read while the one before it is applied. Undefined after a failure, which the next read reports. */
+type Ahead = { readonly from: number; readonly page: Promise<LogPage | undefined> };
+
+const GAPS = {
+  empty: 'this node has no data yet',
+  trimmed: 'the Raft log no longer reaches back to the data of this node',
+  forked: 'the data of this node has another history than the Raft log',
+  swapped: 'the data of the cluster was replaced, and this node does not have the new files',
+} as const;
+
+export class Follower {
+  readonly #local: LocalStore;
+  readonly #log: CommitLog;
+  readonly #ledger: () => EngineLedger<IndexPages>;
+  /** A read that waits for a quorum holds up no local one. */
+  readonly #reads = { latest: new Mutex(), local: new Mutex() };
+  /** Whether the last commit of the store is known to be one of this log. */
+  #isAnchored = false;
+  #gap: string | undefined;
+  #failure: string | undefined;
+
+  constructor(local: LocalStore, log: CommitLog, ledger: () => EngineLedger<IndexPages>) {
+    this.#local = local;
+    this.#log = log;
+    this.#ledger = ledger;
+    if (local.isEmpty) this.#gap = local.loss ?? GAPS.empty;
+  }
+
+  get isAnchored(): boolean {
+    return this.#isAnchored;
+  }
+
+  /** Why only a copy can continue the store. */
+  get gap(): string | undefined {
+    return this.#gap;
+  }
+
+  /** Why the last commits that were read could not be applied. */
+  get failure(): string | undefined {
+    return this.#failure;
+  }
+
+  /** A copy has taken the place of the store. */
+  reset(): void {
+    this.#isAnchored = false;
+    this.#failure = undefined;
+  }
+
+  /** Applies what the log had at the call. False when a gap is in the way, or this node writes. */
+  follow(consistency: LogConsistency): Promise<boolean> {
+    return this.#reads[consistency].run(async () => {
+      const local = this.#local;
+      let ahead: Ahead | undefined;
+      for (let end: number | undefined; local.journal.reads && !local.isEmpty; ) {
+        if (!this.#isAnchored && (consistency === 'local' || !(await this.#anchor()))) return false;
+        const { position } = local;
+        if (end !== undefined && position.sequence >= end) return true;
+        const page = await this.#read(position.sequence + 1, consistency, ahead);
+        end ??= page.last;
+        if (page.commits.length > 0) {
+          const commits = await this.#decoded(page.commits, position.sequence + 1);
+          ahead = this.#readAhead(position.sequence + 1 + commits.length, end, consistency);
+          if (!(await this.#apply(commits))) return false;
+          // Two readers of a backlog would both fetch and verify each page.
+          if (consistency === 'latest' && local.position.sequence < end) await this.#reads.local.idle();
+        } else if (position === local.position) {
+          if (page.oldest > position.sequence + 1) return this.#stop(GAPS.trimmed);
+          if (consistency === 'local') return this.#gap === undefined;
+          if (page.last < position.sequence) return this.#stop(GAPS.forked);
+          [this.#gap, this.#failure] = [undefined, undefined];
+          return true;
+        }
+      }
+      return false;
+    });
+  }
+
+  #read(from: number, consistency: LogConsistency, ahead: Ahead | undefined): Promise<LogPage> {
+    const read = () => this.#log.read(from, READ_BYTES, consistency);
+    return ahead?.from === from ? ahead.page.then((page) => (page?.commits.length ? page : read())) : read();
+  }
+
+  #readAhead(from: number, end: number, consistency: LogConsistency): Ahead | undefined {
+    if (from > end) return undefined;
+    return { from, page: this.#log.read(from, READ_BYTES, consistency).catch(() => undefined) };
+  }
+
+  /** A recovery from a lost quorum may have given the number of the store's last commit to another. */
+  async #anchor(): Promise<boolean> {
+    const { position } = this.#local;
+    const { sequence, hash } = position;
+    const { commits, oldest, last } = await this.#log.read(Math.max(1, sequence), 1, 'latest');
+    const [own] = sequence === 0 ? [] : await this.#decoded(commits.slice(0, 1), sequence);
+    if (position !== this.#local.position) return false;
+    if (oldest > sequence + 1) return this.#stop(GAPS.trimmed);
+    if (last < sequence || (own !== undefined && own.hash !== hash)) return this.#stop(GAPS.forked);
+    this.#isAnchored = true;
+    return true;
+  }
+
+  #decoded(commits: readonly Bytes[], first: number): Promise<readonly Commit[]> {
+    const { env, sha256 } = this.#local.journal;
+    return mapInTurns(commits, paceOf(env), (bytes, at) => {
+      // The log may give a Buffer. Its views are slow, and its `slice` would hand the store's own bytes to a reader.
+      const commit = decodeCommit(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), sha256);
+      if (commit?.previous.sequence === first + at - 1) return commit;
+      this.#failure = `commit ${first + at} of the Raft log is damaged`;
+      this.#log.reportDamage(this.#failure);
+      throw new Fault(this.#failure);
+    });
+  }
+
+  /** Another reader may have applied some of them. False at a gap. */
+  #apply(commits: readonly Commit[]): Promise<boolean> {
+    const local = this.#local;
+    const { journal } = local;
+    const count = commits.reduce((sum, { records }) => sum + records.length, 0);
+    return journal.applying(count, async () => {
+      for (;;) {
+        const at = commits.findIndex(({ previous }) => previous.sequence === local.position.sequence);
+        if (at < 0 || !journal.reads) return true;
+        const rest = commits.slice(at);
+        const batch = rest.slice(0, batchLength(rest, journal.content.repairing));
+        if (batch.some(({ previous }, i) => previous.hash !== (batch[i - 1] ?? local.position).hash))
+          return this.#stop(GAPS.forked);
+        try {
+          if (batch[0]?.command.kind !== 'swap') await this.#write(batch);
+          else if (!(await this.#swap(batch[0]))) return this.#stop(GAPS.swapped);
+        } catch (error) {
+          this.#failure = messageOf(error);
+          throw error;
+        }
+        [this.#gap, this.#failure] = [undefined, undefined];
+      }
+    });
+  }
+
+  async #write(batch: readonly Commit[]): Promise<void> {
+    const { journal } = this.#local;
+    const { oldest, repairing } = journal.content;
+    await applyBatch(this.#local, batch);
+    let hasStaleRows = journal.content.oldest !== oldest || journal.content.repairing !== repairing;
+    while (hasStaleRows) hasStaleRows = await sweepLog(journal);
+  }
+
+  /** False without intact files. */
+  async #swap(commit: Commit): Promise<boolean> {
+    const local = this.#local;
+    const { store, generations, position, compacted } = local;
+    const prepared = store.prepared();
+    if (prepared === undefined || prepared.id !== position.swap?.id) return false;
+    const next = await generations.load(prepared.generation).catch((error: unknown) => {
+      if (error instanceof DamagedData) return undefined;
+      throw error;
+    });
+    let isCurrent = false;
+    try {
+      if (next === undefined || next.content.head.root !== position.swap.root) {
+        await store.setPrepared(undefined);
+        return false;
+      }
+      const applied = { position: positionAfter(position, commit), compacted };
+      await this.#ledger().replace(next, () => local.switchTo(next.content, applied));
+      isCurrent = true;
+    } finally {
+      if (next !== undefined && !isCurrent) await generations.release(next);
+    }
+    local.journal.integrity.requestCheck();
+    return true;
+  }
+
+  #stop(gap: string): false {
+    this.#gap = gap;
+    if (gap === GAPS.forked) this.#isAnchored = false;
+    return false;
+  }
+}

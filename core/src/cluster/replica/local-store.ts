@@ -1,0 +1,173 @@
+/**
+ * A member's data and its place in the commit log. It outlives the vaults of its node, each of which gets a journal of its own.
+ *
+ * Invariants
+ *   -    The store holds only what the log has committed. The row `applied` is written in the same frame.
+ *   -    `synced` never names a commit that a power loss can take.
+ */
+
+import { DamagedData, type Write } from '../../storage/engine/engine.ts';
+import type { Content } from '../../storage/ledger/content.ts';
+import { Journal, type LedgerEnv, type Membership } from '../../storage/ledger/journal.ts';
+import { Generations } from '../../storage/ledger/layout/generations.ts';
+import { decodeDocument, encodeDocument } from '../../storage/ledger/layout/rows.ts';
+import type { MemberStore } from '../../storage/ledger/member/store.ts';
+import type { LogMark } from '../../storage/ledger/member/store-status.ts';
+import type { IndexPages } from '../../storage/ledger/pages/index-pages.ts';
+import { PagedLayout } from '../../storage/ledger/pages/paged-layout.ts';
+import { LOG_START, type LogPosition } from './commit.ts';
+import { type OwnBalance, OwnCheck, type OwnSum, ownChanges, ownSumOf, sumAfter } from './own-sum.ts';
+
+/** The row `applied`. `compacted` is the `compact` commit since which the files of its generation were rewritten. */
+export type Applied = { readonly position: LogPosition; readonly compacted: number; readonly own?: OwnSum };
+
+type Summed = Required<Applied>;
+
+export class LocalStore {
+  readonly store: MemberStore;
+  readonly generations: Generations<IndexPages>;
+  /** Why it began empty although it had data. */
+  loss: string | undefined;
+  #journal: Journal<IndexPages>;
+  #applied: Summed;
+  readonly #ownChecks = new Set<OwnCheck>();
+  #synced: LogMark;
+
+  /** Data that is too damaged to open gives way to an empty store, which a copy then replaces. */
+  static async open(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
+    try {
+      return await LocalStore.#load(store, env, membership);
+    } catch (error) {
+      if (!(error instanceof DamagedData)) throw error;
+      env.log.write(
+        'error',
+        'the data of this node cannot be opened; it is kept until a copy from another node replaces it',
+        { reason: error.message },
+      );
+      await store.setAside();
+      const local = await LocalStore.#load(store, env, membership);
+      local.loss = `the data of this node cannot be opened: ${error.message}`;
+      return local;
+    }
+  }
+
+  static async #load(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
+    const generations = new Generations(new PagedLayout(store.engine), store.fence, env);
+    const { content, index } = await generations.open();
+    const journal = new Journal(store.engine, undefined, env, { content, index }, membership);
+    const applied = await summed(await readApplied(journal, content), journal, content);
+    await store.sync(content.rows.generation);
+    return new LocalStore(store, generations, journal, applied);
+  }
+
+  private constructor(
+    store: MemberStore,
+    generations: Generations<IndexPages>,
+    journal: Journal<IndexPages>,
+    applied: Summed,
+  ) {
+    this.store = store;
+    this.generations = generations;
+    this.#journal = journal;
+    this.#applied = applied;
+    this.#synced = markOf(applied);
+    generations.isPinned = (generation) =>
+      generation === this.#journal.content.rows.generation || generation === store.prepared()?.generation;
+  }
+
+  get journal(): Journal<IndexPages> {
+    return this.#journal;
+  }
+
+  get position(): LogPosition {
+    return this.#applied.position;
+  }
+
+  get compacted(): number {
+    return this.#applied.compacted;
+  }
+
+  get synced(): LogMark {
+    return this.#synced;
+  }
+
+  /** A cluster begins with the data of its first node, so the log alone never fills a store. */
+  get isEmpty(): boolean {
+    return this.position.sequence === 0 && this.#journal.content.head.index === 0;
+  }
+
+  /** When the last journal has ended. Its content is still that of the store, whatever became of its last append. */
+  renewJournal(): void {
+    const { engine, env, content, index, membership, integrity } = this.#journal;
+    this.#journal = new Journal(engine, undefined, env, { content, index }, membership);
+    this.#journal.integrity.inherit(integrity);
+  }
+
+  /** Stores what the log has committed, even on a disk that is nearly full. Only for work that runs in `exclusive`. */
+  async commit(
+    writes: readonly Write[],
+    position: LogPosition,
+    compacted: number = this.compacted,
+  ): Promise<void> {
+    const { ownData } = this.#journal.content.rows;
+    const ownWrites = writes.filter(({ key, isInRecord }) => !isInRecord && key.startsWith(ownData));
+    const changes = ownWrites.length === 0 ? [] : await ownChanges(this.#journal, ownWrites);
+    const applied = { position, compacted, own: sumAfter(this.#applied.own, changes) };
+    await this.#journal.commit([...writes, this.#rowOf(applied, this.#journal.content)], 'urgent');
+    this.#applied = applied;
+    for (const check of this.#ownChecks) check.follow(changes);
+  }
+
+  /** The result says nothing if another generation has become the current one meanwhile. */
+  ownBalance(pace: () => Promise<void>): Promise<OwnBalance> {
+    const check = new OwnCheck(this.#applied.own);
+    this.#ownChecks.add(check);
+    return check.run(this.#journal, pace).finally(() => this.#ownChecks.delete(check));
+  }
+
+  async sync(): Promise<void> {
+    const [mark, { rows }] = [markOf(this.#applied), this.#journal.content];
+    await this.store.sync(rows.generation);
+    if (rows === this.#journal.content.rows && mark.sequence > this.#synced.sequence) this.#synced = mark;
+  }
+
+  /** Makes the generation of `content` the current one, durably. Only within `EngineLedger.replace`. */
+  async switchTo(content: Content, given: Applied): Promise<void> {
+    const applied = await summed(given, this.#journal, content);
+    await this.#journal.commit([this.#rowOf(applied, content)], 'urgent');
+    await this.store.sync(content.rows.generation);
+    await this.#journal.commit([this.generations.pointerTo(content)], 'urgent');
+    this.#applied = applied;
+    this.#synced = markOf(applied);
+  }
+
+  /** After a power loss the store may be before the `prepare` commit again, and still needs the generation. */
+  hasObsoletePrepared(): boolean {
+    const prepared = this.store.prepared();
+    const { sequence, swap } = this.position;
+    return prepared !== undefined && sequence >= prepared.sequence && swap?.id !== prepared.id;
+  }
+
+  #rowOf(applied: Applied, { rows }: Content): Write {
+    return { key: rows.applied, value: encodeDocument(applied, this.#journal.sha256) };
+  }
+}
+
+export async function readApplied(
+  { engine, sha256 }: Pick<Journal, 'engine' | 'sha256'>,
+  { rows }: Pick<Content, 'rows'>,
+): Promise<Applied> {
+  const row = await engine.get(rows.applied);
+  return row === undefined
+    ? { position: LOG_START, compacted: 0 }
+    : (decodeDocument('applied', row, sha256) as Applied);
+}
+
+/** A generation from a single node, or a staged one, has no sum yet. */
+async function summed(applied: Applied, journal: Journal<IndexPages>, { rows }: Content): Promise<Summed> {
+  return { ...applied, own: applied.own ?? (await ownSumOf(journal, rows)) };
+}
+
+function markOf({ position: { sequence, bytes } }: Applied): LogMark {
+  return { sequence, bytes };
+}

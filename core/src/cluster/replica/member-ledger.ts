@@ -1,0 +1,164 @@
+/** The ledger of one vault of a Raft member. It follows the commit log, and writes it once its node has taken over. */
+
+import type { Bytes } from '../../base/bytes.ts';
+import { Fault, NotActive, Refusal } from '../../base/refusal.ts';
+import type { FencingToken, Key } from '../../storage/engine/engine.ts';
+import type { Content } from '../../storage/ledger/content.ts';
+import { EngineLedger } from '../../storage/ledger/engine-ledger.ts';
+import type { Journal } from '../../storage/ledger/journal.ts';
+import type { FollowingLedger, Ledger } from '../../storage/ledger/ledger.ts';
+import type { MemberView } from '../../storage/ledger/member/view.ts';
+import type { IndexPages } from '../../storage/ledger/pages/index-pages.ts';
+import type { Follower } from './follower.ts';
+import { isPrepared, notPrepared, prepareSwap } from './swap.ts';
+import { Writer, type WriterDeps } from './writer.ts';
+
+export type MemberLedgerDeps = WriterDeps & {
+  readonly follower: Follower;
+  readonly view: MemberView;
+  whyNotLead(): string | undefined;
+  /** Told when the journal has ended. The store stays open for the next ledger. */
+  closed(): void;
+};
+
+export class MemberLedger extends EngineLedger<IndexPages> {
+  readonly #deps: MemberLedgerDeps;
+  readonly #journal: Journal<IndexPages>;
+  #writer: Writer | undefined;
+  /** The staged generation that the other members are fetching, and whether it has been written to since. */
+  #offered: { readonly journal: Journal<IndexPages>; hasChanged: boolean } | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(deps: MemberLedgerDeps) {
+    super(deps.local.journal, deps.local.generations);
+    this.#deps = deps;
+    this.#journal = deps.local.journal;
+  }
+
+  forVault(): FollowingLedger {
+    return {
+      ...this.parts,
+      member: this.#deps.view,
+      follow: () => this.follow(),
+      catchUp: (ownKeys) => this.catchUp(ownKeys),
+      write: (fence) => this.write(fence),
+      seen: () => undefined,
+    };
+  }
+
+  get writer(): Writer | undefined {
+    return this.#writer;
+  }
+
+  get offered(): Journal<IndexPages> | undefined {
+    return this.#offered?.journal;
+  }
+
+  /** A store that cannot follow still answers for its own node, which goes on forwarding requests. */
+  override async follow(): Promise<void> {
+    const { follower } = this.#deps;
+    this.#mustBeOpen();
+    if (follower.gap === undefined && follower.failure === undefined) await follower.follow('local');
+  }
+
+  async catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
+    await this.#followToEnd();
+    const { engine, content } = this.#journal;
+    if (content.damaged) throw new Fault('the data of this node is damaged');
+    const values = await Promise.all(ownKeys.map((key) => engine.get(content.rows.dataRow(key))));
+    return content.rows === this.#journal.content.rows ? values : this.catchUp(ownKeys);
+  }
+
+  /** The log loses no commit, so nothing is ever put back. */
+  async write(fence: FencingToken): Promise<boolean> {
+    const { local, whyNotLead } = this.#deps;
+    const journal = this.#journal;
+    await this.#followToEnd();
+    const { position } = local;
+    const writer = await Writer.open(this.#deps, fence);
+    await journal.exclusive(async () => {
+      const obstacle = position === local.position ? whyNotLead() : 'the data changed during the takeover';
+      if (obstacle !== undefined) throw new Fault(obstacle);
+      await writer.announce();
+      journal.begin(local.store.fence);
+      this.#writer = writer;
+    });
+    return false;
+  }
+
+  override async adopt(staged: Ledger): Promise<void> {
+    const writer = this.#mustWrite();
+    if (this.#offered !== undefined)
+      throw new Refusal(503, 'the data of this cluster is being replaced already');
+    const offered = { journal: this.journalOf(staged), hasChanged: false };
+    this.#offered = offered;
+    await offered.journal.settled();
+    const stopWatching = offered.journal.onChange(() => {
+      offered.hasChanged = true;
+    });
+    try {
+      await prepareSwap(writer, offered.journal);
+      await super.adopt(staged);
+    } finally {
+      stopWatching();
+      this.#offered = undefined;
+    }
+  }
+
+  /** Of a writer. Until the log cancels such a swap, the members keep its files or keep asking for them. */
+  get hasAbandonedSwap(): boolean {
+    return this.#offered === undefined && this.#deps.local.position.swap !== undefined;
+  }
+
+  abortSwap(): Promise<void> {
+    return this.#journal.exclusive(async () => {
+      if (this.hasAbandonedSwap) await this.#mustWrite().order({ kind: 'abort' });
+    });
+  }
+
+  protected override async makeCurrent(content: Content): Promise<void> {
+    const writer = this.#mustWrite();
+    if (this.#offered?.hasChanged !== false) throw new Fault('the staged data changed while it was copied');
+    if (!isPrepared(writer)) throw notPrepared(writer);
+    await writer.swap(content);
+  }
+
+  override async compact(): Promise<boolean> {
+    return this.#mustWrite().compact();
+  }
+
+  /** This node's part of a `compact` commit. */
+  async compactFiles(): Promise<void> {
+    const { local } = this.#deps;
+    const [{ compact }, { rows }] = [local.position, this.#journal.content];
+    await super.compact();
+    await this.#journal.exclusive(async () => {
+      if (rows === this.#journal.content.rows) await local.commit([], local.position, compact);
+    });
+  }
+
+  /** The next ledger goes on with the index in memory, so only the end of the replica asks for a checkpoint. */
+  override close({ checkpoint = false } = {}): Promise<void> {
+    this.#closing ??= this.stop({ checkpoint })
+      .then(() => this.#journal.settled())
+      .then(() => this.discardAllStaged())
+      .finally(() => this.#deps.closed());
+    return this.#closing;
+  }
+
+  async #followToEnd(): Promise<void> {
+    const { follower } = this.#deps;
+    const isAtEnd = await follower.follow('latest');
+    this.#mustBeOpen();
+    if (!isAtEnd) throw new Fault(follower.gap ?? 'this node does not follow the Raft log now');
+  }
+
+  #mustBeOpen(): void {
+    if (this.#journal.failure !== undefined) throw this.#journal.failure;
+  }
+
+  #mustWrite(): Writer {
+    if (this.#writer === undefined) throw new NotActive();
+    return this.#writer;
+  }
+}

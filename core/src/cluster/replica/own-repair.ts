@@ -1,0 +1,80 @@
+/**
+ * Repairs a member's entries below `own/` from another store, which may be damaged too, or at another commit. No index says
+ * which of two values is right. So it takes those differences that together restore the member's checksum, or none.
+ */
+import { equalConstantTime } from '../../base/bytes.ts';
+import { paceOf } from '../../base/pace.ts';
+import { DamagedData, type Key } from '../../storage/engine/engine.ts';
+import type { Content } from '../../storage/ledger/content.ts';
+import { readableValue } from '../../storage/ledger/copy/fetch.ts';
+import { pagesOf } from '../../storage/ledger/integrity/scan.ts';
+import type { Journal } from '../../storage/ledger/journal.ts';
+import { addSum, type EntrySum, isEmpty } from '../../storage/ledger/merkle/entry-sum.ts';
+import type { LocalStore } from './local-store.ts';
+import { type OwnChange, ownChanges } from './own-sum.ts';
+
+/** Every combination of them is tried. */
+const DIFFERENCES_MAX = 14;
+
+/** Returns how many entries it has repaired. */
+export async function repairOwn(local: LocalStore, other: Content): Promise<number> {
+  const { journal } = local;
+  const { engine, content } = journal;
+  const { rows } = content;
+  const pace = paceOf(journal.env);
+  const balance = await local.ownBalance(async () => pace());
+  if (balance === undefined) return 0;
+  const keys = new Set<Key>();
+  await addDifferences(keys, journal, content, other);
+  await addDifferences(keys, journal, other, content);
+  const offered = await Promise.all(
+    [...keys].map(async (key) => ({
+      key: rows.dataRow(key),
+      value: await readableValue({ engine, content: other }, key),
+    })),
+  );
+  return journal.exclusive(async () => {
+    if (rows !== journal.content.rows) return 0;
+    const chosen = rowsThatSettle(balance, await ownChanges(journal, offered)) ?? [];
+    if (chosen.length === 0) return 0;
+    const draft = journal.draft();
+    for (const { key, value } of offered)
+      if (chosen.includes(key)) draft.write(key.slice(rows.data.length), value);
+    await journal.write(draft, 'new', journal.locally);
+    return chosen.length;
+  });
+}
+
+/** The keys of `one`, as far as it can be read, that have another value in `other` or none. */
+async function addDifferences(
+  keys: Set<Key>,
+  { engine, env }: Journal,
+  one: Content,
+  other: Content,
+): Promise<void> {
+  const pace = paceOf(env);
+  try {
+    for await (const page of pagesOf(engine, one.rows.ownData)) {
+      for (const { key: row, value } of page) {
+        if (keys.size === DIFFERENCES_MAX) return;
+        const key = row.slice(one.rows.data.length);
+        const found = await readableValue({ engine, content: other }, key);
+        if (found === undefined || !equalConstantTime(found, value)) keys.add(key);
+        await pace();
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof DamagedData)) throw error;
+  }
+}
+
+function rowsThatSettle(
+  balance: EntrySum,
+  [first, ...rest]: readonly OwnChange[],
+): readonly Key[] | undefined {
+  if (isEmpty(balance)) return [];
+  if (first === undefined) return undefined;
+  const left = balance.slice();
+  addSum(left, -1, first.difference);
+  return rowsThatSettle(balance, rest) ?? rowsThatSettle(left, rest)?.concat(first.row);
+}

@@ -1,0 +1,102 @@
+/**
+ * The checksum of a member's entries below `own/`, which are in no Merkle root. It needs no key, so a sealed node can check
+ * them. Each member keeps its own: a commit takes out the value that it finds stored, so damage never enters another's sum.
+ */
+import { utf8 } from '../../base/bytes.ts';
+import { paceOf } from '../../base/pace.ts';
+import { DamagedData, type Key, type Write } from '../../storage/engine/engine.ts';
+import { compareKeys } from '../../storage/engine/key-order.ts';
+import { readableValue } from '../../storage/ledger/copy/fetch.ts';
+import { pagesOf } from '../../storage/ledger/integrity/scan.ts';
+import type { Journal } from '../../storage/ledger/journal.ts';
+import type { RowKeys } from '../../storage/ledger/layout/rows.ts';
+import { addEntry, addSum, type EntrySum, emptySum, isEmpty } from '../../storage/ledger/merkle/entry-sum.ts';
+
+/** An `EntrySum`, as JSON holds it. */
+export type OwnSum = readonly number[];
+
+export type OwnChange = { readonly row: Key; readonly difference: EntrySum };
+
+/** The sum less the stored entries, which no commit changes. Undefined if they cannot be read. */
+export type OwnBalance = EntrySum | undefined;
+
+export function isBalanced(balance: OwnBalance): boolean {
+  return balance !== undefined && isEmpty(balance);
+}
+
+/** Of a generation that nobody writes. What cannot be read is left for the first check to report. */
+export async function ownSumOf(journal: Journal, rows: RowKeys): Promise<OwnSum> {
+  const [sum, pace] = [emptySum(), paceOf(journal.env)];
+  try {
+    for await (const page of pagesOf(journal.engine, rows.ownData)) {
+      for (const entry of page) add(sum, 1, entry, rows, journal);
+      await pace();
+    }
+  } catch (error) {
+    if (!(error instanceof DamagedData)) throw error;
+  }
+  return [...sum];
+}
+
+/** Before `writes`, all below `own/`, are committed. */
+export function ownChanges(journal: Journal, writes: readonly Write[]): Promise<readonly OwnChange[]> {
+  const { rows } = journal.content;
+  return Promise.all(
+    writes.map(async (write) => {
+      const difference = emptySum();
+      const value = await readableValue(journal, write.key.slice(rows.data.length));
+      add(difference, -1, { key: write.key, value }, rows, journal);
+      add(difference, 1, write, rows, journal);
+      return { row: write.key, difference };
+    }),
+  );
+}
+
+export function sumAfter(before: OwnSum, changes: readonly OwnChange[]): OwnSum {
+  if (changes.length === 0) return before;
+  const sum = Int32Array.from(before);
+  for (const { difference } of changes) addSum(sum, 1, difference);
+  return [...sum];
+}
+
+/** One comparison of the entries with their sum. Commits go on between its pages. */
+export class OwnCheck {
+  readonly #balance: EntrySum;
+  /** The last row that was subtracted. */
+  #position: Key = '';
+
+  constructor(sum: OwnSum) {
+    this.#balance = Int32Array.from(sum);
+  }
+
+  /** After each commit. */
+  follow(changes: readonly OwnChange[]): void {
+    for (const { row, difference } of changes)
+      if (compareKeys(row, this.#position) > 0) addSum(this.#balance, 1, difference);
+  }
+
+  async run(journal: Journal, pace: () => Promise<void>): Promise<OwnBalance> {
+    const { rows } = journal.content;
+    const pages = pagesOf(journal.engine, rows.ownData);
+    const step = async (): Promise<boolean> => {
+      const page = await pages.next();
+      if (page.done) return false;
+      for (const entry of page.value) {
+        add(this.#balance, -1, entry, rows, journal);
+        this.#position = entry.key;
+      }
+      return true;
+    };
+    try {
+      while (await journal.exclusive(step)) await pace();
+      return this.#balance;
+    } catch (error) {
+      if (error instanceof DamagedData) return undefined;
+      throw error;
+    }
+  }
+}
+
+function add(sum: EntrySum, sign: 1 | -1, { key, value }: Write, rows: RowKeys, { sha256 }: Journal): void {
+  if (value !== undefined) addEntry(sum, sign, sha256(utf8(key.slice(rows.data.length))), sha256(value));
+}

@@ -1,0 +1,36 @@
+/** The other members of a Raft cluster, as a replica sees them, and what they ask of it. */
+
+import type { Signal } from '../../base/env.ts';
+import type { StoreCopy } from '../../storage/ledger/member/store.ts';
+import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
+
+export type Peer = {
+  readonly id: string;
+  readonly isVoter: boolean;
+  /** Whether it answered the last status exchange. */
+  readonly isLive: boolean;
+  /** Its last report to this process, also if it has been silent since. */
+  readonly status: StoreStatus | undefined;
+};
+
+/** What the other members reach over their mutually authenticated channel, also while this node is sealed. */
+export interface ReplicaService {
+  /** Undefined until the store has been compared with the log. */
+  status(): StoreStatus | undefined;
+  /** The current generation, or the one that is staged for the swap `swapId`. The caller releases it. */
+  exportCopy(swapId: string | undefined): Promise<StoreCopy>;
+}
+
+export interface Peers {
+  readonly selfId: string;
+  /** Whether this node votes. */
+  isVoter(): boolean;
+  /** Every other node of the Raft configuration. It asks nobody. */
+  list(): readonly Peer[];
+  /** Exchanges the status with them now. Never rejects. */
+  refresh(): Promise<void>;
+  /** `exportCopy` of the node `id`. This and the calls of the result reject with Fault when that node stalls or is gone. */
+  openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<StoreCopy>;
+  /** Answers the other members with `service` from now on. */
+  serve(service: ReplicaService | undefined): void;
+}

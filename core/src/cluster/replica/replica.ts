@@ -1,0 +1,314 @@
+/**
+ * A Raft member's copy of the cluster's data. The commit log orders the commits, and the replica applies them to the member's
+ * embedded store. All of it is ciphertext, so it also runs while the node is sealed (docs/decisions/0099-raft-log.md).
+ */
+
+import type { Env, Signal } from '../../base/env.ts';
+import { Fault, NotActive } from '../../base/refusal.ts';
+import { createScope, orAborted } from '../../base/scope.ts';
+import type { FencingToken } from '../../storage/engine/engine.ts';
+import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { MemberStore, StoreCopy } from '../../storage/ledger/member/store.ts';
+import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
+import { CheckRequests } from './check-requests.ts';
+import type { CommitLog } from './commit-log.ts';
+import { Copier } from './copier.ts';
+import { Follower } from './follower.ts';
+import { type Job, Jobs } from './jobs.ts';
+import { LocalStore } from './local-store.ts';
+import { MemberLedger } from './member-ledger.ts';
+import type { Peer, Peers, ReplicaService } from './peers.ts';
+import { hasMajority, isSource, LOG_LIMITS, type LogLimits } from './retention.ts';
+import { Salvage } from './salvage.ts';
+import { Scrub } from './scrub.ts';
+import { memberView } from './view.ts';
+
+export type ReplicaDeps = {
+  readonly env: Env;
+  readonly store: MemberStore;
+  readonly log: CommitLog;
+  readonly peers: Peers;
+  readonly limits?: LogLimits | undefined;
+  /** `performance_multiplier`. */
+  readonly multiplier?: number | undefined;
+};
+
+type Parts = {
+  readonly local: LocalStore;
+  readonly follower: Follower;
+  readonly copier: Copier;
+  readonly scrub: Scrub;
+  readonly requests: CheckRequests;
+  readonly salvage: Salvage;
+  ledger: MemberLedger;
+};
+
+/** A standby applies the commits of so long at once, ms. */
+const TICK_MS = 250;
+const STARTING_TICK_MS = 50;
+/** The log is read at each tick for so long after a commit, and otherwise this often, ms. */
+const BUSY_MS = 1000;
+const IDLE_READ_MS = 5000;
+
+const JOBS = {
+  follow: { name: 'apply the Raft log', pauseMs: 0, retryMsMax: 200 },
+  sync: { name: 'sync the WAL', pauseMs: 500, retryMsMax: 1000 },
+  trim: { name: 'trim the Raft log', pauseMs: 2000, retryMsMax: 5000 },
+  copy: { name: 'copy the data from another Raft node', pauseMs: 0, retryMsMax: 15_000 },
+  compact: { name: 'compact the storage', pauseMs: 0, retryMsMax: 60_000 },
+  abort: { name: 'cancel the replacement of the data', pauseMs: 0, retryMsMax: 2000 },
+  drop: { name: 'delete staged data', pauseMs: 0, retryMsMax: 60_000 },
+} as const satisfies Record<string, Job>;
+
+export class Replica implements ReplicaService {
+  readonly #deps: ReplicaDeps;
+  readonly #scope = createScope();
+  readonly #jobs: Jobs;
+  readonly #opening: Promise<Parts>;
+  readonly #caughtUp = Promise.withResolvers<void>();
+  #parts: Parts | undefined;
+  #hasCaughtUp = false;
+  /** The ledger that a vault has. */
+  #lent: MemberLedger | undefined;
+  /** On the monotonic clock. */
+  #readAt = 0;
+  #moved = { sequence: 0, at: 0 };
+
+  static start(deps: ReplicaDeps): Replica {
+    return new Replica({ ...deps, env: { ...deps.env, log: deps.env.log.named('storage.raft') } });
+  }
+
+  private constructor(deps: ReplicaDeps) {
+    this.#deps = deps;
+    this.#jobs = new Jobs(deps.env, this.#scope);
+    this.#opening = this.#open();
+    deps.peers.serve(this);
+    this.#scope.run(
+      (signal) => this.#run(signal),
+      (error) =>
+        deps.env.log.write('error', 'the Raft storage stopped after an error', { reason: String(error) }),
+    );
+  }
+
+  /** For each vault in turn. The first call waits until the store has caught up with a quorum. */
+  async openLedger(signal: Signal): Promise<FollowingLedger> {
+    const parts = await orAborted(this.#opening, signal);
+    await orAborted(orAborted(this.#caughtUp.promise, this.#scope.signal), signal);
+    await this.#lent?.close();
+    this.#lent = parts.ledger;
+    return parts.ledger.forVault();
+  }
+
+  acquire(): Promise<FencingToken> {
+    return this.#deps.log.takeOver();
+  }
+
+  followsByItself(): boolean {
+    return true;
+  }
+
+  retreat(): void {
+    this.#deps.log.retreat();
+  }
+
+  /** Damaged data is better than none, so a damaged store leads when a majority has reported and none is intact. */
+  whyNotLead(): string | undefined {
+    const [status, follower] = [this.status(), this.#parts?.follower];
+    if (status === undefined || follower?.isAnchored !== true)
+      return status?.problem ?? 'this node has yet to read the Raft log';
+    if (status.state !== 'damaged' || follower.failure !== undefined) return follower.gap ?? follower.failure;
+    const nodes = this.#nodes();
+    const isKnown = (node: Peer) => node.isLive && node.status !== undefined;
+    return nodes.some(isSource) || !hasMajority(nodes, isKnown) ? status.problem : undefined;
+  }
+
+  status(): StoreStatus | undefined {
+    if (this.#parts === undefined) return undefined;
+    const { local, follower, copier, scrub, requests } = this.#parts;
+    const { gap, failure, isAnchored } = follower;
+    if (!isAnchored && gap === undefined && copier.progress === undefined) return undefined;
+    const damage = scrub.damage();
+    const state =
+      gap !== undefined || !isAnchored ? 'incomplete' : damage === undefined ? 'complete' : 'damaged';
+    const needsCopy = state !== 'complete' || copier.wantedSwap() !== undefined;
+    return {
+      state,
+      problem: [gap ?? damage, failure, needsCopy && copier.failure].filter(Boolean).join('; ') || undefined,
+      applied: local.position.sequence,
+      root: local.journal.content.head.root,
+      walIndex: local.journal.content.head.index,
+      synced: local.synced,
+      logStart: this.#parts.ledger.writer?.logStart,
+      swapped: local.position.swapped,
+      prepared: local.store.prepared()?.id,
+      // Another generation may still have what was purged from this one.
+      compacted: local.generations.hasOtherFolders() ? 0 : local.compacted,
+      copy: copier.progress,
+      unindexed: scrub.unindexed,
+      checkWanted: requests.wanted,
+      checks: requests.answers,
+    };
+  }
+
+  async exportCopy(swapId: string | undefined): Promise<StoreCopy> {
+    const { local, ledger } = await this.#opening;
+    if (swapId === undefined) {
+      // The receiver verifies it, and may need only the intact entries of a damaged one.
+      if ((this.status()?.state ?? 'incomplete') === 'incomplete')
+        throw new Fault('the data of that node is not complete');
+      return local.store.exportCopy(local.journal);
+    }
+    const { offered } = ledger;
+    // A member may read the `prepare` commit before its writer has stored it.
+    await local.journal.settled();
+    if (offered === undefined || offered !== ledger.offered || local.position.swap?.id !== swapId)
+      throw new Fault('that node no longer offers the staged data');
+    return local.store.exportCopy(offered);
+  }
+
+  /** The store and the log stay the caller's. */
+  async close(): Promise<void> {
+    const ended = this.#scope.end();
+    this.#deps.peers.serve(undefined);
+    this.retreat();
+    const parts = await this.#opening.catch(() => undefined);
+    await ended;
+    await parts?.ledger.close({ checkpoint: true });
+    await parts?.local.journal.index.close();
+  }
+
+  async #open(): Promise<Parts> {
+    const { env, store, log, peers, limits = LOG_LIMITS, multiplier = 1 } = this.#deps;
+    const local = await LocalStore.open(store, env, {
+      fence: store.fence,
+      commit: (writes, content, need) =>
+        parts.ledger.writer?.commit(writes, content, need) ?? Promise.reject(new NotActive()),
+      hasIntactPeer: () => peers.list().some(isSource),
+    });
+    const ledger = () => parts.ledger;
+    const follower = new Follower(local, log, ledger);
+    const [nodes, whyNotLead] = [() => this.#nodes(), () => this.whyNotLead()];
+    const requests = new CheckRequests(env, nodes);
+    const scrub = new Scrub({ env, local, peers, requests });
+    const foundDamage = () => requests.ask();
+    const copier = new Copier({ env, local, follower, log, peers, scrub, ledger, foundDamage });
+    const salvage = new Salvage({ env, local, peers, copier, scrub });
+    const view = memberView({ env, local, follower, peers, requests, salvage, status: () => this.status() });
+    const closed = () => {
+      if (this.#scope.signal.aborted) return;
+      local.renewJournal();
+      parts.ledger = newLedger();
+    };
+    const newLedger = () => {
+      const next = new MemberLedger({
+        env,
+        local,
+        log,
+        peers,
+        limits,
+        multiplier,
+        follower,
+        nodes,
+        view,
+        whyNotLead,
+        closed,
+      });
+      next.sweep();
+      return next;
+    };
+    const parts: Parts = {
+      local,
+      follower,
+      copier,
+      requests,
+      salvage,
+      scrub,
+      ledger: newLedger(),
+    };
+    this.#parts = parts;
+    return parts;
+  }
+
+  async #run(signal: Signal): Promise<void> {
+    const parts = await this.#opening;
+    for (;;) {
+      if (parts.local.journal.failure === undefined) this.#startDueJobs(parts);
+      await this.#deps.env.timers.sleep(this.#hasCaughtUp ? TICK_MS : STARTING_TICK_MS, signal);
+    }
+  }
+
+  #startDueJobs(parts: Parts): void {
+    const { local, ledger } = parts;
+    const { writer } = ledger;
+    const jobs = this.#jobs;
+    if (local.synced.sequence < local.position.sequence) jobs.start(JOBS.sync, () => local.sync());
+    if (local.compacted < local.position.compact)
+      jobs.start(JOBS.compact, (signal) => orAborted(ledger.compactFiles(), signal));
+    if (local.hasObsoletePrepared()) jobs.start(JOBS.drop, () => dropPrepared(parts));
+    this.#startChecks(parts);
+    if (writer !== undefined) {
+      if (ledger.hasAbandonedSwap) jobs.start(JOBS.abort, (signal) => orAborted(ledger.abortSwap(), signal));
+      jobs.start(JOBS.trim, (signal) => orAborted(writer.trim(), signal));
+      return;
+    }
+    if (this.#isReadDue(parts)) jobs.start(JOBS.follow, (signal) => this.#follow(parts, signal));
+    this.#startCopy(parts);
+  }
+
+  #startChecks({ follower, scrub, salvage, requests }: Parts): void {
+    requests.review();
+    if (!follower.isAnchored || follower.gap !== undefined) return;
+    scrub.startDue(this.#jobs);
+    const source = salvage.source();
+    if (source !== undefined) this.#jobs.start(JOBS.copy, (signal) => salvage.run(source, signal));
+  }
+
+  #isReadDue({ local, follower }: Parts): boolean {
+    const now = this.#deps.env.clock.monotonic();
+    const { sequence, swap } = local.position;
+    if (sequence !== this.#moved.sequence) this.#moved = { sequence, at: now };
+    if (follower.gap !== undefined) return now - this.#readAt >= BUSY_MS;
+    if (!this.#hasCaughtUp || !follower.isAnchored || swap !== undefined) return true;
+    if (now - this.#moved.at < BUSY_MS || now - this.#readAt >= IDLE_READ_MS) return true;
+    return this.#deps.peers.list().some(({ isLive, status }) => isLive && (status?.applied ?? 0) > sequence);
+  }
+
+  async #follow({ follower }: Parts, signal: Signal): Promise<void> {
+    this.#readAt = this.#deps.env.clock.monotonic();
+    const isSteady = this.#hasCaughtUp && follower.isAnchored && follower.gap === undefined;
+    if (!(await orAborted(follower.follow(isSteady ? 'local' : 'latest'), signal))) return;
+    this.#hasCaughtUp = true;
+    this.#caughtUp.resolve();
+  }
+
+  /** A damaged store fetches the files of a swap first: they replace it too, and the writer waits for them. */
+  #startCopy({ scrub, follower, copier }: Parts): void {
+    const swap = follower.isAnchored && follower.gap === undefined ? copier.wantedSwap() : undefined;
+    const reason = follower.gap ?? scrub.damage();
+    if (
+      swap !== undefined &&
+      this.#deps.peers.list().some(({ id, isLive }) => id === swap.source && isLive)
+    ) {
+      this.#jobs.start(JOBS.copy, (signal) => copier.prepare(swap, signal));
+    } else if (reason !== undefined) {
+      const source = copier.source();
+      if (source !== undefined)
+        this.#jobs.start(JOBS.copy, (signal) => copier.replaceStore(source, reason, signal));
+    }
+  }
+
+  #nodes(): readonly Peer[] {
+    const { peers } = this.#deps;
+    return [
+      { id: peers.selfId, isVoter: peers.isVoter(), isLive: true, status: this.status() },
+      ...peers.list(),
+    ];
+  }
+}
+
+async function dropPrepared({ local, ledger }: Parts): Promise<void> {
+  await local.journal.exclusive(async () => {
+    if (local.hasObsoletePrepared()) await local.store.setPrepared(undefined);
+  });
+  ledger.sweep();
+}

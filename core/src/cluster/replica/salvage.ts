@@ -1,0 +1,100 @@
+/**
+ * When no member is intact, each repairs its entries from the files of the others: they rarely have the same damage, and the
+ * Merkle index, or the sum of `own/`, verifies every value. The first that is whole again gives the others a copy.
+ */
+import type { Env, Signal } from '../../base/env.ts';
+import { orAborted } from '../../base/scope.ts';
+import type { Content } from '../../storage/ledger/content.ts';
+import { readableValue } from '../../storage/ledger/copy/fetch.ts';
+import { heal } from '../../storage/ledger/integrity/heal.ts';
+import { verify } from '../../storage/ledger/integrity/verify.ts';
+import type { Journal } from '../../storage/ledger/journal.ts';
+import type { Copier } from './copier.ts';
+import type { LocalStore } from './local-store.ts';
+import { repairOwn } from './own-repair.ts';
+import type { Peers } from './peers.ts';
+import { isWholeSource } from './retention.ts';
+import type { Scrub } from './scrub.ts';
+
+export type SalvageDeps = {
+  readonly env: Env;
+  readonly local: LocalStore;
+  readonly peers: Peers;
+  readonly copier: Copier;
+  readonly scrub: Scrub;
+};
+
+/** Each attempt copies all files of a node, ms. */
+const AGAIN_MS: number = 60 * 60 * 1000;
+
+export class Salvage {
+  readonly #deps: SalvageDeps;
+  #damaged = { entries: false, own: false };
+  /** By node, since `#damaged` has changed, on the monotonic clock. */
+  #triedAt = new Map<string, number>();
+  /** So that a node whose copy fails does not keep the others from being asked. */
+  #attempts = 0;
+
+  constructor(deps: SalvageDeps) {
+    this.#deps = deps;
+  }
+
+  /** Whether the files of this node can add nothing. Without its index, this store can verify none of their entries. */
+  hasTried(id: string): boolean {
+    return this.#triedAt.has(id) || this.#deps.local.journal.integrity.isIndexLost;
+  }
+
+  /** The node to ask next. Called at each tick. */
+  source(): string | undefined {
+    const { env, local, peers, scrub } = this.#deps;
+    const { isDamaged, isIndexLost } = local.journal.integrity;
+    const [entries, own] = [isDamaged && !isIndexLost, scrub.isOwnDamaged];
+    if (entries !== this.#damaged.entries || own !== this.#damaged.own)
+      [this.#damaged, this.#triedAt] = [{ entries, own }, new Map()];
+    if (!(entries || own) || peers.list().some(isWholeSource)) return undefined;
+    const since = env.clock.monotonic() - AGAIN_MS;
+    const due = peers
+      .list()
+      .filter(
+        ({ id, isLive, status }) =>
+          isLive &&
+          status !== undefined &&
+          status.state !== 'incomplete' &&
+          (this.#triedAt.get(id) ?? since) <= since,
+      );
+    return due[this.#attempts % due.length]?.id;
+  }
+
+  async run(source: string, signal: Signal): Promise<void> {
+    const { env, local, copier, scrub } = this.#deps;
+    const { journal } = local;
+    this.#attempts += 1;
+    const [damaged, triedAt] = [this.#damaged, this.#triedAt];
+    if (damaged.entries) await orAborted(verify(journal), signal);
+    let entries = 0;
+    if (journal.integrity.count > 0 || damaged.own) {
+      await copier.borrow(source, signal, async ({ content }) => {
+        entries = await healFromFiles(journal, content, signal);
+        if (damaged.own) entries += await orAborted(repairOwn(local, content), signal);
+      });
+    }
+    triedAt.set(source, env.clock.monotonic());
+    if (entries === 0) return;
+    scrub.checkOwnSoon();
+    env.metrics.increment('vault.storage.repaired_entries', entries);
+    env.log.write('warn', 'repaired damaged entries; check the disk', {
+      entries,
+      source: `the Raft node ${source}`,
+    });
+  }
+}
+
+async function healFromFiles(journal: Journal, content: Content, signal: Signal): Promise<number> {
+  let healed = 0;
+  for (const { key } of journal.integrity.findings()) {
+    if (key === undefined) continue;
+    const value = await readableValue({ engine: journal.engine, content }, key);
+    if (value !== undefined) healed += await orAborted(heal(journal, [{ key, value }]), signal);
+  }
+  return healed;
+}

@@ -1,0 +1,90 @@
+/**
+ * The writer's side of a swap, by which a restore or an initial sync replaces all data. The staged generation never passes
+ * through the log:
+ *
+ *   1. a `prepare` commit announces it, and the members fetch its files
+ *   2. when a majority of the voters holds them durably, a `swap` commit makes it the current one
+ *
+ * A member keeps a prepared generation, across restarts, until the log swaps, aborts or shows a new writer.
+ */
+
+import { assert } from '../../base/assert.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { Journal } from '../../storage/ledger/journal.ts';
+import type { PendingSwap } from './commit.ts';
+import type { Peer } from './peers.ts';
+import { hasMajority } from './retention.ts';
+import type { Writer } from './writer.ts';
+
+const POLL_MS = 100;
+/** The swap is given up when no member has made progress for so long, ms. */
+const STALLED_MS = 45_000;
+/** How long the other live members may take after a majority, ms. They are incomplete until they have the files. */
+const STRAGGLERS_MS = 2000;
+
+/** Step 1. Nobody writes to `staged` any more. */
+export async function prepareSwap(writer: Writer, staged: Journal): Promise<void> {
+  const { env, local, peers } = writer.deps;
+  const { head, rows } = staged.content;
+  await local.store.sync(rows.generation);
+  const swap = await writer.journal.exclusive(async () => {
+    await writer.order({ kind: 'prepare', source: peers.selfId, root: head.root });
+    const { swap: announced } = local.position;
+    assert(announced !== undefined, 'a prepare commit announces a swap');
+    await local.store.setPrepared({
+      id: announced.id,
+      sequence: announced.sequence,
+      generation: rows.generation,
+    });
+    return announced;
+  });
+  env.log.write('info', 'copying the new data to the other Raft nodes', { merkle_root: head.root });
+  await awaitMajority(writer, swap);
+}
+
+/** Whether step 2 may follow now. */
+export function isPrepared(writer: Writer): boolean {
+  const { local, nodes } = writer.deps;
+  const { swap } = local.position;
+  return swap !== undefined && hasMajority(nodes(), (node) => holds(node, swap));
+}
+
+export function notPrepared(writer: Writer): Refusal {
+  const { local, nodes } = writer.deps;
+  const lacking = nodes()
+    .filter(({ isVoter, status }) => isVoter && status?.prepared !== local.position.swap?.id)
+    .map(
+      ({ id, isLive, status }) => `"${id}": ${isLive ? (status?.problem ?? 'no progress') : 'not reachable'}`,
+    );
+  return new Refusal(
+    503,
+    `the new data could not be copied to a majority of the Raft voters (${lacking.join('; ')})`,
+  );
+}
+
+async function awaitMajority(writer: Writer, swap: PendingSwap): Promise<void> {
+  const { env, nodes, multiplier } = writer.deps;
+  const furthest = new Map<string, number>();
+  let [movedAt, lackedAt] = [env.clock.monotonic(), env.clock.monotonic()];
+  for (; ; await writer.poll(POLL_MS)) {
+    const now = env.clock.monotonic();
+    if (isPrepared(writer)) {
+      if (now - lackedAt >= STRAGGLERS_MS || nodes().every((node) => !node.isLive || holds(node, swap)))
+        return;
+      continue;
+    }
+    lackedAt = now;
+    for (const { id, status } of nodes()) {
+      // An attempt that fails and begins again is no progress.
+      const [key, percent] = [`${id} ${status?.state} ${status?.copy?.phase}`, status?.copy?.percent ?? 0];
+      if (percent <= (furthest.get(key) ?? -1)) continue;
+      furthest.set(key, percent);
+      movedAt = now;
+    }
+    if (now - movedAt >= STALLED_MS * multiplier) throw notPrepared(writer);
+  }
+}
+
+function holds({ status }: Peer, { id }: PendingSwap): boolean {
+  return status?.prepared === id && status.state !== 'incomplete';
+}

@@ -1,0 +1,63 @@
+/** `MemberView` over the parts of a replica. */
+import type { Env } from '../../base/env.ts';
+import type { MemberView } from '../../storage/ledger/member/view.ts';
+import type { CheckRequests } from './check-requests.ts';
+import type { Follower } from './follower.ts';
+import type { LocalStore } from './local-store.ts';
+import type { Peers } from './peers.ts';
+import { isSource } from './retention.ts';
+import type { Salvage } from './salvage.ts';
+
+type ViewDeps = Pick<MemberView, 'status'> & {
+  readonly env: Env;
+  readonly local: LocalStore;
+  readonly follower: Follower;
+  readonly peers: Peers;
+  readonly requests: CheckRequests;
+  readonly salvage: Salvage;
+};
+
+const POLL_MS = 100;
+
+export function memberView({ env, local, follower, peers, requests, salvage, status }: ViewDeps): MemberView {
+  const awaitsCopy = () => status()?.state === 'damaged' && peers.list().some(isSource);
+  return {
+    status,
+    awaitsCopy,
+    isStale: () => !follower.isAnchored || follower.gap !== undefined || follower.failure !== undefined,
+    committedIndex: () =>
+      Math.max(
+        local.journal.content.head.index,
+        ...peers
+          .list()
+          .filter(isSource)
+          .flatMap(({ status: other }) =>
+            other && other.applied > local.position.sequence ? (other.walIndex ?? []) : [],
+          ),
+      ),
+    untried: () =>
+      peers
+        .list()
+        .filter((peer) => !peer.isLive || peer.status?.state !== 'incomplete')
+        .filter((peer) => peer.status?.state !== 'damaged' || !salvage.hasTried(peer.id))
+        .map(({ id }) => id),
+    checkAll() {
+      const id = requests.ask();
+      void peers.refresh();
+      return async (waitMsMax, signal) => {
+        // A node that awaits a copy has to answer before it steps down.
+        for (
+          let waited = 0;
+          waited < waitMsMax && !requests.isAnswered(id) && !awaitsCopy();
+          waited += POLL_MS
+        ) {
+          void peers.refresh();
+          await env.timers.sleep(POLL_MS, signal);
+        }
+        const results = requests.results(id);
+        requests.withdraw(id);
+        return results;
+      };
+    },
+  };
+}

@@ -1,0 +1,204 @@
+/**
+ * One term of a member as the writer of the commit log. Each commit goes to the log first, and then to the local store.
+ * When the two may differ, the journal fails: the node steps down, and learns the outcome as a follower.
+ */
+
+import { messageOf } from '@holdfast/api/values';
+import type { Env } from '../../base/env.ts';
+import { Fault } from '../../base/refusal.ts';
+import {
+  FencedError,
+  type FencingToken,
+  type Need,
+  NoRoom,
+  type Write,
+} from '../../storage/engine/engine.ts';
+import type { Content } from '../../storage/ledger/content.ts';
+import type { Journal } from '../../storage/ledger/journal.ts';
+import type { LogMark } from '../../storage/ledger/member/store-status.ts';
+import {
+  type Changes,
+  type Command,
+  changesIn,
+  decodeCommit,
+  encodeCommit,
+  type LogPosition,
+  NO_CHANGES,
+} from './commit.ts';
+import type { CommitLog } from './commit-log.ts';
+import type { LocalStore } from './local-store.ts';
+import type { Peer, Peers } from './peers.ts';
+import {
+  bytesBetween,
+  isLogFull,
+  isWorthTrimming,
+  type LogLimits,
+  type LogState,
+  trimPoint,
+} from './retention.ts';
+
+export type WriterDeps = {
+  readonly env: Env;
+  readonly local: LocalStore;
+  readonly log: CommitLog;
+  readonly peers: Peers;
+  readonly limits: LogLimits;
+  readonly multiplier: number;
+  /** The peers and this node. */
+  nodes(): readonly Peer[];
+};
+
+/** How long a commit waits for the stores of a majority before it is refused, ms. */
+const FULL_LOG_MS_MAX = 10_000;
+const FULL_LOG_POLL_MS = 100;
+const COMPACTION_POLL_MS = 1000;
+
+export class Writer {
+  readonly deps: WriterDeps;
+  readonly journal: Journal;
+  readonly #fence: FencingToken;
+  #tail: LogMark;
+  #logStart: number;
+  #isAnnounced = false;
+
+  /** The store is at the end of the log, which `fence` has closed to earlier writers. */
+  static async open(deps: WriterDeps, fence: FencingToken): Promise<Writer> {
+    const { log, local } = deps;
+    const { oldest } = await log.read(local.position.sequence + 1, 1, 'local');
+    const [bytes] = (await log.read(oldest, 1, 'local')).commits;
+    const first = bytes && decodeCommit(bytes, local.journal.sha256);
+    return new Writer(deps, fence, first?.previous ?? { sequence: oldest - 1, bytes: local.position.bytes });
+  }
+
+  private constructor(deps: WriterDeps, fence: FencingToken, tail: LogMark) {
+    this.deps = deps;
+    this.journal = deps.local.journal;
+    this.#fence = fence;
+    this.#tail = tail;
+    this.#logStart = tail.sequence + 1;
+  }
+
+  /** The oldest commit that is sure to be kept: a trim counts from the moment when it is sent. */
+  get logStart(): number {
+    return this.#logStart;
+  }
+
+  /**
+   * Appends the `takeover` commit. On full disks it waits for the next commit, so that the node serves reads meanwhile. Only for
+   * work that runs in `exclusive`, as are the next three.
+   */
+  async announce(): Promise<void> {
+    await this.order({ kind: 'takeover' }).catch((error: unknown) => {
+      if (!(error instanceof NoRoom)) throw error;
+    });
+  }
+
+  /** The rows of a draft, which lead to `content`. */
+  async commit(writes: readonly Write[], content: Content, need: Need): Promise<void> {
+    const { local, limits } = this.deps;
+    if (need !== 'urgent' && bytesBetween(this.#tail, local.position) > limits.bytesMax)
+      await this.#awaitStores();
+    const settles = this.journal.content.repairing && !content.repairing;
+    const command: Command = settles ? { kind: 'write', settled: content.head } : { kind: 'write' };
+    await this.#append(command, changesIn(writes, content), content, need, (position) =>
+      local.commit(writes, position),
+    );
+  }
+
+  /** A commit that changes no entry. */
+  order(command: Command): Promise<void> {
+    const { local } = this.deps;
+    return this.#append(command, NO_CHANGES, this.journal.content, 'urgent', (position) =>
+      local.commit([], position),
+    );
+  }
+
+  /** Makes the prepared generation, which has `content`, the current one on every node. */
+  swap(content: Content): Promise<void> {
+    const { local } = this.deps;
+    return this.#append({ kind: 'swap' }, NO_CHANGES, content, 'urgent', (position) =>
+      local.switchTo(content, { position, compacted: local.compacted }),
+    );
+  }
+
+  async trim(): Promise<void> {
+    const { local, limits } = this.deps;
+    const point = trimPoint(this.#state(), limits);
+    if (point.sequence <= this.#tail.sequence) return;
+    const isErasing = this.#tail.sequence < Math.max(local.position.compact, local.position.swapped ?? 0);
+    if (!isErasing && !isWorthTrimming(this.#tail, point, limits)) return;
+    this.#logStart = Math.max(this.#logStart, point.sequence);
+    await this.deps.log.trim(point.sequence, this.#fence).catch(async (error: unknown) => {
+      // An idle writer would learn of a spent fence only by failing the next client's write.
+      if (error instanceof FencedError) await this.journal.exclusive(async () => this.journal.fail(error));
+      throw error;
+    });
+    if (point.sequence > this.#tail.sequence) this.#tail = point;
+  }
+
+  /** As `StorageEngine.compact`, on every node. It waits for those that are down. */
+  async compact(): Promise<boolean> {
+    const { local, log, nodes } = this.deps;
+    await this.journal.exclusive(() => this.order({ kind: 'compact' }));
+    const { compact } = local.position;
+    const isDone = ({ status }: Peer) =>
+      status !== undefined && status.compacted >= compact && status.copy === undefined;
+    while (this.#tail.sequence < compact || !nodes().every(isDone)) await this.poll(COMPACTION_POLL_MS);
+    return log.compact();
+  }
+
+  /** Asks the peers for their status after `ms`. Rejects when the term has ended. */
+  async poll(ms: number): Promise<void> {
+    const { env, peers } = this.deps;
+    // A silent peer must not hold up the answers of the others.
+    void peers.refresh();
+    await env.timers.sleep(ms);
+    if (this.journal.failure !== undefined) throw this.journal.failure;
+  }
+
+  async #append(
+    command: Command,
+    changes: Changes,
+    content: Content,
+    need: Need,
+    store: (position: LogPosition) => Promise<void>,
+  ): Promise<void> {
+    const { local, log } = this.deps;
+    const { journal } = this;
+    if (journal.failure !== undefined) throw journal.failure;
+    if (!this.#isAnnounced && command.kind !== 'takeover') await this.order({ kind: 'takeover' });
+    const { bytes, position } = encodeCommit(local.position, command, changes, content, journal.sha256);
+    try {
+      await local.store.checkRoom(content.rows.generation, bytes.length, need);
+      await log.append(position.sequence, bytes, this.#fence, need);
+    } catch (error) {
+      throw error instanceof NoRoom ? error : journal.fail(error);
+    }
+    try {
+      await store(position);
+      this.#isAnnounced = true;
+    } catch (error) {
+      // NoRoom would promise that nothing was written.
+      throw journal.fail(
+        new Fault(
+          `the cluster has stored the last writes, but this node has not: ${messageOf(error)}`,
+          error,
+        ),
+      );
+    }
+  }
+
+  async #awaitStores(): Promise<void> {
+    const { env, limits, multiplier } = this.deps;
+    const deadline = env.clock.monotonic() + FULL_LOG_MS_MAX * multiplier;
+    while (isLogFull(this.#state(), limits)) {
+      if (env.clock.monotonic() >= deadline)
+        throw new NoRoom('the Raft log is full', 'a majority of the voters has applied it');
+      await this.poll(FULL_LOG_POLL_MS);
+    }
+  }
+
+  #state(): LogState {
+    return { nodes: this.deps.nodes(), tail: this.#tail, end: this.deps.local.position };
+  }
+}

@@ -1,9 +1,0 @@
-import { runJobs } from '../../../kernel/testing/mounts.ts';
-import { pkiBackend } from '../backend.ts';
-import type { AnyJson, pkiWorld } from './world.ts';
-
-/** The status after one round of the job, on a node that has just become active. */
-export async function tidied({ node, read }: Awaited<ReturnType<typeof pkiWorld>>): Promise<AnyJson> {
-  await runJobs(pkiBackend, node.core);
-  return read('tidy-status');
-}

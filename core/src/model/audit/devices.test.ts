@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS } from '../../base/limits.ts';
+import { Fault } from '../../base/refusal.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import type { AuditRecord } from './broker.ts';
+import { type AuditDevice, Unreachable } from './device.ts';
+import { createAuditBroker } from './devices.ts';
+import { addAuditEntry, newAuditEntry } from './table.ts';
+
+const RECORD: AuditRecord = {
+  caller: undefined,
+  mount: undefined,
+  request: {
+    id: 'r-1',
+    operation: 'read',
+    path: 'secret/a',
+    body: {},
+    query: {},
+    token: '',
+    wrapTtlMs: undefined,
+    wrapFormat: 'token',
+    remoteAddress: '10.0.0.9',
+    remotePort: 4711,
+    headers: {},
+    listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+  },
+};
+
+test('while a device cannot be opened the log repeats why once a minute, with the number of failures', async () => {
+  const env = testEnv();
+  const store = mapStore();
+  const fields = { path: 'file', type: 'file', description: '', local: false, options: {} };
+  await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
+  let there = false;
+  const openDevice = async () => {
+    if (!there) throw new Fault('no such folder');
+    return { place: 'here', write: async () => {}, reopen: async () => {}, close: async () => {} };
+  };
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  for (let i = 0; i < 3; i++) await assert.rejects(broker.request(RECORD));
+  await env.clock.advance(AUDIT_REMINDER_MS - 1);
+  await assert.rejects(broker.request(RECORD));
+  await env.clock.advance(1);
+  await assert.rejects(broker.request(RECORD));
+  there = true;
+  await env.clock.advance(AUDIT_REOPEN_MS);
+  await broker.request(RECORD);
+
+  const refusing = 'audit device failed; requests are refused until one works';
+  const failed = { path: 'file/', error: 'no such folder' };
+  const told = env.log.lines.filter(({ level }) => level !== 'debug');
+  assert.deepEqual(
+    told.map(({ message, fields }) => [message, fields]),
+    [
+      ['audit device failed', { ...failed, doing: 'open', times: 1 }],
+      [refusing, { ...failed, doing: 'request', times: 2 }],
+      [refusing, { ...failed, doing: 'request', times: 6 }],
+      ['audit device recovered', { path: 'file/', failed: 6 }],
+    ],
+  );
+});
+
+test('an unreachable collector is tried again by itself, and no request waits for that', async () => {
+  const env = testEnv();
+  const store = mapStore();
+  for (const type of ['file', 'socket']) {
+    const fields = { path: type, type, description: '', local: false, options: {} };
+    await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
+  }
+  const written: string[] = [];
+  const deviceOf = (type: string): AuditDevice => ({
+    write: async () => void written.push(type),
+    reopen: async () => {},
+    close: async () => {},
+  });
+  let connecting: Promise<void> | undefined;
+  const openDevice = async (type: string) => {
+    if (type === 'socket') await (connecting ?? Promise.reject(new Unreachable('timed out')));
+    return deviceOf(type);
+  };
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  connecting = env.timers.sleep(2 * AUDIT_REOPEN_MS);
+  await env.clock.advance(AUDIT_REOPEN_MS);
+  await broker.request(RECORD);
+  await env.clock.advance(AUDIT_REOPEN_MS);
+  await broker.request(RECORD);
+  assert.deepEqual(written, ['file', 'file', 'socket']);
+});
+
+test('a device that loses its collector is closed once, and opened again by itself', async () => {
+  const env = testEnv();
+  const store = mapStore();
+  const fields = { path: 'socket', type: 'socket', description: '', local: false, options: {} };
+  await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
+  const events: string[] = [];
+  let isUp = true;
+  const attempt = async (event: string) => {
+    if (!isUp) throw new Unreachable('refused');
+    events.push(event);
+  };
+  const openDevice = async (): Promise<AuditDevice> => {
+    await attempt('open');
+    return {
+      write: () => attempt('write'),
+      reopen: () => attempt('reopen'),
+      close: async () => void events.push('close'),
+    };
+  };
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  const twoLines = () => Promise.all([1, 2].map(() => assert.rejects(broker.request(RECORD))));
+  for (const notice of [twoLines, () => broker.reload()]) {
+    events.length = 0;
+    isUp = false;
+    await notice();
+    await env.clock.advance(AUDIT_REOPEN_MS);
+    isUp = true;
+    await assert.rejects(broker.request(RECORD));
+    await env.clock.advance(AUDIT_REOPEN_MS);
+    assert.deepEqual(events, ['close', 'open']);
+    await broker.request(RECORD);
+  }
+});
+
+test("of a worker's lines, one that the device refuses fails alone", async () => {
+  const env = testEnv();
+  const store = mapStore();
+  const entry = newAuditEntry(env, {
+    path: 'udp',
+    type: 'socket',
+    description: '',
+    local: false,
+    options: {},
+  });
+  await store.transact((tx) => addAuditEntry(tx, entry));
+  const openDevice = async (): Promise<AuditDevice> => ({
+    write: (line) => (line === 'long' ? Promise.reject(new Fault('too long')) : Promise.resolve()),
+    reopen: async () => {},
+    close: async () => {},
+  });
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  assert.deepEqual(await broker.writeRelayed(entry.uuid, ['a', 'long', 'b']), [true, false, true]);
+});

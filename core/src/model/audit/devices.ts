@@ -1,0 +1,549 @@
+/**
+ * The audit broker: every line goes to every device that wants it, and a request without a line does not happen.
+ *
+ * Invariants
+ *   -    A line that no device took fails its request (fail closed), unless the filters of all devices turn it down and
+ *        there is no fallback device.
+ *   -    An order about the devices themselves is kept by the local record when none of them takes its line: nobody
+ *        could mend them otherwise.
+ *   R25  A DR operation whose line was taken neither by the local record nor by the server's log does not happen.
+ *   -    A device that cannot be opened stays in use as a failing one and is tried again: an audit log must not
+ *        end silently because a disk was late.
+ *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker takes none.
+ */
+
+import { messageOf } from '@holdfast/api/values';
+import type { Env, Log, LogLevel } from '../../base/env.ts';
+import { uuid } from '../../base/ids.ts';
+import { isLight } from '../../base/json-text.ts';
+import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS, AUDIT_TOKENS_BYTES_MAX } from '../../base/limits.ts';
+import { atOnce, inTurns, paceOf, type Steps } from '../../base/pace.ts';
+import { RecentlyUsed } from '../../base/recently-used.ts';
+import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
+import { Reloader } from '../../base/reloader.ts';
+import type { Store } from '../../storage/barrier/store.ts';
+import type { AuditBroker, AuditRecord, DeviceState, Relayed } from './broker.ts';
+import { type AuditDevice, type OpenDevice, Unreachable } from './device.ts';
+import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
+import type { CompileRegex } from './expression.ts';
+import {
+  type AuditedHeaders,
+  DEFAULT_AUDITED_HEADERS,
+  getAuditedHeaders,
+  KEY as HEADERS_KEY,
+} from './headers.ts';
+import { type Hashing, hashingOf } from './hmac.ts';
+import { boolOption, lineOptions } from './options.ts';
+import {
+  EVERYTHING,
+  filterInput,
+  parseSelection,
+  type Selection,
+  TEST_INPUT,
+  withoutExcluded,
+} from './selection.ts';
+import { type AuditEntry, isAuditTable, listAuditEntries } from './table.ts';
+
+/** Writes a line to the server's log whatever its level; rejects when the log did not take it. */
+export type MustLog = (
+  level: LogLevel,
+  message: string,
+  fields: Readonly<Record<string, string>>,
+) => Promise<void>;
+
+/** Takes a line to `writeRelayed` of the writer's broker. */
+type Relay = (deviceUuid: string, line: string) => Promise<boolean>;
+
+export type AuditBrokerDeps = {
+  readonly env: Env;
+  readonly store: Store;
+  readonly openDevice: OpenDevice;
+  /** Opens this node's own record of operations on a DR secondary; undefined keeps it in the server log. */
+  readonly openLocalRecord: (() => Promise<AuditDevice>) | undefined;
+  /** Absent: a filter with `matches` is refused. */
+  readonly loadRegex?: (() => Promise<CompileRegex>) | undefined;
+  /** Absent: `env.log` is trusted to take every line. */
+  readonly mustLog?: MustLog | undefined;
+  /** In a request worker, in place of `openDevice`. */
+  readonly relay?: Relay;
+};
+
+/** A stopped broker. */
+export function createAuditBroker(deps: AuditBrokerDeps): AuditBroker {
+  return new Broker(deps);
+}
+
+/** The writer has disabled the device since this worker read the table. */
+class DeviceGone extends Fault {}
+
+/** How often a line is built again, because all its devices were disabled on its way. */
+const REBUILDS_MAX = 3;
+const NONE_WORKS = '; requests are refused until one works';
+
+/** A device in use. `device` is undefined while it cannot be opened. */
+type Opened = {
+  readonly entry: AuditEntry;
+  readonly selection: Selection;
+  style: LineStyle;
+  device: AuditDevice | undefined;
+  /** Under way; lines that come meanwhile wait for it. */
+  opening: Promise<AuditDevice> | undefined;
+  /** No longer in use: a device that is only now open is closed again. */
+  closed: boolean;
+  /** Monotonic ms before which opening is not tried again, and why the last try failed. */
+  nextTry: number;
+  problem: unknown;
+  /** From its first failure until it works again. */
+  failing: Failing | undefined;
+};
+
+/** How often a device has failed; the monotonic ms at which the log said so last, and whether it named the effect. */
+type Failing = { times: number; toldAt: number; effectTold: boolean };
+
+const ABOUT_DEVICES = /^sys\/audit(\/|$)/;
+
+const STOPPED = 'the audit devices of this node are not open, so the request was not served; try again';
+
+const METRICS = {
+  request: { time: 'vault.audit.log_request', failures: 'vault.audit.log_request_failure' },
+  response: { time: 'vault.audit.log_response', failures: 'vault.audit.log_response_failure' },
+} as const;
+
+const FALLBACK_METRICS = {
+  success: 'vault.audit.fallback.success',
+  miss: 'vault.audit.fallback.miss',
+} as const;
+
+/** Data of so many letters holds at most 512 values: a millisecond or two of hashing. */
+const SMALL_LETTERS_MAX = 4096;
+
+/** The parts of a line that may be large. */
+function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: boolean): readonly unknown[] {
+  const answer = [envelope?.['data'], envelope?.['warnings'], response?.bare, errors];
+  return withHead ? [request.body, request.query, answer] : answer;
+}
+
+function isSmall({ response }: AuditRecord, data: readonly unknown[]): boolean {
+  return response?.raw === undefined && isLight(data, SMALL_LETTERS_MAX);
+}
+
+class Broker implements AuditBroker {
+  readonly #deps: AuditBrokerDeps;
+  readonly #log: Log;
+  readonly #opened = new Map<string, Opened>();
+  /** Devices that passed their test and wait for the commit of their row. */
+  readonly #prepared = new Map<string, Opened>();
+  /** Of the table and the audited headers. Undefined while stopped. */
+  #settings: Reloader | undefined;
+  #headers: AuditedHeaders = DEFAULT_AUDITED_HEADERS;
+  #localRecord: Promise<AuditDevice> | undefined;
+  /** Lines of the local record are hashed with a salt of this process: nobody needs to compare them. */
+  readonly #localHashing: Hashing;
+
+  constructor(deps: AuditBrokerDeps) {
+    this.#deps = deps;
+    this.#log = deps.env.log.named('audit');
+    this.#localHashing = hashingOf(deps.env.crypto, uuid(deps.env.entropy));
+  }
+
+  get isStopped(): boolean {
+    return this.#settings === undefined;
+  }
+
+  devices(): readonly DeviceState[] {
+    return [...this.#opened].map(([path, { failing }]) => ({ path, isFailing: failing !== undefined }));
+  }
+
+  takesAtOnce(record: AuditRecord): boolean {
+    if (this.#settings === undefined || this.#settings.current() !== undefined) return false;
+    for (const { device, failing } of this.#opened.values()) {
+      if (device === undefined || failing !== undefined) return false;
+    }
+    return isSmall(record, dataOf(record, true));
+  }
+
+  request(record: AuditRecord): Promise<void> {
+    return this.#writeAll('request', record);
+  }
+
+  response(record: AuditRecord): Promise<void> {
+    return this.#writeAll('response', record);
+  }
+
+  async writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<Relayed> {
+    const loading = this.#settings?.current();
+    if (loading !== undefined) await loading;
+    if (this.isStopped) throw new Refusal(503, STOPPED);
+    for (const opened of this.#opened.values()) {
+      if (opened.entry.uuid !== deviceUuid) continue;
+      if (opened.device?.takesBlocks) return this.#writeOfWorker(opened, lines.join('\n')).then(() => true);
+      const results = await Promise.allSettled(lines.map((line) => this.#writeOfWorker(opened, line)));
+      return results.map(({ status }) => status === 'fulfilled');
+    }
+    return false;
+  }
+
+  async #writeOfWorker(opened: Opened, text: string): Promise<void> {
+    let { device } = opened;
+    try {
+      device ??= await this.#open(opened);
+      await device.write(text);
+    } catch (error) {
+      this.#dropUnreachable(opened, device, error);
+      const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
+      this.#logFailure(opened, 'write', error, hasOther ? '' : NONE_WORKS);
+      throw error;
+    }
+    this.#noteSuccess(opened);
+  }
+
+  localRecord(record: AuditRecord, what = 'DR operation'): Promise<void> {
+    return this.#keepLocally(record, what);
+  }
+
+  async #keepLocally(record: AuditRecord, what: string): Promise<void> {
+    const { env, openLocalRecord } = this.#deps;
+    const { path, remoteAddress, id } = record.request;
+    const fields = { path, remote_address: remoteAddress, request_id: id };
+    if (openLocalRecord === undefined) return this.#mustLog('info', what, fields);
+    const style = { raw: false, hmacAccessor: true, elideListResponses: false, ...this.#localHashing };
+    const making = auditLine('request', record, { ...style, headers: this.#headers }, env.clock.now());
+    const line = await inTurns(making, paceOf(env));
+    try {
+      this.#localRecord ??= openLocalRecord();
+      await (await this.#localRecord).write(line);
+    } catch (error) {
+      // In a disaster a full disk must not keep an operator from promoting: the server log has to do.
+      this.#localRecord = undefined;
+      const detail = { ...fields, error: String(error) };
+      await this.#mustLog('error', `could not write to the local record: ${what}`, detail);
+    }
+  }
+
+  async #mustLog(...[level, message, fields]: Parameters<MustLog>): Promise<void> {
+    const { mustLog } = this.#deps;
+    if (mustLog === undefined) return this.#log.write(level, message, fields);
+    try {
+      await mustLog(level, message, fields);
+    } catch {
+      throw new Fault('the audit entry could not be written to the local record or the server log');
+    }
+  }
+
+  async start(): Promise<void> {
+    await this.stop();
+    const settings: Reloader = new Reloader(
+      () => this.#load(settings),
+      (error) => {
+        if (this.#settings === settings)
+          this.#log.write('error', 'could not load the audit devices', { error: messageOf(error) });
+      },
+    );
+    this.#settings = settings;
+    settings.invalidate();
+    await settings.current();
+    await Promise.allSettled([...this.#opened.values()].map(({ opening }) => opening));
+  }
+
+  changed(keys: readonly string[]): void {
+    if (keys.some((key) => key === HEADERS_KEY || isAuditTable(key))) this.#settings?.invalidate();
+  }
+
+  /** Devices that stay in the table stay open. New ones open in the background, and their lines wait for that. */
+  async #load(settings: Reloader): Promise<void> {
+    const { entries, headers } = await this.#deps.store.read(async (tx) => ({
+      entries: await listAuditEntries(tx),
+      headers: await getAuditedHeaders(tx),
+    }));
+    const devices: Opened[] = [];
+    for (const entry of entries) {
+      const known = [this.#opened.get(entry.path), this.#prepared.get(entry.path)].find(
+        (opened) => opened?.entry.uuid === entry.uuid,
+      );
+      devices.push(known ?? this.#closedDevice(entry, await this.#storedSelection(entry)));
+    }
+    if (this.#settings !== settings) return;
+    const before = [...this.#opened.values()];
+    this.#headers = headers;
+    this.#opened.clear();
+    for (const opened of before) if (!devices.includes(opened)) void this.#close(opened);
+    for (const opened of devices) {
+      const { path } = opened.entry;
+      this.#opened.set(path, opened);
+      if (this.#prepared.get(path) === opened) this.#prepared.delete(path);
+      if (!before.includes(opened))
+        this.#open(opened).catch((error: unknown) => this.#logFailure(opened, 'open', error));
+    }
+  }
+
+  /** Version 0.1.0 stored these options unchecked, and wrote every line. A device whose options are invalid goes on so. */
+  async #storedSelection({ path, options, format }: AuditEntry): Promise<Selection> {
+    try {
+      return await parseSelection(options, this.#deps.loadRegex);
+    } catch (error) {
+      if (format !== undefined || !(error instanceof Refusal)) throw error;
+      this.#log.write(
+        'error',
+        'audit device has invalid options and logs every entry unfiltered; enable it again',
+        {
+          path,
+          error: error.message,
+        },
+      );
+      return EVERYTHING;
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#settings = undefined;
+    const devices = [...this.#opened.values(), ...this.#prepared.values()];
+    this.#opened.clear();
+    this.#prepared.clear();
+    for (const opened of devices) await this.#close(opened);
+  }
+
+  async reload(): Promise<void> {
+    for (const opened of this.#opened.values()) {
+      opened.nextTry = 0;
+      const { device } = opened;
+      await device?.reopen().catch((error: unknown) => {
+        this.#dropUnreachable(opened, device, error);
+        this.#logFailure(opened, 'reopen', error);
+      });
+    }
+    const record = this.#localRecord;
+    await record
+      ?.then((device) => device.reopen())
+      .catch((error: unknown) => {
+        this.#localRecord = undefined;
+        this.#log.write('error', 'could not reopen the local record of DR operations', {
+          error: String(error),
+        });
+      });
+  }
+
+  async prepare(entry: AuditEntry): Promise<void> {
+    const { env } = this.#deps;
+    const selection = await parseSelection(entry.options, this.#deps.loadRegex);
+    const skipsTest = entry.options['skip_test'] !== '' && boolOption(entry.options, 'skip_test', false);
+    const opened = this.#closedDevice(entry, selection);
+    const before = this.#prepared.get(entry.path);
+    if (before !== undefined) await this.#close(before);
+    this.#prepared.set(entry.path, opened);
+    try {
+      this.#refuseSecondFallback(opened);
+      const device = await this.#open(opened);
+      this.#refuseSecond(opened);
+      if (!skipsTest && (selection.filter?.(TEST_INPUT) ?? true))
+        await device.write(atOnce(withoutExcluded(testLine(uuid(env.entropy), env.clock.now()), selection)));
+    } catch (error) {
+      if (skipsTest && error instanceof Unreachable) return;
+      this.#prepared.delete(entry.path);
+      await this.#close(opened);
+      throw error instanceof Refusal
+        ? error
+        : badRequest(`audit backend failed test message: ${messageOf(error)}`);
+    }
+  }
+
+  /** Two devices on one file would write every line twice, and break each other's lines. */
+  #refuseSecond(added: Opened): void {
+    const place = added.device?.place;
+    for (const other of [...this.#opened.values(), ...this.#prepared.values()]) {
+      if (place !== undefined && other.entry.path !== added.entry.path && other.device?.place === place) {
+        throw badRequest(`the audit device ${other.entry.path} writes to ${place} already`);
+      }
+    }
+  }
+
+  #refuseSecondFallback(added: Opened): void {
+    if (!added.selection.isFallback) return;
+    for (const other of [...this.#opened.values(), ...this.#prepared.values()]) {
+      if (other !== added && other.selection.isFallback)
+        throw badRequest(`the audit device ${other.entry.path} is already the fallback device`);
+    }
+  }
+
+  /** The devices that want the lines of `record`, or else the fallback device. */
+  #devicesFor(record: AuditRecord): readonly Opened[] {
+    const all = [...this.#opened.values()];
+    if (all.every(({ selection }) => selection === EVERYTHING)) return all;
+    const input = filterInput(record);
+    const wanting = all.filter(
+      ({ selection }) => !selection.isFallback && (selection.filter?.(input) ?? true),
+    );
+    return wanting.length > 0 ? wanting : all.filter(({ selection }) => selection.isFallback);
+  }
+
+  async #writeAll(type: 'request' | 'response', record: AuditRecord, rebuilds = 0): Promise<void> {
+    const loading = this.#settings?.current();
+    if (loading !== undefined) await loading;
+    if (this.isStopped) throw new Refusal(503, STOPPED);
+    if (this.#opened.size === 0) return;
+    const { clock, metrics } = this.#deps.env;
+    const begun = clock.monotonic();
+    const now = clock.now();
+    const devices = this.#devicesFor(record);
+    if (devices.length === 0) return metrics.increment(FALLBACK_METRICS.miss);
+    const failures: [Opened, unknown][] = [];
+    const writes = devices.map(async (opened) => {
+      let { device } = opened;
+      try {
+        device ??= await this.#open(opened);
+        const style = this.#styleOf(opened);
+        const pace = paceOf(this.#deps.env);
+        const data = dataOf(record, knownHead(record, style, now) === undefined);
+        let line: string;
+        if (isSmall(record, data)) {
+          line = atOnce(lineFor(opened, auditLine(type, record, style, now)));
+        } else {
+          await pace();
+          line = await inTurns(lineFor(opened, auditLine(type, record, style, now)), pace);
+          await pace();
+        }
+        await device.write(line);
+        this.#noteSuccess(opened);
+        if (opened.selection.isFallback) metrics.increment(FALLBACK_METRICS.success);
+      } catch (error) {
+        this.#dropUnreachable(opened, device, error);
+        failures.push([opened, error]);
+        if (!(error instanceof DeviceGone)) metrics.increment('vault.audit.sink.failure');
+      }
+    });
+    for (const write of writes) await write;
+    const taken = failures.length < devices.length;
+    if (!taken && rebuilds < REBUILDS_MAX && failures.some(([, error]) => error instanceof DeviceGone))
+      return this.#writeAll(type, record, rebuilds + 1);
+    const effect = taken ? '' : NONE_WORKS;
+    for (const [opened, error] of failures) this.#logFailure(opened, type, error, effect);
+    metrics.sample(METRICS[type].time, clock.monotonic() - begun);
+    metrics.increment(METRICS[type].failures, taken ? 0 : 1);
+    if (taken) return;
+    // Not a Fault: the log has the reason once, by device, and needs no line for each request.
+    if (!ABOUT_DEVICES.test(record.request.path))
+      throw new Refusal(500, 'internal error: no audit device logged the request');
+    if (type === 'request') await this.#keepLocally(record, 'audit device operation');
+  }
+
+  #styleOf(opened: Opened): LineStyle {
+    if (opened.style.headers !== this.#headers) opened.style = { ...opened.style, headers: this.#headers };
+    return opened.style;
+  }
+
+  #closedDevice(entry: AuditEntry, selection: Selection): Opened {
+    return {
+      entry,
+      selection,
+      style: {
+        ...lineOptions(entry.options),
+        ...hashingOf(this.#deps.env.crypto, entry.salt),
+        headers: this.#headers,
+        tokens: new RecentlyUsed(AUDIT_TOKENS_BYTES_MAX),
+        mounts: new WeakMap(),
+      },
+      device: undefined,
+      opening: undefined,
+      closed: false,
+      nextTry: 0,
+      problem: undefined,
+      failing: undefined,
+    };
+  }
+
+  /** The device, opened when it is not yet; rejects at once while the last failure is fresh. */
+  #open(opened: Opened): Promise<AuditDevice> {
+    if (opened.device !== undefined) return Promise.resolve(opened.device);
+    // Each attempt may take seconds, and would hold up the requests that another device logs.
+    if (opened.problem instanceof Unreachable) return Promise.reject(opened.problem);
+    opened.opening ??= this.#tryOpen(opened).finally(() => {
+      opened.opening = undefined;
+    });
+    return opened.opening;
+  }
+
+  /** A device that has lost its collector is treated like one that never reached it. */
+  #dropUnreachable(opened: Opened, device: AuditDevice | undefined, error: unknown): void {
+    if (!(error instanceof Unreachable) || device === undefined || device !== opened.device) return;
+    opened.device = undefined;
+    opened.problem = error;
+    device.close().catch((failure: unknown) => this.#logFailure(opened, 'close', failure));
+    this.#reopenLater(opened).catch(() => undefined);
+  }
+
+  /** An unreachable device is tried again here, and by no line. */
+  async #reopenLater(opened: Opened): Promise<void> {
+    await this.#deps.env.timers.sleep(AUDIT_REOPEN_MS);
+    opened.nextTry = 0;
+    if (!opened.closed) await this.#tryOpen(opened);
+  }
+
+  async #tryOpen(opened: Opened): Promise<AuditDevice> {
+    const { env, openDevice, relay } = this.#deps;
+    if (relay !== undefined) {
+      opened.device = relayedDevice(opened.entry.uuid, relay);
+      return opened.device;
+    }
+    if (env.clock.monotonic() < opened.nextTry) throw opened.problem;
+    opened.nextTry = env.clock.monotonic() + AUDIT_REOPEN_MS;
+    if (!(opened.problem instanceof Unreachable)) opened.problem = new Fault('audit device is not open');
+    const device = await openDevice(opened.entry.type, opened.entry.options).catch((error: unknown) => {
+      opened.problem = error;
+      if (error instanceof Unreachable) this.#reopenLater(opened).catch(() => undefined);
+      throw error;
+    });
+    if (opened.closed) {
+      await device.close();
+      throw new Fault('audit device was closed');
+    }
+    opened.device = device;
+    return device;
+  }
+
+  async #close(opened: Opened): Promise<void> {
+    opened.closed = true;
+    await opened.device?.close().catch((error: unknown) => this.#logFailure(opened, 'close', error));
+    opened.device = undefined;
+  }
+
+  /** A device that fails does so for every request: a reminder with their number is enough, on a disk that may be full. */
+  #logFailure(opened: Opened, doing: string, error: unknown, effect = ''): void {
+    const now = this.#deps.env.clock.monotonic();
+    opened.failing ??= { times: 0, toldAt: Number.NEGATIVE_INFINITY, effectTold: false };
+    const { failing } = opened;
+    failing.times += 1;
+    const due = now - failing.toldAt >= AUDIT_REMINDER_MS || (effect !== '' && !failing.effectTold);
+    if (due) failing.toldAt = now;
+    failing.effectTold ||= effect !== '';
+    this.#log.write(due ? 'error' : 'debug', `audit device failed${effect}`, {
+      path: opened.entry.path,
+      doing,
+      error: messageOf(error),
+      times: failing.times,
+    });
+  }
+
+  #noteSuccess(opened: Opened): void {
+    if (opened.failing === undefined) return;
+    const { times } = opened.failing;
+    opened.failing = undefined;
+    this.#log.write('info', 'audit device recovered', { path: opened.entry.path, failed: times });
+  }
+}
+
+function relayedDevice(deviceUuid: string, relay: Relay): AuditDevice {
+  return {
+    async write(line) {
+      if (!(await relay(deviceUuid, line))) throw new DeviceGone('audit device was disabled');
+    },
+    reopen: async () => undefined,
+    close: async () => undefined,
+  };
+}
+
+function lineFor({ selection }: Opened, whole: Steps<string>): Steps<string> {
+  return selection.exclusions.length === 0 ? whole : excluding(whole, selection);
+}
+
+function* excluding(whole: Steps<string>, selection: Selection): Steps<string> {
+  return yield* withoutExcluded(yield* whole, selection);
+}

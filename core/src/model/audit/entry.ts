@@ -1,0 +1,403 @@
+/**
+ * The lines of an audit log, in the JSON form Vault's documentation shows. A request line is written before the
+ * request has an effect, a response line before the client gets its answer.
+ */
+
+import { isObject } from '@holdfast/api/values';
+import { text } from '../../base/bytes.ts';
+import { jsonText, quoted } from '../../base/json-text.ts';
+import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
+import type { Steps } from '../../base/pace.ts';
+import type { RecentlyUsed } from '../../base/recently-used.ts';
+import { errorList } from '../../base/refusal.ts';
+import { rfc3339 } from '../../base/time.ts';
+import { isFirstLogin, tokenOfBlock } from '../logical/auth-block.ts';
+import type { Caller } from '../logical/context.ts';
+import type { AuthBlock, Request, Response } from '../logical/request.ts';
+import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
+import type { TokenEntry } from '../tokens/token.ts';
+import { SERVICE_PREFIX } from '../tokens/token-text.ts';
+import type { AuditRecord, LineHead } from './broker.ts';
+import type { AuditedHeaders } from './headers.ts';
+import { type Hashing, type HashRules, hashedJson } from './hmac.ts';
+import { jsonMember, member, objectMember } from './members.ts';
+import type { LineOptions } from './options.ts';
+
+/** How one device shows values. */
+export type LineStyle = LineOptions &
+  Hashing & {
+    readonly headers: AuditedHeaders;
+    /** By token id, weighed in bytes. It ends with the device, so at a seal too. */
+    readonly tokens?: RecentlyUsed<TokenMembers>;
+    readonly mounts?: WeakMap<MountEntry, MountMembers>;
+  };
+
+type MountMembers = Readonly<Record<'request' | 'response', string>>;
+
+/** The members of a line that follow from the caller's token alone. */
+type TokenMembers = { readonly token: TokenEntry } & Readonly<
+  Record<
+    'clientId' | 'clientToken' | 'clientTokenAccessor' | 'names' | 'policies' | 'facts' | 'issueTime',
+    string
+  >
+>;
+
+/** Memory of `TokenMembers` beside the texts of their token. */
+const TOKEN_OVERHEAD_BYTES = 900;
+
+type Members = Readonly<Record<string, unknown>>;
+
+/** One line without its line break. `now` is ms since 1970. */
+export function* auditLine(
+  type: 'request' | 'response',
+  record: AuditRecord,
+  style: LineStyle,
+  now: number,
+): Steps<string> {
+  const known = knownHead(record, style, now);
+  const head = known?.text ?? (yield* headMembers(record, style, now));
+  if (known === undefined) record.heads?.push({ style, record, now, text: head });
+  const response = type === 'response' ? yield* responseMember(record, style) : '';
+  return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${member('error', errorOf(record))}}`;
+}
+
+/** The head of an earlier line of the request, when it holds for this line too. */
+export function knownHead(record: AuditRecord, style: LineStyle, now: number): LineHead | undefined {
+  return record.heads?.find((head) => head.style === style && isSameHead(head, record, now));
+}
+
+/** A request that ran again may have found another caller, and a login names its token only in the second line. */
+function isSameHead({ record: before, now: then }: LineHead, record: AuditRecord, now: number): boolean {
+  const { caller } = record;
+  if (before.caller !== caller || before.allowed !== record.allowed) return false;
+  if (before.operation !== record.operation) return false;
+  return caller === undefined
+    ? before.granted === record.granted
+    : ttlOf(caller, then) === ttlOf(caller, now);
+}
+
+/** The line that a new device must take before it is put to use. */
+export function testLine(id: string, now: number): string {
+  return JSON.stringify({
+    time: rfc3339(now),
+    type: 'request',
+    auth: { token_type: 'default' },
+    request: { id, operation: 'update', namespace: { id: 'root' }, path: 'sys/audit/test' },
+  });
+}
+
+/**
+ * Why a request was refused, in words that hold nothing of the caller's: the text that the client gets may repeat
+ * what it sent, and is hashed in the data of the response.
+ */
+function errorOf({ errors = [], status = 500 }: AuditRecord): string {
+  const known = CLASSES.get(status);
+  if (errors.length === 0 || known === undefined) return errors.join('; ');
+  return errors.includes(BAD_LOGIN) ? 'invalid credentials' : errorList([known]);
+}
+
+const BAD_LOGIN = 'invalid username or password';
+
+/** The texts of other statuses are fixed ones. */
+const CLASSES: ReadonlyMap<number, string> = new Map([
+  [400, 'invalid request'],
+  [404, 'unsupported path'],
+  [405, 'unsupported operation'],
+  [413, 'invalid request'],
+]);
+
+/** `auth` and `request`. */
+function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps<string> {
+  const { request, caller, mount } = record;
+  const known = caller && tokenMembers(caller, record, style);
+  const auth = known && caller ? callerAuth(caller, known, record, now) : loginAuth(record, style);
+  const isCallers = known !== undefined && caller?.tokenText === request.token;
+  const clear = mount?.config.auditNonHmacRequestKeys ?? [];
+  const { hmac, longHmac } = style;
+  const data = yield* hashed(requestData(request), style, {
+    hmac,
+    longHmac,
+    clear,
+    shown: [],
+    numbers: () => true,
+  });
+  const asked =
+    (known?.clientId ?? '') +
+    member('operation', record.operation ?? request.operation) +
+    mountMembers(mount, style).request +
+    (isCallers ? known.clientToken : member('client_token', secret(request.token, style))) +
+    (known?.clientTokenAccessor ?? '') +
+    jsonMember('namespace', request.namespace ? JSON.stringify(request.namespace) : '{"id":"root"}') +
+    member('path', request.path) +
+    member('request_uri', requestUri(namespacePath(request.namespace) + request.path)) +
+    jsonMember('data', data) +
+    member('replication_cluster', request.forwarded?.secondaryId) +
+    member('remote_address', request.remoteAddress) +
+    member('remote_port', request.remotePort) +
+    member('client_certificate_serial_number', request.clientCertificateSerial) +
+    member('wrap_ttl', Math.trunc((request.wrapTtlMs ?? 0) / 1000)) +
+    objectMember('headers', shownHeaders(request, style));
+  return objectMember('auth', auth) + objectMember('request', member('id', request.id), asked);
+}
+
+/** Without a caller: as soon as there is one, the token that the login made. */
+function loginAuth(record: AuditRecord, style: LineStyle): string {
+  const { granted } = record;
+  if (granted === undefined) return policyResults(record) + member('token_type', 'default');
+  return (
+    grantedAuth(granted, style) + member('entity_created', isFirstLogin(granted)) + policyResults(record)
+  );
+}
+
+function policyResults({ caller, allowed, asked, operation, request }: AuditRecord): string {
+  if (allowed === undefined) return '';
+  const question = { path: request.path, ...asked, operation: operation ?? request.operation };
+  const policies = allowed ? (caller?.acl.grantingPolicies(question) ?? []) : [];
+  const granting = policies
+    .map(({ name, namespace }) => grantingPolicy(name, namespace ?? caller?.token.namespace))
+    .join();
+  const more = jsonMember('granting_policies', granting && `[${granting}]`);
+  return jsonMember('policy_results', `{"allowed":${allowed}${more}}`);
+}
+
+function grantingPolicy(name: string, namespace: Namespace | undefined): string {
+  const where = `"namespace_id":"${namespaceId(namespace)}"${member('namespace_path', namespace?.path)}`;
+  return `{"name":${quoted(name)},${where},"type":"acl"}`;
+}
+
+/** Three hashes and a dozen members, which are the same in every line of a token until its entry changes. */
+function tokenMembers({ token, tokenText }: Caller, record: AuditRecord, style: LineStyle): TokenMembers {
+  // The id of a service token stands for one text. A raw line holds the text itself, which no cache is to keep.
+  const kept = tokenText.startsWith(SERVICE_PREFIX) && !style.raw ? style.tokens : undefined;
+  const known = kept?.get(token.id);
+  if (known?.token === token) return known;
+  const shownAccessor = accessor(token.accessor, style);
+  const made = {
+    token,
+    clientId: member('client_id', record.clientId?.()),
+    clientToken: member('client_token', secret(tokenText, style)),
+    clientTokenAccessor: member('client_token_accessor', shownAccessor),
+    names: [member('accessor', shownAccessor), member('display_name', token.displayName)].join(''),
+    policies: policyMembers(token.policies, token),
+    facts: [
+      member('metadata', token.metadata),
+      member('remaining_uses', token.numUses),
+      member('entity_id', token.entityId),
+      member('token_type', token.type),
+    ].join(''),
+    issueTime: member('token_issue_time', rfc3339(token.creationTime)),
+  };
+  // The token itself, and its texts once more in the members.
+  kept?.set(token.id, made, TOKEN_OVERHEAD_BYTES + 3 * JSON.stringify(token).length);
+  return made;
+}
+
+function policyMembers(all: readonly string[], token: TokenEntry): string {
+  const own = new Set(token.policies);
+  const inherited = all.filter((policy) => !own.has(policy));
+  return [
+    member('policies', all),
+    member('token_policies', token.policies),
+    member('identity_policies', inherited),
+  ].join('');
+}
+
+function callerAuth(caller: Caller, known: TokenMembers, record: AuditRecord, now: number): string {
+  const { token, policies } = caller;
+  return (
+    known.clientToken +
+    known.names +
+    (policies === token.policies ? known.policies : policyMembers(policies, token)) +
+    externalPolicies(caller) +
+    policyResults(record) +
+    known.facts +
+    member('token_ttl', ttlOf(caller, now)) +
+    known.issueTime
+  );
+}
+
+function externalPolicies({ memberships }: Caller): string {
+  if (memberships === undefined) return '';
+  const byNamespace = memberships
+    .filter(({ policies }) => policies.length > 0)
+    .map(({ namespace, policies }) => [namespaceId(namespace), policies]);
+  return byNamespace.length === 0
+    ? ''
+    : jsonMember('external_namespace_policies', JSON.stringify(Object.fromEntries(byNamespace)));
+}
+
+/** Seconds. */
+function ttlOf({ token }: Caller, now: number): number {
+  return token.expireTime === undefined ? 0 : Math.max(0, Math.trunc((token.expireTime - now) / 1000));
+}
+
+/** Without the query, whose values are hashed among the data. */
+function requestUri(path: string): string {
+  if (/^[\w/.-]*$/.test(path)) return `/v1/${path}`;
+  return `/v1/${encodeURI(path).replaceAll('?', '%3F').replaceAll('#', '%23')}`;
+}
+
+/** Vault has the version under one name in requests and under another in responses. */
+function mountMembers(mount: MountEntry | undefined, { mounts }: LineStyle): MountMembers {
+  if (mount === undefined) return { request: '', response: '' };
+  const known = mounts?.get(mount);
+  if (known !== undefined) return known;
+  const members = (version: string): string =>
+    [
+      member('mount_point', mountRequestPath(mount)),
+      member('mount_type', mount.type),
+      member('mount_accessor', mount.accessor),
+      member(version, mount.runningVersion),
+      member('mount_class', mount.table === 'auth' ? 'auth' : 'secret'),
+    ].join('');
+  const made = {
+    request: members('mount_running_version'),
+    response: members('mount_running_plugin_version'),
+  };
+  mounts?.set(mount, made);
+  return made;
+}
+
+/** Body and query together, the way Vault treats both as data of the request. */
+function requestData(request: Request): Members {
+  const asked = Object.entries(request.query);
+  if (asked.length === 0) return request.body;
+  const data: Record<string, unknown> = Object.create(null);
+  for (const [name, values] of asked) data[name] = values.length === 1 ? values[0] : values;
+  return Object.assign(data, request.body);
+}
+
+function shownHeaders(request: Request, style: LineStyle): string {
+  let members = '';
+  for (const name of Object.keys(style.headers)) {
+    const value = request.headers[name];
+    if (value === undefined) continue;
+    members += `,${quoted(name)}:[${quoted(style.headers[name]?.hmac ? style.hmac(value) : value)}]`;
+  }
+  return members;
+}
+
+function* responseMember(record: AuditRecord, style: LineStyle): Steps<string> {
+  const { response, mount, request } = record;
+  const envelope = record.envelope ?? {};
+  const { auth, warnings } = envelope;
+  const errors = record.errors ?? [];
+  const data = errors.length > 0 ? { error: errors.join('; ') } : responseData(response, envelope);
+  const elided = style.elideListResponses && request.operation === 'list' ? elide(data) : data;
+  const rules = {
+    hmac: style.hmac,
+    longHmac: style.longHmac,
+    clear: mount?.config.auditNonHmacResponseKeys ?? [],
+    shown: mount?.type === 'token' || mount?.type === 'system' ? SHOWN_TIMES : [],
+    numbers: clientsMembers(record),
+  };
+  const answered =
+    // What stands there is a block of this server, or one that was read back from a wrapping.
+    objectMember('auth', isObject(auth) ? grantedAuth(auth as AuthBlock, style) : '') +
+    objectMember('secret', member('lease_id', envelope['lease_id'])) +
+    jsonMember('data', yield* hashed(elided, style, rules)) +
+    jsonMember('warnings', Array.isArray(warnings) && warnings.length > 0 ? yield* jsonText(warnings) : '') +
+    objectMember('wrap_info', wrapInfo(envelope['wrap_info'], style)) +
+    member('headers', response?.headers);
+  return objectMember('response', mountMembers(mount, style).response, answered);
+}
+
+function responseData(response: Response | undefined, envelope: Members): Members {
+  if (isObject(envelope['data'])) return envelope['data'];
+  if (response?.raw !== undefined) {
+    const { contentType, bytes } = response.raw;
+    return {
+      http_content_type: contentType,
+      http_raw_body: asText(bytes),
+      http_status_code: response.status ?? 200,
+    };
+  }
+  if (response?.bare === undefined) return {};
+  return isObject(response.bare) ? response.bare : { items: response.bare };
+}
+
+/** A longer body, such as a table of 100,000 mounts, is shown by its length: hashing it would hold up other requests. */
+const RAW_BODY_BYTES_MAX: number = 1024 * 1024;
+
+function asText(bytes: Uint8Array): string {
+  if (bytes.length > RAW_BODY_BYTES_MAX) return `${bytes.length} bytes`;
+  try {
+    return text(bytes);
+  } catch {
+    return `${bytes.length} bytes`;
+  }
+}
+
+/** Counts in place of the names of a LIST answer: they may be many, and names may tell much. */
+function elide(data: Members): Members {
+  const { keys, key_info: info } = data;
+  return {
+    ...data,
+    ...(Array.isArray(keys) && { keys: keys.length }),
+    ...(isObject(info) && { key_info: Object.keys(info).length }),
+  };
+}
+
+function grantedAuth(auth: AuthBlock, style: LineStyle): string {
+  const token = tokenOfBlock(auth);
+  return (
+    member('client_token', secret(auth.client_token, style)) +
+    member('accessor', accessor(auth.accessor, style)) +
+    member('display_name', token?.displayName) +
+    member('policies', auth.policies) +
+    member('token_policies', auth.token_policies) +
+    member('identity_policies', auth.identity_policies) +
+    member('metadata', auth.metadata) +
+    member('num_uses', auth.num_uses) +
+    member('entity_id', auth.entity_id) +
+    member('token_type', auth.token_type) +
+    member('token_ttl', auth.lease_duration) +
+    // Vault has it of renewed tokens alone.
+    member('token_issue_time', token?.lastRenewalTime !== undefined && rfc3339(token.creationTime))
+  );
+}
+
+function wrapInfo(info: unknown, style: LineStyle): string {
+  if (!isObject(info)) return '';
+  return (
+    member('ttl', info['ttl']) +
+    member('token', secret(info['token'], style)) +
+    member('accessor', accessor(info['accessor'], style)) +
+    member('creation_time', info['creation_time']) +
+    member('creation_path', info['creation_path']) +
+    member('wrapped_accessor', accessor(info['wrapped_accessor'], style))
+  );
+}
+
+function hashed(data: Members, style: LineStyle, rules: HashRules): Steps<string> {
+  return style.raw ? jsonText(data) : hashedJson(data, rules);
+}
+
+/** Which members of an answer are what a client once stored: in them a number may be a secret. */
+function clientsMembers({ mount, request, response }: AuditRecord): (member: string) => boolean {
+  // Unwrapped: it may be the answer of any endpoint.
+  if (response?.envelope !== undefined) return () => true;
+  if (request.operation === 'list') return () => false;
+  switch (mount?.type) {
+    case 'kv':
+      return mount.options?.['version'] === '2' ? (member) => member === 'data' : () => true;
+    case 'generic':
+    case 'cubbyhole':
+      return () => true;
+    default:
+      return () => false;
+  }
+}
+
+/** Times that Vault shows in clear: those of tokens, leases and the machine, which this server set itself. */
+const SHOWN_TIMES = ['issue_time', 'expire_time', 'last_renewal', 'timestamp'] as const;
+
+/** Empty for anything but a text. */
+function secret(value: unknown, style: LineStyle): string {
+  if (typeof value !== 'string') return '';
+  return style.raw || value === '' ? value : style.hmac(value);
+}
+
+function accessor(value: unknown, style: LineStyle): string {
+  return typeof value === 'string' && !style.hmacAccessor ? value : secret(value, style);
+}

@@ -1,0 +1,175 @@
+/**
+ * Vault's filter expressions, for the options `filter` and `exclude` of an audit device.
+ *
+ *   expression  and ("or" and)*
+ *   and         not ("and" not)*
+ *   not         "not" not | "(" expression ")" | match
+ *   match       selector ("==" | "!=") value | selector "is" ["not"] "empty" | value ["not"] "in" selector
+ *               | selector ["not"] ("contains" | "matches") value
+ *   selector    name("." name)* | a JSON pointer in double quotes
+ *   value       a word, a number, "text with \t escapes" or `raw text`
+ *
+ * A selector that finds nothing is empty, and equals, contains and matches nothing.
+ */
+
+import { messageOf } from '@holdfast/api/values';
+import { exactNumberText } from '../../base/json.ts';
+import { badRequest } from '../../base/refusal.ts';
+
+/** Compiles a regular expression in Go's syntax, which runs in linear time: clients choose the paths that it gets. */
+export type CompileRegex = (source: string) => (text: string) => boolean;
+
+/** A Set in the document is one text with several spellings. */
+export type Predicate = (document: unknown) => boolean;
+
+export type Grammar = {
+  /** The option, for messages. */
+  readonly option: string;
+  readonly regex: CompileRegex | undefined;
+  /** The only selectors; absent allows all. */
+  readonly selectors?: readonly string[];
+};
+
+/** Bounds the depth of the parser too. */
+const EXPRESSION_CHARACTERS_MAX = 4096;
+
+const TOKEN = /\s*(==|!=|[()]|"(?:[^"\\]|\\.)*"|`[^`]*`|[\w./-]+)/y;
+
+/** Refusal 400 that says what is wrong. */
+export function parseExpression(source: string, grammar: Grammar): Predicate {
+  const wrong = (why: string) => badRequest(`invalid ${grammar.option}: ${why}`);
+  if (source.length > EXPRESSION_CHARACTERS_MAX)
+    throw wrong(`an expression has at most ${EXPRESSION_CHARACTERS_MAX} characters`);
+  const tokens = tokensOf(source.trim(), wrong);
+  const takes = (word: string): boolean => tokens[0] === word && tokens.shift() !== undefined;
+  const expected = (what: string) => wrong(`expected ${what}, found ${tokens[0] ?? 'the end'}`);
+
+  function operand(): string {
+    if (/^(?:|==|!=|[()])$/.test(tokens[0] ?? '')) throw expected('a selector or a value');
+    return tokens.shift() ?? '';
+  }
+
+  function textOf(token: string): string {
+    if (token.startsWith('`')) return token.slice(1, -1);
+    try {
+      return token.startsWith('"') ? JSON.parse(token) : token;
+    } catch {
+      throw wrong(`${token} has an unknown escape; text in backticks needs none`);
+    }
+  }
+
+  function selector(token: string): (document: unknown) => unknown {
+    const path = /^[a-zA-Z]/.test(token) ? token.split(/[./]/) : pointerPath(textOf(token));
+    if (path === undefined) throw wrong(`${token} is not a selector`);
+    const { selectors } = grammar;
+    if (selectors !== undefined && !selectors.includes(path.join('/')))
+      throw wrong(`unknown selector ${token}; use one of ${selectors.join(', ')}`);
+    return (document) => valueAt(document, path);
+  }
+
+  function test(operator: 'equals' | 'contains' | 'matches', select: string, value: string): Predicate {
+    const read = selector(select);
+    const text = textOf(value);
+    if (operator === 'equals') return (document) => spellingsOf(read(document)).includes(text);
+    if (operator === 'contains') return (document) => contains(read(document), text);
+    if (grammar.regex === undefined) throw wrong('regular expressions are not available');
+    try {
+      const matches = grammar.regex(text);
+      return (document) => spellingsOf(read(document)).some(matches);
+    } catch (error) {
+      throw wrong(messageOf(error));
+    }
+  }
+
+  function match(): Predicate {
+    const left = operand();
+    if (takes('==')) return test('equals', left, operand());
+    if (takes('!=')) return negated(test('equals', left, operand()));
+    const asksEmpty = takes('is');
+    const sign = takes('not') ? negated : (predicate: Predicate) => predicate;
+    if (asksEmpty) {
+      if (!takes('empty')) throw expected('"empty"');
+      const read = selector(left);
+      return sign((document) => isEmpty(read(document)));
+    }
+    if (takes('in')) return sign(test('contains', operand(), left));
+    if (takes('contains')) return sign(test('contains', left, operand()));
+    if (takes('matches')) return sign(test('matches', left, operand()));
+    throw expected('==, !=, is, in, contains or matches');
+  }
+
+  function not(): Predicate {
+    if (takes('not')) return negated(not());
+    if (!takes('(')) return match();
+    const inner = or();
+    if (!takes(')')) throw expected('")"');
+    return inner;
+  }
+
+  function and(): Predicate {
+    const all = [not()];
+    while (takes('and')) all.push(not());
+    return (document) => all.every((predicate) => predicate(document));
+  }
+
+  function or(): Predicate {
+    const any = [and()];
+    while (takes('or')) any.push(and());
+    return (document) => any.some((predicate) => predicate(document));
+  }
+
+  const whole = or();
+  if (tokens.length > 0) throw expected('"and" or "or"');
+  return whole;
+}
+
+/** The names in a JSON pointer (RFC 6901); undefined for a text that is none, or that means the whole document. */
+export function pointerPath(pointer: string): readonly string[] | undefined {
+  if (!pointer.startsWith('/')) return undefined;
+  return pointer
+    .slice(1)
+    .split('/')
+    .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
+}
+
+export function valueAt(document: unknown, path: readonly string[]): unknown {
+  let value = document;
+  for (const name of path) {
+    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) return undefined;
+    value = Reflect.get(value, name);
+  }
+  return value;
+}
+
+function tokensOf(source: string, wrong: (why: string) => Error): string[] {
+  const tokens: string[] = [];
+  for (let at = 0; at < source.length; at = TOKEN.lastIndex) {
+    TOKEN.lastIndex = at;
+    const token = TOKEN.exec(source)?.[1];
+    if (token === undefined) throw wrong(`cannot read the expression after character ${at}`);
+    tokens.push(token);
+  }
+  return tokens;
+}
+
+function negated(predicate: Predicate): Predicate {
+  return (document) => !predicate(document);
+}
+
+/** None for an object, a list and a missing value. */
+function spellingsOf(value: unknown): readonly string[] {
+  if (value instanceof Set) return [...value];
+  const text = typeof value === 'object' || value === undefined ? exactNumberText(value) : String(value);
+  return text === undefined ? [] : [text];
+}
+
+/** An item of a list, a key of an object, or a part of a text. */
+function contains(value: unknown, text: string): boolean {
+  if (Array.isArray(value)) return value.some((item) => spellingsOf(item).includes(text));
+  return spellingsOf(value).some((whole) => whole.includes(text)) || valueAt(value, [text]) !== undefined;
+}
+
+function isEmpty(value: unknown): boolean {
+  const spellings = spellingsOf(value);
+  return spellings.length > 0 ? spellings.includes('') : Object.keys(value ?? {}).length === 0;
+}

@@ -1,0 +1,32 @@
+/** What a node knows of the autopilot of its Raft cluster. `cluster/autopilot` implements it. */
+import type { Check } from '@holdfast/api/failover';
+import type { RaftState } from '@holdfast/api/raft-state';
+import type { Env } from '../../base/env.ts';
+import type { Store } from '../../storage/barrier/store.ts';
+import type { RaftCluster } from './raft.ts';
+import type { HaState } from './state.ts';
+
+/** `autopilot_update_interval` and `autopilot_reconcile_interval`; undefined when they are not set. */
+export type AutopilotIntervals = {
+  readonly updateIntervalMs?: number | undefined;
+  readonly reconcileIntervalMs?: number | undefined;
+};
+
+export type AutopilotDeps = {
+  readonly intervals?: AutopilotIntervals | undefined;
+  readonly env: Env;
+  readonly store: Store;
+  readonly raft: RaftCluster;
+  readonly ha: Pick<HaState, 'members' | 'confirmLease' | 'multiplier'>;
+  readonly stepDown: () => Promise<void>;
+};
+
+export interface AutopilotControl {
+  start(): void;
+  /** Does not wait for Raft requests in flight, which take long without a quorum. */
+  stop(): Promise<void>;
+  /** Observes the servers now. `apiLevel` is shown as the version of a server that has sent no heartbeat. */
+  state(apiLevel: string): Promise<RaftState>;
+  /** For failover readiness. Only the active node knows. */
+  checks(): readonly Check[];
+}

@@ -1,0 +1,33 @@
+/** What the nodes of an HA cluster tell each other. */
+
+/** What a node advertises to the other nodes. */
+export type NodeInfo = {
+  readonly id: string;
+  readonly hostname: string;
+  readonly apiAddress: string;
+  readonly clusterAddress: string;
+  readonly version: string;
+};
+
+/** How far a node is with its copy of the rows of 0.2.0 (`raft/upgrade`). `detail` is for operators. */
+export type ConversionReport = {
+  readonly state: 'copying' | 'ready' | 'blocked' | 'damaged';
+  readonly detail: string;
+};
+
+/** A node's heartbeat. Nodes of earlier versions report neither `sealed` nor the `features` that they support. */
+export type Echo = NodeInfo & {
+  readonly sealed?: boolean;
+  readonly features?: readonly string[];
+  readonly conversion?: ConversionReport;
+  readonly servesReads?: true;
+  /** Of a performance standby: its process, and the time on its monotonic clock (`cluster/election/read-grants.ts`). */
+  readonly readsAsked?: { readonly id: string; readonly time: number };
+  /** Of the active node: until when each of them may serve, on its own clock. */
+  readonly readsGranted?: Readonly<Record<string, number>>;
+};
+
+export type Member = Echo & {
+  readonly active: boolean;
+  readonly lastEchoAgoMs: number;
+};

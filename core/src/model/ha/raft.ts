@@ -1,0 +1,75 @@
+/**
+ * The membership of a cluster with Raft storage, as sys/storage/raft/* and autopilot see and change it. The consensus itself
+ * is etcd's (`server/src/raft`). Every method rejects with a Refusal that an operator can read.
+ */
+
+import type { Bytes } from '../../base/bytes.ts';
+import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
+import type { Member } from './nodes.ts';
+
+/** What a node says about itself when it joins, and after each start. */
+export type RaftCandidate = {
+  /** Its `node_id`. */
+  readonly id: string;
+  /** Host and port of its cluster address. */
+  readonly address: string;
+  /** A permanent non-voter. After the join only `setNonVoter` changes it. */
+  readonly nonVoter: boolean;
+  /** The Holdfast version that it runs, such as 0.2.0. */
+  readonly version: string;
+  /** `autopilot_upgrade_version` and `autopilot_redundancy_zone`; '' when they are not set. */
+  readonly upgradeVersion: string;
+  readonly zone: string;
+  /** The version of the etcd that it runs. */
+  readonly etcdVersion: string;
+};
+
+export type RaftServer = RaftCandidate & {
+  /** Whether it votes now. */
+  readonly voter: boolean;
+  /** Whether it is meant to: it is promoted when it has caught up. */
+  readonly wantsVote: boolean;
+  /** False while it waits for etcd's learner slot, as a client of the other members. */
+  readonly hasMember: boolean;
+  /** The state of its etcd member. Undefined if it has none yet, or that did not answer just now. */
+  readonly raft: { readonly term: number; readonly appliedIndex: number } | undefined;
+  /** Absent while the cluster keeps its data in etcd, as version 0.2.0 does. */
+  readonly store?: StoreStatus | 'unknown' | undefined;
+  /** Its etcd member differs from the others. */
+  readonly isLogDamaged?: boolean | undefined;
+};
+
+export interface RaftCluster {
+  /** The `node_id` of this node. */
+  readonly nodeId: string;
+  /** Rises with each recovery by fewer nodes than a quorum, which may lose commits; 0 before the first. */
+  lastForcedRecovery(): number;
+  servers(): Promise<readonly RaftServer[]>;
+  /**
+   * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent
+   * for a node that lost the answer.
+   */
+  admit(candidate: RaftCandidate): Promise<Bytes>;
+  /** Refused where it would cost the quorum, or the majority of complete stores. */
+  setVoter(id: string, voter: boolean): Promise<void>;
+  /** Records an operator's promote or demote. The vote itself changes with `setVoter`. */
+  setNonVoter(id: string, nonVoter: boolean): Promise<void>;
+  /** The node's credentials stop working. Refused like a demotion. */
+  remove(id: string): Promise<void>;
+}
+
+/** A restarted process may have left an older heartbeat under the same address. */
+export function heartbeatOf(server: RaftServer, heartbeats: readonly Member[]): Member | undefined {
+  return heartbeats
+    .filter(({ clusterAddress }) => raftAddressOf(clusterAddress) === server.address)
+    .toSorted((one, other) => one.lastEchoAgoMs - other.lastEchoAgoMs)[0];
+}
+
+/** Host and port of a cluster address. */
+export function raftAddressOf(clusterAddress: string): string {
+  return clusterAddress.replace(/^https?:\/\/|\/$/g, '');
+}
+
+export function upgradeVersionOf({ upgradeVersion, version }: RaftCandidate): string {
+  return upgradeVersion || version;
+}

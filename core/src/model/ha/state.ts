@@ -1,0 +1,46 @@
+/** What the kernel, sys/* and the replication link know about this node's position in its HA cluster. */
+
+import { Refusal } from '../../base/refusal.ts';
+import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { Member, NodeInfo } from './nodes.ts';
+
+/** The request was a read, or did not start. */
+export class DatabaseUnreachable extends Refusal {
+  constructor(problem: string) {
+    super(503, problem);
+  }
+}
+
+/** What a standby node needs to serve reads. */
+export type Follower = Pick<FollowingLedger, 'catchUp'> & {
+  /** On a DR primary: whether the active node has confirmed that the cluster may serve now. */
+  isReadGranted(): boolean;
+};
+
+export interface HaState {
+  /** `performance_multiplier`, on a member of a Raft cluster. */
+  readonly multiplier?: number | undefined;
+  /** The active node, as far as this node knows. */
+  leader(): NodeInfo | undefined;
+  members(): Promise<readonly Member[]>;
+  /** The shared database, or the quorum of the Raft cluster. */
+  readonly database: {
+    isUnreachable(): boolean;
+    /** Rejects with DatabaseUnreachable as soon as an outage is known. */
+    orUnreachable<T>(work: Promise<T>): Promise<T>;
+    readonly problem: string;
+  };
+  /** How long ago this node last knew of an active node, ms. Undefined if it never did. */
+  activeSeenAgoMs?(): number | undefined;
+  /**
+   * Undefined while no other node can be active. Otherwise it resolves once the leader lease is renewed, and rejects with
+   * NotActive if the lease is lost.
+   */
+  confirmLease(): Promise<void> | undefined;
+  /** How long no other node can be active, ms. Absent where there is no leader lease. */
+  leaseLeftMs?(): number;
+  /** After a read has met damage. True if this node gives up the active role, because another has the data intact. */
+  yieldToIntactNode?(): boolean;
+  /** What a failed or fenced commit means to a request: NotActive where it ends this node's leadership, else `failure`. */
+  commitFailure(failure: unknown): unknown;
+}

@@ -1,0 +1,55 @@
+/** The identity writes of logins and token operations, which a performance secondary has its primary make. */
+
+import { Refusal } from '../../base/refusal.ts';
+import type { StringMap } from './alias.ts';
+import type { MfaSecrets } from './mfa/secrets.ts';
+
+/** Who logged in, as the auth method tells it. */
+export type Login = {
+  readonly mountAccessor: string;
+  readonly name: string;
+  readonly metadata: StringMap;
+  /** For an alias that this login creates. */
+  readonly customMetadata?: StringMap | undefined;
+  /** Absent: the entity stays in its external groups. */
+  readonly groupAliases?: readonly string[] | undefined;
+};
+
+export type AliasName = Pick<Login, 'mountAccessor' | 'name'>;
+
+export type IdentityChange =
+  | ({ readonly kind: 'login' } & Login)
+  /** An entity for a local alias. The alias itself stays on the secondary. Version 0.2.0 neither sends nor heeds `id`. */
+  | { readonly kind: 'entity'; readonly id?: string }
+  /** A self-enrollment in login MFA. */
+  | { readonly kind: 'enrollment'; readonly entityId: string; readonly secrets: MfaSecrets }
+  | {
+      readonly kind: 'groups';
+      readonly entityId: string;
+      readonly mountAccessor: string;
+      readonly groupAliases: readonly string[];
+    };
+
+/** The primary has made the change, and it has reached this cluster. */
+export type IdentityChanged = { readonly createdEntityId?: string | undefined };
+
+/** Ends a transaction on a performance secondary. The kernel has the primary make the change, then runs it again. */
+export class IdentityWrite extends Refusal {
+  readonly change: IdentityChange;
+  constructor(change: IdentityChange) {
+    super(
+      503,
+      'the identity change of this request has not reached this performance secondary yet; try again',
+    );
+    this.change = change;
+  }
+}
+
+/** The same for the entity of a new local alias. */
+export class EntityNeeded extends IdentityWrite {
+  readonly alias: AliasName;
+  constructor(alias: AliasName) {
+    super({ kind: 'entity' });
+    this.alias = alias;
+  }
+}

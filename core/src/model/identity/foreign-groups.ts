@@ -1,0 +1,99 @@
+import { GROUPS_OF_ENTITY_MAX } from '../../base/limits.ts';
+import { isWithin, type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
+import type { Pace } from '../../base/pace.ts';
+import { badRequest } from '../../base/refusal.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { policyNames } from '../policy/names.ts';
+import { type IdentityOfToken, templateGroup } from './entity.ts';
+import { GROUPS_FOLDER, type Member, memberFolder, membersFolder } from './foreign-members.ts';
+import { foldersAmong, type Group, getGroup, groupsAbove } from './group.ts';
+
+/** An identity, and the namespace of its entity. */
+export type Person = IdentityOfToken & { readonly namespace: Namespace | undefined };
+
+/** What the groups of one namespace give. */
+export type Membership = {
+  readonly namespace: Namespace | undefined;
+  /** Sorted. */
+  readonly policies: readonly string[];
+  readonly groups: IdentityOfToken['template']['groups'];
+  /** Of those that have the entity itself as a member. */
+  readonly directIds: readonly string[];
+};
+
+/** How often one chain of nested groups may lead into another namespace, in the mode `any`. */
+export const CROSSINGS_MAX = 16;
+
+/** Those of `memberships` whose policies apply in `namespace`, outermost first. */
+export function onTheWayTo(
+  namespace: Namespace | undefined,
+  memberships: readonly Membership[],
+): readonly Membership[] {
+  return memberships
+    .filter((one) => isWithin(namespace, one.namespace))
+    .sort((a, b) => namespacePath(a.namespace).length - namespacePath(b.namespace).length);
+}
+
+export function groupCount(memberships: readonly Membership[]): number {
+  return memberships.reduce((sum, { groups }) => sum + groups.length, 0);
+}
+
+/** Undefined when no group in the namespace of `tx` has one of `members`. */
+export async function membershipIn(
+  tx: ReadTx,
+  members: readonly Member[],
+  pace: Pace,
+): Promise<Membership | undefined> {
+  const { namespace } = tx;
+  const path = namespacePath(namespace);
+  const folders = new Set(members.map(memberFolder));
+  const page = { limit: GROUPS_OF_ENTITY_MAX + 1 };
+  const indexedIds = new Set<string>();
+  for (const folder of folders) {
+    for (const groupId of await tx.list(folder + path + GROUPS_FOLDER, page)) indexedIds.add(groupId);
+    if (indexedIds.size > GROUPS_OF_ENTITY_MAX)
+      throw badRequest(`the entity is in too many groups of ${path || 'the root namespace'}`);
+    await pace();
+  }
+  const groups = new Map<string, Group>();
+  const directIds: string[] = [];
+  for (const groupId of indexedIds) {
+    const group = await getGroup(tx, groupId);
+    // The index may be left from a filtered namespace that had this path.
+    const matching = group?.ancestorMembers?.filter((member) => folders.has(memberFolder(member))) ?? [];
+    if (group !== undefined && matching.length > 0) groups.set(groupId, group);
+    if (matching.some(({ kind }) => kind === 'entity')) directIds.push(groupId);
+    await pace();
+  }
+  if (groups.size === 0) return undefined;
+  for (const groupId of await groupsAbove(tx, [...groups.keys()])) {
+    const group = await getGroup(tx, groupId);
+    if (group !== undefined) groups.set(groupId, group);
+    await pace();
+  }
+  const all = [...groups.values()];
+  const policies = policyNames(all.flatMap((group) => group.policies));
+  return { namespace, policies, groups: all.map(templateGroup), directIds };
+}
+
+/** `members` without most of those that no foreign group has. */
+export async function indexed(tx: ReadTx, members: readonly Member[]): Promise<readonly Member[]> {
+  const kept: Member[] = [];
+  for (const [folder, alike] of Map.groupBy(members, membersFolder)) {
+    const ids = await foldersAmong(tx, folder, alike.length);
+    kept.push(...alike.filter(({ id }) => ids?.has(id) ?? true));
+  }
+  return kept;
+}
+
+/** The person's entities, its own groups, and those of `memberships`. */
+export function membersOf(person: Person, memberships: readonly Membership[]): readonly Member[] {
+  const from = namespaceId(person.namespace);
+  const entities = person.entityIds.map((id): Member => ({ namespaceId: from, kind: 'entity', id }));
+  const own = { namespace: person.namespace, groups: person.template.groups };
+  return [...entities, ...[own, ...memberships].flatMap(groupsAsMembers)];
+}
+
+export function groupsAsMembers(held: Pick<Membership, 'namespace' | 'groups'>): readonly Member[] {
+  return held.groups.map(({ id }) => ({ namespaceId: namespaceId(held.namespace), kind: 'group', id }));
+}

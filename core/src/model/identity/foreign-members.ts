@@ -1,0 +1,189 @@
+/**
+ * Entities and groups that are members of a group in another namespace (docs/formats/namespaces.md).
+ *
+ * Only that group says so. The member's own entries never change, and its namespace deletes and merges it without
+ * looking elsewhere. So a merged member counts for its successor, and a deleted one for nobody.
+ */
+
+import { EMPTY } from '../../base/bytes.ts';
+import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
+import type { Pace } from '../../base/pace.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { getJson } from '../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { featureKey } from '../../storage/ledger/features.ts';
+import { holdsNamespace } from '../mounts/builtin.ts';
+import { inAncestors, inNamespaceById } from '../namespaces/lineage.ts';
+import { eachDescendant, NAMESPACES } from '../namespaces/registry.ts';
+import { entityKey, GROUP_SOURCES, groupKey, mergedKey, OPEN_GROUPS } from './keys.ts';
+import { isAnyMode } from './policy-mode.ts';
+
+/** Namespaces choose IDs freely, so an ID alone identifies nothing. */
+export type Member = {
+  readonly namespaceId: string;
+  readonly kind: 'entity' | 'group';
+  readonly id: string;
+};
+
+/** The members of a group. */
+export type Members = {
+  readonly memberEntityIds: readonly string[];
+  readonly memberGroupIds: readonly string[];
+  /** From any other namespace; the name is that of the stored format. Absent when there are none. */
+  readonly ancestorMembers?: readonly Member[] | undefined;
+};
+
+/** Ends the path of a namespace in an index key. No namespace has this name. */
+export const GROUPS_FOLDER = '+/';
+
+/** Of one group. One WAL entry has room for their index entries. */
+const FOREIGN_MEMBERS_MAX = 1000;
+
+/** Of one write. No index leads from an ID to its namespace. */
+const SEARCH_READS_MAX = 100_000;
+
+const KEY_OF = { entity: entityKey, group: groupKey } as const;
+
+/** The folder of all members of one kind from one namespace. */
+export function membersFolder({ namespaceId: from, kind }: Omit<Member, 'id'>): string {
+  return `${NAMESPACES}member/${from}/${kind}/`;
+}
+
+/** Below it are the paths of namespaces, and in the `GROUPS_FOLDER` of each the IDs of the groups that have the member. */
+export function memberFolder(member: Member): string {
+  return `${membersFolder(member)}${member.id}/`;
+}
+
+/**
+ * Sorts the IDs that a client gives by namespace. An ID keeps the meaning that it has in `before`. A new one is looked for in
+ * the namespace of `tx`, then upward, then in all that the `writer`'s token reaches, or in the mode `any` everywhere. Refusal 400
+ * for one that is found nowhere; without namespaces that is left to `saveGroup`.
+ */
+export async function resolveMembers(
+  tx: ReadTx,
+  given: { readonly [kind in Member['kind']]: readonly string[] | undefined },
+  before: Members | undefined,
+  writer: { readonly namespace?: Namespace | undefined } | undefined,
+  pace: Pace,
+): Promise<Members> {
+  const hasNamespaces = (await tx.get(featureKey('namespaces'))) !== undefined;
+  const nearest = [tx, ...(await inAncestors(tx)).toReversed()];
+  const searched = inNamespace(tx, (await isAnyMode(tx)) ? undefined : (writer ?? tx).namespace);
+  const budget = { left: SEARCH_READS_MAX };
+  const foreign: Member[] = [];
+  const ownOf = async (kind: Member['kind'], ownBefore: readonly string[] = []) => {
+    const foreignBefore = before?.ancestorMembers?.filter((member) => member.kind === kind) ?? [];
+    const ids = given[kind];
+    if (ids === undefined) foreign.push(...foreignBefore);
+    if (ids === undefined || !hasNamespaces) return ids ?? ownBefore;
+    const here = namespaceId(tx.namespace);
+    const homes = new Map([
+      ...ownBefore.map((id) => [id, here] as const),
+      ...foreignBefore.map((member) => [member.id, member.namespaceId] as const),
+    ]);
+    const own: string[] = [];
+    for (const id of new Set(ids)) {
+      const key = KEY_OF[kind](id);
+      const home =
+        homes.get(id) ??
+        (await firstWith(nearest, key)) ??
+        (await onlyWith(searched, { kind, id }, budget, pace));
+      if (home === undefined)
+        throw badRequest(`invalid ${kind === 'group' ? 'member group' : kind} ID "${id}"`);
+      if (home === here) own.push(id);
+      else foreign.push({ namespaceId: home, kind, id });
+      await pace();
+    }
+    return own;
+  };
+  const memberEntityIds = await ownOf('entity', before?.memberEntityIds);
+  const memberGroupIds = await ownOf('group', before?.memberGroupIds);
+  if (foreign.length > FOREIGN_MEMBERS_MAX)
+    throw badRequest(
+      `a group has at most ${FOREIGN_MEMBERS_MAX} members from other namespaces; add a group that contains them`,
+    );
+  return { memberEntityIds, memberGroupIds, ancestorMembers: foreign.length === 0 ? undefined : foreign };
+}
+
+/** Whether some get nothing from the group, because they would need the mode `any`. */
+export async function hasIdleMembers(tx: ReadTx, { ancestorMembers }: Members): Promise<boolean> {
+  if (ancestorMembers === undefined || (await isAnyMode(tx))) return false;
+  const above = new Set((await inAncestors(tx)).map(({ namespace }) => namespaceId(namespace)));
+  return ancestorMembers.some((member) => !above.has(member.namespaceId));
+}
+
+/** The IDs that the group's members from other namespaces have now. */
+export async function foreignMemberIds(
+  tx: ReadTx,
+  { ancestorMembers = [] }: Members,
+  kind: Member['kind'],
+): Promise<readonly string[]> {
+  const ids = new Set<string>();
+  for (const { id, ...from } of ancestorMembers) {
+    const home = from.kind === kind ? await inNamespaceById(tx, from.namespaceId) : undefined;
+    if (home === undefined) continue;
+    // A client writes back what it has read, and must not remove the members that a paths filter withholds here.
+    const isWithheld = home.namespace !== undefined && !(await holdsNamespace(tx, home.namespace));
+    const isThere = isWithheld || (await home.get(KEY_OF[kind](id))) !== undefined;
+    const now = isThere ? id : kind === 'entity' && (await getJson<string>(home, mergedKey(id)));
+    if (now) ids.add(now);
+  }
+  return [...ids];
+}
+
+/** Brings the index from the members `before` of a group to those `after`. */
+export function indexForeignMembers(
+  tx: Tx,
+  groupId: string,
+  before: readonly Member[] = [],
+  after: readonly Member[] = [],
+): void {
+  const keysOf = (members: readonly Member[]) =>
+    new Set([
+      ...members.map(
+        (member) => memberFolder(member) + namespacePath(tx.namespace) + GROUPS_FOLDER + groupId,
+      ),
+      ...members.flatMap(({ kind, namespaceId: from }) =>
+        kind === 'group' ? `${GROUP_SOURCES}${from}/${groupId}` : [],
+      ),
+      ...(members.length > 0 ? [OPEN_GROUPS + groupId] : []),
+    ]);
+  const [stored, wanted] = [keysOf(before), keysOf(after)];
+  for (const key of stored) if (!wanted.has(key)) tx.delete(key);
+  for (const key of wanted) if (!stored.has(key)) tx.put(key, EMPTY);
+}
+
+/** For a namespace that is being deleted: takes one of its groups out of the index. False when none is left. */
+export async function unindexNextGroup(tx: Tx): Promise<boolean> {
+  const [id] = await tx.list(OPEN_GROUPS, { limit: 1 });
+  if (id === undefined) return false;
+  indexForeignMembers(tx, id, (await getJson<Members>(tx, groupKey(id)))?.ancestorMembers);
+  tx.delete(OPEN_GROUPS + id);
+  return true;
+}
+
+/** The ID of the first namespace that has `key`. */
+async function firstWith(homes: readonly ReadTx[], key: string): Promise<string | undefined> {
+  for (const home of homes) if ((await home.get(key)) !== undefined) return namespaceId(home.namespace);
+  return undefined;
+}
+
+/** The ID of the descendant that has the member. Refusal 400 for two: a tenant must not get in by importing somebody's ID. */
+async function onlyWith(
+  tx: ReadTx,
+  { kind, id }: Omit<Member, 'namespaceId'>,
+  budget: { left: number },
+  pace: Pace,
+): Promise<string | undefined> {
+  let found: string | undefined;
+  for await (const namespace of eachDescendant(tx, tx.namespace, ({ isDeleting }) => !isDeleting)) {
+    if (--budget.left < 0)
+      throw badRequest('too many new members from other namespaces: add them in several writes');
+    await pace();
+    if ((await inNamespace(tx, namespace).get(KEY_OF[kind](id))) === undefined) continue;
+    if (found !== undefined) throw badRequest(`the ${kind} ID "${id}" exists in more than one namespace`);
+    found = namespace.id;
+  }
+  return found;
+}

@@ -1,0 +1,362 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { GROUPS_OF_ENTITY_MAX } from '../../base/limits.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import {
+  deleteEntity,
+  type Entity,
+  entityByFactors,
+  entityByName,
+  getEntity,
+  identityOfToken,
+  newAlias,
+  newEntity,
+  saveEntity,
+} from './entity.ts';
+import { forgetLeftMembers, forgetMembers } from './gone-members.ts';
+import {
+  deleteGroup,
+  getGroup,
+  groupByName,
+  groupsOfEntity,
+  memberEntityIds,
+  newGroup,
+  parentIds,
+  saveGroup,
+} from './group.ts';
+import { keepGroups } from './login.ts';
+import { entityForAlias } from './testing/login.ts';
+
+const refused = (status: number, message: RegExp) => (error: unknown) =>
+  error instanceof Refusal && error.status === status && message.test(error.message);
+
+function world() {
+  const store = mapStore();
+  const env = testEnv();
+  const login = (name: string, metadata = {}) =>
+    store.transact((tx) => entityForAlias(tx, env, 'auth_userpass_1', name, metadata));
+  /** A login that brings groups of its auth method. */
+  const loginWith = (groups: readonly string[], mount = 'auth_jwt_1') =>
+    store.transact((tx) => entityForAlias(tx, env, mount, 'ann', {}, groups));
+  const external = (name: string, mountAccessor = 'auth_jwt_1', called = `ext-${name}`) =>
+    group(called, {
+      type: 'external',
+      policies: [name.toLowerCase()],
+      alias: {
+        id: `alias-${mountAccessor}-${name}`,
+        mountAccessor,
+        name,
+        creationTime: 0,
+        lastUpdateTime: 0,
+      },
+    });
+  const group = (name: string, fields: object = {}) =>
+    store.transact(async (tx) => {
+      const made = { ...newGroup(env, name), ...fields };
+      await saveGroup(tx, made, undefined);
+      return made.id;
+    });
+  return { store, env, login, loginWith, group, external };
+}
+
+test('the first login makes an entity, the next ones find it, case of the name ignored', async () => {
+  const { store, login } = world();
+  const first = await login('ann');
+  const keys = store.dump();
+  assert.deepEqual(await login('ANN'), first);
+  assert.deepEqual(store.dump(), keys);
+  assert.notEqual((await login('bob')).entityId, first.entityId);
+  const entity = await store.read((tx) => getEntity(tx, first.entityId));
+  assert.equal(entity?.name, `entity_${first.entityId.slice(0, 8)}`);
+  assert.deepEqual(
+    entity?.aliases.map((alias) => alias.name),
+    ['ann'],
+  );
+});
+
+test('a login that brings nothing new writes nothing', async () => {
+  const { store, env, login } = world();
+  await login('ann', { username: 'ann' });
+  await store.read((tx) => entityForAlias(tx, env, 'auth_userpass_1', 'ann', { username: 'ann' }));
+  const changed = await login('ann', { username: 'ann', team: 'red' });
+  const entity = await store.read((tx) => getEntity(tx, changed.entityId));
+  assert.deepEqual(entity?.aliases[0]?.metadata, { username: 'ann', team: 'red' });
+});
+
+test('an entity has the policies of its groups and of the groups above them', async () => {
+  const { store, login, group } = world();
+  const { entityId } = await login('ann');
+  const inner = await group('inner', { policies: ['In', 'both'], memberEntityIds: [entityId] });
+  const middle = await group('middle', { policies: ['mid'], memberGroupIds: [inner] });
+  await group('outer', { policies: ['out', 'both'], memberGroupIds: [middle] });
+  await group('other', { policies: ['no'] });
+  const { policies, template } = await store.read((tx) => identityOfToken(tx, entityId));
+  assert.deepEqual(policies, ['both', 'in', 'mid', 'out']);
+  assert.deepEqual((await login('ann')).policies, ['both', 'in', 'mid', 'out']);
+  const { direct, inherited } = await store.read((tx) => groupsOfEntity(tx, entityId));
+  assert.deepEqual(
+    direct.map((g) => g.name),
+    ['inner'],
+  );
+  assert.deepEqual(inherited.map((g) => g.name).sort(), ['middle', 'outer']);
+  assert.deepEqual(template.groups.map((g) => g.name).sort(), ['inner', 'middle', 'outer']);
+});
+
+test('CVE-2024-9180: root cannot be assigned, in any spelling', async () => {
+  const { store, env } = world();
+  for (const policy of ['root', 'Root', ' ROOT ']) {
+    const write = store.transact((tx) =>
+      saveEntity(tx, { ...newEntity(env), policies: [policy] }, undefined),
+    );
+    await assert.rejects(write, refused(400, /^policies cannot contain root$/));
+    const group = store.transact((tx) => saveGroup(tx, { ...newGroup(env), policies: [policy] }, undefined));
+    await assert.rejects(group, refused(400, /^policies cannot contain root$/));
+  }
+});
+
+test('a disabled or deleted entity makes its tokens and logins worthless', async () => {
+  const { store, login } = world();
+  const { entityId } = await login('ann');
+  const entity = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
+  await store.transact((tx) => saveEntity(tx, { ...entity, disabled: true }, entity));
+  await assert.rejects(login('ann'), refused(403, /permission denied/));
+  await assert.rejects(
+    store.read((tx) => identityOfToken(tx, entityId)),
+    refused(403, /permission denied/),
+  );
+  await store.transact((tx) => deleteEntity(tx, entity));
+  await assert.rejects(
+    store.read((tx) => identityOfToken(tx, entityId)),
+    refused(403, /permission denied/),
+  );
+  assert.notEqual((await login('ann')).entityId, entityId);
+});
+
+test('deleting an entity leaves no trace of it', async () => {
+  const { store, login, group } = world();
+  const before = store.dump();
+  const { entityId } = await login('ann');
+  const id = await group('g', { memberEntityIds: [entityId] });
+  await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, entityId)) as Entity));
+  assert.deepEqual((await store.read((tx) => getGroup(tx, id)))?.memberEntityIds, []);
+  await store.transact(async (tx) => {
+    const found = await groupByName(tx, 'G');
+    assert.ok(found);
+    await deleteGroup(tx, found);
+  });
+  assert.deepEqual(store.dump(), before);
+});
+
+test('names and aliases belong to one entity; renaming frees the old name', async () => {
+  const { store, env, login } = world();
+  const { entityId } = await login('ann');
+  const ann = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
+  const named = { ...ann, name: 'Ann' };
+  await store.transact((tx) => saveEntity(tx, named, ann));
+  assert.equal((await store.read((tx) => entityByName(tx, 'aNN')))?.id, entityId);
+  assert.equal(await store.read((tx) => entityByName(tx, ann.name)), undefined);
+  await assert.rejects(
+    store.transact((tx) => saveEntity(tx, newEntity(env, 'ANN'), undefined)),
+    refused(400, /name is already in use/),
+  );
+  const thief = { ...newEntity(env), aliases: ann.aliases };
+  await assert.rejects(
+    store.transact((tx) => saveEntity(tx, thief, undefined)),
+    refused(400, /another entity/),
+  );
+  await store.transact((tx) => saveEntity(tx, { ...named, aliases: [] }, named));
+  assert.equal(await store.read((tx) => entityByFactors(tx, 'auth_userpass_1', 'ann')), undefined);
+});
+
+test('groups refuse circles, strangers and taken names', async () => {
+  const { store, env, group } = world();
+  const a = await group('a');
+  const b = await group('b', { memberGroupIds: [a] });
+  const c = await group('c', { memberGroupIds: [b] });
+  const change = (id: string, fields: object) =>
+    store.transact(async (tx) => {
+      const before = await getGroup(tx, id);
+      assert.ok(before);
+      await saveGroup(tx, { ...before, ...fields }, before);
+    });
+  await assert.rejects(change(a, { memberGroupIds: [c] }), refused(400, /cyclic relationship/));
+  await assert.rejects(change(a, { memberGroupIds: [a] }), refused(400, /is same as the ID of the group$/));
+  await assert.rejects(change(a, { memberGroupIds: ['x'] }), refused(400, /invalid member group ID/));
+  await assert.rejects(change(a, { memberEntityIds: ['x'] }), refused(400, /invalid entity ID/));
+  await assert.rejects(
+    store.transact((tx) => saveGroup(tx, newGroup(env, 'A'), undefined)),
+    refused(400, /name is already in use/),
+  );
+  await change(c, { memberGroupIds: [] });
+  await change(a, { memberGroupIds: [c] });
+  assert.equal((await store.read((tx) => getGroup(tx, a)))?.modifyIndex, 2);
+});
+
+test('deleting a group takes it out of the groups above', async () => {
+  const { store, group } = world();
+  const a = await group('a');
+  const b = await group('b', { memberGroupIds: [a] });
+  await store.transact(async (tx) => {
+    const found = await getGroup(tx, a);
+    assert.ok(found);
+    await deleteGroup(tx, found);
+  });
+  assert.deepEqual((await store.read((tx) => getGroup(tx, b)))?.memberGroupIds, []);
+});
+
+test('a login with other metadata renews that of the alias on its mount alone', async () => {
+  const { store, env, login } = world();
+  const { entityId } = await login('ann', { team: 'red' });
+  await store.transact(async (tx) => {
+    const entity = (await getEntity(tx, entityId)) ?? assert.fail('no entity');
+    const other = newAlias(env, { mountAccessor: 'auth_ldap_1', name: 'ann', local: false });
+    await saveEntity(tx, { ...entity, aliases: [other, ...entity.aliases] }, entity);
+  });
+  for (const metadata of [{ team: 'blue' }, { team: 'blue', site: 'north' }, { site: 'north' }, {}]) {
+    await login('ann', metadata);
+    const entity = await store.read((tx) => getEntity(tx, entityId));
+    assert.deepEqual(
+      entity?.aliases.map((alias) => alias.metadata),
+      [null, metadata],
+    );
+  }
+});
+
+test('an entity is in so many groups and no more', async () => {
+  const { store, login, group } = world();
+  const { entityId } = await login('ann');
+  const inner = await group('inner', { memberEntityIds: [entityId] });
+  for (let i = 0; i < GROUPS_OF_ENTITY_MAX; i++) await group(`g${i}`, { memberGroupIds: [inner] });
+  const groups = () => store.read((tx) => groupsOfEntity(tx, entityId));
+  assert.equal((await groups()).inherited.length, GROUPS_OF_ENTITY_MAX);
+  await group('one more', { memberGroupIds: [inner] });
+  await assert.rejects(groups(), refused(400, /too many groups above one group/));
+});
+
+test('a group that is reached by two ways counts once', async () => {
+  const { store, login, group } = world();
+  const { entityId } = await login('ann');
+  const [a, b] = [
+    await group('a', { memberEntityIds: [entityId] }),
+    await group('b', { memberEntityIds: [entityId] }),
+  ];
+  await group('top', { memberGroupIds: [a, b], policies: ['p'] });
+  const { direct, inherited } = await store.read((tx) => groupsOfEntity(tx, entityId));
+  assert.deepEqual([direct.length, inherited.map(({ name }) => name)], [2, ['top']]);
+  const { template } = await store.read((tx) => identityOfToken(tx, entityId));
+  assert.deepEqual(template.groups.map(({ name }) => name).sort(), ['a', 'b', 'top']);
+});
+
+test('renaming a group frees its old name', async () => {
+  const { store, group } = world();
+  const id = await group('old');
+  await store.transact(async (tx) => {
+    const before = (await getGroup(tx, id)) ?? assert.fail('no group');
+    await saveGroup(tx, { ...before, name: 'new' }, before);
+  });
+  assert.equal((await store.read((tx) => groupByName(tx, 'NEW')))?.id, id);
+  assert.equal(await store.read((tx) => groupByName(tx, 'old')), undefined);
+  assert.notEqual(await group('OLD'), id);
+});
+
+test('a deleted group is no parent of its members any more', async () => {
+  const { store, group } = world();
+  const member = await group('member');
+  const id = await group('above', { memberGroupIds: [member] });
+  assert.deepEqual(await store.read((tx) => parentIds(tx, member)), [id]);
+  await store.transact(async (tx) => deleteGroup(tx, (await getGroup(tx, id)) ?? assert.fail('no group')));
+  assert.deepEqual(await store.read((tx) => parentIds(tx, member)), []);
+});
+
+test('a login joins the external groups that it names, and leaves the others of its mount', async () => {
+  const { store, env, loginWith, group, external } = world();
+  const admins = await external('Admins');
+  await external('readers');
+  await external('elsewhere', 'auth_ldap_1');
+  await group('above', { policies: ['top'], memberGroupIds: [admins] });
+  const first = await loginWith(['admins', 'nobody knows this one']);
+  assert.deepEqual(first.policies, ['admins', 'top']);
+  const { entityId } = first;
+  const found = await store.read((tx) => getGroup(tx, admins));
+  assert.deepEqual(await store.read((tx) => memberEntityIds(tx, found ?? assert.fail('no group'))), [
+    entityId,
+  ]);
+  assert.deepEqual((await loginWith(['readers', 'Admins'])).policies, ['admins', 'readers', 'top']);
+  await store.transact((tx) => keepGroups({ tx, env }, entityId, 'auth_ldap_1', ['elsewhere']));
+  assert.deepEqual((await loginWith(['readers'])).policies, ['elsewhere', 'readers']);
+  assert.deepEqual((await loginWith([])).policies, ['elsewhere']);
+  assert.deepEqual(await store.read((tx) => memberEntityIds(tx, found ?? assert.fail('no group'))), []);
+});
+
+test('a login with the groups of the last one writes nothing', async () => {
+  const { store, env, loginWith, external } = world();
+  await external('a');
+  await external('b');
+  await loginWith(['a', 'b']);
+  const again = await store.read((tx) => entityForAlias(tx, env, 'auth_jwt_1', 'ann', {}, ['b', 'a']));
+  assert.deepEqual(again.policies, ['a', 'b']);
+});
+
+test('a login does not touch internal groups, nor does one without groups touch external ones', async () => {
+  const { store, env, loginWith, group, external } = world();
+  await external('a');
+  const { entityId } = await loginWith(['a']);
+  await group('inner', { policies: ['in'], memberEntityIds: [entityId] });
+  assert.deepEqual((await loginWith(['a'])).policies, ['a', 'in']);
+  const without = await store.transact((tx) => entityForAlias(tx, env, 'auth_jwt_1', 'ann', {}));
+  assert.deepEqual(without.policies, ['a', 'in']);
+  assert.deepEqual((await loginWith([])).policies, ['in']);
+});
+
+test('an alias belongs to one group, and a deleted group or entity leaves nothing of it', async () => {
+  const { store, loginWith, external } = world();
+  const before = store.dump();
+  const id = await external('a');
+  await assert.rejects(
+    external('A', undefined, 'other'),
+    refused(400, /^combination of mount and group alias name is already in use$/),
+  );
+  const { entityId } = await loginWith(['a']);
+  await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, entityId)) ?? assert.fail()));
+  await loginWith(['a']);
+  await store.transact(async (tx) => deleteGroup(tx, (await getGroup(tx, id)) ?? assert.fail()));
+  const left = (await loginWith(['a'])).entityId;
+  await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, left)) ?? assert.fail()));
+  assert.deepEqual(store.dump(), before);
+});
+
+test('an entity in many groups has the policies of the groups above each of them', async () => {
+  const { store, login, group } = world();
+  const { entityId } = await login('ann');
+  const groups: string[] = [];
+  for (let i = 0; i < 300; i++) groups.push(await group(`g${i}`, { memberEntityIds: [entityId] }));
+  const above = async (from: number, to: number) => {
+    for (const [i, id] of groups.slice(from, to).entries()) {
+      await group(`above${from + i}`, { policies: [`p${from + i}`], memberGroupIds: [id] });
+    }
+    return (await store.read((tx) => identityOfToken(tx, entityId))).policies.length;
+  };
+  assert.equal(await above(0, 3), 3);
+  assert.equal(await above(3, 300), 300);
+});
+
+test('a deleted group of thousands takes its policies from them at once, and its rows soon', async () => {
+  const { store, env, group, external } = world();
+  const before = store.dump();
+  const id = await external('all');
+  const ann = await store.transact((tx) => entityForAlias(tx, env, 'auth_jwt_1', 'ann', {}, ['all']));
+  await store.transact(async (tx) => {
+    for (let i = 0; i < 1200; i++) await keepGroups({ tx, env }, `entity-${i}`, 'auth_jwt_1', ['all']);
+  });
+  assert.deepEqual((await store.read((tx) => identityOfToken(tx, ann.entityId))).policies, ['all']);
+  await store.transact(async (tx) => deleteGroup(tx, (await getGroup(tx, id)) ?? assert.fail()));
+  assert.deepEqual((await store.read((tx) => identityOfToken(tx, ann.entityId))).policies, []);
+  const crowd = Array.from({ length: 1200 }, (_, i) => `entity-${i}`);
+  await store.transact((tx) => forgetMembers(tx, 'a group with a list of its members', crowd));
+  await forgetLeftMembers(store, new AbortController().signal);
+  await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, ann.entityId)) ?? assert.fail()));
+  assert.deepEqual(store.dump(), before);
+  assert.notEqual(await group('all'), id);
+});

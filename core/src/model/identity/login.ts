@@ -1,0 +1,143 @@
+/**
+ * The entity and the external groups of a login. A login that changes nothing writes nothing: logins of one entity would
+ * conflict with each other, and a performance secondary would need its primary.
+ */
+
+import type { Env } from '../../base/env.ts';
+import { permissionDenied } from '../../base/refusal.ts';
+import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import { type IdentityChange, type IdentityChanged, IdentityWrite, type Login } from './change.ts';
+import {
+  aliasOn,
+  type Entity,
+  entityByFactors,
+  entityOfToken,
+  newAlias,
+  newEntity,
+  policiesOf,
+  sameMap,
+  saveEntity,
+} from './entity.ts';
+import { externalGroupChanges, joinExternalGroup, leaveExternalGroup } from './group.ts';
+import { storeLoginMetadata } from './local-aliases.ts';
+import { usableMethod } from './mfa/methods.ts';
+import { addSecrets } from './mfa/secrets.ts';
+import { createReserved, takeReserved } from './reserved-entity.ts';
+
+/** `identityChanged` is set when the performance primary has made this request's change. */
+export type LoginCall = {
+  readonly tx: Tx;
+  readonly env: Env;
+  readonly identityChanged?: IdentityChanged | undefined;
+};
+
+export type LoginIdentity = {
+  readonly entityId: string;
+  /** This login has created the entity. */
+  readonly isNew: boolean;
+  /** Of the entity and its groups. */
+  readonly policies: readonly string[];
+  /** Those of the login that an external group has. */
+  readonly groupAliases: readonly string[];
+};
+
+/**
+ * Creates the entity at the first login, and keeps the alias's metadata and the external groups as the auth method gives them
+ * now. Refusal 403 when the entity is disabled.
+ */
+export async function entityOfLogin(call: LoginCall, login: Login, isLocal = false): Promise<LoginIdentity> {
+  const { tx } = call;
+  const { mountAccessor, name, groupAliases } = login;
+  const found = await entityByFactors(tx, mountAccessor, name);
+  if (found?.disabled) throw permissionDenied();
+  if (found !== undefined) await refreshMetadata(call, found, login);
+  const entity = found ?? (await createFor(call, login, isLocal));
+  const known = groupAliases && (await keepGroups(call, entity.id, mountAccessor, groupAliases, isLocal));
+  const isNew = found === undefined || (!isLocal && call.identityChanged?.createdEntityId === entity.id);
+  return { entityId: entity.id, isNew, policies: await policiesOf(tx, entity), groupAliases: known ?? [] };
+}
+
+/**
+ * Makes the entity a member of the external groups that `groupAliases` name on a mount, and of no other external group of that
+ * mount, nor of one without an alias. Returns the names that a group has.
+ */
+export async function keepGroups(
+  { tx, identityChanged }: LoginCall,
+  entityId: string,
+  mountAccessor: string,
+  groupAliases: readonly string[],
+  isLocal = false,
+): Promise<readonly string[]> {
+  const { known, joined, left } = await externalGroupChanges(tx, entityId, mountAccessor, groupAliases);
+  // The primary creates the entity of a local alias without its groups.
+  const isWritten = identityChanged !== undefined && !(isLocal && identityChanged.createdEntityId);
+  // After the primary's write, a difference comes from a later login, which wins.
+  if (joined.length + left.length === 0 || isWritten) return known;
+  // Of a local mount, only the names that a group has leave this cluster.
+  if (await isSetReadOnly(tx))
+    throw new IdentityWrite({
+      kind: 'groups',
+      entityId,
+      mountAccessor,
+      groupAliases: isLocal ? known : groupAliases,
+    });
+  for (const id of left) leaveExternalGroup(tx, entityId, id);
+  for (const id of joined) joinExternalGroup(tx, entityId, id);
+  return known;
+}
+
+/** On the performance primary. */
+export async function applyIdentityChange(
+  tx: Tx,
+  env: Env,
+  change: IdentityChange,
+): Promise<IdentityChanged> {
+  switch (change.kind) {
+    case 'login': {
+      const { entityId, isNew } = await entityOfLogin({ tx, env }, change);
+      return isNew ? { createdEntityId: entityId } : {};
+    }
+    case 'entity':
+      return createReserved(tx, env, change.id);
+    case 'enrollment': {
+      const entity = await entityOfToken(tx, change.entityId);
+      if (entity === undefined || entity.disabled) throw permissionDenied();
+      for (const id of Object.keys(change.secrets))
+        if (!(await usableMethod(tx, id))?.selfEnrollment) throw permissionDenied();
+      await addSecrets(tx, entity.id, change.secrets);
+      return {};
+    }
+    case 'groups': {
+      const entity = await entityOfToken(tx, change.entityId);
+      if (entity === undefined || entity.disabled) throw permissionDenied();
+      await keepGroups({ tx, env }, entity.id, change.mountAccessor, change.groupAliases);
+      return {};
+    }
+  }
+}
+
+async function createFor(
+  { tx, env, identityChanged }: LoginCall,
+  login: Login,
+  isLocal: boolean,
+): Promise<Entity> {
+  if (!isLocal && (await isSetReadOnly(tx))) throw new IdentityWrite({ ...login, kind: 'login' });
+  const { mountAccessor, name, metadata, customMetadata = null } = login;
+  const before = await takeReserved(tx, login, identityChanged);
+  if (before?.disabled) throw permissionDenied();
+  const alias = newAlias(env, { mountAccessor, name, metadata, customMetadata, local: isLocal });
+  const entity = { ...(before ?? newEntity(env)), aliases: [...(before?.aliases ?? []), alias] };
+  await saveEntity(tx, entity, before);
+  return entity;
+}
+
+async function refreshMetadata({ tx, env }: LoginCall, entity: Entity, login: Login): Promise<void> {
+  const { metadata } = login;
+  const alias = aliasOn(entity, login.mountAccessor, login.name);
+  if (alias === undefined || sameMap(alias.metadata ?? {}, metadata)) return;
+  if (!alias.local && (await isSetReadOnly(tx))) return storeLoginMetadata(tx, entity.id, alias, metadata);
+  const renewed = { ...alias, metadata, lastUpdateTime: env.clock.now() };
+  const aliases = entity.aliases.map((candidate) => (candidate === alias ? renewed : candidate));
+  await saveEntity(tx, { ...entity, aliases }, entity);
+}

@@ -1,0 +1,44 @@
+/**
+ * Grace after a crash failover. A renewal in the loss window is lost, and during the outage no holder could renew. So a
+ * renewable secret gets back the time that it had left when the window began, less a reserve for its revocation. So it is
+ * gone before it has outlived its lease by the outage.
+ */
+import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { endWithin, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
+import { leaseKey, tokenKey } from '../tokens/keys.ts';
+import type { TokenEntry } from '../tokens/token.ts';
+import { type Lease, type LeaseRow, mountOfLease } from './lease.ts';
+
+/** The window may begin a heartbeat before the crash. */
+const RESERVE_MS_MIN = 1000;
+/** A database drops some hundred users in this time. */
+const RESERVE_MS_MAX = 5000;
+
+/** A short lease keeps most of the time that it had left. */
+function reserveMs(leftMs: number): number {
+  return Math.min(RESERVE_MS_MAX, RESERVE_MS_MIN + Math.floor(leftMs / 4));
+}
+
+/** When the grace of a lease ends; undefined when it has none, or none any more. */
+export async function graceEnd(
+  tx: ReadTx,
+  lease: Lease | LeaseRow | undefined,
+  now: number,
+): Promise<number | undefined> {
+  if (lease?.kind === 'auth')
+    return tokenGraceEnd(tx, await getFrozenJson<TokenEntry>(tx, tokenKey(lease.tokenId)), now);
+  // A lease has attempts from the moment at which its revocation is ordered.
+  if (lease?.kind !== 'secret' || !lease.renewable || lease.attempts !== undefined) return undefined;
+  const grace = await graceAt(tx, now);
+  if (grace === undefined) return undefined;
+  const maxTtlMs = lease.maxTtlMs || (await mountOfLease(tx, lease))?.config.maxLeaseTtlMs;
+  const { issueTime, expireTime, lastRenewal: renewed = issueTime, tokenExpireTime = grace.until } = lease;
+  const latest = expireTime + grace.outageMs - reserveMs(expireTime - grace.from);
+  const limit = Math.min(maxTtlMs ? issueTime + maxTtlMs : grace.until, tokenExpireTime, latest);
+  return endWithin(grace, { renewed, expireTime, limit }, now);
+}
+
+export async function graceEndOf(tx: ReadTx, leaseId: string, now: number): Promise<number | undefined> {
+  return graceEnd(tx, await getFrozenJson<LeaseRow>(tx, leaseKey(leaseId)), now);
+}

@@ -1,0 +1,114 @@
+/** The leases of one mount or namespace, among those that are stored below a path (tokens/owner.ts). */
+
+import { type Namespace, namespaceSuffixOf } from '../../base/namespace.ts';
+import { getJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { parseMountPrefix } from '../mounts/mount.ts';
+import { LEASE_PREFIX, leaseKey, leftLeaseKey, OF_TOKEN, tenantKey, tokenKey } from '../tokens/keys.ts';
+import { manages, type Owner, ownsToken } from '../tokens/owner.ts';
+import { revokedPrefixes } from '../tokens/revoked-prefixes.ts';
+import type { TokenEntry } from '../tokens/token.ts';
+import { type LeaseRow, mountUuidOf, type SecretLease } from './lease.ts';
+
+/** Leases of others that a search passes. A namespace is in the key, and a mount needs a read of the row. */
+const PASSED_MAX = { namespace: 10_000, mount: 1000 } as const;
+const PAGE_KEYS_MAX = 500;
+
+/** The ID of the namespace that issued a lease. */
+export function issuerOf(leaseId: string): string {
+  return namespaceSuffixOf(leaseId) ?? 'root';
+}
+
+export async function owns(tx: ReadTx, owner: Owner, id: string): Promise<boolean> {
+  if (owner.kind === 'namespace') return manages(tx, owner.id, issuerOf(id));
+  const row = await getJson<LeaseRow>(tx, leaseKey(id));
+  if (row?.kind === 'secret') return mountUuidOf(row) === owner.uuid;
+  const token = row && (await getJson<TokenEntry>(tx, tokenKey(row.tokenId)));
+  return token !== undefined && ownsToken(owner, token);
+}
+
+/** Whether `owner` has a lease below `folder`; undefined when too many of others come first. */
+export async function ownsAnyBelow(tx: ReadTx, owner: Owner, folder: string): Promise<boolean | undefined> {
+  const others = new Set<string>();
+  let passed = 0;
+  for await (const id of namesBelow(tx, LEASE_PREFIX, folder)) {
+    if (!others.has(issuerOf(id)) && (await owns(tx, owner, id))) return true;
+    if (owner.kind === 'namespace') others.add(issuerOf(id));
+    if (++passed === PASSED_MAX[owner.kind]) return undefined;
+  }
+  return false;
+}
+
+/** Up to `limit` secrets of `owner` below a prefix or with this very ID, also those that are still being created. */
+export async function secretsBelow(
+  tx: ReadTx,
+  owner: Owner,
+  prefix: string,
+  limit: number,
+): Promise<readonly SecretLease[]> {
+  const folder = prefix.endsWith('/') ? prefix : `${prefix}/`;
+  if (folder.startsWith('auth/')) return [];
+  const found: SecretLease[] = [];
+  const take = async (id: string) => {
+    const lease = OF_TOKEN.test(id) ? undefined : await getJson<LeaseRow>(tx, leaseKey(id));
+    if (lease?.kind === 'secret' && (await owns(tx, owner, id))) found.push(lease);
+  };
+  await take(folder.slice(0, -1));
+  let seen = 0;
+  for await (const id of namesBelow(tx, LEASE_PREFIX, folder)) {
+    await take(id);
+    if (found.length >= limit || ++seen === limit + PASSED_MAX.mount) break;
+  }
+  return found;
+}
+
+/** Up to `limit` secrets that a mount has not revoked yet at its former paths. */
+export async function secretsLeftBy(
+  tx: ReadTx,
+  uuid: string,
+  limit: number,
+): Promise<readonly SecretLease[]> {
+  const found: SecretLease[] = [];
+  for await (const id of namesBelow(tx, leftLeaseKey(uuid), '')) {
+    // An older version removes a lease without this index row.
+    const lease = await getJson<SecretLease>(tx, leaseKey(id));
+    if (lease !== undefined && found.push(lease) === limit) break;
+  }
+  return found;
+}
+
+/** Whether a mount has secrets to revoke, at `path` or a former one. Its engine needs the storage for that. */
+export async function needsStorage(tx: ReadTx, storage: string, path: string): Promise<boolean> {
+  const { uuid, table } = parseMountPrefix(storage);
+  if (table === 'auth') return false;
+  if ((await revokedPrefixes(tx)).some(({ owner }) => owner?.kind === 'mount' && owner.uuid === uuid))
+    return true;
+  return (await leaseOfStorage(tx, storage, path)) !== undefined;
+}
+
+/** The last namespace below the root that got the mount while it had such secrets. Its configuration may be that tenant's. */
+export function lastTenant(tx: ReadTx, uuid: string): Promise<Namespace | undefined> {
+  return getJson<Namespace>(tx, tenantKey(uuid));
+}
+
+/** One such secret. `storage` is the mount's shared or its local prefix. */
+export async function leaseOfStorage(
+  tx: ReadTx,
+  storage: string,
+  path: string,
+): Promise<SecretLease | undefined> {
+  const { uuid } = parseMountPrefix(storage);
+  const [left] = await secretsLeftBy(tx, uuid, 1);
+  return left ?? (await secretsBelow(tx, { kind: 'mount', uuid, namespaceIds: undefined }, path, 1))[0];
+}
+
+/** The keys below `folder` of an index, without `index`. The first usually decides, so it is read alone. */
+export async function* namesBelow(tx: ReadTx, index: string, folder: string): AsyncGenerator<string> {
+  let after: string | undefined;
+  do {
+    const limit: number = after === undefined ? 1 : PAGE_KEYS_MAX;
+    const keys = await tx.scan(index + folder, limit, after);
+    for (const key of keys) yield key.slice(index.length);
+    after = keys[limit - 1];
+  } while (after !== undefined);
+}

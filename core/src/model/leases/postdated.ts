@@ -1,0 +1,68 @@
+/**
+ * Ends the leases that began at a time which the clock has gone behind since. The expiry index has them too late by that step.
+ * Their times are not rewritten, because the present clock may be the wrong one.
+ */
+
+import type { Signal, StepBack } from '../../base/env.ts';
+import { paceOf } from '../../base/pace.ts';
+import { nowFor } from '../../base/steady-clock.ts';
+import { getJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Store } from '../../storage/barrier/store.ts';
+import type { TokenDeps } from '../tokens/deps.ts';
+import { leaseKey, tokenKey } from '../tokens/keys.ts';
+import type { TokenEntry } from '../tokens/token.ts';
+import { type DueLease, dueLeases, endTokens, LEASES_PER_STEP_MAX } from './expiry.ts';
+import type { LeaseRow } from './lease.ts';
+import { RETRY_MS_MAX, type SecretRevoker } from './secret-revoker.ts';
+
+const PAUSE_MS_MIN = 5000;
+/** A round reads every lease, so the pause is at least this many times as long. */
+const PAUSE_FACTOR = 20;
+
+/** Makes the job's step, which gives its pause. It reads nothing unless the clock has gone back and such leases are left. */
+export function createPostdatedExpiry(
+  store: Store,
+  deps: TokenDeps,
+  revoker: SecretRevoker,
+): (signal: Signal) => Promise<number> {
+  const { clock } = deps.env;
+  let settled: StepBack | undefined;
+  return async (signal) => {
+    const step = clock.stepBack?.();
+    if (step === settled) return PAUSE_MS_MIN;
+    const [started, pace] = [clock.monotonic(), paceOf(deps.env)];
+    let areLeft = false;
+    let after: string | undefined;
+    do {
+      const page = await store.read(async (tx) => {
+        const leases = await dueLeases(tx, Number.POSITIVE_INFINITY, LEASES_PER_STEP_MAX, after);
+        return Promise.all(leases.map((lease) => withBeginning(tx, lease)));
+      });
+      const postdated = page.filter(({ begun }) => nowFor(clock, begun) > clock.now());
+      const due = postdated.filter(({ begun, expireTime }) => expireTime <= nowFor(clock, begun));
+      const tokens = due.filter(({ isToken }) => isToken);
+      if (tokens.length > 0) await endTokens(store, deps, tokens);
+      for (const lease of due) if (!lease.isToken) revoker.begin(lease);
+      areLeft ||= postdated.length > 0;
+      after = page.at(-1)?.key;
+      await pace();
+    } while (after !== undefined && !signal.aborted);
+    if (!areLeft) settled = step;
+    return Math.max(PAUSE_MS_MIN, PAUSE_FACTOR * (clock.monotonic() - started));
+  };
+}
+
+/** `begun` is when the lease got its place in the index, at the earliest. */
+async function withBeginning(tx: ReadTx, lease: DueLease) {
+  const row = await getJson<LeaseRow>(tx, leaseKey(lease.id));
+  if (row?.kind === 'secret') {
+    const begun = Math.max(
+      row.lastRenewal ?? row.issueTime,
+      (row.retryTime ?? 0) - RETRY_MS_MAX,
+      row.revoked ? row.expireTime : 0,
+    );
+    return { ...lease, isToken: false, begun };
+  }
+  const token = row && (await getJson<TokenEntry>(tx, tokenKey(row.tokenId)));
+  return { ...lease, isToken: true, begun: token?.lastRenewalTime ?? token?.creationTime ?? 0 };
+}

@@ -1,0 +1,127 @@
+/** Ending all leases below a prefix: a first part at once, the rest by the expiry job. */
+
+import { toHex, utf8 } from '../../base/bytes.ts';
+import { REVOCATION_LEASES_INLINE_MAX, REVOKED_PREFIXES_MAX } from '../../base/limits.ts';
+import { stopwatch } from '../../base/stopwatch.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { TokenDeps } from '../tokens/deps.ts';
+import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
+import type { Owner } from '../tokens/owner.ts';
+import { addRevokedPrefix, dropRevokedPrefix, revocationName } from '../tokens/revoked-prefixes.ts';
+import { type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
+import { owns } from './owned.ts';
+import { type Revoked, revokeLease } from './revoke.ts';
+
+/** Revocations of prefixes that need more than one transaction. */
+const JOBS = 'local/lease/revoking/';
+
+type PrefixJob = {
+  /** Lease id prefix, ends with "/". */
+  readonly prefix: string;
+  /** Last lease id that was looked at. */
+  readonly after: string | undefined;
+  /** Leases made later than this stay, ms since 1970. */
+  readonly before: number;
+  /** Absent in jobs that an earlier version began. */
+  readonly force?: boolean;
+  readonly owner?: Owner | undefined;
+};
+
+export type PrefixRevocation = {
+  /** Removes leases whose engines cannot revoke, too. */
+  readonly force: boolean;
+  /** Absent: whatever is below the prefix. */
+  readonly owner?: Owner;
+  /** Most leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
+  readonly leasesMax?: number;
+};
+
+/**
+ * Revokes every lease below `prefix`, or the one with exactly this id. Returns how many this transaction came to and
+ * whether the expiry job goes on, with them or with others; tokens it has not come to are dead all the same.
+ */
+export async function revokePrefix(
+  tx: Tx,
+  deps: TokenDeps,
+  prefix: string,
+  { force, owner, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
+): Promise<{ readonly revoked: number; readonly more: boolean }> {
+  const revoked = stopwatch(deps.env, force ? 'vault.expire.revoke-force' : 'vault.expire.revoke-prefix');
+  if (!prefix.endsWith('/')) {
+    const one = await revokeOwned(tx, deps, prefix, { force, owner });
+    if (one !== undefined) return { revoked: 1, more: one === 'due' };
+  }
+  const folder = prefix.endsWith('/') ? prefix : `${prefix}/`;
+  const limit = Math.min(leasesMax, REVOCATION_LEASES_INLINE_MAX);
+  const keys = await tx.scan(LEASE_PREFIX + folder, limit);
+  const done: Revoked[] = [];
+  for (const key of keys)
+    done.push(await revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { force, owner }));
+  if (keys.length > 0) tx.afterCommit(revoked);
+  const beyond = keys.length === limit;
+  if (beyond) {
+    const before = deps.env.clock.now();
+    await addRevokedPrefix(tx, { prefix: folder, before, owner });
+    const after = keys.at(-1)?.slice(LEASE_PREFIX.length);
+    const job: PrefixJob = { prefix: folder, after, before, force, owner };
+    putJson(tx, jobKey(deps, job), job);
+  }
+  return {
+    revoked: done.filter((one) => one !== undefined).length,
+    more: beyond || done.includes('due'),
+  };
+}
+
+/** One bounded step of the revocations of prefixes that are under way; returns the leases it looked at. */
+export async function stepPrefixJobs(tx: Tx, deps: TokenDeps, turn: number): Promise<number> {
+  // They take turns, so that a small one does not wait for the million leases of another.
+  const jobs = await tx.scan(JOBS, REVOKED_PREFIXES_MAX);
+  const key = jobs[turn % Math.max(1, jobs.length)];
+  const job = key === undefined ? undefined : await getJson<PrefixJob>(tx, key);
+  if (key === undefined || job === undefined) return 0;
+  const after = job.after === undefined ? undefined : LEASE_PREFIX + job.after;
+  const keys = await tx.scan(LEASE_PREFIX + job.prefix, REVOCATION_LEASES_INLINE_MAX, after);
+  for (const lease of keys) {
+    const id = lease.slice(LEASE_PREFIX.length);
+    if ((await issueTimeOf(tx, id)) <= job.before) await revokeOwned(tx, deps, id, job);
+  }
+  if (keys.length < REVOCATION_LEASES_INLINE_MAX) {
+    tx.delete(key);
+    await dropRevokedPrefix(tx, job.prefix, job.owner);
+  } else {
+    putJson(tx, key, { ...job, after: keys.at(-1)?.slice(LEASE_PREFIX.length) } satisfies PrefixJob);
+  }
+  return Math.max(1, keys.length);
+}
+
+/** Whether a revocation of a prefix is under way. */
+export async function prefixJobsPending(tx: ReadTx): Promise<boolean> {
+  return (await tx.scan(JOBS, 1)).length > 0;
+}
+
+async function revokeOwned(
+  tx: Tx,
+  deps: TokenDeps,
+  id: string,
+  { force, owner }: Pick<PrefixJob, 'force' | 'owner'>,
+): Promise<Revoked> {
+  if (owner !== undefined && !(await owns(tx, owner, id))) return undefined;
+  const revoked = await revokeLease(tx, deps, id, force);
+  if (revoked !== 'due' || owner?.kind !== 'mount') return revoked;
+  const lease = await getJson<SecretLease>(tx, leaseKey(id));
+  if (lease !== undefined) putSecretLease(tx, { ...lease, left: true }, lease);
+  return revoked;
+}
+
+function jobKey(deps: TokenDeps, job: PrefixJob): string {
+  return JOBS + toHex(deps.env.crypto.sha256(utf8(revocationName(job))));
+}
+
+async function issueTimeOf(tx: ReadTx, id: string): Promise<number> {
+  const row = await getJson<LeaseRow>(tx, leaseKey(id));
+  if (row === undefined) return Number.POSITIVE_INFINITY;
+  if (row.kind === 'secret') return row.issueTime;
+  const token = await getJson<{ readonly creationTime: number }>(tx, tokenKey(row.tokenId));
+  return token?.creationTime ?? 0;
+}

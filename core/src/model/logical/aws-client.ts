@@ -1,0 +1,112 @@
+/** How a mount calls AWS: with whose keys, in which region, and what may be repeated. */
+import {
+  type AmbientAws,
+  type AwsAnswer,
+  type AwsCall,
+  AwsFailure,
+  type AwsKeys,
+  type AwsParameters,
+  type AwsService,
+  awsFailedAs,
+  changesNothing,
+} from '../../base/aws.ts';
+import { orAborted } from '../../base/scope.ts';
+import type { World } from './reach.ts';
+
+export type AwsAccess = {
+  readonly service: AwsService;
+  /** Undefined asks for the server's own credentials. */
+  readonly keys: AwsKeys | undefined;
+  /** Empty for the server's region, or else us-east-1. */
+  readonly region: string;
+  /** Empty for AWS's. */
+  readonly endpoint: string;
+  /** Vault's `max_retries`: negative for the default. */
+  readonly retriesMax: number;
+};
+
+/**
+ * Rejects with AwsFailure, and with Refusal 503 for a change while the write lease has lapsed. The failure is `lost` if any
+ * attempt may have changed the account. After such an attempt a Create action is repeated only with `prepare`, which runs first.
+ */
+export type AwsClient = (
+  action: string,
+  parameters?: AwsParameters,
+  prepare?: () => Promise<void>,
+) => Promise<AwsAnswer>;
+
+type Caller = Pick<World, 'env' | 'outside' | 'signal' | 'instance'>;
+
+const DEFAULT_REGION = 'us-east-1';
+/** Without `max_retries` no attempt begins later, so that a client hears of a silent endpoint before it gives up. */
+const DEFAULT_RETRIES_MS_MAX = 30_000;
+
+export function awsClient(world: Caller, access: AwsAccess): AwsClient {
+  const { service, retriesMax } = access;
+  return async (action, parameters = {}, prepare) => {
+    let mayHaveChanged = false;
+    const attempt = async (isRetry: boolean) => {
+      if (mayHaveChanged) await prepare?.();
+      return callOnce(world, access, { action, parameters, isRetry });
+    };
+    const mayRepeat = ({ kind }: AwsFailure) => {
+      mayHaveChanged ||= kind === 'lost' && !changesNothing({ service, action });
+      return !mayHaveChanged || prepare !== undefined || !action.startsWith('Create');
+    };
+    return withAwsRetries(world, retriesMax, attempt, mayRepeat).catch((failure: unknown) => {
+      throw mayHaveChanged && failure instanceof AwsFailure
+        ? new AwsFailure('lost', failure.message, failure.code)
+        : failure;
+    });
+  };
+}
+
+/** Repeats `attempt` after an AwsFailure, when and as often as the SDK's retry strategy says. */
+export async function withAwsRetries<T>(
+  { env: { clock }, outside, signal }: Caller,
+  retriesMax: number,
+  attempt: (isRetry: boolean) => Promise<T>,
+  mayRepeat: (failure: AwsFailure) => boolean = () => true,
+): Promise<T> {
+  const retries = outside.aws?.retries?.(retriesMax);
+  const began = clock.monotonic();
+  for (let isRetry = false; ; isRetry = true) {
+    try {
+      return await attempt(isRetry);
+    } catch (failure) {
+      if (!(failure instanceof AwsFailure && mayRepeat(failure))) throw failure;
+      const isLate = retriesMax < 0 && clock.monotonic() - began >= DEFAULT_RETRIES_MS_MAX;
+      if (isLate || !(await retries?.(failure, signal))) throw failure;
+    }
+  }
+}
+
+async function callOnce(
+  world: Caller,
+  access: AwsAccess,
+  call: Pick<AwsCall, 'action' | 'parameters' | 'isRetry'>,
+): Promise<AwsAnswer> {
+  const { outside, signal } = world;
+  const { service, endpoint } = access;
+  if (outside.aws === undefined) throw new AwsFailure('refused', 'this server has no connection to AWS');
+  const ambient = ambientAwsOf(world);
+  const region = access.region || ambient?.region() || DEFAULT_REGION;
+  const keys = access.keys ?? (await orAborted(ambientKeys(ambient, endpoint), signal));
+  return outside.aws.call({ ...call, service, region, endpoint, keys }, signal).catch((failure: unknown) => {
+    if (access.keys === undefined && awsFailedAs(failure, 'denied')) ambient?.forget();
+    throw failure;
+  });
+}
+
+/** The only way from a mount to the server's own AWS credentials and region. Undefined when the mount may not use them. */
+function ambientAwsOf({ outside }: Caller): AmbientAws | undefined {
+  return outside.aws?.ambient;
+}
+
+async function ambientKeys(ambient: AmbientAws | undefined, endpoint: string): Promise<AwsKeys> {
+  if (ambient !== undefined) return ambient.keys(endpoint);
+  throw new AwsFailure(
+    'refused',
+    "no access_key is set, and this mount may not use the server's own AWS credentials",
+  );
+}

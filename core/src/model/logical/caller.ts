@@ -1,0 +1,170 @@
+/**
+ * From a token to who calls with it.
+ *
+ * An alias holds the metadata of its latest login, and several logins can share an alias: all secret IDs of a role, all
+ * JWTs of a user. Templates see the metadata of the token's own login instead. Tokens of every version hold it already.
+ */
+
+import { TOKEN_DEPTH_MAX } from '../../base/limits.ts';
+import type { Memory } from '../../base/memory.ts';
+import { isWithin, namespacePath, relativeTo, sameNamespace } from '../../base/namespace.ts';
+import { type Pace, UNPACED } from '../../base/pace.ts';
+import { permissionDenied } from '../../base/refusal.ts';
+import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { StringMap } from '../identity/alias.ts';
+import { entityOfToken, type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
+import { type Membership, onTheWayTo, type Person } from '../identity/foreign-groups.ts';
+import { membershipsOnTheWay } from '../identity/request-groups.ts';
+import { findMountInCluster } from '../mounts/table.ts';
+import type { Acl } from '../policy/acl.ts';
+import { aclBelow } from '../policy/acl-below.ts';
+import { emptyAcl } from '../policy/compile.ts';
+import { loadAcl } from '../policy/load.ts';
+import { policyNames } from '../policy/names.ts';
+import type { TemplateAlias, TemplateIdentity } from '../policy/template.ts';
+import { tokenKey } from '../tokens/keys.ts';
+import type { TokenEntry } from '../tokens/token.ts';
+import type { Caller } from './context.ts';
+
+/**
+ * The caller behind a live token: its policies, those of its entity, and both compiled. They are read in the token's
+ * namespace, and the Acl answers for paths in that of `tx`. They grant nothing outside the token's namespace and its descendants.
+ * The policies of the entity's groups in other namespaces join them (identity/request-groups.ts).
+ */
+export async function callerOf(
+  tx: ReadTx,
+  memory: Memory,
+  entry: TokenEntry,
+  tokenText: string,
+  pace: Pace = UNPACED,
+): Promise<Caller> {
+  if (entry.entityId === '' && entry.parent !== '') await checkCreator(tx, entry);
+  const identity = entry.entityId === '' ? undefined : await identityOfLogin(tx, entry);
+  return await callerWith(tx, memory, { token: entry, tokenText }, identity, pace);
+}
+
+/** A child in another namespace cannot inherit its parent's entity. Refusal 403 while that is disabled or gone, as for any child. */
+async function checkCreator(tx: ReadTx, entry: TokenEntry): Promise<void> {
+  const { parent } = await loginToken(tx, entry);
+  const creator = parent === '' ? undefined : await getFrozenJson<TokenEntry>(tx, tokenKey(parent));
+  if (!creator?.entityId) return;
+  const entity = await entityOfToken(inNamespace(tx, creator.namespace), creator.entityId);
+  if (entity === undefined || entity.disabled) throw permissionDenied();
+}
+
+/** `callerOf` when the identity is known. */
+export async function callerWith(
+  tx: ReadTx,
+  memory: Memory,
+  { token: entry, tokenText }: Pick<Caller, 'token' | 'tokenText'>,
+  identity: IdentityOfToken | undefined,
+  pace: Pace,
+): Promise<Caller> {
+  const inherited = entry.noIdentityPolicies ? [] : (identity?.policies ?? []);
+  const policies = inherited.length === 0 ? entry.policies : [...new Set([...entry.policies, ...inherited])];
+  const { namespace } = entry;
+  const person = !entry.noIdentityPolicies && identity && { ...identity, namespace };
+  const memberships = person ? await membershipsOnTheWay(tx, person, pace) : [];
+  const acl = await aclWith(
+    tx,
+    memory,
+    { namespace, policies, template: identity?.template },
+    memberships,
+    pace,
+  );
+  return { token: entry, tokenText, policies, acl, ...(memberships.length > 0 && { memberships }) };
+}
+
+/** A token's policies and those of its `memberships` as one Acl, for paths in the namespace of `tx`. */
+export async function aclWith(
+  tx: ReadTx,
+  memory: Memory,
+  own: Pick<Person, 'namespace' | 'policies'> & { readonly template: TemplateIdentity | undefined },
+  memberships: readonly Membership[],
+  pace: Pace,
+): Promise<Acl> {
+  const { namespace, policies, template } = own;
+  const isInside = isWithin(tx.namespace, namespace);
+  if (!isInside && memberships.length === 0) return emptyAcl();
+  const ofGroups = template
+    ? memberships.map((one) => ({
+        namespace: one.namespace,
+        names: one.policies,
+        identity: templateIn(one.namespace, { namespace, template }, memberships),
+      }))
+    : [];
+  if (isInside && memberships.every((one) => isWithin(one.namespace, namespace))) {
+    const acl = await loadAcl(inNamespace(tx, namespace), memory, policies, template, pace, ofGroups);
+    return aclBelow(acl, relativeTo(namespace, namespacePath(tx.namespace)));
+  }
+  // Some groups are above or beside the token, so all paths count from the root.
+  const ofToken =
+    isInside && template ? [{ namespace, names: policyNames(policies), identity: template }] : [];
+  const acl = await loadAcl(inNamespace(tx, undefined), memory, [], template, pace, [
+    ...ofToken,
+    ...ofGroups,
+  ]);
+  return aclBelow(acl, namespacePath(tx.namespace));
+}
+
+/** What the templates of an engine in the namespace of `tx` see of the caller. Undefined without an entity. */
+export async function templateOfCaller(
+  tx: ReadTx,
+  caller: Caller | undefined,
+): Promise<TemplateIdentity | undefined> {
+  if (!caller?.token.entityId) return undefined;
+  const { template } = await identityOfLogin(tx, caller.token);
+  return templateIn(tx.namespace, { namespace: caller.token.namespace, template }, caller.memberships ?? []);
+}
+
+/** An identity as `namespace` sees it. Groups further down are left out, so a tenant cannot fill its parent's templates. */
+function templateIn(
+  namespace: Person['namespace'],
+  { namespace: home, template }: Pick<Person, 'namespace' | 'template'>,
+  memberships: readonly Membership[],
+): TemplateIdentity {
+  const seen = [{ namespace: home, groups: template.groups }, ...onTheWayTo(namespace, memberships)];
+  const groupsOf = (isHere: boolean) =>
+    seen.filter((one) => sameNamespace(one.namespace, namespace) === isHere).flatMap(({ groups }) => groups);
+  const foreign = groupsOf(false).map((group) => ({ ...group, isForeign: true as const }));
+  return { entity: template.entity, groups: [...groupsOf(true), ...foreign] };
+}
+
+/** The identity of a token that has an entity. Refusal 403 when that is disabled or gone. */
+export async function identityOfLogin(tx: ReadTx, entry: TokenEntry): Promise<IdentityOfToken> {
+  const identity = await identityOfToken(inNamespace(tx, entry.namespace), entry.entityId);
+  const { template } = identity;
+  const { entity } = template;
+  if (entity.aliases.every(({ metadata }) => Object.keys(metadata).length === 0)) return identity;
+  const login = await loginToken(tx, entry);
+  const mount = (await findMountInCluster(tx, login.mountPath))?.mount;
+  const own = entity.aliases.find(({ mountAccessor }) => mountAccessor === mount?.accessor);
+  const aliases = entity.aliases.map((alias) => {
+    // The login is gone, as after revoke-orphan: any alias may hold the metadata of somebody else.
+    if (own === undefined) return { ...alias, metadata: {} };
+    return alias === own ? { ...alias, metadata: loginMetadata(mount?.type ?? '', alias, login) } : alias;
+  });
+  return { ...identity, template: { ...template, entity: { ...entity, aliases } } };
+}
+
+/** The token that a child got its entity from. A child's own metadata is whatever its creator asked for. */
+export async function loginToken(tx: ReadTx, entry: TokenEntry): Promise<TokenEntry> {
+  let token = entry;
+  for (let depth = 0; token.parent !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
+    const parent = await getFrozenJson<TokenEntry>(tx, tokenKey(token.parent));
+    if (parent?.entityId !== entry.entityId) break;
+    token = parent;
+  }
+  return token;
+}
+
+function loginMetadata(type: string, { metadata }: TemplateAlias, login: TokenEntry): StringMap {
+  if (type === 'token' || Object.keys(metadata).length === 0) return metadata;
+  // Its token has only `username`. One entity may log in under several names.
+  const { username: name = '' } = login.metadata;
+  if (type === 'ldap') return { ...metadata, name, rawUsername: name };
+  // Annotations belong to the service account, whoever logs in with it, and are not in the token.
+  return type === 'kubernetes' ? metadata : login.metadata;
+}

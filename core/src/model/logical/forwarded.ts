@@ -1,0 +1,31 @@
+/** What a performance primary knows about a request that a secondary has forwarded. */
+import type { Namespace } from '../../base/namespace.ts';
+import type { IdentityChange } from '../identity/change.ts';
+import type { MountSet } from '../mounts/mount-set.ts';
+import type { TemplateAlias } from '../policy/template.ts';
+
+/** What the secondary vouches for. It holds nothing by which the token could be used or found. */
+export type ForwardedCaller = {
+  readonly type: 'service' | 'batch';
+  readonly namespace?: Namespace | undefined;
+  /** Of the token itself. The primary adds those of the entity. */
+  readonly policies: readonly string[];
+  readonly entityId: string;
+  readonly noIdentityPolicies: boolean;
+  readonly displayName: string;
+  /** As policy templates see them for this token. */
+  readonly aliases: readonly TemplateAlias[];
+  /** ms since 1970. */
+  readonly creationTime: number;
+  readonly expireTime: number | undefined;
+};
+
+export type Forwarded = {
+  readonly secondaryId: string;
+  /** The shared mounts that are replicated to it. */
+  readonly mounts: MountSet;
+} & (
+  | { readonly kind: 'request'; readonly mountUuid: string; readonly caller: ForwardedCaller | undefined }
+  /** The secondary serves a login or a token operation itself, and needs only this written. */
+  | { readonly kind: 'identity'; readonly change: IdentityChange }
+);

@@ -1,0 +1,87 @@
+/**
+ * A write that changes an address keeps the stored secret, which its author may not know and cannot read. That is allowed, as in
+ * Vault, but never silent: the response and the server's log name the address.
+ */
+import type { Env } from '../../base/env.ts';
+import { shownUrl } from '../../base/outside.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { Context } from './context.ts';
+
+export type Destination = {
+  readonly address: string;
+  /** In place of an address that may hold credentials. */
+  readonly shown?: string;
+  /** `optional` includes no TLS at all. */
+  readonly tls: 'optional' | 'unverified' | 'verified';
+  /** The settings that decide which certificates pass: CAs and the server name. */
+  readonly trust?: readonly (string | undefined)[];
+};
+
+export type AddressChange = {
+  /** What the write has not replaced, such as "the stored bindpass". */
+  readonly secrets: readonly (string | false)[];
+  readonly before: readonly Destination[];
+  readonly after: readonly Destination[];
+};
+
+/** A known address counts as new when it loses TLS or its verification, or is verified against other CAs or another name. */
+export function newAddressWarnings({ secrets, before, after }: AddressChange): readonly string[] {
+  const kept = secrets.filter(Boolean).join(' and ');
+  const added = after.flatMap((destination) => {
+    const { address, shown = address, tls } = destination;
+    const known = before.filter((old) => old.address === address);
+    if (known.length === 0) return [shown];
+    if (known.some((old) => old.tls === 'optional' || (old.tls === 'unverified' && tls !== 'optional')))
+      return [];
+    if (tls !== 'verified') return [`${shown} without verified TLS`];
+    return known.some((old) => trustOf(old) === trustOf(destination))
+      ? []
+      : [`${shown} with another CA or server name`];
+  });
+  if (kept === '' || added.length === 0) return [];
+  return [`This write makes the server use ${kept} at a new address: ${[...new Set(added)].join(', ')}.`];
+}
+
+/** Of HTTP endpoints, where https is the default. An empty one stands for the service's own, and is left out. */
+export function httpDestinations(urls: readonly string[], ca = ''): readonly Destination[] {
+  return urls.filter(Boolean).map((url) => ({
+    shown: shownUrl(url.trim()),
+    address: url.trim().replace(/\/+$/, '').toLowerCase(),
+    tls: /^\s*http:/i.test(url) ? 'optional' : 'verified',
+    trust: [ca],
+  }));
+}
+
+/** For a write that only stores the address. */
+export function announceAddress(
+  { env, view, request }: Pick<Context, 'env' | 'view' | 'request'>,
+  change: AddressChange,
+): readonly string[] {
+  const warnings = newAddressWarnings(change);
+  if (warnings.length > 0) view.afterCommit(() => logWarnings(env, request.path, warnings));
+  return warnings;
+}
+
+/** For a write to `path` that tries the address first. The secret has gone there also when `attempt` fails. */
+export async function tryAddress<T>(
+  env: Pick<Env, 'log'>,
+  path: string,
+  warnings: readonly string[],
+  attempt: () => Promise<T>,
+): Promise<T> {
+  logWarnings(env, path, warnings);
+  return attempt().catch((error: unknown) => {
+    if (!(error instanceof Refusal) || warnings.length === 0) throw error;
+    // Clients show only the errors of a failed request.
+    throw new Refusal(error.status, [...error.errors, ...warnings]);
+  });
+}
+
+function trustOf({ trust = [] }: Destination): string {
+  return trust.join().replace(/\s/g, '');
+}
+
+function logWarnings({ log }: Pick<Env, 'log'>, path: string, warnings: readonly string[]): void {
+  for (const warning of warnings)
+    log.named('core').write('warn', 'a stored secret is used at a new address', { path, warning });
+}

@@ -1,0 +1,220 @@
+/** A request and an answer between the kernel and the backends, free of HTTP. */
+
+import type { OperationName } from '@holdfast/api';
+import type { MfaRequirement } from '@holdfast/api/mfa';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import type { Refusal } from '../../base/refusal.ts';
+import type { Archive, ArchiveFile } from '../../storage/archive/archive.ts';
+import type { LoginIdentity } from '../identity/login.ts';
+import type { MountEntry } from '../mounts/mount.ts';
+import type { TokenEntry } from '../tokens/token.ts';
+import type { Forwarded } from './forwarded.ts';
+
+export type Json = Readonly<Record<string, unknown>>;
+
+/** What a request worker has done for a request before it handed it to the main thread. It has stored nothing. */
+export type HandedOver = {
+  /** The request keeps it. */
+  readonly id: string;
+  /** Its request line is written. */
+  readonly isAudited: boolean;
+  /** Present when a rate limit has counted it. */
+  readonly rateHeaders: Readonly<Record<string, string>> | undefined;
+};
+
+export type Request = {
+  /** UUID that the answer and the audit lines carry. */
+  readonly id: string;
+  readonly operation: OperationName;
+  /** What the client called the operation (`PUT`), for people who look at requests in flight. */
+  readonly method?: string;
+  /** Canonical, without leading slash: `secret/data/a`. A trailing slash stays (LIST). */
+  readonly path: string;
+  /** Set by the kernel, which also takes it off `path`. Absent in the root namespace. */
+  readonly namespace?: Namespace | undefined;
+  /** The kernel took `namespace` from a token, a lease ID or a mount that the request is about. */
+  readonly isRedirected?: true;
+  /** What X-Vault-Namespace named on a cluster that has never had a namespace. */
+  readonly ignoredNamespace?: string;
+  /** Parsed JSON body, an empty object when there was none. */
+  readonly body: Json;
+  /** Its size as it was sent. */
+  readonly bodyBytes?: number;
+  /** What the client should know of how its request was read; goes out with the answer's warnings. */
+  readonly warnings?: readonly string[];
+  /** The body of a request that brings a snapshot: it is no JSON and may be of any size. */
+  readonly upload?: ArchiveFile;
+  readonly query: Readonly<Record<string, readonly string[]>>;
+  /** X-Vault-Token or the bearer token; undefined when none came. Secret. */
+  readonly token: string | undefined;
+  /** The values of X-Vault-MFA; undefined when none came. Secret. */
+  readonly mfa?: readonly string[] | undefined;
+  /** What follows "Basic" in the Authorization header: the ID and secret of an OIDC client. Secret. */
+  readonly basicCredentials?: string | undefined;
+  /** X-Vault-Wrap-TTL in ms; undefined when not asked for. */
+  readonly wrapTtlMs: number | undefined;
+  /** X-Vault-Wrap-Format: jwt. */
+  readonly wrapFormat: 'token' | 'jwt';
+  readonly remoteAddress: string;
+  readonly remotePort: number;
+  /** Age of the client's connection, ms. Absent where no edge could forward the request to another cluster. */
+  readonly connectedMs?: number | undefined;
+  /** Decimal; of the certificate that the client showed and the listener verified. */
+  readonly clientCertificateSerial?: string | undefined;
+  /**
+   * DER of the certificates that the client showed, its own first: it has the key of that one, and nobody said yet who is to
+   * be trusted. Empty when it showed none, absent without TLS.
+   */
+  readonly clientCertificates?: readonly Bytes[] | undefined;
+  /** Headers in lower case, for audited headers and CORS. Without the token. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** Present on a performance primary, for a request that a secondary has sent. It has no `token` then. */
+  readonly forwarded?: Forwarded;
+  readonly handedOver?: HandedOver | undefined;
+  /** The listener's switches. */
+  readonly listener: {
+    readonly statusEndpointsDisabled: boolean;
+    readonly unauthenticatedMetrics: boolean;
+    /** Its own `max_request_duration`, ms. */
+    readonly requestMsMax?: number | undefined;
+    /** Members that status answers leave empty here. */
+    readonly redacted?: readonly string[];
+    /** `chroot_namespace`, with a trailing slash. Header and path count from there, and nothing outside it is served. */
+    readonly chroot?: string | undefined;
+  };
+};
+
+/** What an auth method grants; the kernel makes a token and a lease of it. */
+export type Grant = {
+  readonly policies: readonly string[];
+  readonly displayName: string;
+  readonly metadata: Readonly<Record<string, string>>;
+  /** 0 asks for the mount's or system's default. */
+  readonly ttlMs: number;
+  readonly maxTtlMs: number;
+  readonly periodMs: number;
+  readonly explicitMaxTtlMs: number;
+  readonly renewable: boolean;
+  readonly numUses: number;
+  readonly type: 'service' | 'batch' | 'default-service' | 'default-batch' | 'default';
+  readonly boundCidrs: readonly string[];
+  readonly noDefaultPolicy: boolean;
+  /** Who logged in, for identity; undefined makes no entity. */
+  readonly alias: { readonly name: string; readonly metadata?: Readonly<Record<string, string>> } | undefined;
+  /** Custom metadata for `alias`, when this login creates it. Afterwards that belongs to operators. */
+  readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
+  /**
+   * The groups of `alias`, as its auth method names them: the entity joins the external groups with such an alias, and
+   * leaves the others of the same mount. Absent: it is in none.
+   */
+  readonly groupAliases?: readonly string[];
+  /** Kept with a service token for its renewals, and never shown. */
+  readonly internal?: Json;
+};
+
+/** Where a grant was made, and for whom. In a response: MFA asks nothing more of it. */
+export type AdmittedLogin = {
+  readonly mount: MountEntry;
+  /** Of the login request. */
+  readonly path: string;
+  readonly identity: LoginIdentity | undefined;
+};
+
+/** An `auth` block as clients see it, for a token that already exists. */
+export type AuthBlock = {
+  readonly client_token: string;
+  readonly accessor: string;
+  readonly policies: readonly string[];
+  readonly token_policies: readonly string[];
+  readonly identity_policies?: readonly string[];
+  readonly metadata: Readonly<Record<string, string>> | null;
+  readonly lease_duration: number;
+  readonly renewable: boolean;
+  readonly entity_id: string;
+  readonly token_type: 'service' | 'batch';
+  readonly orphan: boolean;
+  readonly mfa_requirement: null;
+  readonly num_uses: number;
+};
+
+export type WrapInfo = {
+  readonly token: string;
+  readonly accessor: string;
+  /** Seconds. */
+  readonly ttl: number;
+  readonly creation_time: string;
+  readonly creation_path: string;
+  readonly wrapped_accessor?: string;
+};
+
+/**
+ * Lines that a client is told as they come: begins to hand them to `take`, and calls `end` when no more will come. The
+ * returned function stops it.
+ */
+export type Feed = (take: (line: string) => void, end: () => void) => () => void;
+
+export type Response = {
+  /** 200 with content, 204 without, when absent. */
+  readonly status?: number;
+  readonly data?: Json | null;
+  /** The members of `data` are repeated beside the envelope's, as Vault does for its oldest sys paths. */
+  readonly topLevel?: true;
+  /** A login: the kernel makes the token. */
+  readonly grant?: Grant;
+  /** Set by login MFA alone. */
+  readonly admitted?: AdmittedLogin;
+  /** In place of a grant, while its second factor is missing. */
+  readonly mfaRequirement?: MfaRequirement;
+  /** A login is refused with this after its transaction is committed. */
+  readonly refusal?: Refusal;
+  /** A token that the handler made or renewed itself (auth/token/*). */
+  readonly auth?: AuthBlock;
+  /** That token, when it is new. */
+  readonly created?: TokenEntry;
+  /** A secret with a lease; `leaseDurationSeconds` alone (KV v1) makes no lease. */
+  readonly lease?: {
+    readonly ttlMs: number;
+    readonly maxTtlMs: number;
+    readonly renewable: boolean;
+    readonly internal: Json;
+  };
+  readonly leaseDurationSeconds?: number;
+  readonly leaseId?: string;
+  readonly renewable?: boolean;
+  readonly warnings?: readonly string[];
+  /** The answer must be wrapped whether the client asked or not. */
+  readonly wrap?: { readonly ttlMs: number; readonly format: 'token' | 'jwt' };
+  /** What a wrapped answer tells of its content, so that it can be ended unseen. Of a token the kernel knows it. */
+  readonly wrappedAccessor?: string;
+  /** Sent as they are instead of the envelope: bare JSON, or bytes with their type. */
+  readonly bare?: Json | readonly unknown[];
+  readonly raw?: {
+    readonly contentType: string;
+    readonly bytes: Bytes;
+    readonly archive?: Archive;
+    readonly feed?: Feed;
+  };
+  readonly headers?: Readonly<Record<string, string>>;
+  /** An unwrapped answer: envelope members given whole (sys/wrapping/unwrap). */
+  readonly envelope?: Json;
+  /** The path of the request that made that answer. */
+  readonly wrappedAt?: string;
+};
+
+/** 204. */
+export const NO_CONTENT: Response = { status: 204 };
+
+export function isRead({ operation }: Request): boolean {
+  return operation === 'read' || operation === 'list';
+}
+
+/** For clients that turn a path from the root into a header, such as the Web UI. */
+export function chrootField({ listener: { chroot } }: Request): Json {
+  return chroot === undefined ? {} : { chroot_namespace: chroot };
+}
+
+/** The answer to a write that returns nothing but its warnings. */
+export function warned(warnings: readonly string[]): Response {
+  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+}

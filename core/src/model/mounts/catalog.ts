@@ -1,0 +1,70 @@
+/** What the mount tables know of a type of secrets engine or auth method; `backends.ts` has the list. */
+
+import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { badRequest, type Refusal } from '../../base/refusal.ts';
+import type { MountEntry } from './mount.ts';
+
+export type PluginKind = 'secret' | 'auth';
+
+export type Plugin = {
+  /** The type, as `secrets enable` and `auth enable` name it. */
+  readonly name: string;
+  readonly kind: PluginKind;
+  /** Version as `running_plugin_version` shows it. */
+  readonly version: string;
+  /** Made at init, and never a second time. */
+  readonly once?: true;
+  /**
+   * Auth methods that refuse with WrongCredentials: the user that a login with these fields is for. After too many
+   * such refusals the user is locked out.
+   */
+  readonly userOf?: (fields: Readonly<Record<string, unknown>>) => string | undefined;
+};
+
+/** Every type that there is, in order of kind and name. */
+export type Catalog = readonly Plugin[];
+
+/** Version of what is part of the core itself (sys, identity, cubbyhole, token). */
+export const CORE_PLUGIN_VERSION = 'v1.18.3+builtin.vault';
+
+/** Types that exist once, made at init: nobody mounts a second one. */
+export const SINGLETON_TYPES: ReadonlySet<string> = new Set([
+  'cubbyhole',
+  'identity',
+  'ns_cubbyhole',
+  'ns_identity',
+  'ns_system',
+  'ns_token',
+  'system',
+  'token',
+]);
+
+/** Refusal 400 for a type that is not here, with what to do instead when Vault has it. */
+export function noPlugin(kind: PluginKind, name: string): Refusal {
+  const absent = absentAt(kind === 'auth' ? ABSENT_AUTH_METHODS : ABSENT_ENGINES, name, '/');
+  const why = absent === undefined ? '' : `; ${notInHoldfast(absent)}`;
+  return badRequest(`plugin not found in the catalog: ${name}${why}`);
+}
+
+/** What can be mounted by name. */
+export function mountable(catalog: Catalog): Catalog {
+  return catalog.filter((plugin) => !plugin.once);
+}
+
+/** What can be mounted under that name, or undefined. */
+export function findPlugin(catalog: Catalog, kind: PluginKind, name: string): Plugin | undefined {
+  return mountable(catalog).find((plugin) => plugin.kind === kind && plugin.name === name);
+}
+
+/** The secrets engine of that type. An auth method may have the same name. */
+export function engineNamed<P extends Plugin>(catalog: readonly P[], type: string): P | undefined {
+  return backendAt(catalog, { table: 'mounts', type });
+}
+
+/** The type of a mount; undefined when this version does not know it. */
+export function backendAt<P extends Plugin>(
+  catalog: readonly P[],
+  { table, type }: Pick<MountEntry, 'table' | 'type'>,
+): P | undefined {
+  return catalog.find(({ kind, name }) => name === type && (kind === 'auth') === (table === 'auth'));
+}

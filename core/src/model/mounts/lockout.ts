@@ -1,0 +1,76 @@
+/** The `user_lockout_config` of an auth method, when it is enabled and when it is tuned. */
+import { badRequest } from '../../base/refusal.ts';
+import { didYouMean } from '../../base/suggest.ts';
+import { parseDuration } from '../../base/time.ts';
+import { type Catalog, findPlugin } from './catalog.ts';
+import type { LockoutOptions } from './mount.ts';
+import { quoted } from './mount-path.ts';
+
+const NAMES = [
+  'lockout_threshold',
+  'lockout_duration',
+  'lockout_counter_reset_duration',
+  'lockout_disable',
+] as const;
+
+/** As a listener's stanza names them. A read shows each name with `user_` before it, which is taken too. */
+const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['lockout_counter_reset', 'lockout_counter_reset_duration'],
+  ['disable_lockout', 'lockout_disable'],
+]);
+
+const UNCONVERTIBLE = 'unable to convert given user lockout config information';
+
+/** `before` with what `config` sets. Refusal 400 for a wrong value, and for an unknown name, which would limit nothing. */
+export function parseLockout(
+  catalog: Catalog,
+  type: string,
+  config: unknown,
+  before?: LockoutOptions,
+): LockoutOptions | undefined {
+  const given = settingsIn(config);
+  if (given.size === 0) return before;
+  if (findPlugin(catalog, 'auth', type)?.userOf === undefined) {
+    throw badRequest(`tuning of user lockout configuration for auth type ${quoted(type)} not allowed`);
+  }
+  const time = (name: string): number | undefined => {
+    const value = given.get(name);
+    if (value === undefined) return undefined;
+    const ms = value === 'system' ? 0 : parseDuration(value);
+    if (ms === undefined || ms < 0) throw badRequest(`unable to parse user ${name}: invalid duration`);
+    return ms;
+  };
+  const threshold = given.get('lockout_threshold');
+  if (threshold !== undefined && !/^\d{1,9}$/.test(String(threshold))) {
+    throw badRequest(
+      `unable to parse user lockout threshold: ${quoted(String(threshold))} is not a whole number`,
+    );
+  }
+  const disabled = given.get('lockout_disable');
+  if (disabled !== undefined && typeof disabled !== 'boolean') {
+    throw badRequest(`${UNCONVERTIBLE}: lockout_disable is true or false`);
+  }
+  const durationMs = time('lockout_duration');
+  const counterResetMs = time('lockout_counter_reset_duration');
+  return {
+    ...before,
+    ...(threshold !== undefined && { threshold: Number(threshold) }),
+    ...(durationMs !== undefined && { durationMs }),
+    ...(counterResetMs !== undefined && { counterResetMs }),
+    ...(disabled !== undefined && { disabled }),
+  };
+}
+
+/** Without the empty ones, which typed clients send for what they leave alone. */
+function settingsIn(config: unknown): ReadonlyMap<string, unknown> {
+  if (typeof (config ?? {}) !== 'object') throw badRequest(`${UNCONVERTIBLE}: an object is expected`);
+  const settings = new Map<string, unknown>();
+  for (const [sent, value] of Object.entries(config ?? {})) {
+    if (value === null || value === '') continue;
+    const name = ALIASES.get(sent) ?? sent.replace(/^user_/, '');
+    if (!NAMES.some((known) => known === name))
+      throw badRequest(`${UNCONVERTIBLE}: unknown setting ${quoted(sent)}${didYouMean(name, NAMES)}`);
+    settings.set(name, value);
+  }
+  return settings;
+}

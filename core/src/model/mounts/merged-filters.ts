@@ -1,0 +1,140 @@
+/** Fits paths filters that were resolved against another mount table to this one. The result passes nothing that they withheld. */
+
+import type { Pace } from '../../base/pace.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { SINGLETON_TYPES } from './catalog.ts';
+import { type MountEntry, mountRequestPath } from './mount.ts';
+import {
+  ALL_MOUNTS,
+  difference,
+  includesMount,
+  intersection,
+  type MountSet,
+  mountSet,
+  union,
+} from './mount-set.ts';
+import { sharedMountsIn } from './part-search.ts';
+import {
+  absentMounts,
+  DISABLED_MAX,
+  type FilterRule,
+  mountsByPath,
+  PATHS_MAX,
+  type PathsFilter,
+  pathsOver,
+  type Undecided,
+} from './paths-filter.ts';
+
+/** What a secondary without a filter gets. */
+export function openFilter(id: string): PathsFilter {
+  return { id, mode: 'deny', paths: [], mounts: ALL_MOUNTS, disabled: [] };
+}
+
+export function isOpen({ mode, paths, disabled }: PathsFilter): boolean {
+  return mode === 'deny' && paths.length === 0 && disabled.length === 0;
+}
+
+/**
+ * A lost filter that its own secondary may never have applied. That one may be serving mounts that were created at allowed paths
+ * since, and no operator has ordered their removal.
+ */
+export function withNewMounts(lost: PathsFilter): PathsFilter {
+  const { mode, mounts, disabled, movedOut = [] } = lost;
+  return mode === 'deny'
+    ? lost
+    : { ...lost, mounts: union(mounts, mountSet('except', [...disabled, ...movedOut])) };
+}
+
+/** The mark of a filter that is narrowed at `since` without an operator. */
+export function undecidedFrom({ mode, paths, undecided }: PathsFilter, since: number): Undecided {
+  return undecided ?? { since, previous: { mode, paths } };
+}
+
+export function sameRule(a: FilterRule, b: FilterRule): boolean {
+  return a.mode === b.mode && JSON.stringify(a.paths.toSorted()) === JSON.stringify(b.paths.toSorted());
+}
+
+/** Withholds what either withholds: by UUID wherever the mount is here, and by path whichever mount comes there. */
+export async function mergeFilters(
+  tx: ReadTx,
+  here: PathsFilter,
+  other: PathsFilter,
+  pace: Pace,
+): Promise<PathsFilter> {
+  // A restore may bring back a mount that this table lacks, at another path.
+  const named = other.mounts.kind === 'except' ? other.mounts.uuids : (other.movedOut ?? []);
+  const absent = await absentMounts(
+    tx,
+    named.filter((uuid) => !includesMount(other.mounts, uuid)),
+    pace,
+  );
+  const disabled = [...new Set([...here.disabled, ...other.disabled, ...absent])].slice(-DISABLED_MAX);
+  const both = [here, other];
+  let mayPass = ALL_MOUNTS;
+  for (const filter of both)
+    mayPass = intersection(mayPass, intersection(filter.mounts, await mountsByPath(tx, filter, pace)));
+  const denied = both.flatMap(({ mode, paths }) => (mode === 'deny' ? paths : []));
+  const [first, second = first] = both.filter(({ mode }) => mode === 'allow').map(({ paths }) => paths);
+  const rule =
+    first && second
+      ? await allowList(tx, commonPaths(first, second), denied, mayPass, pace)
+      : await denyList(tx, denied, mayPass, pace);
+  const mounts = difference(await mountsByPath(tx, rule, pace), mountSet('only', disabled));
+  return { id: here.id, ...rule, mounts, disabled, movedOut: here.movedOut };
+}
+
+async function denyList(
+  tx: ReadTx,
+  paths: readonly string[],
+  mayPass: MountSet,
+  pace: Pace,
+): Promise<FilterRule> {
+  const byPath = await mountsByPath(tx, { mode: 'deny', paths }, pace);
+  const unlisted = await sharedMountsIn(tx, difference(byPath, mayPass), pace);
+  return { mode: 'deny', paths: [...new Set([...paths, ...unlisted.map(withheldPath)])] };
+}
+
+/** An allow list has no exceptions, so a namespace with one is replaced by its other mounts and children, as far as they fit. */
+async function allowList(
+  tx: ReadTx,
+  paths: readonly string[],
+  denied: readonly string[],
+  mayPass: MountSet,
+  pace: Pace,
+): Promise<FilterRule> {
+  const byPath = await mountsByPath(tx, { mode: 'allow', paths }, pace);
+  const withheld = await sharedMountsIn(tx, difference(byPath, mayPass), pace);
+  const exceptions = [...denied, ...withheld.map(withheldPath)];
+  const isExcepted = within(exceptions);
+  const above = new Set(exceptions.flatMap(prefixesOf));
+  const split = paths.filter((path) => above.has(path));
+  const others = (split.length === 0 ? [] : await sharedMountsIn(tx, byPath, pace))
+    .filter((mount) => pathsOver(split, mount).length > 0)
+    .map(
+      (mount) =>
+        prefixesOf(mount.namespace?.path ?? '').find((path) => !above.has(path)) ?? mountRequestPath(mount),
+    );
+  const listed = new Set([...paths.filter((path) => !above.has(path)), ...others]);
+  return { mode: 'allow', paths: [...listed].filter((path) => !isExcepted(path)).slice(0, PATHS_MAX) };
+}
+
+function commonPaths(first: readonly string[], second: readonly string[]): readonly string[] {
+  const kept = first.filter(within(second));
+  const isKept = within(kept);
+  return [...kept, ...second.filter(within(first)).filter((path) => !isKept(path))];
+}
+
+/** A built-in mount is withheld only with its namespace. */
+function withheldPath(mount: MountEntry): string {
+  return mount.namespace && SINGLETON_TYPES.has(mount.type) ? mount.namespace.path : mountRequestPath(mount);
+}
+
+/** A test for paths at or below one of `paths`. */
+function within(paths: readonly string[]): (path: string) => boolean {
+  const listed = new Set(paths);
+  return (path) => prefixesOf(path).some((prefix) => listed.has(prefix));
+}
+
+function prefixesOf(path: string): readonly string[] {
+  return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
+}

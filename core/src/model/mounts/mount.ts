@@ -1,0 +1,101 @@
+/** A row of the mount table (secrets engines) or of the auth table. */
+
+import { assert } from '../../base/assert.ts';
+import { type Namespace, namespacePath } from '../../base/namespace.ts';
+
+/** What may be said of locking out users; what is absent is left to the configuration. */
+export type LockoutOptions = {
+  readonly threshold?: number;
+  readonly durationMs?: number;
+  readonly counterResetMs?: number;
+  readonly disabled?: boolean;
+};
+
+export type MountConfig = {
+  /** ms, 0 = system default. */
+  readonly defaultLeaseTtlMs: number;
+  readonly maxLeaseTtlMs: number;
+  readonly forceNoCache: boolean;
+  readonly listingVisibility: '' | 'hidden' | 'unauth';
+  readonly auditNonHmacRequestKeys: readonly string[];
+  readonly auditNonHmacResponseKeys: readonly string[];
+  readonly passthroughRequestHeaders: readonly string[];
+  readonly allowedResponseHeaders: readonly string[];
+  readonly tokenType: 'default-service' | 'default-batch' | 'service' | 'batch';
+  /** Absent: never tuned. */
+  readonly userLockout?: LockoutOptions;
+  /** Secondaries that hold a write before it is acknowledged. Absent: as the server's configuration says. */
+  readonly durability?: number | undefined;
+};
+
+export type MountEntry = {
+  readonly table: 'mounts' | 'auth';
+  /** Absent in the root namespace. */
+  readonly namespace?: Namespace | undefined;
+  /** In its namespace, with trailing slash and without `auth/`: `secret/`, `userpass/`. */
+  readonly path: string;
+  /** Type as shown: `kv`, `cubbyhole`, `system`, `identity`, `token`, `userpass`. */
+  readonly type: string;
+  readonly description: string;
+  readonly uuid: string;
+  /** `<type>_<8 hex>`. */
+  readonly accessor: string;
+  readonly local: boolean;
+  readonly sealWrap: boolean;
+  readonly externalEntropyAccess: boolean;
+  readonly options: Readonly<Record<string, string>> | null;
+  readonly config: MountConfig;
+  readonly runningVersion: string;
+  /** kv only: ms since 1970 when a tune turned version 1 into 2; older entries are converted when first written. */
+  readonly versionedSince?: number;
+};
+
+/** What identifies a mount and its storage. A remount or a tune changes none of it. */
+export type MountId = Pick<MountEntry, 'table' | 'local' | 'uuid'>;
+
+/** Storage prefix of a mount's data, with trailing slash. Local mounts never reach performance secondaries. */
+export function mountPrefix(mount: MountId): string {
+  return `${mount.local ? 'local' : 'shared'}/${mount.table === 'auth' ? 'auth' : 'logical'}/${mount.uuid}/`;
+}
+
+/** The inverse of `mountPrefix`. */
+export function parseMountPrefix(prefix: string): MountId {
+  const [, keyClass, kind, uuid] = /^(shared|local)\/(auth|logical)\/([^/]+)\/$/.exec(prefix) ?? [];
+  assert(uuid !== undefined, `${prefix} is not the storage prefix of a mount`);
+  return { table: kind === 'auth' ? 'auth' : 'mounts', local: keyClass === 'local', uuid };
+}
+
+/** Storage prefix of what a mount keeps on this cluster and its DR followers, whether it is local itself or not. */
+export function localPrefix(mount: MountId): string {
+  return mountPrefix({ ...mount, local: true });
+}
+
+/** Path of a mount as requests in its namespace name it: `auth/userpass/`, `secret/`. */
+export function pathInNamespace(mount: MountEntry): string {
+  return mount.table === 'auth' ? `auth/${mount.path}` : mount.path;
+}
+
+/** The same from the root namespace: `team/auth/userpass/`. Leases, quotas, filters and reports use it. */
+export function mountRequestPath(mount: MountEntry): string {
+  return namespacePath(mount.namespace) + pathInNamespace(mount);
+}
+
+/** It sorts behind every character that the path of a mount may have. */
+export const FIRST_NAMESPACE_SLOT = '\uffff';
+
+/** The place of `path` in the order of a table: first the root namespace, then each other namespace in a range of its own. */
+export function slotIn(namespace: Pick<Namespace, 'id'> | undefined, path: string): string {
+  if (namespace !== undefined) return `${FIRST_NAMESPACE_SLOT}${namespace.id}/${path}`;
+  return path.startsWith(FIRST_NAMESPACE_SLOT) ? `/${path}` : path;
+}
+
+export function slotOf({ namespace, path }: MountEntry): string {
+  return slotIn(namespace, path);
+}
+
+/** `auth/x/` as table and path. */
+export function splitTable(path: string): { readonly table: MountEntry['table']; readonly path: string } {
+  return path.startsWith('auth/')
+    ? { table: 'auth', path: path.slice('auth/'.length) }
+    : { table: 'mounts', path };
+}

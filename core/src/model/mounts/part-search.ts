@@ -1,0 +1,113 @@
+/** Searches in one part of a mount table as it is stored, including hidden mounts. They take slots (mount.ts) for paths. */
+
+import type { Namespace } from '../../base/namespace.ts';
+import type { Pace } from '../../base/pace.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { descend } from '../namespaces/registry.ts';
+import { type MountEntry, mountRequestPath, slotIn, slotOf, splitTable } from './mount.ts';
+import { includesMount, type MountSet } from './mount-set.ts';
+import { EVERY_MOUNT, keyOf, type Selection } from './orders.ts';
+import { itemsBehind, mountOfPart, type Part } from './stored-table.ts';
+
+export const MOUNT_TABLES: readonly Part['table'][] = ['mounts', 'auth'];
+
+/** Most letters of mounts that `ofPartBehind` gathers from many pages. */
+const BATCH_LETTERS_MAX: number = 256 * 1024;
+const WALKED_MOUNTS_MAX = 128;
+
+/** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
+export async function ofPartBehind(
+  tx: ReadTx,
+  part: Part,
+  selection: Selection,
+  path: string,
+  limit: number,
+): Promise<readonly MountEntry[]> {
+  const prefix = keyOf(selection, '');
+  const mounts: MountEntry[] = [];
+  let letters = 0;
+  for (const [key, value] of await itemsBehind(tx, part, selection.order, prefix + path)) {
+    if (!key.startsWith(prefix) || mounts.length === limit || letters > BATCH_LETTERS_MAX) break;
+    const mount = value ?? (await mountOfPart(tx, part, key.slice(prefix.length)));
+    if (mount === undefined) continue;
+    mounts.push(mount);
+    if (value === null && limit > 1) letters += JSON.stringify(mount).length;
+  }
+  return mounts;
+}
+
+export async function ofPartWith(
+  tx: ReadTx,
+  part: Part,
+  order: 'uuid' | 'accessor',
+  value: string,
+): Promise<MountEntry | undefined> {
+  const [mount] = await ofPartBehind(tx, part, { order, value }, '', 1);
+  return mount?.[order] === value ? mount : undefined;
+}
+
+/** The first mount below `path`, or else the one at or above it. */
+export async function ofPartInTheWay(tx: ReadTx, part: Part, path: string): Promise<MountEntry | undefined> {
+  const [next] = await ofPartBehind(tx, part, EVERY_MOUNT, path, 1);
+  return next && slotOf(next).startsWith(path) ? next : mountOfPart(tx, part, path);
+}
+
+/** The mount at or above a request path from the root namespace, which ends with a slash. */
+export async function ofPartOver(
+  tx: ReadTx,
+  local: boolean,
+  requestPath: string,
+): Promise<MountEntry | undefined> {
+  const { chain, rest } = await descend(tx, undefined, requestPath);
+  const { table, path } = splitTable(rest);
+  return mountOfPart(tx, { table, local }, slotIn(chain.at(-1), path));
+}
+
+/** The mounts whose paths follow `after`, sorted. */
+export async function* eachOfPart(
+  tx: ReadTx,
+  part: Part,
+  pace: Pace,
+  after = '',
+): AsyncGenerator<MountEntry> {
+  for (let path: string | undefined = after; path !== undefined; ) {
+    const batch: readonly MountEntry[] = await ofPartBehind(tx, part, EVERY_MOUNT, path, WALKED_MOUNTS_MAX);
+    yield* batch;
+    await pace();
+    const last = batch.at(-1);
+    path = last && slotOf(last);
+  }
+}
+
+/** The shared mounts of one namespace. */
+export async function* sharedMountsOf(
+  tx: ReadTx,
+  namespace: Namespace,
+  pace: Pace,
+): AsyncGenerator<MountEntry> {
+  for (const table of MOUNT_TABLES) {
+    for await (const mount of eachOfPart(tx, { table, local: false }, pace, slotIn(namespace, ''))) {
+      if (mount.namespace?.id !== namespace.id) break;
+      yield mount;
+    }
+  }
+}
+
+/** The shared mounts that are in `set`, sorted by request path. */
+export async function sharedMountsIn(tx: ReadTx, set: MountSet, pace: Pace): Promise<readonly MountEntry[]> {
+  const found: MountEntry[] = [];
+  for (const table of MOUNT_TABLES) {
+    const part = { table, local: false };
+    if (set.kind === 'except') {
+      for await (const mount of eachOfPart(tx, part, pace))
+        if (includesMount(set, mount.uuid)) found.push(mount);
+      continue;
+    }
+    for (const uuid of set.uuids) {
+      const mount = await ofPartWith(tx, part, 'uuid', uuid);
+      if (mount !== undefined) found.push(mount);
+      await pace();
+    }
+  }
+  return found.sort((a, b) => (mountRequestPath(a) < mountRequestPath(b) ? -1 : 1));
+}

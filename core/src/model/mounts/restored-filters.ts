@@ -1,0 +1,24 @@
+/** A restore keeps the present paths filters. They were resolved against another mount table than the restored one. */
+
+import type { Pace } from '../../base/pace.ts';
+import type { Store, Tx } from '../../storage/barrier/store.ts';
+import { mergeFilters, openFilter, sameRule, undecidedFrom } from './merged-filters.ts';
+import { complement, mountSet } from './mount-set.ts';
+import { sharedMountsIn } from './part-search.ts';
+import { absentMounts, allFilters, storeFilter } from './paths-filter.ts';
+
+/**
+ * Resolves the filters in `tx` again. A mount that one of them withholds in `present` stays withheld, at whatever path. If the
+ * snapshot lacks it, it counts as disabled: another snapshot may bring it back.
+ */
+export async function resolveRestoredFilters(tx: Tx, present: Store, pace: Pace, now: number): Promise<void> {
+  for (const filter of await allFilters(tx)) {
+    const mounted = await present.read((current) => sharedMountsIn(current, complement(filter.mounts), pace));
+    const withheld = [...filter.disabled, ...mounted.map(({ uuid }) => uuid)];
+    const disabled = await absentMounts(tx, withheld, pace);
+    const kept = { ...filter, mounts: mountSet('except', withheld), disabled };
+    const merged = await mergeFilters(tx, kept, openFilter(filter.id), pace);
+    const undecided = sameRule(merged, filter) ? filter.undecided : undecidedFrom(filter, now);
+    await storeFilter(tx, { ...filter, ...merged, undecided });
+  }
+}

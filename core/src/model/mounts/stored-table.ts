@@ -1,0 +1,301 @@
+/**
+ * How a mount table is stored (docs/formats/mount-table.md). It has two parts, one for each key class: local mounts, and
+ * all others.
+ *
+ * While each part fits into one entry, both are lists (format 1), which version 0.1.0 reads and writes too. Otherwise both
+ * are trees of pages (format 2), and a notice that version 0.1.0 cannot parse stands in place of each list. A table has one
+ * form at a time, and changes it in the record of the mount that makes the difference.
+ *
+ * In a performance replication set each part has its own form, because a secondary writes only the local one.
+ *
+ * A cluster that does not replicate has no such reader, and leaves the lists much earlier: each change writes a whole one.
+ */
+
+import { type Bytes, concat, text, utf8 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { type Pace, paceOf } from '../../base/pace.ts';
+import { Fault, Refusal } from '../../base/refusal.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { isInSet } from '../../storage/barrier/set-keys.ts';
+import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
+import { type MountEntry, slotOf } from './mount.ts';
+import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, ORDERS, type Order } from './orders.ts';
+import { leafItems, PageTree, placeOf } from './page-tree.ts';
+import { bytesOf, type Change, changeWeights, checkMountSize, weightItems } from './table-shares.ts';
+
+export type Part = Pick<MountEntry, 'table' | 'local'>;
+
+export type Writing = {
+  readonly pace: Pace;
+  /** This cluster does not replicate, so no secondary of version 0.1.0 can have its tables. */
+  readonly isAlone?: boolean | undefined;
+};
+
+export function writingOf(deps: {
+  readonly env: Pick<Env, 'clock' | 'timers'>;
+  readonly isAlone?: boolean;
+}): Writing {
+  return { pace: paceOf(deps.env), isAlone: deps.isAlone };
+}
+
+/** The longest list that a cluster writes while it is alone, bytes: some 130 mounts. */
+const LIST_BYTES_ALONE_MAX: number = 64 * 1024;
+/** The largest entry of version 0.1.0, bytes. */
+export const LIST_BYTES_MAX: number = 1024 * 1024;
+/** The largest part, in the bytes of its list: some 200,000 mounts. sys/mounts holds one and a half times that in memory. */
+export const PART_BYTES_MAX: number = 96 * 1024 * 1024;
+
+/** Version 0.1.0 logs the error of JSON.parse, which quotes a text of at most 20 letters whole. */
+const NOTICE = 'mounts v2: upgrade';
+/** Items of a list that `itemsBehind` gives at a time. */
+const LIST_ITEMS_MAX = 128;
+/** Mounts whose leaves are remembered, and the letters of such a mount's path: 4 MB at most. */
+const HINTS_MAX = 16_384;
+const HINT_LETTERS_MAX = 128;
+
+type List = {
+  readonly kind: 'list';
+  readonly mounts: readonly MountEntry[];
+  readonly bytes: number;
+  /** Each order is sorted when it is first searched. The barrier forgets it together with the entry. */
+  readonly sorted: Map<Order, readonly MountItem[]>;
+};
+/** `leaves` says by path where a mount was last found. That is a hint: the leaf itself proves it, or the tree is searched. */
+type Pages = { readonly kind: 'pages'; readonly leaves: Map<string, string> };
+type Form = List | Pages;
+
+/** Only changes read it, so a new mount does not make requests to other mounts run again. */
+type Head = { readonly bytes: number; readonly lastPage: number };
+
+/** A list is its opening bracket, and each mount with the comma or bracket behind it. */
+const NO_MOUNTS: List = {
+  kind: 'list',
+  mounts: [],
+  bytes: 1,
+  sorted: new Map(ORDERS.map((order) => [order, []])),
+};
+
+/** The mount at or above `path`, a slot that ends with a slash. */
+export async function mountOfPart(tx: ReadTx, part: Part, path: string): Promise<MountEntry | undefined> {
+  const key = keyOf(EVERY_MOUNT, path);
+  const form = await formOf(tx, part);
+  if (form.kind === 'list') {
+    const items = sortedItems(form, 'path');
+    return over(path, items[placeOf(items, key)]);
+  }
+  const tree = treeOf(tx, part);
+  const hint = hintFor(form, path);
+  const hinted = hint === undefined ? undefined : over(path, await tree.floorIn(hint, key));
+  if (hinted !== undefined) return hinted;
+  const leaf = await tree.leafOf(key);
+  const mount = over(path, await tree.floorIn(leaf, key));
+  if (mount !== undefined && mount.path.length <= HINT_LETTERS_MAX) {
+    if (form.leaves.size === HINTS_MAX) form.leaves.clear();
+    form.leaves.set(slotOf(mount), leaf);
+  }
+  return mount;
+}
+
+/** Mounts never nest, so one that fits the path is the only one. */
+function over(path: string, item: MountItem | undefined): MountEntry | undefined {
+  const mount = item?.[1];
+  return mount && path.startsWith(slotOf(mount)) ? mount : undefined;
+}
+
+function hintFor({ leaves }: Pages, path: string): string | undefined {
+  for (let end = path.indexOf('/'); end >= 0 && end < HINT_LETTERS_MAX; end = path.indexOf('/', end + 1)) {
+    const leaf = leaves.get(path.slice(0, end + 1));
+    if (leaf !== undefined) return leaf;
+  }
+  return undefined;
+}
+
+/** Some of the items that follow `key` of `order`, at least one when there is one. Those of later orders may follow. */
+export async function itemsBehind(
+  tx: ReadTx,
+  part: Part,
+  order: Order,
+  key: string,
+): Promise<readonly MountItem[]> {
+  const form = await formOf(tx, part);
+  if (form.kind === 'pages') return treeOf(tx, part).behind(key);
+  const items = sortedItems(form, order);
+  const from = placeOf(items, key) + 1;
+  return items.slice(from, from + LIST_ITEMS_MAX);
+}
+
+/** All mounts of a table that is stored as lists, also hidden ones and those of every namespace, sorted by path; undefined for a larger one. */
+export async function smallTable(
+  tx: ReadTx,
+  table: Part['table'],
+): Promise<readonly MountEntry[] | undefined> {
+  const shared = await formOf(tx, { table, local: false });
+  const local = await formOf(tx, { table, local: true });
+  if (shared.kind === 'pages' || local.kind === 'pages') return undefined;
+  return [...shared.mounts, ...local.mounts].sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Stores a change of `part`, and leaves the table in the form that its size asks for. Refusal 413 when it is full. */
+export async function changePart(
+  tx: Tx,
+  part: Part,
+  change: Change,
+  { pace, isAlone }: Writing,
+): Promise<void> {
+  checkMountSize(change);
+  const other = (await isInSet(tx)) ? undefined : { table: part.table, local: !part.local };
+  const parts = other === undefined ? [part] : [part, other];
+  const bytes = (await bytesOfPart(tx, part)) - bytesOf(change.before) + bytesOf(change.after);
+  if (bytes > PART_BYTES_MAX) {
+    throw new Refusal(413, `the mount table would be larger than ${PART_BYTES_MAX} bytes`);
+  }
+  const largest = other === undefined ? bytes : Math.max(bytes, await bytesOfPart(tx, other));
+  const fits = largest <= (isAlone ? LIST_BYTES_ALONE_MAX : LIST_BYTES_MAX);
+  const form = await formOf(tx, part);
+  await pace();
+  if (form.kind === 'list' && fits) return changeList(tx, part, form, change);
+  if (form.kind === 'list') for (const each of parts) await turnIntoPages(tx, each, pace);
+  await changePages(tx, part, change, bytes);
+  if (fits) for (const each of parts) await turnIntoList(tx, each, pace);
+}
+
+/** Turns the tables that version 0.1.0 could hold into lists. A primary does so before it serves and lets a secondary in. */
+export async function listTablesThatFit(store: Store, pace: Pace): Promise<void> {
+  for (const table of ['mounts', 'auth'] as const) {
+    const parts = [false, true].map((local) => ({ table, local }));
+    await store.transact(async (tx) => {
+      for (const part of parts) {
+        const head = await getJson<Head>(tx, headKey(part));
+        if (head === undefined || head.bytes > LIST_BYTES_MAX) return;
+      }
+      for (const part of parts) await turnIntoList(tx, part, pace);
+    });
+  }
+}
+
+const LIST_KEYS = {
+  mounts: { shared: 'shared/core/mounts', local: 'local/core/mounts' },
+  auth: { shared: 'shared/core/auth', local: 'local/core/auth' },
+} as const;
+
+/** The key of the list of the part that `key` holds, whole or as one of its pages. */
+export function partOfKey(key: string): string | undefined {
+  return /^((?:shared|local)\/core\/(?:mounts|auth))(?:-pages\/\w+)?$/.exec(key)?.[1];
+}
+
+/** The mounts in the value of such a key. In a list the newest is last. */
+export function mountsIn(key: string, bytes: Bytes): readonly MountEntry[] {
+  if (key === partOfKey(key)) {
+    const form = parseForm(bytes);
+    return form.kind === 'list' ? form.mounts : [];
+  }
+  return key.endsWith('/head') ? [] : leafItems<MountEntry | null>(bytes).flatMap(([, mount]) => mount ?? []);
+}
+
+function listKey({ table, local }: Part): string {
+  return LIST_KEYS[table][local ? 'local' : 'shared'];
+}
+
+function headKey(part: Part): string {
+  return `${listKey(part)}-pages/head`;
+}
+
+function treeOf<T extends ReadTx>(tx: T, part: Part): PageTree<MountEntry | null, T> {
+  return new PageTree(tx, `${listKey(part)}-pages/`);
+}
+
+async function formOf(tx: ReadTx, part: Part): Promise<Form> {
+  return (await tx.parsed(listKey(part), parseForm)) ?? NO_MOUNTS;
+}
+
+function parseForm(bytes: Bytes): Form {
+  const stored = text(bytes);
+  if (stored === NOTICE) return { kind: 'pages', leaves: new Map() };
+  if (!stored.trimStart().startsWith('[')) {
+    throw new Fault('the mount table has a format that this version does not know: upgrade Holdfast');
+  }
+  const mounts: readonly MountEntry[] = JSON.parse(stored);
+  return mounts.length === 0 ? NO_MOUNTS : { kind: 'list', mounts, bytes: bytes.length, sorted: new Map() };
+}
+
+/** `list` with one more mount, in every order that is sorted already. */
+function longer(list: List, mount: MountEntry, bytes: number): List {
+  const sorted = new Map(list.sorted);
+  for (const [order, items] of list.sorted) {
+    const [item] = itemsOf([mount], order);
+    if (item !== undefined) sorted.set(order, items.toSpliced(placeOf(items, item[0]) + 1, 0, item));
+  }
+  return { kind: 'list', mounts: [...list.mounts, mount], bytes, sorted };
+}
+
+function sortedItems(list: List, order: Order): readonly MountItem[] {
+  let items = list.sorted.get(order);
+  if (items === undefined) {
+    items = itemsOf(list.mounts, order);
+    list.sorted.set(order, items);
+  }
+  return items;
+}
+
+async function headOf(tx: ReadTx, part: Part): Promise<Head> {
+  const head = await getJson<Head>(tx, headKey(part));
+  if (head === undefined) throw new Fault(`the entry ${headKey(part)} is missing`);
+  return head;
+}
+
+async function bytesOfPart(tx: ReadTx, part: Part): Promise<number> {
+  const form = await formOf(tx, part);
+  return form.kind === 'list' ? form.bytes : (await headOf(tx, part)).bytes;
+}
+
+async function changeList(tx: Tx, part: Part, list: List, { before, after }: Change): Promise<void> {
+  const { mounts } = list;
+  const key = listKey(part);
+  const stored = before === undefined && mounts.length > 0 ? await tx.get(key) : undefined;
+  if (stored !== undefined) {
+    // Copying the bytes of the other mounts is many times faster than writing them anew.
+    const open = stored.subarray(0, stored.lastIndexOf(']'.charCodeAt(0)));
+    const row = JSON.stringify(after);
+    const bytes = concat(open, utf8(`,${row}]`));
+    // Only a commit proves that `list` and `stored` were read from the same entry, and `build` runs after it.
+    return tx.put(key, bytes, { parse: parseForm, build: () => longer(list, JSON.parse(row), bytes.length) });
+  }
+  const changed = mounts.flatMap((mount) => (mount.uuid === before?.uuid ? (after ?? []) : mount));
+  putJson(tx, key, before === undefined ? [...changed, after] : changed);
+}
+
+async function changePages(tx: Tx, part: Part, { before, after }: Change, bytes: number): Promise<void> {
+  const tree = treeOf(tx, part);
+  const head = await headOf(tx, part);
+  let { lastPage } = head;
+  const fresh = () => ++lastPage;
+  await changeWeights(tree, { before, after }, PART_BYTES_MAX - head.bytes, fresh);
+  for (const order of ORDERS) {
+    const [oldKey] = (before && itemsOf([before], order)[0]) ?? [];
+    const [key, value] = (after && itemsOf([after], order)[0]) ?? [];
+    if (oldKey !== undefined && oldKey !== key) await tree.set(oldKey, undefined, fresh);
+    if (key !== undefined && (key !== oldKey || value !== null)) await tree.set(key, value, fresh);
+  }
+  putJson(tx, headKey(part), { bytes, lastPage } satisfies Head);
+}
+
+async function turnIntoPages(tx: Tx, part: Part, pace: Pace): Promise<void> {
+  const form = await formOf(tx, part);
+  if (form.kind === 'pages') return;
+  let items: readonly MountItem[] = [];
+  for (const order of ORDERS) {
+    items = items.concat(sortedItems(form, order));
+    await pace();
+  }
+  let lastPage = 0;
+  await treeOf(tx, part).fill(items.concat(weightItems(form.mounts)), () => ++lastPage, pace);
+  putJson(tx, headKey(part), { bytes: form.bytes, lastPage } satisfies Head);
+  tx.put(listKey(part), utf8(NOTICE));
+}
+
+async function turnIntoList(tx: Tx, part: Part, pace: Pace): Promise<void> {
+  if ((await formOf(tx, part)).kind === 'list') return;
+  const mounts = (await treeOf(tx, part).drain(pace)).flatMap(([, mount]) => mount ?? []);
+  tx.delete(headKey(part));
+  putJson(tx, listKey(part), mounts);
+}

@@ -1,0 +1,88 @@
+/**
+ * The shares of namespaces in a mount table. A tree of pages has one item for each namespace, whose key says how many bytes it
+ * and its descendants hold (docs/formats/mount-table.md). A list is too small to need them.
+ *
+ * Only growth is refused, so a table that is beyond a limit opens, serves and shrinks.
+ */
+
+import { utf8 } from '../../base/bytes.ts';
+import { OverShare, ownerOf, roomOf } from '../../base/shares.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import type { MountEntry } from './mount.ts';
+import type { MountItem } from './orders.ts';
+import type { PageTree } from './page-tree.ts';
+
+/** A mount comes (only `after`), goes (only `before`) or changes. */
+export type Change = { readonly before?: MountEntry | undefined; readonly after?: MountEntry | undefined };
+
+/** Of a mount outside the root namespace, with its description and options. An ordinary one has 500 bytes. */
+const MOUNT_BYTES_MAX = 64 * 1024;
+/** Only the root namespace gets the last bytes of a table: some 8,000 mounts. */
+const ROOT_RESERVE_BYTES = 4 * 1024 * 1024;
+
+/** What a mount adds to a list. */
+export function bytesOf(mount: MountEntry | undefined): number {
+  return mount === undefined ? 0 : utf8(JSON.stringify(mount)).length + 1;
+}
+
+export function checkMountSize({ before, after }: Change): void {
+  // A larger mount of an earlier version can still be tuned.
+  if (
+    after?.namespace === undefined ||
+    bytesOf(after) <= MOUNT_BYTES_MAX ||
+    bytesOf(before) > MOUNT_BYTES_MAX
+  )
+    return;
+  throw new OverShare(
+    'mount_table',
+    413,
+    `the description, options and settings of a mount in a namespace are limited to ${MOUNT_BYTES_MAX} bytes`,
+  );
+}
+
+/** The items of a new tree, sorted. They follow those of every order. */
+export function weightItems(mounts: readonly MountEntry[]): readonly MountItem[] {
+  const weights = new Map<string, number>();
+  for (const mount of mounts) addWeight(weights, mount, 1);
+  return [...weights]
+    .map(([prefix, bytes]) => prefix + bytes)
+    .sort()
+    .map((key) => [key, null]);
+}
+
+/** Counts a change in a tree that had `freeBytes` left. Throws OverShare. */
+export async function changeWeights(
+  tree: PageTree<MountEntry | null, Tx>,
+  { before, after }: Change,
+  freeBytes: number,
+  fresh: () => number,
+): Promise<void> {
+  const changes = new Map<string, number>();
+  addWeight(changes, after, 1);
+  addWeight(changes, before, -1);
+  // The levels of `after` come first, from the outermost. Only they can grow.
+  const levels: number[] = [];
+  for (const [prefix, change] of changes) {
+    const [[key] = ['']] = await tree.behind(prefix);
+    const held = key.startsWith(prefix) ? Number(key.slice(prefix.length)) : 0;
+    levels.push(held);
+    if (change === 0) continue;
+    if (change > roomOf(freeBytes - ROOT_RESERVE_BYTES, levels))
+      throw new OverShare(
+        'mount_table',
+        413,
+        'this namespace has used its share of the mount table: remove mounts or child namespaces',
+      );
+    if (held > 0) await tree.set(key, undefined, fresh);
+    if (held + change > 0) await tree.set(prefix + (held + change), null, fresh);
+  }
+}
+
+function addWeight(weights: Map<string, number>, mount: MountEntry | undefined, sign: 1 | -1): void {
+  let path = '';
+  for (const name of ownerOf(mount?.namespace)) {
+    path += name;
+    const prefix = `weight:${path}/`;
+    weights.set(prefix, (weights.get(prefix) ?? 0) + sign * bytesOf(mount));
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * The mount tables: which backend answers below which path.
+ *
+ * Mounts never nest, so at most one fits a request path, and it is the last one that is sorted at or before that path.
+ * Every look-up here is a search, and leaves out the mounts that are hidden on this cluster (hidden.ts). It sees only the
+ * namespace of its transaction, unless its name says otherwise or it goes by UUID.
+ * walk.ts goes through all mounts, and stored-table.ts knows how they are stored.
+ */
+
+import { toHex } from '../../base/bytes.ts';
+import type { Entropy } from '../../base/env.ts';
+import { sameNamespace } from '../../base/namespace.ts';
+import { UNPACED } from '../../base/pace.ts';
+import { Fault } from '../../base/refusal.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { indexDurability } from './durability.ts';
+import { descendShown, isHidden, withoutHidden } from './hidden.ts';
+import { type MountConfig, type MountEntry, slotIn, slotOf, splitTable } from './mount.ts';
+import { heldMounts, includesMount, storeHeldMounts, withMount } from './mount-set.ts';
+import { EVERY_MOUNT, type Selection } from './orders.ts';
+import { MOUNT_TABLES, ofPartBehind, ofPartInTheWay, ofPartWith } from './part-search.ts';
+import { filtersFollowMount } from './paths-filter.ts';
+import { changePart, mountOfPart, type Part, type Writing } from './stored-table.ts';
+
+export type MountTable = MountEntry['table'];
+
+export type FoundMount = { readonly mount: MountEntry; readonly rest: string };
+
+export const DEFAULT_CONFIG: MountConfig = {
+  defaultLeaseTtlMs: 0,
+  maxLeaseTtlMs: 0,
+  forceNoCache: false,
+  listingVisibility: '',
+  auditNonHmacRequestKeys: [],
+  auditNonHmacResponseKeys: [],
+  passthroughRequestHeaders: [],
+  allowedResponseHeaders: [],
+  tokenType: 'default-service',
+};
+
+/** The mount at or above `path` (with trailing slash, without `auth/`). */
+async function mountOver(tx: ReadTx, table: MountTable, path: string): Promise<MountEntry | undefined> {
+  const slot = slotIn(tx.namespace, path);
+  const shared = await mountOfPart(tx, { table, local: false }, slot);
+  if (shared !== undefined && (tx.isOutsideSet || !(await isHidden(tx, shared)))) return shared;
+  return mountOfPart(tx, { table, local: true }, slot);
+}
+
+/** The row whose path is exactly `path` (with trailing slash, without `auth/`), or undefined. */
+export async function mountAt(tx: ReadTx, table: MountTable, path: string): Promise<MountEntry | undefined> {
+  const mount = await mountOver(tx, table, path);
+  return mount?.path === path ? mount : undefined;
+}
+
+/** A mount at, above or below `path` that leaves no room for a new one of `part`. Only a local one may hide another. */
+export async function mountInTheWay(
+  tx: ReadTx,
+  { table, local }: Part,
+  path: string,
+): Promise<MountEntry | undefined> {
+  const [next] = await mountsBehind(tx, table, EVERY_MOUNT, path, 1);
+  const shown = next?.path.startsWith(path) ? next : await mountOver(tx, table, path);
+  return shown ?? (local ? undefined : ofPartInTheWay(tx, { table, local }, slotIn(tx.namespace, path)));
+}
+
+/**
+ * The mount that serves `requestPath` (without leading slash) and the path below it. A path that lacks only
+ * the trailing slash of a mount (`secret`) means the mount's root.
+ */
+export async function findMount(tx: ReadTx, requestPath: string): Promise<FoundMount | undefined> {
+  const { table, path } = splitTable(requestPath);
+  const mount = await mountOver(tx, table, `${path}/`);
+  return mount && { mount, rest: path.slice(mount.path.length) };
+}
+
+/** `findMount` for a path from the root namespace, as tokens, leases and quotas hold it. */
+export async function findMountInCluster(tx: ReadTx, requestPath: string): Promise<FoundMount | undefined> {
+  const inRoot = await findMount(inNamespace(tx, undefined), requestPath);
+  if (inRoot !== undefined) return inRoot;
+  const { chain, rest } = await descendShown(tx, undefined, requestPath);
+  return chain.length === 0 ? undefined : findMount(inNamespace(tx, chain.at(-1)), rest);
+}
+
+/** The mount with that accessor in either table, or undefined. */
+export async function mountByAccessor(tx: ReadTx, accessor: string): Promise<MountEntry | undefined> {
+  const mount = await mountByAccessorInCluster(tx, accessor);
+  return sameNamespace(mount?.namespace, tx.namespace) ? mount : undefined;
+}
+
+/** No two mounts of a cluster have the same accessor. */
+export async function mountByAccessorInCluster(
+  tx: ReadTx,
+  accessor: string,
+): Promise<MountEntry | undefined> {
+  for (const table of MOUNT_TABLES) {
+    const [mount] = await mountsInCluster(tx, table, { order: 'accessor', value: accessor }, '', 1);
+    if (mount?.accessor === accessor) return mount;
+  }
+  return undefined;
+}
+
+export async function mountByUuid(tx: ReadTx, part: Part, id: string): Promise<MountEntry | undefined> {
+  const mount = await ofPartWith(tx, part, 'uuid', id);
+  return mount === undefined || (await isHidden(tx, mount)) ? undefined : mount;
+}
+
+/** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
+export async function mountsBehind(
+  tx: ReadTx,
+  table: MountTable,
+  selection: Selection,
+  path: string,
+  limit: number,
+): Promise<readonly MountEntry[]> {
+  const isHere = (mount: MountEntry) => sameNamespace(mount.namespace, tx.namespace);
+  const slot = slotIn(tx.namespace, path);
+  return (await mountsInCluster(tx, table, selection, slot, limit, isHere)).filter(isHere);
+}
+
+/** The same for all namespaces, behind a slot. A run of hidden mounts is followed only while `goesOn` holds. */
+export async function mountsInCluster(
+  tx: ReadTx,
+  table: MountTable,
+  selection: Selection,
+  slot: string,
+  limit: number,
+  goesOn: (hidden: MountEntry) => boolean = () => true,
+): Promise<readonly MountEntry[]> {
+  let shared: readonly MountEntry[] = [];
+  for (let after = slot; shared.length === 0; ) {
+    const stored = await ofPartBehind(tx, { table, local: false }, selection, after, limit);
+    shared = await withoutHidden(tx, stored);
+    const last = stored.at(-1);
+    if (last === undefined || !goesOn(last)) break;
+    after = slotOf(last);
+  }
+  const local = await ofPartBehind(tx, { table, local: true }, selection, slot, limit);
+  const both = [...shared, ...local].sort((a, b) => (slotOf(a) < slotOf(b) ? -1 : 1));
+  // Behind the last mount that was read of one part, that part may have more.
+  const last = both.findIndex((mount) => mount === shared.at(-1) || mount === local.at(-1));
+  return both.slice(0, Math.min(limit, last + 1));
+}
+
+/** Which declared endpoints answer below the mount. There are none for a type that this version does not know. */
+export function backendOf(mount: MountEntry): string {
+  if (mount.type === 'system') return 'sys';
+  if (mount.type === 'oidc') return 'jwt';
+  if (mount.type === 'openldap') return 'ldap';
+  // These types are secrets engines too, with other endpoints.
+  if (mount.table === 'auth' && (mount.type === 'aws' || mount.type === 'ldap')) return `${mount.type}-auth`;
+  if (mount.type !== 'kv') return mount.type;
+  return mount.options?.['version'] === '2' ? 'kv-v2' : 'kv-v1';
+}
+
+/** Puts `entry` into its table, replacing the row with its uuid. */
+export async function storeMount(
+  tx: Tx,
+  entry: MountEntry,
+  writing: Writing = { pace: UNPACED },
+): Promise<void> {
+  const before = await ofPartWith(tx, entry, 'uuid', entry.uuid);
+  await indexDurability(tx, before, entry);
+  await filtersFollowMount(tx, { before, after: entry });
+  await changePart(tx, entry, { before, after: entry }, writing);
+}
+
+/** Takes `entry`, as it was read in `tx`, out of its table. */
+export async function dropMount(
+  tx: Tx,
+  entry: MountEntry,
+  writing: Writing = { pace: UNPACED },
+): Promise<void> {
+  await indexDurability(tx, entry);
+  await filtersFollowMount(tx, { before: entry });
+  if (!entry.local && !tx.isOutsideSet) {
+    // Secondaries that have the data of a mount that their primary lacks delete it when the primary holds its UUID.
+    const held = await heldMounts(tx);
+    if (!includesMount(held, entry.uuid)) storeHeldMounts(tx, withMount(held, entry.uuid));
+  }
+  await changePart(tx, entry, { before: entry }, writing);
+}
+
+/** `<type>_<8 hex digits>`. */
+export function newAccessor(entropy: Entropy, type: string): string {
+  return `${type}_${toHex(entropy.bytes(4))}`;
+}
+
+/** Draws of an accessor; even in a full table only one in 10,000 is taken. */
+const ACCESSOR_DRAWS_MAX = 8;
+
+/** An accessor that no mount has. Among 100,000 draws of 32 bits, two are more likely equal than not. */
+export async function freeAccessor(tx: ReadTx, entropy: Entropy, type: string): Promise<string> {
+  for (let draw = 0; draw < ACCESSOR_DRAWS_MAX; draw++) {
+    const accessor = newAccessor(entropy, type);
+    if ((await mountByAccessorInCluster(tx, accessor)) === undefined) return accessor;
+  }
+  throw new Fault('the source of randomness gives accessors that are taken');
+}

@@ -1,0 +1,100 @@
+/**
+ * Going through many mounts, in the order of their paths. Each batch is read in a transaction of its own, so a change in
+ * between makes nothing begin again. A mount that stays at its path throughout comes exactly once.
+ */
+
+import type { Env, Signal } from '../../base/env.ts';
+import { builtinUuid } from '../../base/namespace.ts';
+import { type Pace, paceOf } from '../../base/pace.ts';
+import type { Store } from '../../storage/barrier/store.ts';
+import { type MountEntry, slotOf } from './mount.ts';
+import { EVERY_MOUNT, type Selection } from './orders.ts';
+import { type MountTable, mountByUuid, mountsBehind, mountsInCluster } from './table.ts';
+
+type Reads = Pick<Store, 'read'>;
+/** Without a type, the whole table. */
+type MountKind = { readonly table: MountTable; readonly type?: string };
+
+const SHARED_ENGINES = { table: 'mounts', local: false } as const;
+
+/** Mounts that one transaction reads; fewer when they are large. */
+const BATCH_MOUNTS_MAX = 20;
+/** A job rests so long after that many mounts, ms: at 100 mounts a second every cluster pays the same little for it. */
+const JOB_PAUSE_MS = 200;
+
+/** The mounts of the store's namespace, for an answer that a client waits for. */
+export async function* eachMount(
+  store: Reads,
+  pace: Pace,
+  table: MountTable,
+  selection: Selection = EVERY_MOUNT,
+): AsyncGenerator<MountEntry> {
+  for (let after: string | undefined = ''; after !== undefined; ) {
+    const path: string = after;
+    const batch = await store.read((tx) => mountsBehind(tx, table, selection, path, BATCH_MOUNTS_MAX));
+    yield* batch;
+    await pace();
+    after = batch.at(-1)?.path;
+  }
+}
+
+/** The same for all namespaces. */
+export async function* eachMountInCluster(
+  store: Reads,
+  pace: Pace,
+  table: MountTable,
+  selection: Selection = EVERY_MOUNT,
+): AsyncGenerator<MountEntry> {
+  for (let after: string | undefined = ''; after !== undefined; ) {
+    const slot: string = after;
+    const batch = await store.read((tx) => mountsInCluster(tx, table, selection, slot, BATCH_MOUNTS_MAX));
+    yield* batch;
+    await pace();
+    const last = batch.at(-1);
+    after = last && slotOf(last);
+  }
+}
+
+/** The identity mounts of the namespaces that have stored anything there. Their UUIDs are neighbors in the storage. */
+async function* identityMountsInUse(store: Reads): AsyncGenerator<MountEntry> {
+  const first = builtinUuid('identity', '');
+  for (let after = first; ; ) {
+    const page = { after, limit: 1 };
+    const [name] = await store.read(async (tx) =>
+      [...(await tx.list('shared/logical/', page)), ...(await tx.list('local/logical/', page))].sort(),
+    );
+    if (!name?.startsWith(first)) return;
+    after = name;
+    const mount = await store.read((tx) => mountByUuid(tx, SHARED_ENGINES, name.slice(0, -1)));
+    if (mount !== undefined) yield mount;
+  }
+}
+
+async function* mountsOfType(
+  store: Reads,
+  pace: Pace,
+  { table, type }: MountKind,
+): AsyncGenerator<MountEntry> {
+  yield* eachMountInCluster(
+    store,
+    pace,
+    table,
+    type === undefined ? EVERY_MOUNT : { order: 'type', value: type },
+  );
+  if (type === 'identity') yield* identityMountsInUse(store);
+}
+
+/** The mounts of one type in all namespaces, for a job. Rejects when the signal is aborted during a rest. */
+export async function* mountsForJob(
+  store: Reads,
+  env: Pick<Env, 'timers' | 'clock'>,
+  kind: MountKind,
+  signal?: Signal,
+  pauseMs: number = JOB_PAUSE_MS,
+): AsyncGenerator<MountEntry> {
+  let count = 0;
+  for await (const mount of mountsOfType(store, paceOf(env), kind)) {
+    yield mount;
+    if (++count % BATCH_MOUNTS_MAX === 0) await env.timers.sleep(pauseMs, signal);
+  }
+}

@@ -1,0 +1,76 @@
+/** Compiled policies of one caller. `policy/compile.ts` makes it. */
+
+import type { OperationName } from '@holdfast/api';
+import type { Namespace } from '../../base/namespace.ts';
+import type { Parameter } from './parameters.ts';
+
+export type Capability =
+  | 'create'
+  | 'read'
+  | 'update'
+  | 'delete'
+  | 'list'
+  | 'patch'
+  | 'sudo'
+  | 'deny'
+  | 'root'
+  | 'subscribe'
+  | 'recover';
+
+/** A path as its handler understands it. */
+export type AccessPath = {
+  /** Full request path, LIST with trailing slash. */
+  readonly path: string;
+  /** Where `path` has names without letter case: a rule's segment number `at` in the spelling of `path`. */
+  readonly spelling?: ((segment: string, at: number) => string) | undefined;
+  /** The client added a slash that the handler ignores. A more specific rule for the path with it decides. */
+  readonly hasSlash?: boolean;
+  /** Other paths whose work the request does. A denial of one refuses it, unless that rule also matches `path`. */
+  readonly equivalents?: readonly EquivalentPath[];
+};
+
+export type EquivalentPath = Pick<AccessPath, 'path' | 'spelling'> & {
+  /** A denial counts only when it has at least so many characters before its first wildcard. */
+  readonly literalMin: number;
+  /** Leading segments that name namespaces, and do not count for that. */
+  readonly depth?: number;
+};
+
+export type AccessQuestion = AccessPath & {
+  readonly operation: OperationName | 'create';
+  readonly body: Readonly<Record<string, unknown>>;
+  /** In place of `body`, with how the handler reads them. Called only for rules with parameter constraints. */
+  readonly parameters?: () => readonly Parameter[];
+  readonly wrapTtlMs: number | undefined;
+};
+
+export type AccessAnswer = {
+  readonly allowed: boolean;
+  readonly sudo: boolean;
+};
+
+/** `namespace` is absent for a policy of the Acl's own namespace. */
+export type GrantingPolicy = { readonly name: string; readonly namespace?: Namespace };
+
+export interface Acl {
+  readonly root: boolean;
+  decide(question: AccessQuestion): AccessAnswer;
+  /** The policies whose rule grants what `decide` allows: what audit lines show. */
+  grantingPolicies(question: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[];
+  /** Whether an explicit `deny` holds for the path. False when no rule matches. */
+  denies(path: AccessPath): boolean;
+  /** The path of the rule that decides, as its policy has it; undefined when no rule matches. */
+  rulePath(path: string): string | undefined;
+  /** As sys/capabilities shows them, sorted; `["deny"]` when none, `["root"]` for root. */
+  capabilities(path: string | AccessPath): readonly Capability[];
+  /** Whether anything at or below `prefix` (a mount's path with its slash) is granted: what UI mount lists show. */
+  reaches(prefix: string): boolean;
+  /** Every rule as sys/internal/ui/resultant-acl shows them: prefixes without their `*`. */
+  resultant(): ResultantAcl;
+}
+
+export type ResultantAcl = {
+  readonly root: boolean;
+  readonly exact_paths: Readonly<Record<string, { readonly capabilities: readonly Capability[] }>>;
+  readonly glob_paths: Readonly<Record<string, { readonly capabilities: readonly Capability[] }>>;
+};

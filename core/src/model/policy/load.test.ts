@@ -1,0 +1,198 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ACL_CACHE_MAX } from '../../base/limits.ts';
+import { Memory } from '../../base/memory.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import { DEFAULT_POLICY } from './default-policies.ts';
+import { loadAcl } from './load.ts';
+import { createDefaultPolicies, deletePolicy, getPolicy, listPolicies, putPolicy } from './policies.ts';
+
+const memory = new Memory();
+const read = (path: string) => ({ operation: 'read' as const, path, body: {}, wrapTtlMs: undefined });
+const refusal = (message: string) => (error: unknown) =>
+  error instanceof Refusal && error.status === 400 && error.message === message;
+
+test('a changed policy holds from its commit on, a deleted one no more', async () => {
+  const store = mapStore();
+  const allowed = async () =>
+    (await store.read((tx) => loadAcl(tx, memory, ['p', 'missing'], undefined))).decide(read('a')).allowed;
+  assert.equal(await allowed(), false);
+  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["read"] }'));
+  assert.equal(await allowed(), true);
+  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["deny"] }'));
+  assert.equal(await allowed(), false);
+  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["read"] }'));
+  assert.equal(await allowed(), true);
+  await store.transact((tx) => deletePolicy(tx, 'P'));
+  assert.equal(await allowed(), false);
+});
+
+test('an unchanged set of policies is compiled once', async () => {
+  const store = mapStore();
+  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["read"] }'));
+  const load = () => store.read((tx) => loadAcl(tx, memory, ['p'], undefined));
+  const first = await load();
+  assert.equal(await load(), first);
+  memory.clear();
+  assert.notEqual(await load(), first);
+});
+
+test('compiled sets are kept up to a number, the oldest use going first', async () => {
+  const store = mapStore();
+  const load = (name: string) => store.read((tx) => loadAcl(tx, memory, [name], undefined));
+  memory.clear();
+  const [old, used] = [await load('old'), await load('used')];
+  for (let i = 0; i < ACL_CACHE_MAX - 2; i++) await load(`p${i}`);
+  assert.equal(await load('used'), used);
+  await load('one more');
+  assert.equal(await load('used'), used);
+  assert.notEqual(await load('old'), old);
+});
+
+test('all names are listed, however many there are', async () => {
+  const store = mapStore();
+  const names = Array.from({ length: 2001 }, (_, i) => `p${String(i).padStart(4, '0')}`);
+  await store.transact(async (tx) => {
+    for (const name of names) await putPolicy(tx, name, 'path "a" {}');
+  });
+  assert.deepEqual(await store.read((tx) => listPolicies(tx)), [...names, 'root']);
+});
+
+test('a templated set is compiled for each identity', async () => {
+  const store = mapStore();
+  await store.transact((tx) =>
+    putPolicy(tx, 'p', 'path "{{identity.entity.name}}" { capabilities = ["read"] }'),
+  );
+  const identity = (name: string) => ({ entity: { id: name, name, metadata: {}, aliases: [] }, groups: [] });
+  const may = async (name: string, path: string) =>
+    (await store.read((tx) => loadAcl(tx, memory, ['p'], identity(name)))).decide(read(path)).allowed;
+  assert.deepEqual(
+    [await may('a', 'a'), await may('a', 'b'), await may('b', 'a'), await may('b', 'b')],
+    [true, false, false, true],
+  );
+});
+
+test('CVE-2025-5999: root counts only alone; beside other names it grants nothing', async () => {
+  const store = mapStore();
+  const load = (names: string[]) => store.read((tx) => loadAcl(tx, memory, names, undefined));
+  assert.equal((await load(['root'])).root, true);
+  assert.equal((await load(['root', 'default'])).root, false);
+  assert.equal((await load([])).root, false);
+  assert.equal((await load(['root', 'default'])).decide(read('a')).allowed, false);
+});
+
+test('names are folded to lower case, and built-in policies are guarded', async () => {
+  const store = mapStore();
+  await store.transact(createDefaultPolicies);
+  const rules = 'path "a" { capabilities = ["read"] }';
+  await store.transact((tx) => putPolicy(tx, 'My/Policy', rules));
+  assert.deepEqual(await store.read((tx) => getPolicy(tx, 'MY/policy')), { name: 'my/policy', text: rules });
+  assert.deepEqual(await store.read((tx) => listPolicies(tx)), ['default', 'my/policy', 'root']);
+  assert.deepEqual(await store.read((tx) => getPolicy(tx, 'root')), { name: 'root', text: '' });
+  for (const name of ['root', 'ROOT', ' root ']) {
+    await assert.rejects(
+      store.transact((tx) => putPolicy(tx, name, rules)),
+      refusal('cannot update "root" policy'),
+    );
+    await assert.rejects(
+      store.transact((tx) => deletePolicy(tx, name)),
+      refusal('cannot delete "root" policy'),
+    );
+  }
+  await assert.rejects(
+    store.transact((tx) => putPolicy(tx, 'response-wrapping', rules)),
+    refusal('cannot update "response-wrapping" policy'),
+  );
+  await assert.rejects(
+    store.transact((tx) => deletePolicy(tx, 'default')),
+    refusal('cannot delete default policy'),
+  );
+  await assert.rejects(
+    store.transact((tx) => putPolicy(tx, 'p', 'path "a" {')),
+    /failed to parse policy/,
+  );
+  assert.equal(await store.read((tx) => getPolicy(tx, 'p')), undefined);
+});
+
+test("the operator's own default policy survives createDefaultPolicies", async () => {
+  const store = mapStore();
+  await store.transact(createDefaultPolicies);
+  assert.equal((await store.read((tx) => getPolicy(tx, 'default')))?.text, DEFAULT_POLICY);
+  await store.transact((tx) => putPolicy(tx, 'default', 'path "a" {}'));
+  await store.transact(createDefaultPolicies);
+  assert.equal((await store.read((tx) => getPolicy(tx, 'default')))?.text, 'path "a" {}');
+});
+
+test('the default policy grants a token itself and its cubbyhole, and nothing else of the system', async () => {
+  const store = mapStore();
+  await store.transact(createDefaultPolicies);
+  const acl = await store.read((tx) => loadAcl(tx, memory, ['default'], undefined));
+  const granted: readonly (readonly [string, readonly string[]])[] = [
+    ['auth/token/lookup-self', ['read']],
+    ['auth/token/renew-self', ['update']],
+    ['auth/token/revoke-self', ['update']],
+    ['sys/capabilities-self', ['update']],
+    ['sys/internal/ui/resultant-acl', ['read']],
+    ['sys/renew', ['update']],
+    ['sys/leases/renew', ['update']],
+    ['sys/leases/lookup', ['update']],
+    ['cubbyhole/a', ['create', 'delete', 'list', 'read', 'update']],
+    ['sys/wrapping/wrap', ['update']],
+    ['sys/wrapping/lookup', ['update']],
+    ['sys/wrapping/unwrap', ['update']],
+    ['sys/tools/hash/sha2-256', ['update']],
+    ['sys/control-group/request', ['update']],
+  ];
+  for (const [path, capabilities] of granted) assert.deepEqual(acl.capabilities(path), capabilities, path);
+  for (const path of [
+    'secret/a',
+    'auth/token/create',
+    'sys/mounts',
+    'sys/policies/acl/default',
+    'identity/entity/id/x',
+  ]) {
+    assert.deepEqual(acl.capabilities(path), ['deny'], path);
+  }
+});
+
+test('others get a turn while a policy of thousands of paths is read and compiled', async () => {
+  const rules = Array.from({ length: 15_000 }, (_, n) => `path "team-${n}/*" { capabilities = ["read"] }`);
+  const json = { path: Object.fromEntries(rules.map((_, n) => [`team-${n}/*`, { capabilities: ['read'] }])) };
+  for (const text of [rules.join('\n'), JSON.stringify(json)]) {
+    const store = mapStore();
+    let turns = 0;
+    const pace = async () => {
+      turns += 1;
+    };
+    const since = (before: number) => turns - before;
+    await store.transact((tx) => putPolicy(tx, 'p', text, pace, memory));
+    assert.ok(turns >= 60, `read: ${turns}`);
+    const load = () => store.read((tx) => loadAcl(tx, memory, ['p'], undefined, pace));
+    const read = turns;
+    const [acl, same] = await Promise.all([load(), load()]);
+    assert.ok(since(read) >= 30 && since(read) < 100, `compiled once, and not read again: ${since(read)}`);
+    assert.equal(acl, same);
+    assert.deepEqual(acl.capabilities('team-14999/x'), ['read']);
+  }
+});
+
+test('a templated denial outweighs the grant of another policy, in small sets and in large ones', async () => {
+  const store = mapStore();
+  await store.transact(async (tx) => {
+    await putPolicy(tx, 'grant', 'path "ann" { capabilities = ["read"] }');
+    await putPolicy(tx, 'own', 'path "{{identity.entity.name}}" { capabilities = ["deny"] }');
+  });
+  for (const more of [0, 20]) {
+    const names = ['grant', 'own', ...Array.from({ length: more }, (_, i) => `p${i}`)];
+    for (const name of ['bob', undefined, 'ann', undefined]) {
+      const identity =
+        name === undefined
+          ? undefined
+          : { entity: { id: name, name, metadata: {}, aliases: [] }, groups: [] };
+      const acl = await store.read((tx) => loadAcl(tx, memory, names, identity));
+      assert.equal(acl.decide(read('ann')).allowed, name !== 'ann', `${more} ${name}`);
+      assert.deepEqual(acl.grantingPolicies(read('ann')), [{ name: 'grant' }]);
+    }
+  }
+});

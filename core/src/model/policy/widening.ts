@@ -1,0 +1,115 @@
+/** Whether a change of a policy or a role certainly takes no access away. Each answer errs towards "it may". */
+
+import { isObject } from '@holdfast/api/values';
+import { inTurns, type Pace } from '../../base/pace.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { Capability } from './acl.ts';
+import { parsePattern } from './pattern.ts';
+import { getPolicy } from './policies.ts';
+import { isTemplated, readPolicy } from './policy.ts';
+
+/** Policies add up. Only these words let one forbid what another grants on the same path; an escape may hide any word. */
+const RESTRICTING = /deny|_parameters|_ttl|control_group|mfa_methods|pagination_limit|\\/i;
+/** Every rule is compared with every other. */
+const RULES_MAX = 300;
+
+/** Members of stored roles, by what widens them. */
+const ALLOWING = /^allow(?:_|[A-Z])/;
+const DEMANDING = /^(?:enforce_|require_|bindSecretId$)/;
+const LIFETIME = /^(?:ttl|max_ttl)$|[tT]tlMs$/;
+const ALLOWED_LIST = /^(?:allowed|bound|secretIdBound)(?!.*_template$)|^(?:names|namespaces|cidr_list)$/;
+
+type Grant = {
+  readonly id: string;
+  /** The text before its first wildcard or template. */
+  readonly stem: string;
+  readonly matches: 'stem' | 'all-below' | 'some-below';
+  readonly capabilities: ReadonlySet<Capability>;
+};
+
+export function mayForbid(policyText: string): boolean {
+  return RESTRICTING.test(policyText);
+}
+
+/** Whether attaching the policy may forbid something. One that this cluster lacks may be lost too, and say anything. */
+export async function mayRestrict(tx: ReadTx, name: string): Promise<boolean> {
+  const stored = await getPolicy(tx, name);
+  return stored === undefined || mayForbid(stored.text);
+}
+
+/** A more specific rule replaces a general one, so a new rule with fewer capabilities narrows. */
+export async function policyOnlyWidens(before: string, after: string, pace: Pace): Promise<boolean> {
+  if (mayForbid(after)) return false;
+  const [old, now] = [await grantsOf(before, pace), await grantsOf(after, pace)];
+  if (old === undefined || now === undefined) return false;
+  const [oldIds, nowIds] = [new Set(old.map(({ id }) => id)), new Set(now.map(({ id }) => id))];
+  return old.every((was) => {
+    const stays = nowIds.has(was.id);
+    // Between two rules that both versions have, the same one decides as before.
+    const rivals = now.filter(
+      (rule) => rule.id === was.id || (overlap(rule, was) && !(stays && oldIds.has(rule.id))),
+    );
+    return (
+      was.capabilities.has('deny') ||
+      ((stays || now.some((rule) => rule.matches === 'all-below' && was.stem.startsWith(rule.stem))) &&
+        rivals.every(({ capabilities }) => [...was.capabilities].every((one) => capabilities.has(one))))
+    );
+  });
+}
+
+/** For the stored documents of roles and users. `name` is that of the member that holds both values. */
+export async function roleOnlyWidens(
+  tx: ReadTx,
+  before: unknown,
+  after: unknown,
+  name = '',
+): Promise<boolean> {
+  if (JSON.stringify(before) === JSON.stringify(after)) return true;
+  if (isObject(before) && isObject(after)) {
+    // The members of a map, such as bound claims, have names that users chose.
+    if (!['', 'token'].includes(name)) return false;
+    for (const member of Object.keys({ ...before, ...after }))
+      if (!(await roleOnlyWidens(tx, before[member], after[member], member))) return false;
+    return true;
+  }
+  if (typeof before === 'boolean' && typeof after === 'boolean')
+    return (after ? ALLOWING : DEMANDING).test(name);
+  // Zero stands for a default of any length.
+  if (typeof before === 'number' && typeof after === 'number')
+    return LIFETIME.test(name) && before > 0 && after > before;
+  const [old, now] = [itemsOf(before), itemsOf(after)];
+  if (old === undefined || now === undefined || !old.every((item) => now.includes(item))) return false;
+  // An empty list may allow everything.
+  if (name !== 'policies') return ALLOWED_LIST.test(name) && old.length > 0;
+  for (const policy of now) if (!old.includes(policy) && (await mayRestrict(tx, policy))) return false;
+  return true;
+}
+
+async function grantsOf(text: string, pace: Pace): Promise<readonly Grant[] | undefined> {
+  const policy = await inTurns(readPolicy(text), pace).catch((error: unknown) => {
+    if (!(error instanceof Refusal)) throw error;
+  });
+  if (policy === undefined || policy.rules.length > RULES_MAX) return undefined;
+  return policy.rules.map((rule) => {
+    const { text: path, firstWildcard, glob, wildcards } = parsePattern(rule.path[0]?.text ?? '');
+    const isPlain = wildcards === 0 && !isTemplated(rule);
+    return {
+      id: JSON.stringify(rule.path),
+      stem: path.slice(0, firstWildcard),
+      matches: isPlain ? (glob ? 'all-below' : 'stem') : 'some-below',
+      capabilities: rule.permissions.capabilities,
+    };
+  });
+}
+
+function overlap(a: Grant, b: Grant): boolean {
+  const reaches = (rule: Grant, { stem }: Grant) =>
+    rule.matches === 'stem' ? stem === rule.stem : stem.startsWith(rule.stem);
+  return reaches(a, b) || reaches(b, a);
+}
+
+function itemsOf(value: unknown): readonly string[] | undefined {
+  if (typeof value === 'string') return value.split(',').filter((item) => item !== '');
+  return Array.isArray(value) ? value.map(String) : undefined;
+}

@@ -1,0 +1,85 @@
+/**
+ * The window of grace after a crash failover: one row, whatever the number of leases. Tokens have a part in it only where the
+ * configuration asks for that, because a token that had expired works again meanwhile (R26).
+ */
+
+import { isAhead } from '../../base/steady-clock.ts';
+import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { findMountInCluster } from '../mounts/table.ts';
+import type { TokenEntry } from './token.ts';
+
+/** Times are ms since 1970. */
+export type Grace = {
+  /** The loss window: from the last moment at which this cluster had everything, to its promotion. */
+  readonly from: number;
+  readonly to: number;
+  readonly outageMs: number;
+  /** No grace lasts beyond this. */
+  readonly until: number;
+  /** The system's longest TTL; absent when tokens get no grace. */
+  readonly tokenMaxTtlMs?: number | undefined;
+};
+
+const GRACE_KEY = 'local/lease/grace';
+
+/** A second failover during a grace extends it. */
+export async function beginGrace(
+  tx: Tx,
+  from: number,
+  now: number,
+  graceMsMax: number,
+  tokenMaxTtlMs: number | undefined,
+): Promise<void> {
+  if (graceMsMax === 0 || from >= now) return;
+  const earlier = await graceAt(tx, from, now);
+  const outageMs = now - from + (earlier?.outageMs ?? 0);
+  const grace: Grace = {
+    from: earlier?.from ?? from,
+    to: now,
+    outageMs,
+    until: now + Math.min(outageMs, graceMsMax),
+    tokenMaxTtlMs,
+  };
+  putJson(tx, GRACE_KEY, grace);
+}
+
+export function endGrace(tx: Tx): void {
+  tx.delete(GRACE_KEY);
+}
+
+/** The grace that runs at `time`. One that began under a clock which was ahead would last for that much longer. */
+export async function graceAt(tx: ReadTx, time: number, now: number = time): Promise<Grace | undefined> {
+  const grace = await getFrozenJson<Grace>(tx, GRACE_KEY);
+  return grace !== undefined && time < grace.until && !isAhead(grace.to, now) ? grace : undefined;
+}
+
+/** When the grace of a life ends; undefined when it has none any more. No renewal could have gone beyond `limit`. */
+export function endWithin(
+  grace: Grace,
+  life: { readonly renewed: number; readonly expireTime: number; readonly limit: number },
+  now: number,
+): number | undefined {
+  if (life.expireTime <= grace.from || life.renewed >= grace.to) return undefined;
+  const end = Math.min(life.expireTime + grace.outageMs, grace.until, life.limit);
+  return end > Math.max(now, life.expireTime) ? end : undefined;
+}
+
+export async function tokenGraceEnd(
+  tx: ReadTx,
+  token: TokenEntry | undefined,
+  now: number,
+): Promise<number | undefined> {
+  if (token?.expireTime === undefined || !token.renewable) return undefined;
+  const grace = await graceAt(tx, now);
+  if (grace?.tokenMaxTtlMs === undefined) return undefined;
+  const { creationTime, expireTime, lastRenewalTime: renewed = creationTime } = token;
+  const ofMount =
+    (await findMountInCluster(tx, token.path))?.mount.config.maxLeaseTtlMs || grace.tokenMaxTtlMs;
+  const limits = [token.explicitMaxTtlMs, ...(token.periodMs > 0 ? [] : [token.maxTtlMs ?? 0, ofMount])];
+  return endWithin(
+    grace,
+    { renewed, expireTime, limit: creationTime + Math.min(...limits.filter((ms) => ms > 0)) },
+    now,
+  );
+}

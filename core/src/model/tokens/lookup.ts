@@ -1,0 +1,142 @@
+/** Finding a token that is alive: known, not expired, in a namespace that exists, and with all its ancestors alive. */
+
+import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
+import { isWithin } from '../../base/namespace.ts';
+import { nowFor } from '../../base/steady-clock.ts';
+import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
+import { isInSet } from '../../storage/barrier/set-keys.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { liveChain } from '../namespaces/registry.ts';
+import { openBatch } from './batch.ts';
+import type { TokenDeps } from './deps.ts';
+import { tokenGraceEnd } from './grace.ts';
+import { accessorKey, accessorPrefix, revokedKey, tokenKey } from './keys.ts';
+import { belowRevoked, revokedPrefixes } from './revoked-prefixes.ts';
+import { isSuspended } from './suspension.ts';
+import type { TokenEntry } from './token.ts';
+import { BATCH_PREFIX, isJwt, tokenIdOf } from './token-text.ts';
+
+/** What a revocation left to clean, and what becomes of the children. */
+export type RevokedToken = {
+  /** `die`: children are dead already, by their missing parent. `orphan`: they live on without it. */
+  readonly children: 'die' | 'orphan';
+};
+
+/** The entry behind a token text; undefined when it grants nothing, or belongs above or beside the namespace of `tx`. */
+export async function lookupToken(
+  tx: ReadTx,
+  deps: TokenDeps,
+  text: string,
+): Promise<TokenEntry | undefined> {
+  if (text === '' || text.length > TOKEN_TEXT_BYTES_MAX) return undefined;
+  if (text.startsWith(BATCH_PREFIX)) return visibleIn(tx, await lookupBatch(tx, deps, text));
+  if (isJwt(text)) {
+    const inner = await deps.jwtTokenText?.(tx, deps, text);
+    return inner === undefined || isJwt(inner) ? undefined : lookupToken(tx, deps, inner);
+  }
+  const id = await tokenIdOf(tx, deps, text);
+  return id === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, id));
+}
+
+function visibleIn({ namespace }: ReadTx, entry: TokenEntry | undefined): TokenEntry | undefined {
+  return isWithin(entry?.namespace, namespace) ? entry : undefined;
+}
+
+/** The live service token with this storage id, in whichever namespace. */
+export async function lookupTokenById(
+  tx: ReadTx,
+  deps: TokenDeps,
+  id: string,
+): Promise<TokenEntry | undefined> {
+  const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
+  const now = tokenNow(deps, entry);
+  if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now))))
+    return undefined;
+  if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
+  if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return undefined;
+  if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
+  return (await ancestors(tx, deps, entry.parent)).alive ? entry : undefined;
+}
+
+/** A live token, or one that may be valid again when an absent mount or namespace returns. Only a replication set has those. */
+export async function revocableToken(
+  tx: ReadTx,
+  deps: TokenDeps,
+  id: string,
+): Promise<TokenEntry | undefined> {
+  const live = await lookupTokenById(tx, deps, id);
+  if (live !== undefined || !(await isInSet(tx))) return live;
+  const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
+  return entry && !isExpired(entry, tokenNow(deps, entry)) ? entry : undefined;
+}
+
+/** The live token with this accessor. Batch tokens have none. */
+export async function lookupByAccessor(
+  tx: ReadTx,
+  deps: TokenDeps,
+  accessor: string,
+): Promise<TokenEntry | undefined> {
+  const id = await tokenIdOfAccessor(tx, accessor);
+  return id === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, id));
+}
+
+export async function tokenIdOfAccessor(tx: ReadTx, accessor: string): Promise<string | undefined> {
+  if (!/^[0-9A-Za-z]{1,64}(?:\.[0-9A-Za-z]{5})?$/.test(accessor)) return undefined;
+  return (await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor)))?.id;
+}
+
+/** Accessors of the stored tokens of the namespace, sorted. Some may belong to tokens that died and are not cleaned yet. */
+export function listAccessors(
+  tx: ReadTx,
+  page?: { readonly after?: string; readonly limit?: number },
+): Promise<readonly string[]> {
+  return tx.list(accessorPrefix(tx.namespace?.id), page);
+}
+
+/** The present, on the clock by which the token got its end. */
+export function tokenNow({ env }: Pick<TokenDeps, 'env'>, entry: TokenEntry | undefined): number {
+  return nowFor(env.clock, entry?.lastRenewalTime ?? entry?.creationTime ?? 0);
+}
+
+/** Whether a token's time is over. A token is dead at its very expiry time. */
+export function isExpired(entry: TokenEntry, now: number): boolean {
+  return entry.expireTime !== undefined && entry.expireTime <= now;
+}
+
+/**
+ * Walks up from a parent's storage id ('' for an orphan). `depth` counts the ancestors. Cleaning after a
+ * revocation takes many steps; this walk makes the whole tree dead with the first.
+ */
+export async function ancestors(
+  tx: ReadTx,
+  deps: TokenDeps,
+  parent: string,
+): Promise<{ readonly alive: boolean; readonly depth: number }> {
+  if (parent === '') return { alive: true, depth: 0 };
+  const prefixes = await revokedPrefixes(tx);
+  let id = parent;
+  let depth = 0;
+  for (; id !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
+    const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
+    if (entry === undefined) {
+      const revoked = await getFrozenJson<RevokedToken>(tx, revokedKey(id));
+      return { alive: revoked?.children === 'orphan', depth };
+    }
+    const now = tokenNow(deps, entry);
+    const ended = isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now));
+    if (ended || belowRevoked(prefixes, entry)) return { alive: false, depth };
+    if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return { alive: false, depth };
+    id = entry.parent;
+  }
+  return { alive: id === '', depth };
+}
+
+async function lookupBatch(tx: ReadTx, deps: TokenDeps, text: string): Promise<TokenEntry | undefined> {
+  const entry = openBatch(deps, text);
+  if (entry === undefined || isExpired(entry, tokenNow(deps, entry))) return undefined;
+  if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
+  // A batch token cannot be made an orphan later, since its parent is written inside it: its parent itself
+  // must be there, as in Vault.
+  if (entry.parent !== '' && (await lookupTokenById(tx, deps, entry.parent)) === undefined) return undefined;
+  return entry;
+}

@@ -1,0 +1,64 @@
+/**
+ * Whose a token or a lease is. They are stored by path, and one path may hold those of several mounts and namespaces: after a
+ * move, a name used again, or a lost write. So a path only says where to look, and IDs decide.
+ */
+
+import { isWithin, type Namespace, namespaceId } from '../../base/namespace.ts';
+import { isInSet } from '../../storage/barrier/set-keys.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { isServed } from '../mounts/builtin.ts';
+import type { MountEntry } from '../mounts/mount.ts';
+import { findTombstone } from '../mounts/tombstones.ts';
+import { liveChain, namespaceById } from '../namespaces/registry.ts';
+import type { TokenEntry } from './token.ts';
+
+export type MountOwner = {
+  readonly kind: 'mount';
+  readonly uuid: string;
+  /** Where it has been. They decide for tokens that name no mount; undefined takes all of those. */
+  readonly namespaceIds: readonly string[] | undefined;
+};
+
+export type Owner = MountOwner | { readonly kind: 'namespace'; readonly id: string };
+
+export function mountOwner({ uuid, namespace }: MountEntry): MountOwner {
+  return { kind: 'mount', uuid, namespaceIds: [namespaceId(namespace)] };
+}
+
+export function namespaceOwner({ namespace }: ReadTx): Owner {
+  return { kind: 'namespace', id: namespaceId(namespace) };
+}
+
+export function ownsToken(owner: Owner, { namespace, mountUuid }: TokenEntry): boolean {
+  if (owner.kind === 'namespace') return owner.id === namespaceId(namespace);
+  if (mountUuid !== undefined) return mountUuid === owner.uuid;
+  return owner.namespaceIds?.includes(namespaceId(namespace)) ?? true;
+}
+
+/**
+ * Whether the namespace `id` manages what `issuerId` has stored below its path: its own, and that of descendants that this
+ * cluster does not serve. The ancestors of a lost namespace are unknown, which leaves it to the root namespace.
+ */
+export async function manages(tx: ReadTx, id: string, issuerId: string): Promise<boolean> {
+  if (issuerId === id || issuerId === 'root') return issuerId === id;
+  const issuer = await namespaceById(tx, issuerId);
+  if (issuer !== undefined && (await isServed(tx, issuer))) return false;
+  // Outside a replication set, a name is not used again while leases remain below it.
+  if (id === 'root' || !(await isInSet(tx))) return true;
+  let above: string | undefined = issuerId;
+  while (above !== undefined && above !== id) above = await parentOf(tx, above);
+  return above === id;
+}
+
+/** Whether `namespace` is that of `tx` or a descendant, and no former namespace at such a path. */
+export async function isInReach(tx: ReadTx, namespace: Namespace | undefined): Promise<boolean> {
+  if (!isWithin(namespace, tx.namespace)) return false;
+  return (
+    (await liveChain(tx, namespace)) !== undefined ||
+    manages(tx, namespaceId(tx.namespace), namespaceId(namespace))
+  );
+}
+
+async function parentOf(tx: ReadTx, id: string): Promise<string | undefined> {
+  return ((await namespaceById(tx, id)) ?? (await findTombstone(tx, 'namespace', id)))?.parentId;
+}

@@ -1,0 +1,63 @@
+/**
+ * Lease prefixes whose revocation takes more than one transaction. While a prefix is in this list every token
+ * below it that was made before is dead for all lookups, whatever the cleaning has reached (R21).
+ */
+
+import { REVOKED_PREFIXES_MAX } from '../../base/limits.ts';
+import { OverShare, ownerOfPath, Shares } from '../../base/shares.ts';
+import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { authLeaseId, REVOKED_PREFIXES_KEY } from './keys.ts';
+import { type Owner, ownsToken } from './owner.ts';
+import type { TokenEntry } from './token.ts';
+
+export type RevokedPrefix = {
+  /** Beginning of lease ids, with a trailing slash. */
+  readonly prefix: string;
+  /** Made at this time or earlier, ms since 1970. */
+  readonly before: number;
+  /** Absent: whatever is below the prefix. */
+  readonly owner?: Owner | undefined;
+};
+
+/** A revocation replaces an earlier one of the same name. */
+export function revocationName({ prefix, owner }: Omit<RevokedPrefix, 'before'>): string {
+  return owner === undefined ? prefix : prefix + (owner.kind === 'mount' ? owner.uuid : owner.id);
+}
+
+export async function revokedPrefixes(tx: ReadTx): Promise<readonly RevokedPrefix[]> {
+  return (await getFrozenJson<readonly RevokedPrefix[]>(tx, REVOKED_PREFIXES_KEY)) ?? [];
+}
+
+/** Refusal 503 when too many of its tenant are under way. */
+export async function addRevokedPrefix(tx: Tx, added: RevokedPrefix): Promise<void> {
+  const others = (await revokedPrefixes(tx)).filter((one) => revocationName(one) !== revocationName(added));
+  const shares = new Shares(REVOKED_PREFIXES_MAX);
+  for (const { prefix } of others) shares.add(ownerOfPath(prefix));
+  if (shares.room(ownerOfPath(added.prefix)) === 0) {
+    throw new OverShare(
+      'prefix_revocations',
+      503,
+      'too many revocations of prefixes are in progress, try again later',
+    );
+  }
+  putJson(tx, REVOKED_PREFIXES_KEY, [...others, added]);
+}
+
+export async function dropRevokedPrefix(tx: Tx, prefix: string, owner?: Owner): Promise<void> {
+  const others = (await revokedPrefixes(tx)).filter(
+    (one) => revocationName(one) !== revocationName({ prefix, owner }),
+  );
+  if (others.length === 0) tx.delete(REVOKED_PREFIXES_KEY);
+  else putJson(tx, REVOKED_PREFIXES_KEY, others);
+}
+
+/** Whether a token's lease is below a prefix under revocation. A token without a lease never is. */
+export function belowRevoked(prefixes: readonly RevokedPrefix[], entry: TokenEntry): boolean {
+  if (prefixes.length === 0 || entry.expireTime === undefined) return false;
+  const lease = authLeaseId(entry);
+  return prefixes.some(
+    ({ prefix, before, owner }) =>
+      lease.startsWith(prefix) && entry.creationTime <= before && (!owner || ownsToken(owner, entry)),
+  );
+}

@@ -1,0 +1,49 @@
+import type { Namespace } from '../../base/namespace.ts';
+
+/** A token as it is stored (service) or carried inside itself (batch). */
+export type TokenEntry = {
+  readonly type: 'service' | 'batch';
+  /** Hex HMAC of the token text: the storage id. Batch tokens: ''. */
+  readonly id: string;
+  readonly accessor: string;
+  /** Storage id of the parent, '' for orphans. */
+  readonly parent: string;
+  readonly policies: readonly string[];
+  /** Where its policies and its entity are. Absent in the root namespace. */
+  readonly namespace?: Namespace | undefined;
+  /** Request path that made it, from the root namespace: `auth/token/create`. */
+  readonly path: string;
+  readonly displayName: string;
+  readonly metadata: Readonly<Record<string, string>>;
+  /** ms since 1970. */
+  readonly creationTime: number;
+  /** ms since 1970; undefined never expires (root). 0 is never stored (R26). */
+  readonly expireTime: number | undefined;
+  readonly creationTtlMs: number;
+  readonly explicitMaxTtlMs: number;
+  /**
+   * Of a token made under a role: the part of `explicitMaxTtlMs` that its maker asked for. The role's own part is the
+   * one that it has at each renewal. Absent in tokens without a role, and in those of older versions.
+   */
+  readonly askedExplicitMaxTtlMs?: number;
+  readonly periodMs: number;
+  readonly renewable: boolean;
+  /** Left uses; 0 = unlimited. */
+  readonly numUses: number;
+  readonly role: string;
+  readonly entityId: string;
+  readonly boundCidrs: readonly string[];
+  readonly noIdentityPolicies: boolean;
+  /** Mount the login came through: `auth/userpass/`. */
+  readonly mountPath: string;
+  /** Its UUID. Only in the service tokens of logins, and not in those of 0.2.0 or earlier. */
+  readonly mountUuid?: string;
+  /** ms since 1970 of the last renewal. */
+  readonly lastRenewalTime: number | undefined;
+  /** ms; what the auth method allows at most in renewals. Absent: the mount's limit alone. */
+  readonly maxTtlMs?: number;
+  /** External groups that the login brought, as the auth method calls them: renewals bring them again. */
+  readonly groupAliases?: readonly string[];
+  /** What the auth method needs to repeat its check at a renewal, such as the credential of the login. Secret. */
+  readonly internal?: unknown;
+};

@@ -1,0 +1,11 @@
+/** Everything that answers a request: the endpoints below sys/, and those of each backend. */
+import { BACKENDS } from '../backends/backends.ts';
+import type { Backend } from '../model/logical/backend.ts';
+import type { Handlers } from '../requests/kernel/routing/handler-table.ts';
+import { systemRoutes } from '../requests/system/routes.ts';
+
+export function handlersOf(backends: readonly Backend[]): Handlers {
+  return { backends, routes: [...systemRoutes, ...backends.flatMap(({ routes }) => routes)] };
+}
+
+export const HANDLERS: Handlers = handlersOf(BACKENDS);

@@ -1,0 +1,249 @@
+/** Wires the parts of one node. It holds no state and decides nothing: the life cycle is in `node/node.ts`. */
+
+import { createLockout } from '../backends/auth/lockout/lockout.ts';
+import { Backups } from '../backup/backups.ts';
+import type { BackupDeps } from '../backup/deps.ts';
+import { Drills } from '../backup/drill/drills.ts';
+import type { Bytes } from '../base/bytes.ts';
+import type { Env } from '../base/env.ts';
+import { Memory } from '../base/memory.ts';
+import { steadyClock } from '../base/steady-clock.ts';
+import { createAuditBroker } from '../model/audit/devices.ts';
+import type { Route } from '../model/logical/context.ts';
+import { pathHelp } from '../model/logical/path-help.ts';
+import { createRootToken } from '../model/tokens/create.ts';
+import { createReplication } from '../replication/replication.ts';
+import type { RequestHandler } from '../requests/kernel/answer.ts';
+import { createInFlight } from '../requests/kernel/bulkheads/in-flight.ts';
+import type { Core } from '../requests/kernel/core.ts';
+import { createRelay } from '../requests/kernel/forwarding/relay.ts';
+import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { createPipeline } from '../requests/kernel/pipeline.ts';
+import { LeaseQuotas } from '../requests/kernel/quotas/lease-quotas.ts';
+import { limitRates, RateLimits } from '../requests/kernel/quotas/rate-limits.ts';
+import { Gate } from '../requests/kernel/routing/gate.ts';
+import { afterLoading, createHandlerTable } from '../requests/kernel/routing/handler-table.ts';
+import { readOnStandby } from '../requests/kernel/standby/pipeline.ts';
+import { answersOnStandby, isAboutNode, triesOnStandby } from '../requests/kernel/standby/routing.ts';
+import { healthRoute } from '../requests/system/health.ts';
+import { initRoute } from '../requests/system/init.ts';
+import { leaderRoute } from '../requests/system/leader.ts';
+import { sealStatusRoute } from '../requests/system/seal-status.ts';
+import { createBarrier } from '../storage/barrier/aes-gcm-barrier.ts';
+import { createCeremonies } from '../storage/seal/ceremonies/token-ceremonies.ts';
+import { KeyProofs } from '../storage/seal/key-proofs.ts';
+import { Seal } from '../storage/seal/seal.ts';
+import { NO_LOGGERS, type VaultDeps } from './deps.ts';
+import { singleNodeMode } from './ha-mode.ts';
+import { Node } from './node.ts';
+import { performanceHooks } from './performance-hooks.ts';
+import { sealHooks } from './seal-hooks.ts';
+import { standInState } from './state.ts';
+
+export type { VaultDeps };
+
+export interface Vault extends RequestHandler {
+  readonly core: Core;
+  /** Seals, and stops everything that runs. The ledger and its engine stay open. */
+  close(): Promise<void>;
+}
+
+/** A vault as its owner sees it: a cluster node, a drill or a restore test. */
+export interface NodeVault extends Vault {
+  readonly node: Node;
+  /** Bypasses the rate limits, which are meant for clients. */
+  readonly handleUnlimited: Vault['handle'];
+  /** Whether a standby answers this request itself. */
+  answersItself(method: string, path: string): boolean;
+  /** Whether this node is a performance standby that may be able to serve this request. */
+  triesOnStandby(method: string, path: string): boolean;
+  /** See `Node.reopen`. */
+  reopen(rootKey: Bytes): Promise<void>;
+}
+
+/** What supervisors, load balancers and `status` ask of a server that has just started. */
+const PROBES: readonly Route[] = [healthRoute, initRoute, leaderRoute, sealStatusRoute];
+
+/** Builds a sealed vault over an open ledger. */
+export async function createVault(deps: VaultDeps): Promise<NodeVault> {
+  const { ledger, config, outside, workers, ha = singleNodeMode(deps), keyProofs = new KeyProofs() } = deps;
+  // TTLs are measured on this clock, which notices when the system time is set back (R26).
+  const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock, deps.env.log.named('core')) };
+  const handlers = createHandlerTable(PROBES, deps.handlers);
+  const gate = new Gate();
+  const rateLimits = new RateLimits(env.clock);
+  const barrier = createBarrier(ledger, env);
+  const initialized = await barrier.initialized();
+  const identity = () => node.cluster()?.identity;
+
+  const audit = createAuditBroker({
+    env,
+    store: barrier,
+    openDevice: deps.openAuditDevice,
+    loadRegex: deps.loadRegex,
+    openLocalRecord: deps.openLocalRecord,
+    mustLog: deps.mustLog,
+  });
+
+  const hooks = sealHooks(() => ({ core, node }), keyProofs);
+  const seal = new Seal(barrier, env, hooks, deps);
+
+  const { raft } = deps;
+  const autopilot: Core['autopilot'] =
+    raft &&
+    deps.createAutopilot?.({
+      env,
+      store: barrier,
+      raft,
+      ha,
+      intervals: config.autopilot,
+      stepDown: () => node.stepDown(),
+    });
+
+  const replication = createReplication({
+    env,
+    barrier,
+    config,
+    outside,
+    identity,
+    seal,
+    keyProofs,
+    network: deps.network,
+    unwrapAtPrimary: deps.unwrapAtPrimary,
+    prober: deps.prober,
+    openAuditDevice: deps.openAuditDevice,
+    auditDevices: () => audit.devices(),
+    relay: createRelay({ env, audit }, (request) => pipeline(request)),
+    performanceHooks: performanceHooks(
+      () => core,
+      (request) => handleUnlimited(request),
+    ),
+    backends: () => core.backends,
+    changeRole: (reason, commit) => node.changeRole(reason, commit),
+    drainRequests: (work) => node.drainRequests(work),
+    ...(deps.backupEdge && {
+      logReaders: () => backups.logReaders(),
+      backupChecks: () => backups.checks(),
+      healFromBackups: (signal) => backups.heal(signal),
+    }),
+    ...(autopilot && { raftChecks: () => autopilot.checks() }),
+    ...(deps.hostFacts && { hostFacts: deps.hostFacts }),
+    ...(ha.otherAddresses && { otherAddresses: ha.otherAddresses }),
+    ...(ha.otherNodes && { otherNodes: ha.otherNodes }),
+    raft,
+  });
+
+  const backupDeps: BackupDeps = {
+    env,
+    barrier,
+    seal,
+    replication,
+    config,
+    identity,
+    edge: deps.backupEdge,
+    createCopy: (copy, isolation) =>
+      createVault({ ...isolation, ledger: copy, config, handlers: deps.handlers, loadRegex: deps.loadRegex }),
+  };
+  const backups: Backups = new Backups(backupDeps);
+  const drills = new Drills(backupDeps);
+
+  const ceremonies = createCeremonies({
+    env,
+    ledger,
+    seal,
+    sealed: () => barrier.sealed(),
+    rekeyGuard: replication.rekeyGuard,
+    makeRootToken: (text) => barrier.transact((tx) => createRootToken(tx, tokenDeps(core), text)),
+    storeOperationToken: (token) => replication.storeOperationToken(token),
+  });
+
+  const core: Core = {
+    env,
+    config,
+    store: barrier,
+    barrier,
+    seal,
+    ceremonies,
+    replication,
+    backups,
+    drills,
+    audit,
+    ha,
+    ...(raft && { raft }),
+    ...(autopilot && { autopilot }),
+    ...(deps.raftLifecycle && { raftLifecycle: deps.raftLifecycle }),
+    identity,
+    loggers: deps.loggers ?? NO_LOGGERS,
+    metrics: deps.metrics,
+    hostInfo: deps.hostInfo,
+    memory: new Memory(),
+    inFlight: createInFlight(env.clock, workers),
+    workers,
+    lockout: createLockout(env),
+    leaseQuotas: new LeaseQuotas({ env, barrier, store: barrier, backends: () => core.backends }),
+    get backends() {
+      return handlers.current().backends;
+    },
+    get routes() {
+      return handlers.current().routes;
+    },
+    get mounts() {
+      return node.mounts();
+    },
+    epochs: () => node.epochs(),
+    nodeState: () => standInState(deps.standIn?.()) ?? node.reportedState(),
+    servesReads: () => node.servesReads(),
+    activeSince: () => node.activeSince(),
+    sealedFor: () => deps.standIn?.()?.reason() ?? deps.joinProblem?.() ?? node.sealReason(),
+    stepDown: () => node.stepDown(),
+  };
+
+  const runsBackups = deps.backupEdge !== undefined;
+  const node: Node = new Node(
+    { core, gate, ha, handlers, replication, rateLimits, outside, runsBackups, workers },
+    initialized,
+  );
+
+  const pipeline = createPipeline({
+    core,
+    gate,
+    router: handlers,
+    help: (route, mount, path) => pathHelp(core.routes, route, mount, path, config.apiLevel),
+  });
+  const handleUnlimited: Vault['handle'] = afterLoading(handlers, pipeline);
+  const limited = limitRates(
+    { core, router: handlers, read: (work) => barrier.read(work) },
+    rateLimits,
+    pipeline,
+  );
+  const standbyDeps = { core, gate, router: handlers, rateLimits };
+  const handle: Vault['handle'] = (request) => {
+    const reads = node.standbyReads();
+    if (reads?.isServing() && !isAboutNode(handlers, request.path, request.operation))
+      return readOnStandby(standbyDeps, reads, request);
+    // A rate limit holds from the response to its write on. Probes and operators never wait for the storage here.
+    const loading = request.path.startsWith('sys/') ? undefined : node.serving()?.edge.current();
+    return loading === undefined
+      ? limited(request)
+      : Promise.allSettled([loading]).then(() => limited(request));
+  };
+
+  // The leader loop starts the seal of a cluster node, once this vault is its current one.
+  if (deps.ha === undefined) seal.start();
+
+  return {
+    core,
+    node,
+    handle: afterLoading(handlers, handle),
+    handleUnlimited,
+    answersItself: (method, path) => answersOnStandby(handlers, method, path),
+    triesOnStandby: (method, path) => node.servesReads() && triesOnStandby(handlers, method, path),
+    refreshHeaders: async () => node.standbyReads()?.refreshHeaders(),
+    isPredecessor: async (certificate) =>
+      node.isServing() && replication.forwarding.isPredecessor(certificate),
+    cors: () => node.serving()?.edge.headers()?.cors,
+    uiHeaders: () => node.serving()?.edge.headers()?.ui,
+    reopen: (rootKey) => node.reopen(rootKey),
+    close: () => node.close(),
+  };
+}

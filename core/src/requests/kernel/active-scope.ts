@@ -1,0 +1,170 @@
+/**
+ * The background jobs, which only an active node runs. A fenced, demoted or sealed node has left the scope, so none of them
+ * can run there (R10).
+ */
+
+import { messageOf } from '@holdfast/api/values';
+import { endLocks } from '../../backends/auth/lockout/locks.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { createScope } from '../../base/scope.ts';
+import { createExpiry, EXPIRY_INTERVAL_MS } from '../../model/leases/expiry.ts';
+import { gaugeMounts } from '../../model/leases/mount-usage.ts';
+import { needsStorage } from '../../model/leases/owned.ts';
+import { createPostdatedExpiry } from '../../model/leases/postdated.ts';
+import { createSecretRevoker } from '../../model/leases/secret-revoker.ts';
+import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../../model/leases/usage.ts';
+import type { Backend } from '../../model/logical/backend.ts';
+import { deleteRemovedMounts } from '../../model/mounts/deletions.ts';
+import type { MountDeps } from '../../model/mounts/lifecycle.ts';
+import { expireTombstones } from '../../model/mounts/tombstones.ts';
+import type { TokenDeps } from '../../model/tokens/deps.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { Store } from '../../storage/barrier/store.ts';
+import { ROTATION_CHECK_MS, rotateWhenDue } from '../../storage/seal/rotation.ts';
+import { promisedUntil, revokeSecret } from './bulkheads/secret-reach.ts';
+import type { MountInstances } from './mounts/instances.ts';
+import { DORMANT_MS, type JobCluster, runRound } from './mounts/jobs.ts';
+import { migrate } from './mounts/migration.ts';
+import { deleteNamespaces } from './namespaces/deletion.ts';
+import type { OutsideDeps } from './namespaces/outside.ts';
+
+export type ActiveDeps = OutsideDeps & {
+  readonly env: Env;
+  readonly store: Store;
+  readonly barrier: BarrierControl;
+  /** Their jobs are aborted when they end. */
+  readonly mounts: MountInstances;
+  readonly tokens: TokenDeps;
+  readonly backends: readonly Backend[];
+  /** False while the write lease has lapsed. */
+  readonly mayWrite: () => boolean;
+  readonly cluster: JobCluster;
+  readonly mountDeps: () => MountDeps;
+};
+
+export interface ActiveScope {
+  /** Ends every task and waits for them. */
+  end(): Promise<void>;
+}
+
+/** How often expired lockouts are removed, ms (Vault: 15 minutes). */
+const LOCKOUT_INTERVAL_MS = 900_000;
+/** How often the data and instances of disabled mounts are cleaned up, ms. */
+const DELETION_INTERVAL_MS = 1000;
+/**
+ * Between two counts of tokens and leases, ms: at least this, and so long that counting takes a twentieth of the time.
+ * At most Vault's `usage_gauge_period`.
+ */
+const USAGE_INTERVAL_MS_MIN = 10_000;
+const USAGE_INTERVAL_MS_MAX = 600_000;
+const USAGE_PAUSE_FACTOR = 20;
+/** Dashboards average them over all nodes, so a node that no longer counts must not report 0. */
+const GAUGES_OF_JOBS = /^vault\.(token|expire|identity|secrets?|core\.(locked_users|mount_table))(\.|$)/;
+/** The daily pass over the tombstones does not compete with the start of the role. */
+const TOMBSTONE_DELAY_MS = 3_600_000;
+/** Pause after a failed step, ms. */
+const RETRY_MS = 5000;
+
+/**
+ * Runs `step` until `signal` is aborted; `step` returns the pause before the next run. `wakeSignal` is taken before each
+ * step, so a wake-up during the step is not lost.
+ */
+async function runJob(
+  env: Env,
+  what: string,
+  signal: Signal,
+  step: () => Promise<number>,
+  wakeSignal: () => Signal = () => signal,
+): Promise<void> {
+  while (!signal.aborted) {
+    const woken = wakeSignal();
+    let pause = RETRY_MS;
+    try {
+      pause = await step();
+    } catch (failure) {
+      if (signal.aborted) return;
+      const reason = messageOf(failure);
+      env.log.write('warn', `${what} failed; retrying`, { reason });
+    }
+    if (signal.aborted) return;
+    await (woken.aborted ? env.timers.sleep(0, signal) : env.timers.sleep(pause, woken)).catch(
+      () => undefined,
+    );
+  }
+}
+
+export function enterActive(deps: ActiveDeps): ActiveScope {
+  const { env, store, barrier, mounts, tokens, backends } = deps;
+  const scope = createScope();
+  const job = (what: string, step: (signal: Signal) => Promise<number>, wakeSignal?: () => Signal) =>
+    scope.run(
+      (signal) => runJob(env, what, signal, () => step(signal), wakeSignal),
+      (failure) => env.log.write('error', `${what} stopped after an error`, { reason: String(failure) }),
+    );
+  // A promoted cluster may have renewed a lease or rotated a password: a primary that is cut off must not undo that.
+  const leasedJob: typeof job = (what, step, wakeSignal) =>
+    job(what, (signal) => (deps.mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)), wakeSignal);
+  const revoker = createSecretRevoker({
+    env,
+    store,
+    revokeSecret: (lease) => revokeSecret(deps, lease),
+    promisedUntil: (lease) => promisedUntil(deps, lease),
+    run: (task) =>
+      scope.run(
+        (signal) => task(() => signal.aborted || !deps.mayWrite()),
+        (failure) => env.log.write('warn', 'revoking a secret failed; retrying', { reason: String(failure) }),
+      ),
+  });
+  const expire = createExpiry(store, tokens, revoker);
+  leasedJob('lease expiry', async () => (await expire()).pauseMs);
+  leasedJob('expiry of postdated leases', createPostdatedExpiry(store, tokens, revoker));
+  job('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
+  job('migration of cluster-local data', async (signal) =>
+    (await migrate(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,
+  );
+  const jobDeps = { ...deps, scope, activeSince: env.clock.now() };
+  for (const backend of backends) {
+    for (const backendJob of backend.jobs ?? []) {
+      const round = () => runRound(jobDeps, backend, backendJob);
+      leasedJob(backendJob.what, round, () => mounts.wakeSignal(backend.name));
+    }
+  }
+  const gauges = new LabelledGauges(env.metrics);
+  const counting = (what: string, gauge: typeof gaugeUsage) => {
+    let isFirst = true;
+    job(what, async (signal) => {
+      // The first run only waits, so that counting does not compete with the start of the role.
+      const begun = env.clock.monotonic();
+      if (!isFirst) await gauge(store, env, signal, gauges);
+      isFirst = false;
+      const wanted = (env.clock.monotonic() - begun) * USAGE_PAUSE_FACTOR;
+      return Math.min(Math.max(wanted, USAGE_INTERVAL_MS_MIN), USAGE_INTERVAL_MS_MAX);
+    });
+  };
+  counting('counting tokens and leases', gaugeUsage);
+  // A round of many mounts takes minutes, and the other gauges do not wait for it.
+  counting('counting secrets', gaugeSecrets);
+  counting('counting mounts', gaugeMounts);
+  job('deletion of removed mounts', async (signal) => {
+    await mounts.sweep();
+    if (deps.mayWrite() && !deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
+    await deleteRemovedMounts(store, signal, needsStorage);
+    return DELETION_INTERVAL_MS;
+  });
+  leasedJob('expiry of tombstones', async (signal) => {
+    await env.timers.sleep(TOMBSTONE_DELAY_MS, signal);
+    await expireTombstones(store, env, signal);
+    return DORMANT_MS;
+  });
+  job('rotation of the encryption key', async () => {
+    await rotateWhenDue(barrier, env);
+    return ROTATION_CHECK_MS;
+  });
+  return {
+    async end() {
+      await scope.end();
+      gauges.reset();
+      env.metrics.withdraw(GAUGES_OF_JOBS);
+    },
+  };
+}

@@ -1,0 +1,159 @@
+/** Runs what reaches beyond the cluster: with a deadline, and no longer than this node has its role. */
+
+import { type Aws, changesNothing } from '../../../base/aws.ts';
+import type { Databases } from '../../../base/databases.ts';
+import type { Directories } from '../../../base/directories.ts';
+import type { Env, Signal } from '../../../base/env.ts';
+import type { Outside } from '../../../base/outside.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { createScope, orAborted } from '../../../base/scope.ts';
+import type { EpochStart } from '../../../model/logical/context.ts';
+import type { MountInstance } from '../../../model/logical/instance.ts';
+import type { Reach, World } from '../../../model/logical/reach.ts';
+import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
+import { envOf } from '../mounts/env.ts';
+import { mayBeOfTenant, type OutsideDeps, outsideOf } from '../namespaces/outside.ts';
+import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+
+/** The deadline unless `max_request_duration` allows more. A shorter setting ends the client's wait, and lets the work finish. */
+export const REACH_MS_MAX = 30_000;
+/** The work ends so long before its request does, so that the client learns the reason. */
+const ANSWER_MS = 1000;
+
+const NO_LEASE_FOR_AWS = 'the write lease of this primary has lapsed: it changes nothing in AWS';
+
+const NO_LEASE_FOR_LDAP = 'the write lease of this primary has lapsed: it changes nothing in a directory';
+
+const tooLate = (ms: number) =>
+  `the request took longer than ${Math.floor(ms / 1000)} s: a server outside of this cluster is slow, or this one is busy`;
+
+const NO_LEASE = 'the write lease of this primary has lapsed: it sends no statement to a database';
+
+const MOVED = 'the mount has moved into a namespace, or this cluster is resynchronizing; try again';
+
+export type ReachDeps = OutsideDeps & {
+  readonly env: Env;
+  /** `default_max_request_duration`, ms. */
+  readonly requestMsMax?: number | undefined;
+  /** Wraps the store, so that a write of key material returns when the secondaries have it. */
+  readonly reachStore: (store: Store) => Store;
+  /** Absent where this node stores nothing. */
+  readonly areKeysReplicated?: World['areKeysReplicated'];
+  readonly epochs: () => readonly EpochStart[];
+  /** False while the write lease has lapsed. */
+  readonly mayWrite: () => boolean;
+};
+
+/** The `Reach` of one mount. Its work is aborted with `owner`: the signal of the role, or of a job. */
+export function reachFrom(
+  deps: ReachDeps & { readonly store: Store },
+  instance: MountInstance,
+  owner: Signal,
+): Reach {
+  const { env, epochs, mayWrite } = deps;
+  return async (work, { onlyLooks, asServer, requestMsMax = deps.requestMsMax ?? 0 } = {}) => {
+    if (owner.aborted) throw roleLeft();
+    const whole = outsideOf(deps, asServer ?? instance.namespace === undefined);
+    const outside = onlyLooks
+      ? whole
+      : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), whole);
+    const store = storeInNamespace(deps.reachStore(deps.store), instance.namespace);
+    const scope = createScope(owner);
+    const { signal } = scope;
+    // The work keeps the rights that it began with, so it must not see what a tenant has configured since.
+    const isOfRoot = asServer === undefined && !instance.namespace && instance.uuid !== SYSTEM_MOUNT.uuid;
+    const readAll: World['readAll'] = (reading) =>
+      store.read(async (tx) => {
+        const result = await reading(tx);
+        if (isOfRoot && (await mayBeOfTenant(tx, instance.prefix))) throw new Refusal(503, MOVED);
+        return result;
+      });
+    const read: World['read'] = (reading) => readAll(async (tx) => reading(await instance.view(tx)));
+    const writeAll: World['writeAll'] = (writing) => store.transact(writing);
+    const write: World['write'] = (writing) => store.transact(async (tx) => writing(await instance.view(tx)));
+    const msMax = Math.max(REACH_MS_MAX, requestMsMax - ANSWER_MS);
+    let late = false;
+    const deadline = env.timers.sleep(msMax, signal).then(
+      () => {
+        late = true;
+        throw new Refusal(504, tooLate(msMax));
+      },
+      () => new Promise<never>(() => undefined),
+    );
+    try {
+      return await Promise.race([
+        orAborted(
+          work({
+            instance,
+            env: envOf(env, instance),
+            outside,
+            signal,
+            turn: instance.prefix,
+            epochs,
+            areKeysReplicated: deps.areKeysReplicated ?? (async () => false),
+            read,
+            readAll,
+            write,
+            writeAll,
+          }),
+          signal,
+        ),
+        deadline,
+      ]);
+    } catch (failure) {
+      if (owner.aborted && !late) throw roleLeft();
+      throw failure;
+    } finally {
+      await scope.end();
+    }
+  };
+}
+
+/**
+ * A successor may own the users of a database by now. So each statement needs the write lease, whichever handler or job sends
+ * it, and however long it has waited for its turn.
+ */
+function leased(outside: Outside, mayWrite: () => boolean): Outside {
+  const { databases } = outside;
+  if (databases === undefined) return outside;
+  const session: Databases['session'] = (lane, target, signal, work) =>
+    databases.session(lane, target, signal, (query) =>
+      work((...statement) =>
+        mayWrite() ? query(...statement) : Promise.reject(new Uncovered(503, NO_LEASE)),
+      ),
+    );
+  return { ...outside, databases: { session } };
+}
+
+/** The same for each call that changes an AWS account. */
+function leasedAws(outside: Outside, mayWrite: () => boolean): Outside {
+  const { aws } = outside;
+  if (aws === undefined) return outside;
+  const call: Aws['call'] = (one, signal) =>
+    changesNothing(one) || mayWrite()
+      ? aws.call(one, signal)
+      : Promise.reject(new Uncovered(503, NO_LEASE_FOR_AWS));
+  return { ...outside, aws: { ...aws, call } };
+}
+
+/** The same for each change of a directory. Binds and searches need no lease. */
+function leasedDirectories(outside: Outside, mayWrite: () => boolean): Outside {
+  const { directories } = outside;
+  if (directories === undefined) return outside;
+  const session: Directories['session'] = (target, signal, work) =>
+    directories.session(target, signal, (open) =>
+      work({
+        ...open,
+        change: (one) =>
+          mayWrite() ? open.change(one) : Promise.reject(new Uncovered(503, NO_LEASE_FOR_LDAP)),
+      }),
+    );
+  return { ...outside, directories: { ...directories, session } };
+}
+
+/** What a request hears that has to be sent again. */
+export function roleLeft(): Refusal {
+  return new Refusal(503, 'this node is changing its role; try again');
+}

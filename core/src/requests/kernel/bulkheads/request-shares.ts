@@ -1,0 +1,165 @@
+/** What a request holds of its tenant's shares: a slot, the memory of its body, and a call if its handler has to wait. */
+
+import type { Env } from '../../../base/env.ts';
+import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../../../base/limits.ts';
+import type { Slot } from '../../../base/memory.ts';
+import { namespaceLabel, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import { MOST, OverShare, type Owner, ownerOf, type Release, Shares } from '../../../base/shares.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { findMountInCluster } from '../../../model/mounts/table.ts';
+import type { Capacity, Core } from '../core.ts';
+import type { Pass } from '../matrix/pass.ts';
+import { isOperatorPath } from './operator-paths.ts';
+import { Stalls, type Wait } from './stalls.ts';
+
+const WHAT = {
+  requests: 'requests in flight',
+  request_bodies: 'memory for request bodies',
+  calls: 'requests that wait for an external system or for long work',
+} as const;
+
+/** One for all requests, so that none pays for a stack trace. */
+const STALLED = new OverShare(
+  'calls',
+  429,
+  'requests to this path are timing out, and too many are still waiting; try again',
+);
+
+/** Ends the transaction of a request that is held back. It runs again after `awaitTurn`. */
+export const HELD: Error = new Error('the request is held back');
+
+type Pools = Readonly<Record<keyof typeof WHAT, Shares>> & {
+  /** Slots that go to whoever comes. A node with little to do never works out an owner. */
+  unowned: number;
+  readonly releaseUnowned: Release;
+  readonly stalls: Stalls;
+};
+
+const DEFAULT: Capacity = { requests: MAIN_REQUESTS_MAX, calls: CALLS_MAX, bodyBytes: HTTP_BODIES_BYTES_MAX };
+const UNOWNED_FRACTION = 1 / 16;
+/** The slots bound the memory of bodies up to this size. */
+const SMALL_BODY_BYTES_MAX = 4096;
+
+const POOLS: Slot<{ pools?: Pools }> = { create: () => ({}) };
+
+/** Throws OverShare. `releaseShares` follows in any case. */
+export function takeSlot(pass: Pass): void {
+  const pools = poolsOf(pass.core);
+  const { bodyBytes = 0 } = pass.request;
+  if (pools.unowned > 0) {
+    pools.unowned -= 1;
+    pass.slot = pools.releaseUnowned;
+  } else {
+    pass.slot = take(pass, 'requests', [pass.target.mount.uuid]);
+  }
+  if (bodyBytes > SMALL_BODY_BYTES_MAX)
+    pass.bodyShare = take(pass, 'request_bodies', [pass.target.mount.uuid], bodyBytes);
+}
+
+/**
+ * Runs before the handler has stored anything. Endpoint and path are levels of their own: beside a role whose database hangs,
+ * the mount serves its other roles, and its configuration can be repaired.
+ */
+export async function takeCall(pass: Pass): Promise<void> {
+  const { target, request } = pass;
+  const mount = (await issuerOf(pass)) ?? target.mount;
+  pass.callShare ??= take(pass, 'calls', [mount.uuid, target.route.endpoint.path, request.path]);
+  // The path of a login may name the user, and all users wait for one server.
+  const path = target.declaration.access === 'login' ? target.route.endpoint.path : request.path;
+  pass.attempt ??= poolsOf(pass.core).stalls.enter(
+    `${namespacePath(request.namespace)}${mount.uuid}/${path}`,
+    mountRequestPath({ ...mount, namespace: request.namespace }),
+    waitOf(pass, mount),
+  );
+  if (pass.attempt === undefined) throw STALLED;
+  if (pass.attempt.isHeld) throw HELD;
+}
+
+/** Throws OverShare, or Refusal 503 when this node leaves its role. */
+export async function awaitTurn({ core, target, attempt }: Pass): Promise<void> {
+  const mayCall = await core.mounts
+    .of(target.mount)
+    .reach(async ({ signal }) => attempt?.awaitTurn(signal), { onlyLooks: true });
+  if (!mayCall) throw STALLED;
+}
+
+export function releaseShares({ slot, bodyShare, callShare, attempt }: Pass): void {
+  slot?.();
+  bodyShare?.();
+  callShare?.();
+  attempt?.leave();
+}
+
+export function countOverShare(
+  { core, request: { namespace }, target }: Pass,
+  { resource }: OverShare,
+): void {
+  core.env.metrics.increment('holdfast.share.refused', 1, {
+    resource,
+    namespace: namespaceLabel(namespace),
+    mount_point: mountRequestPath({ ...target.mount, namespace }),
+  });
+}
+
+function take(
+  { core, request }: Pass,
+  resource: keyof typeof WHAT,
+  inNamespace: Owner,
+  amount = 1,
+): Release | undefined {
+  if (request.namespace === undefined && isOperatorPath(request.path)) return undefined;
+  const release = poolsOf(core)[resource].take(ownerOf(request.namespace, ...inNamespace), amount);
+  if (release !== undefined) return release;
+  throw new OverShare(
+    resource,
+    // Released versions answer a burst of large bodies with 503, which clients retry.
+    resource === 'request_bodies' ? 503 : 429,
+    `this mount or its namespace has used its share of ${WHAT[resource]}; try again`,
+  );
+}
+
+function waitOf({ core, target, request, forwarding }: Pass, mount: MountEntry): Wait {
+  if (!backendAt(core.backends, mount)?.callsPerRequest) return 'work';
+  return forwarding === undefined && target.route.handlers[request.operation]?.ahead?.makes
+    ? 'secret'
+    : 'call';
+}
+
+/** A request about a lease, and the renewal of the caller's token, wait for the mount that issued it. */
+async function issuerOf({
+  tx,
+  request: { namespace, path },
+  validated,
+  caller,
+}: Pass): Promise<MountEntry | undefined> {
+  const id =
+    path === 'auth/token/renew-self'
+      ? caller?.token.path
+      : validated?.fields['lease_id'] || validated?.fields['url_lease_id'];
+  if (typeof id !== 'string' || tx === undefined) return undefined;
+  const found =
+    (await findMountInCluster(tx, namespacePath(namespace) + id)) ?? (await findMountInCluster(tx, id));
+  return sameNamespace(found?.mount.namespace, namespace) ? found?.mount : undefined;
+}
+
+function poolsOf({ memory, config, env }: Core): Pools {
+  const kept = memory.of(POOLS);
+  kept.pools ??= createPools(config.capacity ?? DEFAULT, env);
+  return kept.pools;
+}
+
+function createPools({ requests, calls, bodyBytes }: Capacity, env: Env): Pools {
+  const unowned = Math.floor(requests * UNOWNED_FRACTION);
+  const pools: Pools = {
+    requests: new Shares(requests - unowned),
+    request_bodies: new Shares(bodyBytes, MOST),
+    calls: new Shares(calls),
+    stalls: new Stalls(env),
+    unowned,
+    releaseUnowned: () => {
+      pools.unowned += 1;
+    },
+  };
+  return pools;
+}

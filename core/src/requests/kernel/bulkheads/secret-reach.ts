@@ -1,0 +1,45 @@
+/** How an engine reaches the external system for a lease, whose mount may have become a tenant's since. */
+
+import { AssertionError } from '../../../base/assert.ts';
+import { mountOfLease, type SecretLease } from '../../../model/leases/lease.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { Mounts } from '../../../model/logical/instance.ts';
+import type { Reach } from '../../../model/logical/reach.ts';
+import { engineNamed } from '../../../model/mounts/catalog.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
+import { mayBeOfTenant } from '../namespaces/outside.ts';
+
+type Deps = { readonly backends: readonly Backend[]; readonly mounts: Mounts; readonly store: Store };
+
+/** `isConfined`: the root namespace issued the lease, and the mount now gets only a tenant's rights. */
+export async function reachOfLease(
+  { mounts, store }: Deps,
+  lease: SecretLease,
+): Promise<{ readonly reach: Reach; readonly isConfined: boolean }> {
+  const { mount, isOfTenant } = await store.read(async (tx) => ({
+    mount: lease.left && (await mountOfLease(tx, lease)),
+    isOfTenant: await mayBeOfTenant(tx, lease.storage),
+  }));
+  const instance = mount ? mounts.of(mount) : mounts.at(lease);
+  return {
+    reach: (work, options) => instance.reach(work, { ...(isOfTenant && { asServer: false }), ...options }),
+    isConfined: isOfTenant && lease.namespace === undefined,
+  };
+}
+
+/** Has the engine of a lease revoke its secret in the external system. */
+export async function revokeSecret(deps: Deps, lease: SecretLease): Promise<void> {
+  const secrets = engineNamed(deps.backends, lease.mountType)?.secrets;
+  if (secrets === undefined)
+    throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
+  const { reach, isConfined } = await reachOfLease(deps, lease);
+  if (isConfined && secrets.revokeMoved) return secrets.revokeMoved(lease.internal, reach);
+  await reach((world) => secrets.revoke(lease.internal, world));
+}
+
+export async function promisedUntil(deps: Deps, lease: SecretLease): Promise<number | undefined> {
+  const ask = engineNamed(deps.backends, lease.mountType)?.secrets?.promisedUntil;
+  return (
+    ask && (await reachOfLease(deps, lease)).reach((world) => ask(lease.internal, lease.expireTime, world))
+  );
+}

@@ -1,0 +1,163 @@
+/**
+ * Vault's consistency headers, on clusters with performance replication or performance standbys.
+ *
+ * Within a cluster they have nothing to wait for: a standby node catches up before each answer, and the active node has all
+ * there is. Only a performance secondary can lack a state, the replicated one.
+ */
+
+import { utf8 } from '../../../base/bytes.ts';
+import type { Slot } from '../../../base/memory.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { isRead, type Request } from '../../../model/logical/request.ts';
+import { POSITION_CALL, type Reached, reachedBy } from '../../../replication/performance/position.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { HttpAnswer } from '../answer.ts';
+import type { Core } from '../core.ts';
+import type { Pass } from '../matrix/pass.ts';
+import type { StepAside } from '../routing/gate.ts';
+import {
+  epochsOf,
+  INDEX_HEADER,
+  localIndex,
+  type Mac,
+  readIndex,
+  replicatedIndex,
+  writeIndex,
+} from './index-header.ts';
+
+/** Vault's text, which clients match. */
+export const MISSING_STATE = 'required index state not present';
+
+/** How long a secondary waits for a state, ms. Clients retry after a 412. */
+const WAIT_MS_MAX = 1000;
+/** A state that is on its way has usually arrived by then, ms. */
+const ASK_PRIMARY_AFTER_MS = 200;
+const POLL_MS = 10;
+/** Go's client sends at most three. */
+const STATES_MAX = 16;
+
+const MAC: Slot<{ known?: { readonly setId: string; readonly mac: Mac } }> = { create: () => ({}) };
+
+export function hasConsistencyHeaders({ config, replication }: Core): boolean {
+  return config.performanceStandby === true || replication.performance.mode() !== 'disabled';
+}
+
+/** Whether the client wants the active node in any case. Refusal 400, as from Vault, when the configuration forbids such a wish. */
+export function wantsActiveNode({ config }: Core, { headers }: Request): boolean {
+  const forward = headers['x-vault-forward'] ?? '';
+  const wish =
+    forward !== ''
+      ? 'X-Vault-Forward'
+      : headers['x-vault-inconsistent'] === 'forward-active-node' &&
+        'X-Vault-Inconsistent=forward-active-node';
+  if (wish && !config.forwardsViaHeader)
+    throw badRequest(`forwarding via header ${wish} disabled in configuration`);
+  return forward === 'active-node';
+}
+
+/** On the active node: undefined when the request may run. Otherwise it waits briefly, and rejects with Refusal 412. */
+export function awaitRequiredState(
+  core: Core,
+  request: Request,
+  stepAside: StepAside,
+): Promise<void> | undefined {
+  if (core.nodeState() !== 'active' || request.forwarded !== undefined) return undefined;
+  wantsActiveNode(core, request);
+  const required = requiredIndex(core, request);
+  return required === undefined ? undefined : stepAside(() => awaitIndex(core, required));
+}
+
+/** On a standby node that has caught up. */
+export async function lacksRequiredState(core: Core, request: Request, tx: ReadTx): Promise<boolean> {
+  const required = requiredIndex(core, request);
+  return required !== undefined && replicatedIndex(await reached(core, tx)) < required;
+}
+
+/** Adds the header to the answer to a client's write. A request worker gets its value from the writer. */
+export async function withIndexHeader(
+  pass: Pass,
+  answer: HttpAnswer,
+  headerOf: typeof indexHeader = indexHeader,
+): Promise<HttpAnswer> {
+  const { core, request, forwarding } = pass;
+  const isWrite = !isRead(request) || pass.phase === 'committed' || forwarding?.kind === 'answered';
+  const isOfClient = pass.state === 'active' && request.forwarded === undefined;
+  if (!isWrite || !isOfClient || pass.target.declaration.outsideTransaction) return answer;
+  // A forwarded write that has not arrived yet is answered all the same.
+  const value = await headerOf(core, forwarding?.kind === 'answered' ? forwarding.index : 0);
+  return value === undefined ? answer : { ...answer, headers: { ...answer.headers, [INDEX_HEADER]: value } };
+}
+
+/** The state of this cluster, with at least the index `atPrimary` of the performance primary's WAL. Undefined while sealed. */
+export async function indexHeader(core: Core, atPrimary: number): Promise<string | undefined> {
+  const clusterId = core.identity()?.clusterId;
+  if (clusterId === undefined) return undefined;
+  const { epoch, index } = core.barrier.ledger.head();
+  let replicated = 0n;
+  if (setIdOf(core) !== '') {
+    const here = await core.store.read((tx) => reached(core, tx));
+    replicated = replicatedIndex({ ...here, index: Math.max(here.lastShared, atPrimary) });
+  }
+  const state = { clusterId, local: localIndex(epoch.counter, index), replicated };
+  return writeIndex(state, macOf(core));
+}
+
+/**
+ * The greatest replicated index that the request names, on a secondary. A value that no cluster of this set has written requires
+ * nothing: a client sends its last value with every request, and could never get a new one.
+ */
+function requiredIndex(core: Core, { headers }: Request): bigint | undefined {
+  const given = headers[INDEX_HEADER];
+  if (given === undefined || core.replication.performance.mode() !== 'secondary') return undefined;
+  const mac = macOf(core);
+  const indexes = given.split(',', STATES_MAX).map((value) => readIndex(value.trim(), mac)?.replicated ?? 0n);
+  return indexes.reduce((greatest, index) => (index > greatest ? index : greatest)) || undefined;
+}
+
+/** After a restore on the primary the state may never come. Then it is enough to have all that the primary has now. */
+async function awaitIndex(core: Core, required: bigint): Promise<void> {
+  const { performance } = core.replication;
+  const { clock, timers, metrics } = core.env;
+  const begun = clock.monotonic();
+  let primary: 'not-asked' | 'asked' | 'reached' = 'not-asked';
+  const note = ({ isApplied }: { readonly isApplied: boolean }) => {
+    if (isApplied) primary = 'reached';
+  };
+  const suffices = (here: bigint) =>
+    here >= required || (primary === 'reached' && epochsOf(here) === epochsOf(required));
+  // After a role change the request is routed anew.
+  while (core.nodeState() === 'active' && performance.mode() === 'secondary') {
+    if (suffices(replicatedIndex(await core.store.read((tx) => reached(core, tx))))) return;
+    const waitedMs = clock.monotonic() - begun;
+    if (waitedMs >= WAIT_MS_MAX) {
+      metrics.increment('vault.replication.performance.missing_state');
+      throw new Refusal(412, MISSING_STATE);
+    }
+    if (primary === 'not-asked' && waitedMs >= ASK_PRIMARY_AFTER_MS) {
+      primary = 'asked';
+      // Without a connection the wait runs out.
+      performance.call(POSITION_CALL, {}, WAIT_MS_MAX).then(note, () => undefined);
+    }
+    await timers.sleep(POLL_MS);
+  }
+}
+
+function reached({ barrier, replication }: Core, tx: ReadTx): Promise<Reached> {
+  return reachedBy(tx, barrier, replication.performance.roles.running());
+}
+
+/** The key is derived for this use and this set, so a value reveals no MAC under the barrier's key. */
+function macOf(core: Core): Mac {
+  const { env, barrier, memory } = core;
+  const setId = setIdOf(core);
+  const slot = memory.of(MAC);
+  if (slot.known?.setId !== setId)
+    slot.known = { setId, mac: env.crypto.textMac(barrier.setMac(utf8(`holdfast index header ${setId}`))) };
+  return slot.known.mac;
+}
+
+/** Empty outside of a set, and while this cluster is still joining one. */
+function setIdOf({ replication }: Core): string {
+  const row = replication.performance.roles.row();
+  return row.mode === 'primary' || row.mode === 'secondary' ? row.setId : '';
+}

@@ -1,0 +1,183 @@
+/**
+ * What the system endpoints (sys/*) may ask of the whole. `vault.ts` wires one; tests make their own.
+ * State that lives in memory (keyring, ceremonies, links) is behind these interfaces and nowhere else.
+ */
+
+import type { Endpoint, NodeState } from '@holdfast/api';
+import type { Lockout } from '../../backends/auth/lockout/lockout.ts';
+import type { LockoutConfig } from '../../backends/auth/lockout/settings.ts';
+import type { Backups } from '../../backup/backups.ts';
+import type { Drills } from '../../backup/drill/drills.ts';
+import type { Env, LogLevel } from '../../base/env.ts';
+import type { Memory } from '../../base/memory.ts';
+import type { AuditBroker } from '../../model/audit/broker.ts';
+import type { AutopilotControl, AutopilotIntervals } from '../../model/ha/autopilot.ts';
+import type { RaftCluster } from '../../model/ha/raft.ts';
+import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
+import type { HaState } from '../../model/ha/state.ts';
+import type { Backend } from '../../model/logical/backend.ts';
+import type { Context, EpochStart, Route } from '../../model/logical/context.ts';
+import type { Mounts } from '../../model/logical/instance.ts';
+import type { Response } from '../../model/logical/request.ts';
+import type { ReplicationControl } from '../../replication/control.ts';
+import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { Store } from '../../storage/barrier/store.ts';
+import type { Ceremonies } from '../../storage/seal/ceremonies.ts';
+import type { SealControl } from '../../storage/seal/control.ts';
+import type { InFlight, WorkerRequests } from './bulkheads/in-flight.ts';
+import type { LeaseQuotas } from './quotas/lease-quotas.ts';
+
+/** What the tenants of one thread share. */
+export type Capacity = { readonly requests: number; readonly calls: number; readonly bodyBytes: number };
+
+export type CoreConfig = {
+  /** `api_addr`, '' when none. */
+  readonly apiAddress: string;
+  /** `cluster_addr` (`https://host:8201`), '' when none. */
+  readonly clusterAddress: string;
+  readonly clusterName: string | undefined;
+  readonly defaultLeaseTtlMs: number;
+  readonly maxLeaseTtlMs: number;
+  /** Vault API level such as "1.18.3" (what `version` fields say), our own version, and build date (RFC 3339). */
+  readonly apiLevel: string;
+  readonly version: string;
+  readonly buildDate: string;
+  /** Our version with its commit: `0.2.0+1a2b3c4d`. */
+  readonly build?: string;
+  readonly storageType: string;
+  /** `node_id` of storage "raft"; absent or '' when none is configured. */
+  readonly raftNodeId?: string;
+  readonly autopilot?: AutopilotIntervals;
+  readonly haEnabled: boolean;
+  /** `disable_performance_standby = false`: this node serves reads while it is a standby. */
+  readonly performanceStandby?: boolean;
+  /** `allow_forwarding_via_header`. */
+  readonly forwardsViaHeader?: boolean;
+  readonly logLevel: string;
+  /** Names of endpoint groups that need no token: generate-operation-token, generate-root, rekey. */
+  readonly unauthenticatedAccess: readonly string[];
+  readonly rawStorageEndpoint: boolean;
+  /** `strict_parsing`: ambiguous paths, JSON and policies are refused, as in Vault 2.0. */
+  readonly strictParsing?: boolean;
+  /** `allow_server_credentials_in_namespaces`. */
+  readonly sharesCredentials?: boolean;
+  /** `default_max_request_duration`, ms. */
+  readonly requestMsMax?: number;
+  /** Of the main thread, and of each request worker. Absent takes the built-in limits. */
+  readonly capacity?: Capacity | undefined;
+  readonly workerCapacity?: Capacity;
+  /** Absent takes Vault's defaults. */
+  readonly userLockout?: LockoutConfig;
+  /** Bound of the log kept for secondaries, bytes; absent takes the built-in one. */
+  readonly logRetainedBytesMax?: number;
+  /** The node is a copy of a disk, and is cut off from all that it shares with its original. */
+  readonly isIsolatedCopy?: boolean;
+  /** Bytes per second that a sync may fetch; 0 or absent is no limit. */
+  readonly syncBytesPerSecond?: number;
+  /** `best_effort_wal_wait_duration`, ms; absent takes Vault's default. */
+  readonly walWaitMs?: number | undefined;
+  /** VAULT_DISABLE_LOCAL_AUTH_MOUNT_ENTITIES: a login at a local auth mount gets no entity. */
+  readonly disableLocalEntities?: boolean;
+  /** Write lease, synchronous mode and the grace of leases; absent takes the defaults. */
+  readonly safety?: SafetySettings;
+  /** Config file as sys/config/state/sanitized shows it. */
+  readonly sanitized: Readonly<Record<string, unknown>>;
+};
+
+/** The levels of the server's log, by subsystem ("core", "replication"). They last until the server ends. */
+export interface Loggers {
+  levels(): Readonly<Record<string, LogLevel>>;
+  /** Of every subsystem. */
+  setLevel(level: LogLevel): void;
+  /** Of one. Whether there is such a subsystem. */
+  setLevelOf(subsystem: string, level: LogLevel): boolean;
+  /**
+   * Hands on every line from `level` on, whatever the log itself takes, until the returned function is called. "standard"
+   * is the form of the log itself.
+   */
+  watch(level: LogLevel, format: 'standard' | 'json', take: (line: string) => void): () => void;
+}
+
+export interface Core {
+  readonly env: Env;
+  readonly config: CoreConfig;
+  readonly store: Store;
+  readonly barrier: BarrierControl;
+  readonly seal: SealControl;
+  readonly ceremonies: Ceremonies;
+  readonly replication: ReplicationControl;
+  readonly backups: Backups;
+  readonly drills: Drills;
+  readonly audit: AuditBroker;
+  readonly loggers: Loggers;
+  /** Every type of engine and auth method. */
+  readonly backends: readonly Backend[];
+  /** Who is locked out after wrong credentials. */
+  readonly lockout: Lockout;
+  readonly leaseQuotas: LeaseQuotas;
+  /** The mount instances of the current role. */
+  readonly mounts: Mounts;
+  /** Caches that belong to no mount, such as compiled policies. Cleared whenever this node leaves a role. */
+  readonly memory: Memory;
+  readonly epochs: () => readonly EpochStart[];
+  readonly inFlight: InFlight;
+  readonly workers?: WorkerRequests | undefined;
+  /** Every route, for OpenAPI and path-help. */
+  readonly routes: readonly Route[];
+  /** Prometheus text and Vault's JSON form of the metrics. */
+  metrics(format: 'prometheus' | 'json'): { readonly contentType: string; readonly text: string };
+  /** Facts of the host for sys/host-info (gopsutil-like JSON). */
+  hostInfo(): Promise<Readonly<Record<string, unknown>>>;
+  nodeState(): NodeState;
+  /** Whether this node is a standby that serves reads now. */
+  servesReads?(): boolean;
+  readonly ha: HaState;
+  /** Absent on a lone Raft node, and with other storage. */
+  readonly raft?: RaftCluster;
+  /** Present together with `raft`. */
+  readonly autopilot?: AutopilotControl;
+  /** Present on every server with Raft storage, lone or not. */
+  readonly raftLifecycle?: RaftLifecycle;
+  /** Cluster identity (sys/health `cluster_id`, `cluster_name`); undefined while sealed. */
+  identity(): { readonly clusterId: string; readonly clusterName: string } | undefined;
+  /** ms since 1970 when this node took up its present role; undefined while it is sealed. */
+  activeSince(): number | undefined;
+  /** Why this node sealed itself; undefined when nobody has to be told. */
+  sealedFor?(): string | undefined;
+  /** Leaves the active role to another node; a single node takes it again (sys/step-down). */
+  stepDown(): Promise<void>;
+}
+
+/** What the active node of this cluster is: on a standby as far as it knows. */
+export function clusterState(core: Core): Exclude<NodeState, 'standby'> {
+  const state = core.nodeState();
+  return state === 'standby' ? roleState(core.replication) : state;
+}
+
+/** The state of a serving node, by the DR role of its cluster. */
+export function roleState(replication: ReplicationControl): 'active' | 'dr-secondary' | 'fenced' {
+  if (replication.fenced()) return 'fenced';
+  const mode = replication.drMode();
+  return mode === 'secondary' || mode === 'bootstrapping' ? 'dr-secondary' : 'active';
+}
+
+export type SystemContext<E extends Endpoint = Endpoint> = Context<E> & { readonly core: Core };
+export type SystemHandler<E extends Endpoint> = (context: SystemContext<E>) => Promise<Response>;
+
+/** `route` for sys endpoints, whose handlers also get the core. */
+export function systemRoute<E extends Endpoint>(
+  endpoint: E,
+  handlers: { readonly [operation in keyof E['operations']]: SystemHandler<E> },
+): Route {
+  // The kernel passes a SystemContext to every sys route.
+  return { endpoint, handlers: handlers as unknown as Route['handlers'] };
+}
+
+/** The same for an endpoint with several paths. */
+export function systemRoutes<E extends Endpoint>(
+  endpoints: readonly E[],
+  handlers: Parameters<typeof systemRoute<E>>[1],
+): readonly Route[] {
+  return endpoints.map((endpoint) => systemRoute(endpoint, handlers));
+}

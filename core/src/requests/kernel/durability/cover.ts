@@ -1,0 +1,92 @@
+/**
+ * Which requests depend on the secondaries, under a write lease or in synchronous mode. With both off, a request pays for
+ * `isGuarded` alone.
+ */
+import type { World } from '../../../model/logical/reach.ts';
+import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
+import { type Demand, Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import type { Pass } from '../matrix/pass.ts';
+import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+import { changesOtherMounts, demandsOf } from './demand.ts';
+
+export const DURABILITY_HEADER = 'x-holdfast-durability';
+
+/** Operators bring secondaries back through these paths. */
+const OF_REPLICATION = 'sys/replication/';
+
+/** Before a commit, which waits for the request's audit line too. `writes` is false for one that stores nothing. */
+export function beforeCommit(pass: Pass, writes: boolean): Promise<void> | undefined {
+  if (!writes || !isGuarded(pass)) return pass.requestLine;
+  return admit(pass).then(() => pass.requestLine);
+}
+
+/** Holds the answer back until what it promises is as durable as its mount says. */
+export function awaitSecondaries(pass: Pass): Promise<void> | undefined {
+  return isGuarded(pass) && (pass.admitted || vouchesForState(pass)) ? confirm(pass) : undefined;
+}
+
+/** Whether the answer says that something is gone, which only the node that hears the secondaries may. */
+export function needsSecondaries(pass: Pass): boolean {
+  return isGuarded(pass) && vouchesForState(pass);
+}
+
+/** The world of a handler that stores a password before it sets it outside: the secondaries have it first. */
+export function coveredWorld(pass: Pass, world: World): World {
+  // A read stores only what it could compute again, such as a CRL.
+  if (!isGuarded(pass) || (pass.request.operation === 'read' && !pass.admitted)) return world;
+  const covered =
+    (write: World['write']): World['write'] =>
+    async (work) => {
+      await admit(pass);
+      const result = await write(work);
+      pass.intended = true;
+      await confirm(pass);
+      return result;
+    };
+  return { ...world, write: covered(world.write), writeAll: covered(world.writeAll) };
+}
+
+/** A 503 says that nothing was written. That is wrong once the intent is stored, and perhaps carried out. */
+export function afterIntent(pass: Pass, failure: unknown): unknown {
+  if (!pass.intended || !(failure instanceof Uncovered) || failure.status !== 503) return failure;
+  return new Uncovered(504, SAFETY_TEXT.interrupted);
+}
+
+function isGuarded(pass: Pass): boolean {
+  const { declaration, route } = pass.target;
+  // The token of sys/mfa/validate is as durable as those of its auth mount.
+  const mount = pass.response?.admitted?.mount ?? pass.target.mount;
+  if (!pass.core.replication.guard.guardsAll)
+    return mount.config.durability !== undefined || changesOtherMounts(route.endpoint);
+  if (mount !== SYSTEM_MOUNT) return true;
+  return !declaration.outsideTransaction && !pass.request.path.startsWith(OF_REPLICATION) && !activates(pass);
+}
+
+/** A new secondary unwraps its activation token. */
+function activates({ response }: Pass): boolean {
+  return response?.wrappedAt?.startsWith(OF_REPLICATION) === true;
+}
+
+/**
+ * A deletion or revocation that is sent again finds nothing to write, and its success still says that the thing is gone.
+ * Requests that only compute, such as an encryption, answer with data.
+ */
+function vouchesForState({ request, response, envelope, target, forwarding }: Pass): boolean {
+  // The performance primary has vouched for it.
+  if (forwarding !== undefined) return false;
+  if (request.operation === 'read' || request.operation === 'list' || response === undefined) return false;
+  const content =
+    envelope?.['data'] ?? envelope?.['auth'] ?? envelope?.['wrap_info'] ?? response.bare ?? response.raw;
+  return content === undefined || target.route.endpoint.revokes !== undefined;
+}
+
+async function admit(pass: Pass): Promise<readonly Demand[]> {
+  const demands = await demandsOf(pass);
+  await pass.core.replication.guard.admit(demands);
+  pass.admitted = demands;
+  return demands;
+}
+
+async function confirm(pass: Pass): Promise<void> {
+  pass.durability = await pass.core.replication.guard.confirm(pass.admitted ?? (await admit(pass)));
+}

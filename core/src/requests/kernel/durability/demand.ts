@@ -1,0 +1,81 @@
+/** How many secondaries a request needs, by the mounts that its declaration says it changes. */
+
+import type { Endpoint } from '@holdfast/api';
+import { namespacePath } from '../../../base/namespace.ts';
+import { durabilityBelow, durabilityOf, synchronousMounts } from '../../../model/mounts/durability.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { mountPath } from '../../../model/mounts/mount-path.ts';
+import { findMountInCluster } from '../../../model/mounts/table.ts';
+import { LEASE_PREFIX } from '../../../model/tokens/keys.ts';
+import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../core.ts';
+import type { Pass } from '../matrix/pass.ts';
+
+/** Behind so many synchronous mounts without a lease, the next one counts as if it had some. */
+const ISSUERS_MAX = 32;
+
+export function demandOfMount({ replication }: Core, mount: MountEntry): Demand {
+  const secondaries = mount.config.durability;
+  return {
+    path: mountRequestPath(mount),
+    secondaries:
+      secondaries === undefined
+        ? undefined
+        : durabilityOf(mount, replication.performance.mode() === 'secondary'),
+  };
+}
+
+export function changesOtherMounts({ backend, fields, changesMount, revokes }: Endpoint): boolean {
+  if (backend !== 'sys') return revokes === 'token';
+  return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
+}
+
+export async function demandsOf({
+  core,
+  request,
+  target,
+  validated,
+  response,
+}: Pass): Promise<readonly Demand[]> {
+  const { endpoint } = target.route;
+  const own = demandOfMount(core, response?.admitted?.mount ?? target.mount);
+  if (!changesOtherMounts(endpoint)) return [own];
+  if (endpoint.revokes === 'token')
+    return own.secondaries === 0
+      ? [own]
+      : [own, ...(await core.store.read((tx) => issuers(tx, namespacePath(request.namespace))))];
+  const given = Object.entries(endpoint.fields).map(
+    ([name, { locatesMount }]) => locatesMount && validated?.fields[name],
+  );
+  const paths = [endpoint.changesMount, ...given]
+    .filter(Boolean)
+    .map((path) => namespacePath(request.namespace) + mountPath(String(path)));
+  if (paths.length === 0) return [own];
+  return (await core.store.read((tx) => Promise.all(paths.map((path) => demandsAt(core, tx, path))))).flat();
+}
+
+async function demandsAt(core: Core, tx: ReadTx, path: string): Promise<readonly Demand[]> {
+  const found = await findMountInCluster(tx, path);
+  if (found !== undefined) return [demandOfMount(core, found.mount)];
+  // Other mounts below the prefix may follow the server.
+  return [undefined, await durabilityBelow(tx, path)].map((secondaries) => ({ path, secondaries }));
+}
+
+/**
+ * The synchronous mounts whose credentials may end with a token. The token itself cannot tell: its tree may be of any size,
+ * and a repeated revocation no longer finds it. But it has nothing outside its namespace.
+ */
+async function issuers(tx: ReadTx, namespace: string): Promise<readonly Demand[]> {
+  const found: Demand[] = [];
+  for (const [at, mount] of (await synchronousMounts(tx, ISSUERS_MAX + 1)).entries()) {
+    if (at < ISSUERS_MAX && !mount.path.startsWith(namespace)) continue;
+    if (
+      at === ISSUERS_MAX ||
+      /(?:^|\/)auth\//.test(mount.path) ||
+      (await tx.scan(LEASE_PREFIX + mount.path, 1)).length > 0
+    )
+      found.push(mount);
+  }
+  return found;
+}

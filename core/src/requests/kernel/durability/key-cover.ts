@@ -1,0 +1,88 @@
+/** Holds an answer back while it rests on key material that the secondaries have not confirmed (R34), or on such a paths filter. */
+
+import type { World } from '../../../model/logical/reach.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import { revisedIn } from '../../../model/mounts/filter-revisions.ts';
+import { KEY_TEXT } from '../../../replication/dr/keys/texts.ts';
+import { KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
+import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import type { Pass } from '../matrix/pass.ts';
+import { envelope } from '../response/envelope.ts';
+import { demandOfMount } from './demand.ts';
+
+export function awaitKeys(pass: Pass): Promise<void> | undefined {
+  const { touched, core } = pass;
+  if (touched === undefined) return undefined;
+  if (pass.target.mount.type === 'system') {
+    const filters = revisedIn(touched.written);
+    if (filters.length > 0)
+      return core.replication.performance.confirmFilters(filters).then(() => cover(pass, touched));
+  }
+  return core.replication.keys.isIdle ? undefined : cover(pass, touched);
+}
+
+/** The world of a handler: in the namespace of its request, and with its keys tracked between its transactions too. */
+export function trackedWorld({ touched, request: { namespace } }: Pass, world: World): World {
+  if (touched === undefined && namespace === undefined) return world;
+  const tracked = (tx: ReadTx) => {
+    const root = inNamespace(withoutWrites(tx), undefined);
+    return inNamespace(touched === undefined ? root : new TrackedTx(root, touched), namespace);
+  };
+  const { readAll, writeAll, instance } = world;
+  return {
+    ...world,
+    read: (work) => readAll(async (tx) => work(await instance.view(tracked(tx)))),
+    readAll: (work) => readAll((tx) => work(tracked(tx))),
+    write: (work) => writeAll(async (tx) => work(await instance.view(tracked(tx)))),
+    writeAll: (work) => writeAll((tx) => work(tracked(tx))),
+  };
+}
+
+async function cover(pass: Pass, { read, written }: Touched): Promise<void> {
+  const { keys } = pass.core.replication;
+  if (written.length > 0) {
+    const warning = await keys.afterWrite(written);
+    if (warning !== undefined) return warn(pass, warning);
+  }
+  if (pass.envelope === undefined && pass.response?.raw === undefined && pass.response?.bare === undefined)
+    return;
+  if (onlyDescribes(pass)) {
+    const names = await keys.unprotectedAmong(read);
+    if (names.length > 0) warn(pass, KEY_TEXT.unprotected(names));
+    return;
+  }
+  // A batch token is a ciphertext under the newest key of the keyring.
+  const used = pass.auth?.token_type === 'batch' ? [...read, KEYRING_KEY] : read;
+  await keys.beforeUse(used, demandOfMount(pass.core, pass.target.mount));
+}
+
+/** The answer shows settings or public keys, and nothing that was made with a key. */
+function onlyDescribes({ request, target, core }: Pass): boolean {
+  if (request.operation !== 'read') return request.operation === 'list';
+  if (target.declaration.access === 'unauthenticated') return true;
+  const backend = backendAt(core.backends, target.mount);
+  return backend?.keyMaterial?.describedAt.includes(target.route.endpoint.path) === true;
+}
+
+/** The answer is composed already. One without content gets a body, as for every other warning. */
+function warn(pass: Pass, warning: string): void {
+  const { response, request, target } = pass;
+  if (response === undefined || response.bare !== undefined || response.raw !== undefined) return;
+  const whole =
+    pass.envelope ??
+    envelope({
+      requestId: request.id,
+      response,
+      auth: undefined,
+      leaseId: '',
+      leaseSeconds: 0,
+      renewable: false,
+      warnings: [],
+      mountType: target.mount.type,
+    });
+  const before = Array.isArray(whole['warnings']) ? whole['warnings'] : [];
+  pass.envelope = { ...whole, warnings: [...before, warning] };
+  if (response.status === 204) pass.response = { ...response, status: 200 };
+}

@@ -1,0 +1,108 @@
+/**
+ * How a caller's rights travel to the performance primary, which cannot look the token up.
+ *
+ * The secondary sends the token's own policy names and its entity ID. The primary reads the policies, the entity and its groups
+ * from its own data. So a caller has no right there that it lacks here, and loses at once what was taken away on the primary.
+ */
+
+import { paceOf } from '../../../base/pace.ts';
+import { permissionDenied } from '../../../base/refusal.ts';
+import { type IdentityOfToken, identityOfToken } from '../../../model/identity/entity.ts';
+import { callerWith, identityOfLogin } from '../../../model/logical/caller.ts';
+import type { Caller } from '../../../model/logical/context.ts';
+import type { ForwardedCaller } from '../../../model/logical/forwarded.ts';
+import { findMountInCluster, mountByAccessor } from '../../../model/mounts/table.ts';
+import { liveChain } from '../../../model/namespaces/registry.ts';
+import { getPolicy } from '../../../model/policy/policies.ts';
+import type { TemplateAlias } from '../../../model/policy/template.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../core.ts';
+
+/** On the secondary. */
+export async function describeCaller(tx: ReadTx, caller: Caller): Promise<ForwardedCaller> {
+  const { type, policies, entityId, noIdentityPolicies, creationTime, expireTime, mountPath, namespace } =
+    caller.token;
+  // The display name of a login holds the name of its alias.
+  const isLocalLogin = (await findMountInCluster(tx, mountPath))?.mount.local === true;
+  const displayName = isLocalLogin ? '' : caller.token.displayName;
+  const aliases = entityId === '' ? [] : await aliasesToSend(inNamespace(tx, namespace), caller);
+  return {
+    type,
+    policies,
+    entityId,
+    noIdentityPolicies,
+    displayName,
+    aliases,
+    creationTime,
+    expireTime,
+    namespace,
+  };
+}
+
+/** On the primary. Refusal 403 when the entity is disabled or gone. */
+export async function callerFrom(tx: ReadTx, core: Core, forwarded: ForwardedCaller): Promise<Caller> {
+  const { type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace } =
+    forwarded;
+  if (!(await liveChain(tx, namespace))) throw permissionDenied();
+  const token: TokenEntry = {
+    ...NO_TOKEN,
+    ...{ type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace },
+  };
+  const identity = entityId === '' ? undefined : await identityFrom(inNamespace(tx, namespace), forwarded);
+  return callerWith(tx, core.memory, { token, tokenText: '' }, identity, paceOf(core.env));
+}
+
+const NO_TOKEN = {
+  id: '',
+  accessor: '',
+  parent: '',
+  path: '',
+  metadata: {},
+  creationTtlMs: 0,
+  explicitMaxTtlMs: 0,
+  periodMs: 0,
+  renewable: false,
+  numUses: 0,
+  role: '',
+  boundCidrs: [],
+  mountPath: '',
+  lastRenewalTime: undefined,
+} as const;
+
+/** A local alias leaves its cluster only for a policy that has it in a template. */
+async function aliasesToSend(
+  tx: ReadTx,
+  { token, policies, memberships = [] }: Caller,
+): Promise<readonly TemplateAlias[]> {
+  const texts: string[] = [];
+  for (const set of [{ namespace: token.namespace, policies }, ...memberships]) {
+    for (const name of set.policies)
+      texts.push((await getPolicy(inNamespace(tx, set.namespace), name))?.text ?? '');
+  }
+  const sent: TemplateAlias[] = [];
+  for (const alias of (await identityOfLogin(tx, token)).template.entity.aliases) {
+    const isLocal = (await mountByAccessor(tx, alias.mountAccessor))?.local === true;
+    if (!isLocal || texts.some((text) => text.includes(alias.mountAccessor))) sent.push(alias);
+  }
+  return sent;
+}
+
+/** Shared aliases are the primary's, with the metadata of the token's login. Local ones are the secondary's. */
+async function identityFrom(
+  tx: ReadTx,
+  { entityId, aliases: sent }: ForwardedCaller,
+): Promise<IdentityOfToken> {
+  const identity = await identityOfToken(tx, entityId);
+  const { template } = identity;
+  const aliases: TemplateAlias[] = [];
+  for (const alias of template.entity.aliases) {
+    if ((await mountByAccessor(tx, alias.mountAccessor))?.local) continue;
+    aliases.push({ ...alias, metadata: sent.find(({ id }) => id === alias.id)?.metadata ?? {} });
+  }
+  for (const alias of sent) {
+    if ((await mountByAccessor(tx, alias.mountAccessor)) === undefined) aliases.push(alias);
+  }
+  return { ...identity, template: { ...template, entity: { ...template.entity, aliases } } };
+}

@@ -1,0 +1,119 @@
+/**
+ * A performance primary's side of forwarding. A call becomes a request, which passes the gate, the write guard and the audit
+ * devices like any other. Its rows of the matrix create no token, lease or wrapping, and count no failed login.
+ */
+
+import { isObject } from '@holdfast/api/values';
+import { assert } from '../../../base/assert.ts';
+import { text } from '../../../base/bytes.ts';
+import { readJsonExact } from '../../../base/json.ts';
+import { inTurns, paceOf } from '../../../base/pace.ts';
+import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import type { IdentityChange } from '../../../model/identity/change.ts';
+import { namesLocalAliases } from '../../../model/identity/group.ts';
+import { applyIdentityChange } from '../../../model/identity/login.ts';
+import type { Forwarded } from '../../../model/logical/forwarded.ts';
+import { loginOf } from '../../../model/logical/grant.ts';
+import type { Json, Request } from '../../../model/logical/request.ts';
+import { mountByAccessor } from '../../../model/mounts/table.ts';
+import type { PeerCall } from '../../../replication/performance/deps.ts';
+import type { HttpAnswer } from '../answer.ts';
+import type { Core } from '../core.ts';
+import { DURABILITY_HEADER } from '../durability/cover.ts';
+import type { Pass } from '../matrix/pass.ts';
+import { callerFrom } from './caller.ts';
+import { originOf, readIdentityMessage, readRequestMessage, writeAnswer } from './messages.ts';
+import { isReplicatedIn } from './placement.ts';
+import { FORWARDING_TEXT as TEXT } from './texts.ts';
+
+export type Handle = (request: Request) => Promise<HttpAnswer>;
+
+/** The path under which the audit log shows an identity change. No client can request it. */
+const IDENTITY_PATH = 'identity/replicated-login';
+
+const UNSET = {
+  token: undefined,
+  wrapFormat: 'token',
+  headers: {},
+  listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+} as const;
+
+export function serveRequestCall(core: Core, call: PeerCall, handle: Handle): Promise<Json> {
+  const message = readRequestMessage(call.body);
+  const { operation, path, body, query, wrapTtlMs, mountUuid, caller } = message;
+  const { secondaryId, mounts } = call;
+  const forwarded: Forwarded = { kind: 'request', secondaryId, mounts, mountUuid, caller };
+  const asked = { operation, path, body, query, wrapTtlMs };
+  return replyTo(core, handle({ ...UNSET, ...originOf(message), ...asked, forwarded }));
+}
+
+export function serveIdentityCall(core: Core, call: PeerCall, handle: Handle): Promise<Json> {
+  const message = readIdentityMessage(call.body);
+  const { change } = message;
+  const forwarded: Forwarded = {
+    kind: 'identity',
+    secondaryId: call.secondaryId,
+    mounts: call.mounts,
+    change,
+  };
+  const asked = {
+    operation: 'update',
+    path: IDENTITY_PATH,
+    body: change,
+    query: {},
+    wrapTtlMs: undefined,
+  } as const;
+  return replyTo(core, handle({ ...UNSET, ...originOf(message), ...asked, forwarded }));
+}
+
+/** Takes the caller that the secondary has authenticated. */
+export async function adoptCaller(pass: Pass): Promise<void> {
+  const { tx, core, request } = pass;
+  assert(tx !== undefined, 'a caller is adopted in a transaction');
+  const caller = request.forwarded?.kind === 'request' ? request.forwarded.caller : undefined;
+  if (caller === undefined) throw permissionDenied();
+  pass.caller = await callerFrom(tx, core, caller);
+}
+
+/** Writes what an identity call asks for, or the entity of a forwarded login. */
+export async function writeIdentity(pass: Pass): Promise<void> {
+  const { tx, core, request, target, response } = pass;
+  const { forwarded } = request;
+  assert(tx !== undefined && forwarded !== undefined, 'identity is written for a secondary in a transaction');
+  const login = response?.grant && loginOf(response.grant, target.mount);
+  const change: IdentityChange | undefined =
+    forwarded.kind === 'identity' ? forwarded.change : login && { ...login, kind: 'login' };
+  if (change === undefined) return;
+  if (change.kind === 'login' || change.kind === 'groups') {
+    const mount = await mountByAccessor(tx, change.mountAccessor);
+    // A mount that the primary lacks is a local one of the secondary.
+    const isOfSecondary =
+      mount === undefined && change.kind === 'groups' && (await namesLocalAliases(tx, change));
+    if (!isOfSecondary && (mount?.table !== 'auth' || !isReplicatedIn(forwarded.mounts, mount)))
+      throw badRequest(TEXT.notReplicated);
+  }
+  pass.identityChanged = await applyIdentityChange(tx, core.env, change);
+}
+
+/** The body of the answer to a forwarded request. */
+export function forwardedAnswer({ response, envelope, durability, identityChanged }: Pass): Json {
+  assert(response !== undefined, 'the handler has answered');
+  const composed = envelope?.['warnings'];
+  return writeAnswer({
+    response: {
+      ...response,
+      ...(Array.isArray(composed) && { warnings: composed }),
+      ...(durability !== undefined && { headers: { ...response.headers, [DURABILITY_HEADER]: durability } }),
+    },
+    identity: identityChanged,
+  });
+}
+
+async function replyTo({ env }: Core, answering: Promise<HttpAnswer>): Promise<Json> {
+  const { status, body } = await answering;
+  const document = await inTurns(readJsonExact(text(body)), paceOf(env));
+  assert(isObject(document), 'the answer to a forwarded request is a JSON object');
+  if (status === 200) return document;
+  const { errors, ...more } = document;
+  throw new Refusal(status, Array.isArray(errors) ? errors : [], more);
+}

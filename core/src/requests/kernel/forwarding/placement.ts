@@ -1,0 +1,77 @@
+/** Where a request runs in a performance replication set. Secondary and primary decide it with the same functions. */
+
+import type { Endpoint, OperationName, Placement } from '@holdfast/api';
+import { assert } from '../../../base/assert.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { builtinMount } from '../../../model/mounts/builtin.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { includesMount, type MountSet } from '../../../model/mounts/mount-set.ts';
+import { isSetReadOnly, SharedWrite } from '../../../storage/barrier/set-keys.ts';
+import { contextOf, type Pass, type Target } from '../matrix/pass.ts';
+import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+import { FORWARDING_TEXT as TEXT } from './texts.ts';
+
+/** These manage the cluster that gets the request, or its tokens. */
+const LOCAL_BACKENDS: ReadonlySet<string> = new Set(['sys', 'token', 'cubbyhole']);
+
+const UNFILTERED_TYPES: ReadonlySet<string> = new Set(['system', 'identity', 'token']);
+
+export function declaredPlacement(endpoint: Endpoint, operation: OperationName): Placement {
+  const declaration = endpoint.operations[operation];
+  // Such a request is only ever refused, or answered with help.
+  if (declaration === undefined) return 'serve';
+  if (declaration.onPerformanceSecondary !== undefined) return declaration.onPerformanceSecondary;
+  if (declaration.outsideTransaction || LOCAL_BACKENDS.has(endpoint.backend)) return 'local';
+  return operation === 'read' || operation === 'list' || declaration.access === 'login' ? 'serve' : 'forward';
+}
+
+export function placementOf({ mount, route }: Target, operation: OperationName): Placement {
+  return mount.local ? 'local' : declaredPlacement(route.endpoint, operation);
+}
+
+/** On a secondary: refuses the request, or ends its transaction so that it is forwarded. */
+export function place(pass: Pass): Promise<void> | undefined {
+  if (pass.placement === 'refuse') throw badRequest(TEXT.primaryOnly);
+  return pass.placement === 'forward' ? placeBySubject(pass) : undefined;
+}
+
+async function placeBySubject(pass: Pass): Promise<void> {
+  const subject = await pass.target.route.subject?.(contextOf(pass));
+  if (!subject?.isLocal) throw new SharedWrite();
+  pass.placement = 'local';
+}
+
+/** On the primary, before anything of the mount is read: even a denial could tell whether an entry exists. */
+export async function confirmReplicated({ core, request, target: { mount }, tx }: Pass): Promise<void> {
+  const { forwarded } = request;
+  assert(forwarded !== undefined && tx !== undefined, 'a forwarded request is in a transaction');
+  if (core.replication.performance.mode() !== 'primary' || (await isSetReadOnly(tx)))
+    throw new Refusal(503, TEXT.notPrimary);
+  const { namespace } = request;
+  const named = [mount, ...(namespace ? [builtinMount(namespace, 'system')] : [])];
+  if (!named.every((one) => isReplicatedIn(forwarded.mounts, one))) throw badRequest(TEXT.notReplicated);
+  if (forwarded.kind === 'request' && mount !== SYSTEM_MOUNT && mount.uuid !== forwarded.mountUuid)
+    throw new Refusal(503, TEXT.mountChanged);
+}
+
+/** On the primary, which trusts no secondary to have decided right: refuses what it may not ask for. */
+export async function admitForwarded(pass: Pass): Promise<void> {
+  const { forwarded, operation } = pass.request;
+  assert(forwarded !== undefined, 'a secondary has sent the request');
+  const { route } = pass.target;
+  const placement = placementOf(pass.target, operation);
+  // The lease of a dynamic secret would be on the wrong cluster.
+  const makesLease = route.handlers[operation]?.ahead?.makes !== undefined;
+  if ((placement !== 'forward' && placement !== 'serve') || makesLease) throw badRequest(TEXT.notForwardable);
+  const subject = await route.subject?.(contextOf(pass));
+  if (subject?.isLocal || subject?.mounts.some((named) => !isReplicatedIn(forwarded.mounts, named)))
+    throw badRequest(TEXT.notReplicated);
+}
+
+/** Whether a secondary that gets `mounts` has `mount`. */
+export function isReplicatedIn(mounts: MountSet, mount: MountEntry): boolean {
+  return (
+    !mount.local &&
+    ((UNFILTERED_TYPES.has(mount.type) && !mount.namespace) || includesMount(mounts, mount.uuid))
+  );
+}

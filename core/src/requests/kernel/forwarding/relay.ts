@@ -1,0 +1,39 @@
+/** Requests that another cluster of the set brings for an operator. They pass the same steps as those that come over HTTP. */
+import { text } from '../../../base/bytes.ts';
+import { uuid } from '../../../base/ids.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import type { Json, Request } from '../../../model/logical/request.ts';
+import type { Relay, Relayed } from '../../../replication/dr/deps.ts';
+import type { HttpAnswer } from '../answer.ts';
+import type { Core } from '../core.ts';
+import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+
+export function createRelay(
+  { env, audit }: Pick<Core, 'env' | 'audit'>,
+  handle: (request: Request) => Promise<HttpAnswer>,
+): Relay {
+  const requestOf = ({ path, body, token, from }: Relayed): Request => ({
+    id: uuid(env.entropy),
+    operation: 'update',
+    path,
+    body,
+    query: {},
+    token,
+    wrapTtlMs: undefined,
+    wrapFormat: 'token',
+    remoteAddress: from.slice(0, from.lastIndexOf(':')).replace(/^::ffff:/, ''),
+    remotePort: Number(from.slice(from.lastIndexOf(':') + 1)),
+    headers: {},
+    listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+  });
+  return {
+    async request(relayed) {
+      const { status, body } = await handle(requestOf(relayed));
+      const said: { data?: Json; errors?: string[] } = body.length === 0 ? {} : JSON.parse(text(body));
+      if (status >= 400) throw new Refusal(status, said.errors ?? []);
+      return said.data ?? {};
+    },
+    record: (relayed) =>
+      audit.localRecord({ request: requestOf(relayed), caller: undefined, mount: SYSTEM_MOUNT }),
+  };
+}

@@ -1,0 +1,116 @@
+/**
+ * A performance secondary's side of forwarding. A call is made once, outside of every transaction and of the gate, and returns
+ * when its effects have arrived here.
+ */
+
+import { assert } from '../../../base/assert.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { EntityNeeded, type IdentityWrite } from '../../../model/identity/change.ts';
+import { reserveEntity } from '../../../model/identity/reserved-entity.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { CallResult } from '../../../replication/performance/secondary/secondary-role.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Pass } from '../matrix/pass.ts';
+import { admit, routingFacts } from '../routing/admission.ts';
+import type { StepAside } from '../routing/gate.ts';
+import { storeLateWrite } from '../standby/late-write.ts';
+import { describeCaller } from './caller.ts';
+import { noteOwnWrite, walWaitMs } from './freshness.ts';
+import {
+  IDENTITY_CALL,
+  type IdentityMessage,
+  originOf,
+  REQUEST_CALL,
+  type RequestMessage,
+  readAnswer,
+} from './messages.ts';
+import { FORWARDING_TEXT as TEXT } from './texts.ts';
+
+/** A token is useless until its entity is here, so a login waits at least this long for it, ms. */
+const IDENTITY_WAIT_MS = 10_000;
+
+/** Writes down what the primary will get, in the transaction that authorized the request. */
+export async function describe(pass: Pass): Promise<void> {
+  const { request, target, tx } = pass;
+  assert(tx !== undefined, 'a request is described in a transaction');
+  const { operation, path, body, query, wrapTtlMs } = request;
+  const caller =
+    target.declaration.access === 'login'
+      ? undefined
+      : pass.caller && (await describeCaller(tx, pass.caller));
+  const asked = { operation, path, body, query, wrapTtlMs };
+  const message: RequestMessage = { ...originOf(request), ...asked, mountUuid: target.mount.uuid, caller };
+  pass.forwarding = { kind: 'described', message };
+}
+
+/** Has the primary serve the request. Throws its refusal. */
+export async function forward(pass: Pass, stepAside: StepAside): Promise<void> {
+  const { core, request, target, forwarding } = pass;
+  assert(forwarding?.kind === 'described', 'a request is described before it is forwarded');
+  const waitMs = Math.max(walWaitMs(core), target.declaration.access === 'login' ? IDENTITY_WAIT_MS : 0);
+  pass.forwarding = { kind: 'sent' };
+  const result = await call(pass, stepAside, REQUEST_CALL, forwarding.message, waitMs);
+  if (core.nodeState() !== 'active') throw new Refusal(502, TEXT.interrupted);
+  const { response, identity } = readAnswer(result.body);
+  const late = result.isApplied ? [] : [TEXT.notArrived];
+  const warnings = [...(response.warnings ?? []), ...late];
+  pass.forwarding = { kind: 'answered', response: { ...response, warnings }, index: result.index };
+  if (result.isApplied) pass.identityChanged = identity;
+  else {
+    noteOwnWrite(core, request, target.mount, result.hasArrived);
+    await storeLateWrite(core, result.index);
+  }
+}
+
+/** Takes the primary's response as that of the handler. Both clusters have validated, and may warn of the same. */
+export function takeResponse(pass: Pass): void {
+  const { forwarding, validated } = pass;
+  assert(forwarding?.kind === 'answered', 'the primary has answered');
+  pass.response = forwarding.response;
+  const warnings = [
+    ...pass.warnings,
+    ...(validated?.warnings ?? []),
+    ...(forwarding.response.warnings ?? []),
+  ];
+  pass.warnings = [...new Set(warnings)];
+}
+
+/** Has the primary make the identity change that `needed` names. Throws `needed` if that does not arrive in time. */
+export async function changeIdentity(pass: Pass, needed: IdentityWrite, stepAside: StepAside): Promise<void> {
+  const { core, request, target } = pass;
+  const change =
+    needed instanceof EntityNeeded
+      ? await core.store.transact((tx) =>
+          reserveEntity(inNamespace(tx, request.namespace), core.env, needed.alias),
+        )
+      : needed.change;
+  if (change === undefined) return;
+  const message: IdentityMessage = { ...originOf(request), change };
+  const result = await call(
+    pass,
+    stepAside,
+    IDENTITY_CALL,
+    message,
+    Math.max(walWaitMs(core), IDENTITY_WAIT_MS),
+  );
+  admit(core, { path: request.path, declaration: target.declaration }, routingFacts(core));
+  if (!result.isApplied) throw needed;
+  pass.identityChanged = readAnswer(result.body).identity;
+}
+
+async function call(
+  pass: Pass,
+  stepAside: StepAside,
+  name: string,
+  body: Json,
+  waitMs: number,
+): Promise<CallResult> {
+  const { core } = pass;
+  const { clock, metrics } = core.env;
+  const begun = clock.monotonic();
+  try {
+    return await stepAside(() => core.replication.performance.call(name, body, waitMs));
+  } finally {
+    metrics.sample(`vault.replication.rpc.client.${name}`, clock.monotonic() - begun);
+  }
+}

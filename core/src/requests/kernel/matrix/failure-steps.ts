@@ -1,0 +1,61 @@
+/** The steps of the matrix's `failed` column. Each takes the refusal so far, and returns the one to answer with. */
+import { Refusal } from '../../../base/refusal.ts';
+import { dropLease, revokeMade } from '../../../model/leases/revoke.ts';
+import { NothingMade } from '../../../model/logical/reach.ts';
+import { consumeUse } from '../../../model/tokens/use.ts';
+import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import { refusalOf } from '../response/respond.ts';
+import { countFailedLogin } from './lockout.ts';
+import type { FailureStep } from './matrix.ts';
+import { auditRecord, isStandbyRead, type Pass } from './pass.ts';
+import { tokenDeps } from './steps.ts';
+
+export const FAILURE_STEPS: {
+  readonly [step in FailureStep]: (pass: Pass, refusal: Refusal) => Promise<Refusal>;
+} = { countFailedLogin, undoIntent, spendUse, auditRefusal };
+
+/** Revokes a dynamic secret that no client will get. If its creation has an unknown outcome, or this fails, its lease expires. */
+async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Promise<Refusal> {
+  if (intent === undefined) return refusal;
+  if (phase === 'reached' || phase === 'committed') {
+    await core.store.transact((tx) => revokeMade(tx, tokenDeps(core), intent.id)).catch(() => undefined);
+  } else if (refusal instanceof NothingMade) {
+    await core.store.transact((tx) => dropLease(tx, intent.id)).catch(() => undefined);
+  }
+  return refusal;
+}
+
+/** A refused request still takes one use of its token. One that the write guard refused has done so, or may not write. */
+async function spendUse(pass: Pass, refusal: Refusal): Promise<Refusal> {
+  const { core, caller, forwarding } = pass;
+  if (forwarding?.kind === 'sent' || forwarding?.kind === 'answered') return refusal;
+  if (
+    isAudited(pass) &&
+    caller !== undefined &&
+    caller.token.numUses > 0 &&
+    !(refusal instanceof Uncovered)
+  ) {
+    await core.store.transact((tx) => consumeUse(tx, tokenDeps(core), caller.token)).catch(() => undefined);
+  }
+  return refusal;
+}
+
+async function auditRefusal(pass: Pass, refusal: Refusal): Promise<Refusal> {
+  if (!isAudited(pass) || pass.core.audit.isStopped) return refusal;
+  if (pass.auditFailed) return new Refusal(500, 'internal error: no audit device logged the request');
+  const { core } = pass;
+  const record = { ...auditRecord(pass), errors: refusal.errors, status: refusal.status };
+  try {
+    if (!pass.auditedRequest) await core.audit.request(record);
+    await core.audit.response(record);
+  } catch (failure) {
+    return refusalOf(core, pass.request, failure);
+  }
+  return refusal;
+}
+
+/** A node that was sealed while the request reached outside has no audit devices any more. */
+function isAudited(pass: Pass): boolean {
+  const isServed = isStandbyRead(pass) || (pass.state === 'active' && pass.core.nodeState() === 'active');
+  return isServed && !pass.target.declaration.unaudited;
+}

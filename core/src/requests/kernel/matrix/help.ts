@@ -1,0 +1,42 @@
+/**
+ * `?help=1`: what a path is for. Answered to anyone with a live token, whatever its policies say, as in Vault;
+ * it tells what exists in this program, and of mounts no more than that there is one.
+ */
+
+import { notFound } from '../../../base/refusal.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import type { Json, Request, Response } from '../../../model/logical/request.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { backendOf, findMount } from '../../../model/mounts/table.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Core } from '../core.ts';
+import type { Router } from '../routing/router.ts';
+import { type Target, undeclared } from './pass.ts';
+
+export type HelpDeps = {
+  readonly core: Core;
+  readonly router: Router;
+  /** The page for a request path below `mount`; `route` is undefined at its root. */
+  readonly help: (route: Route | undefined, mount: MountEntry, path: string) => Json | undefined;
+};
+
+/** Whether the request asks for help instead of doing anything. */
+export function asksForHelp(request: Request): boolean {
+  const help = request.query['help']?.[0];
+  return request.operation === 'read' && help !== undefined && help !== '' && help !== '0';
+}
+
+/** Where the page is answered: refusal 403 without a live token, 404 where nothing is. */
+export async function helpTarget({ core, router, help }: HelpDeps, request: Request): Promise<Target> {
+  const found = await core.store.read((tx) => findMount(inNamespace(tx, request.namespace), request.path));
+  const page = async (): Promise<Response> => {
+    if (found === undefined) throw notFound();
+    const rest = found.rest.replace(/\/+$/, '');
+    const match = router.find(backendOf(found.mount), rest);
+    if (match === undefined && rest !== '') throw notFound();
+    const bare = help(match?.route, found.mount, request.path);
+    if (bare === undefined) throw notFound();
+    return { bare };
+  };
+  return { ...undeclared(request.operation, found?.mount, page), kind: 'help' };
+}

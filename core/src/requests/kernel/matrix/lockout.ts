@@ -1,0 +1,41 @@
+/** Where the request matrix keeps users out whose credentials were wrong too often (auth/lockout). */
+import type { Attempt } from '../../../backends/auth/lockout/lockout.ts';
+import { lockoutSettings } from '../../../backends/auth/lockout/settings.ts';
+import { WrongCredentials } from '../../../backends/auth/lockout/wrong-credentials.ts';
+import { assert } from '../../../base/assert.ts';
+import { permissionDenied, type Refusal } from '../../../base/refusal.ts';
+import type { Pass } from './pass.ts';
+
+/** The login that a pass is; undefined for everything else, and where nobody is locked out. */
+function attemptOf({ core, target: { declaration, mount }, validated }: Pass): Attempt | undefined {
+  if (declaration.access !== 'login' || validated === undefined) return undefined;
+  const backend = core.backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
+  const user = backend?.userOf?.(validated.fields) ?? '';
+  const settings = lockoutSettings(mount, core.config.userLockout);
+  return user === '' || settings.disabled
+    ? undefined
+    : { namespace: mount.namespace, accessor: mount.accessor, user, settings };
+}
+
+/** Refusal 403 for a user that is locked out, whatever it brings. */
+export async function refuseLocked(pass: Pass): Promise<void> {
+  const attempt = attemptOf(pass);
+  assert(pass.tx !== undefined, 'locks are read in a transaction');
+  if (attempt !== undefined && (await pass.core.lockout.isLocked(pass.tx, attempt))) throw permissionDenied();
+}
+
+/** A login that succeeds ends what was counted against its user. */
+export async function forgetFailures(pass: Pass): Promise<void> {
+  const attempt = pass.response?.grant === undefined ? undefined : attemptOf(pass);
+  assert(pass.tx !== undefined, 'locks are ended in a transaction');
+  if (attempt !== undefined) await pass.core.lockout.succeeded(pass.tx, attempt);
+}
+
+/** Counts wrong credentials towards a lockout. */
+export async function countFailedLogin(pass: Pass, refusal: Refusal): Promise<Refusal> {
+  if (!(refusal instanceof WrongCredentials)) return refusal;
+  const attempt = attemptOf(pass);
+  if (attempt === undefined) return refusal;
+  const { core } = pass;
+  return (await core.lockout.failed(core.store, attempt, refusal.known)) ? refusal : permissionDenied();
+}

@@ -1,0 +1,28 @@
+/** Where the request matrix holds a login back until it has shown its second factor (engines/identity/mfa). */
+
+import { admitLogin } from '../../../backends/engines/identity/mfa/login.ts';
+import { assert } from '../../../base/assert.ts';
+import { entityOfLogin } from '../../../model/identity/login.ts';
+import { loginOf } from '../../../model/logical/grant.ts';
+import type { Pass } from './pass.ts';
+
+/** Finds the entity of a login, then admits it, or answers in its place. `grantToken` takes only an admitted login. */
+export async function requireMfa(pass: Pass): Promise<void> {
+  const { core, request, response, tx, identityChanged } = pass;
+  // sys/mfa/validate has admitted its own.
+  if (response?.grant === undefined || response.admitted !== undefined) return;
+  assert(tx !== undefined, 'a login is admitted in a transaction');
+  const { grant } = response;
+  const { mount } = pass.target;
+  const call = { tx, env: core.env, identityChanged };
+  const who = mount.local && core.config.disableLocalEntities ? undefined : loginOf(grant, mount);
+  const identity = who && (await entityOfLogin(call, who, mount.local));
+  const login = { mount, path: request.path, identity };
+  pass.response = await admitLogin(call, login, { ...response, grant }, request.mfa);
+  pass.warnings.push(...(pass.response.warnings ?? []));
+}
+
+/** A wrong passcode is refused only now, so that its attempt is counted. */
+export function refuseCommitted({ response }: Pass): void {
+  if (response?.refusal !== undefined) throw response.refusal;
+}

@@ -1,0 +1,309 @@
+/** One request on its way through the matrix. Steps read and fill it; nobody else keeps it. */
+
+import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';
+import { AssertionError } from '../../../base/assert.ts';
+import type { Release } from '../../../base/shares.ts';
+import type { AuditRecord, LineHead } from '../../../model/audit/broker.ts';
+import type { IdentityChanged } from '../../../model/identity/change.ts';
+import type { SecretLease } from '../../../model/leases/lease.ts';
+import type { Caller, Context, Route } from '../../../model/logical/context.ts';
+import type { AuthBlock, Json, Request, Response } from '../../../model/logical/request.ts';
+import { builtinMount } from '../../../model/mounts/builtin.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { clientId } from '../../../model/tokens/client-id.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import type { Attempt } from '../bulkheads/stalls.ts';
+import type { Core, SystemContext } from '../core.ts';
+import type { RequestMessage } from '../forwarding/messages.ts';
+import { envOf } from '../mounts/env.ts';
+import type { NewLease } from '../quotas/lease-quotas.ts';
+import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+import type { Validated } from '../validation/fields.ts';
+import type { Kind } from './matrix.ts';
+
+export type Target = {
+  readonly mount: MountEntry;
+  readonly route: Route;
+  readonly declaration: OperationDeclaration;
+  readonly parameters: Readonly<Record<string, string>>;
+  /** Goes through this row of the matrix, whatever the declaration says. */
+  readonly kind?: Kind;
+  /** The path leads to no mount; `mount` stands in for one. */
+  readonly unmounted?: true;
+};
+
+/** How far the effects of a request have got. It decides whether a failed request may be forwarded, and what is undone. */
+export type Phase =
+  | 'no-effect'
+  /** Its first effect, a commit, is in progress. */
+  | 'committing'
+  /** Its handler is calling a system outside the cluster. */
+  | 'reaching'
+  /** That call has succeeded. */
+  | 'reached'
+  /** Its handler may have had an effect other than a commit. */
+  | 'handled'
+  | 'committed';
+
+/** How far a request has got on its way from a performance secondary to the primary. */
+export type Forwarding =
+  | { readonly kind: 'begun' }
+  | { readonly kind: 'described'; readonly message: RequestMessage }
+  /** The use of its token is spent. */
+  | { readonly kind: 'sent' }
+  /** `index` is where its effects end in the primary's WAL. */
+  | { readonly kind: 'answered'; readonly response: Response; readonly index: number };
+
+export type Pass = {
+  readonly request: Request;
+  readonly core: Core;
+  readonly state: NodeState;
+  readonly target: Target;
+  phase: Phase;
+  /** Undefined unless this cluster is a performance secondary and a client sent the request. */
+  placement: Placement | undefined;
+  /** Undefined while the request is served here. */
+  forwarding: Forwarding | undefined;
+  identityChanged: IdentityChanged | undefined;
+  /** The running transaction; undefined outside of one. */
+  tx: Tx | undefined;
+  /** The storage of the target's mount in that transaction. */
+  view: Tx | undefined;
+  caller: Caller | undefined;
+  /** What the policies were asked for, and whether they granted it. */
+  operation: AuditRecord['operation'];
+  asked: AuditRecord['asked'];
+  allowed: boolean | undefined;
+  /** When the lookup of its token began, on the monotonic clock. */
+  checkBegun: number | undefined;
+  validated: Validated | undefined;
+  /** Input and result of the handler's call to the outside. */
+  question: unknown;
+  finding: unknown;
+  /** The lease of a dynamic secret, stored before the handler creates it. */
+  intent: SecretLease | undefined;
+  /** The handler has stored an intent during its call to the outside. */
+  intended: boolean;
+  /** The durability demands under which the write guard admitted it, and the durability reached. */
+  admitted: readonly Demand[] | undefined;
+  durability: string | undefined;
+  /** The entries that its transactions have used; undefined unless this cluster is a DR primary, or it may change a paths filter. */
+  readonly touched: Touched | undefined;
+  response: Response | undefined;
+  auth: AuthBlock | undefined;
+  leaseId: string;
+  /** The tokens that the running transaction has created. */
+  newTokens: TokenEntry[];
+  /** Its room under the lease count quotas. */
+  reserved: readonly NewLease[] | undefined;
+  /** What it holds of its tenant's shares. */
+  slot: Release | undefined;
+  bodyShare: Release | undefined;
+  callShare: Release | undefined;
+  attempt: Attempt | undefined;
+  /** The envelope that goes out, or undefined for bare and raw answers. */
+  envelope: Json | undefined;
+  /** Warnings that steps add to the handler's. */
+  warnings: string[];
+  auditedRequest: boolean;
+  /** The request line of a read, on its way to the devices. Every effect and every answer waits for it. */
+  requestLine: Promise<void> | undefined;
+  readonly lineHeads: LineHead[];
+  /** Which audit line was refused, if any: such a request fails (fail closed). */
+  auditFailed: boolean;
+};
+
+export function newPass(core: Core, state: NodeState, request: Request, target: Target): Pass {
+  return {
+    request,
+    core,
+    state,
+    target,
+    phase: 'no-effect',
+    placement: undefined,
+    forwarding: undefined,
+    identityChanged: undefined,
+    tx: undefined,
+    view: undefined,
+    caller: undefined,
+    operation: undefined,
+    asked: undefined,
+    allowed: undefined,
+    checkBegun: undefined,
+    validated: undefined,
+    question: undefined,
+    finding: undefined,
+    intent: undefined,
+    intended: false,
+    admitted: undefined,
+    durability: undefined,
+    touched:
+      core.replication.drMode() === 'primary' ||
+      (target.mount.type === 'system' && core.replication.performance.mode() === 'primary')
+        ? { read: [], written: [] }
+        : undefined,
+    response: undefined,
+    auth: undefined,
+    leaseId: '',
+    newTokens: [],
+    reserved: undefined,
+    slot: undefined,
+    bodyShare: undefined,
+    callShare: undefined,
+    attempt: undefined,
+    envelope: undefined,
+    warnings: [...(request.warnings ?? [])],
+    auditedRequest: request.handedOver?.isAudited === true,
+    requestLine: undefined,
+    lineHeads: [],
+    auditFailed: false,
+  };
+}
+
+/** Whether the request may have had an effect, whatever happens next. */
+export function hasEffect({ phase }: Pass): boolean {
+  return phase !== 'no-effect' && phase !== 'committing';
+}
+
+export function isStandbyRead({ target }: Pass): boolean {
+  return target.kind === 'read-token' || target.kind === 'read-open';
+}
+
+/** For requests that no declared endpoint answers. */
+const UNKNOWN_TARGET: Target = {
+  mount: SYSTEM_MOUNT,
+  route: {
+    endpoint: { backend: 'sys', path: '', synopsis: '', description: '', fields: {}, operations: {} },
+    handlers: {},
+  },
+  declaration: { summary: '', access: 'token' },
+  parameters: {},
+};
+
+/** Where `handler` answers in place of an endpoint; without a mount when the path leads to none. */
+export function undeclared(
+  operation: OperationName,
+  mount: MountEntry | undefined,
+  handler: (context: Context) => Promise<Response>,
+): Target {
+  return {
+    ...UNKNOWN_TARGET,
+    route: { ...UNKNOWN_TARGET.route, handlers: { [operation]: handler } },
+    ...(mount === undefined ? { unmounted: true } : { mount }),
+  };
+}
+
+/** The mount that audit lines name. */
+export function auditedMount({
+  request: { namespace },
+  target: { mount, unmounted },
+}: Pass): MountEntry | undefined {
+  if (unmounted) return undefined;
+  return namespace !== undefined && mount === SYSTEM_MOUNT ? builtinMount(namespace, 'system') : mount;
+}
+
+/** What audit lines tell of a pass, and of its `answer` when it has one. */
+export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' | 'envelope'>): AuditRecord {
+  const { core, request, caller, operation, allowed } = pass;
+  return {
+    request,
+    caller,
+    mount: auditedMount(pass),
+    operation,
+    asked: pass.asked,
+    allowed,
+    clientId: caller && (() => clientId(core.env.crypto, caller.token)),
+    heads: pass.lineHeads,
+    response: answer?.response,
+    granted: answer?.auth,
+    envelope: answer?.envelope,
+  };
+}
+
+/** Enters a transaction, and forgets the answer that an earlier run of it made. */
+export function enter(pass: Pass, tx: Tx): Tx {
+  const tracked = pass.touched === undefined ? tx : new TrackedTx(tx, pass.touched);
+  pass.tx = inNamespace(tracked, pass.request.namespace);
+  pass.response = undefined;
+  pass.auth = undefined;
+  pass.leaseId = '';
+  pass.newTokens = [];
+  pass.envelope = undefined;
+  pass.warnings = [...(pass.request.warnings ?? [])];
+  return pass.tx;
+}
+
+/** The same, and forgets the caller and the fields too; the audit line of the request was written already. */
+export async function restart(pass: Pass, tx: Tx): Promise<void> {
+  pass.caller = undefined;
+  pass.operation = undefined;
+  pass.asked = undefined;
+  pass.allowed = undefined;
+  pass.validated = undefined;
+  pass.view = await pass.core.mounts.of(pass.target.mount).view(enter(pass, tx));
+}
+
+function outside(): never {
+  throw new AssertionError('a handler declared outsideTransaction used the transaction');
+}
+
+const NO_TX: Tx = {
+  get: outside,
+  parsed: outside,
+  put: outside,
+  delete: outside,
+  list: outside,
+  scan: outside,
+  afterCommit: outside,
+};
+
+/** TTLs in force for a mount: its own tuning inside of the system's. */
+export function effectiveTtls(
+  core: Core,
+  mount: MountEntry,
+): { defaultLeaseTtlMs: number; maxLeaseTtlMs: number } {
+  const maxLeaseTtlMs = mount.config.maxLeaseTtlMs || core.config.maxLeaseTtlMs;
+  const defaultLeaseTtlMs = Math.min(
+    mount.config.defaultLeaseTtlMs || core.config.defaultLeaseTtlMs,
+    maxLeaseTtlMs,
+  );
+  return { defaultLeaseTtlMs, maxLeaseTtlMs };
+}
+
+/** Their handlers give no work to threads, and a cluster may have 100,000 of them. */
+const WITHOUT_THREADS: ReadonlySet<string> = new Set(['kv', 'cubbyhole', 'token', 'approle', 'system']);
+
+/** The handler's view of the pass. */
+export function contextOf(pass: Pass): SystemContext<Endpoint> {
+  const { core, target, request } = pass;
+  const tx = pass.tx ?? NO_TX;
+  const { mounts } = core;
+  const instance = mounts.of(target.mount);
+  const { defaultLeaseTtlMs, maxLeaseTtlMs } = effectiveTtls(core, target.mount);
+  return {
+    request,
+    fields: (pass.validated?.fields ?? {}) as SystemContext<Endpoint>['fields'],
+    given: pass.validated?.given ?? new Set<string>(),
+    tx,
+    view: (pass.tx && pass.view) ?? NO_TX,
+    mount: target.mount,
+    instance,
+    mounts,
+    caller: pass.caller,
+    identityChanged: pass.identityChanged,
+    env: WITHOUT_THREADS.has(target.mount.type) ? core.env : envOf(core.env, instance),
+    cipher: core.barrier.cipher,
+    defaultLeaseTtlMs,
+    maxLeaseTtlMs,
+    apiAddress: core.config.apiAddress,
+    epochs: core.epochs,
+    node: `${core.identity()?.clusterId ?? ''}/${core.config.raftNodeId ?? ''}`,
+    backends: core.backends,
+    useFeature: (feature) => core.replication.versionGate.use(tx, feature),
+    core,
+  };
+}

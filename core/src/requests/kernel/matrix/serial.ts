@@ -1,0 +1,21 @@
+/**
+ * Handlers whose transactions always conflict with each other, as changes of a mount table do. Side by side, all but one
+ * would do their work in vain, up to nine times each; so they wait in line. Only their speed depends on it.
+ */
+import type { Slot } from '../../../base/memory.ts';
+import { ownerOf } from '../../../base/shares.ts';
+import { FairQueue } from '../../../base/turns.ts';
+import type { Pass } from './pass.ts';
+
+const QUEUE: Slot<FairQueue> = { create: () => new FairQueue(1) };
+
+/** Marks a handler: the transactions of marked handlers run one at a time, and namespaces take turns. */
+export function serial<H extends object>(handler: H): H {
+  return Object.assign(handler, { serial: true });
+}
+
+/** Runs the transaction of `handler`, in line when it is marked. */
+export function inItsTurn<T>({ core, request }: Pass, handler: object, work: () => Promise<T>): Promise<T> {
+  if (!('serial' in handler)) return work();
+  return core.memory.of(QUEUE).run(ownerOf(request.namespace, ''), work);
+}

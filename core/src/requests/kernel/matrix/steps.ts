@@ -1,0 +1,492 @@
+/** The steps of the request matrix. Each does one thing to a pass; their order stands in `matrix.ts`. */
+
+import type { Endpoint } from '@holdfast/api';
+import { AssertionError, assert } from '../../../base/assert.ts';
+import { inRanges } from '../../../base/cidr.ts';
+import { isWithin, relativeTo } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import {
+  badRequest,
+  deniedByPolicy,
+  invalidToken,
+  permissionDenied,
+  Refusal,
+} from '../../../base/refusal.ts';
+import { repeat } from '../../../base/repeat.ts';
+import { createScope } from '../../../base/scope.ts';
+import type { AuditRecord } from '../../../model/audit/broker.ts';
+import { countEntity, countLease } from '../../../model/leases/creation-metrics.ts';
+import { confirmLease, extendUnconfirmed, registerLease } from '../../../model/leases/register.ts';
+import { authBlock, noteFirstLogin } from '../../../model/logical/auth-block.ts';
+import { callerOf } from '../../../model/logical/caller.ts';
+import type { Caller, Handler } from '../../../model/logical/context.ts';
+import { grantToSpec } from '../../../model/logical/grant.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { engineNamed } from '../../../model/mounts/catalog.ts';
+import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { createToken } from '../../../model/tokens/create.ts';
+import { countCreation } from '../../../model/tokens/creation-metric.ts';
+import type { TokenDeps } from '../../../model/tokens/deps.ts';
+import { lookupToken } from '../../../model/tokens/lookup.ts';
+import { consumeUse } from '../../../model/tokens/use.ts';
+import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
+import { wrapResponse } from '../../../model/wrapping/wrap.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { accessQuestion } from '../authorization/access-question.ts';
+import { REACH_MS_MAX } from '../bulkheads/reach.ts';
+import { takeCall } from '../bulkheads/request-shares.ts';
+import { clusterState } from '../core.ts';
+import { awaitSecondaries } from '../durability/cover.ts';
+import { awaitKeys } from '../durability/key-cover.ts';
+import { confirmWhole } from '../forwarding/freshness.ts';
+import { adoptCaller, writeIdentity } from '../forwarding/from-secondary.ts';
+import { admitForwarded, confirmReplicated, place } from '../forwarding/placement.ts';
+import { describe, takeResponse } from '../forwarding/to-primary.ts';
+import { reserveAhead, reserveLeases } from '../quotas/lease-steps.ts';
+import { envelope, wrappedEnvelope } from '../response/envelope.ts';
+import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+import { type Validated, validateFields } from '../validation/fields.ts';
+import { checkRequestSyntax } from '../validation/strict-parsing.ts';
+import { refuseUnsupportedHeaders } from '../validation/unsupported.ts';
+import { forgetFailures, refuseLocked } from './lockout.ts';
+import type { Step } from './matrix.ts';
+import { refuseCommitted, requireMfa } from './mfa.ts';
+import { auditRecord, contextOf, effectiveTtls, isStandbyRead, type Pass } from './pass.ts';
+
+/** What token functions need from a core. */
+export function tokenDeps(core: Pass['core']): TokenDeps {
+  return { env: core.env, cipher: core.barrier.cipher, jwtTokenText };
+}
+
+/** A secret whose request has died with its node is revoked after this time. A live request extends it at each interval. */
+const UNCONFIRMED_MS = 2 * REACH_MS_MAX;
+const EXTENSION_INTERVAL_MS = 40_000;
+
+function txOf(pass: Pass): Tx {
+  assert(pass.tx !== undefined, 'this step runs inside a transaction');
+  return pass.tx;
+}
+
+async function findCaller(pass: Pass): Promise<Caller | undefined> {
+  const { token, remoteAddress } = pass.request;
+  if (token === undefined) return undefined;
+  const tx = txOf(pass);
+  const { clock, metrics } = pass.core.env;
+  const begun = clock.monotonic();
+  pass.checkBegun = begun;
+  const entry = await lookupToken(inNamespace(tx, undefined), tokenDeps(pass.core), token);
+  const found = clock.monotonic();
+  metrics.sample('vault.token.lookup', found - begun);
+  if (entry === undefined) return undefined;
+  if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return undefined;
+  const caller = await callerOf(tx, pass.core.memory, entry, token, paceOf(pass.core.env));
+  const loaded = clock.monotonic();
+  // Policies are loaded together, so each gets an equal share of the time.
+  const { length } = caller.policies;
+  for (let i = 0; i < length; i++) metrics.sample('vault.policy.get_policy', (loaded - found) / length);
+  metrics.sample('vault.core.fetch_acl_and_token', loaded - begun);
+  return caller;
+}
+
+/** Whether a write finds an entry already, which decides between `create` and `update`. */
+async function questionOperation(pass: Pass): Promise<'create' | Pass['request']['operation']> {
+  const { operation } = pass.request;
+  const exists = pass.target.route.exists;
+  if (exists === undefined || operation !== 'update') return operation;
+  pass.validated = fieldsOf(pass);
+  return (await exists(contextOf(pass))) ? 'update' : 'create';
+}
+
+function fieldsOf({ target, request }: Pass): Validated {
+  const { operation, body, query } = request;
+  return validateFields(target.route.endpoint, operation, target.parameters, body, query);
+}
+
+function validate(pass: Pass): void {
+  checkRequestSyntax(pass.core.config, pass.request);
+  refuseUnsupportedHeaders(pass.request);
+  // Refused after the credentials were checked, it would tell right ones from wrong ones.
+  if (pass.request.wrapTtlMs && pass.target.declaration.access === 'login')
+    checkWrapTtl(pass.request.wrapTtlMs);
+  pass.validated ??= fieldsOf(pass);
+  pass.warnings.push(...pass.validated.warnings);
+}
+
+/** Finds the caller when a good token came along; endpoints of this kind do without. */
+async function identify(pass: Pass): Promise<void> {
+  const caller = await findCaller(pass);
+  pass.caller = caller && mayEnter(caller, pass) ? caller : undefined;
+  pass.allowed = true;
+}
+
+async function authenticate(pass: Pass): Promise<void> {
+  pass.caller = await findCaller(pass);
+  if (pass.caller === undefined) throw unauthenticated(pass.request);
+  if (!mayEnter(pass.caller, pass)) throw deniedByPolicy();
+}
+
+/** A token counts in its own namespace and its descendants, and wherever a group of its entity does. */
+function mayEnter({ token, memberships }: Caller, { request }: Pass): boolean {
+  return isWithin(request.namespace, token.namespace) || memberships !== undefined;
+}
+
+/** Why a request without a caller goes no further. */
+function unauthenticated({ token }: Pass['request']): Refusal {
+  return token === undefined || token === '' ? permissionDenied() : invalidToken();
+}
+
+async function authorize(pass: Pass): Promise<void> {
+  const { caller, target } = pass;
+  if (caller === undefined) throw permissionDenied();
+  const operation = await questionOperation(pass);
+  decide(pass, caller, operation);
+  // Only the performance primary knows whether the entry exists, and it authorizes again.
+  if (
+    !pass.allowed &&
+    pass.forwarding !== undefined &&
+    target.route.exists &&
+    pass.request.operation === 'update'
+  )
+    decide(pass, caller, operation === 'create' ? 'update' : 'create');
+  const { clock, metrics } = pass.core.env;
+  if (pass.checkBegun !== undefined)
+    metrics.sample('vault.core.check_token', clock.monotonic() - pass.checkBegun);
+  if (!pass.allowed) throw deniedByPolicy();
+}
+
+function decide(pass: Pass, caller: Caller, operation: NonNullable<Pass['operation']>): void {
+  const { request, target } = pass;
+  const question = accessQuestion(target.route.endpoint, target.parameters, request, operation);
+  const answer = caller.acl.decide(question);
+  pass.asked = question;
+  pass.operation = operation;
+  pass.allowed = answer.allowed && (target.declaration.access !== 'sudo' || answer.sudo);
+}
+
+async function authorizeDrOperation(pass: Pass): Promise<void> {
+  const { request, core, target } = pass;
+  const field = request.body['dr_operation_token'];
+  const token = typeof field === 'string' && field !== '' ? field : request.token;
+  const { path, body, remoteAddress } = request;
+  const sudo = target.declaration.access === 'sudo' || target.declaration.sudo === true;
+  const question = accessQuestion(target.route.endpoint, target.parameters, request);
+  const caller = await core.replication.authorizeDrOperation(token, path, body, {
+    question,
+    sudo,
+    remoteAddress,
+    memory: core.memory,
+  });
+  if (caller !== 'operation-token') pass.caller = caller;
+}
+
+async function spendUse(pass: Pass): Promise<void> {
+  if (pass.caller === undefined) return;
+  const left = await consumeUse(txOf(pass), tokenDeps(pass.core), pass.caller.token);
+  if (left === 'exhausted') throw invalidToken();
+}
+
+function auditRequest(pass: Pass): Promise<void> | undefined {
+  // The line of a request that runs again after a conflict was written the first time.
+  if (pass.auditedRequest || pass.requestLine !== undefined || pass.target.declaration.unaudited) return;
+  if (goesWithoutDevices(pass)) return pass.state === 'active' ? recordLocally(pass) : undefined;
+  const record = auditRecord(pass);
+  if (!isPlainRead(pass) || !pass.core.audit.takesAtOnce(record)) return writeRequestLine(pass, record);
+  // The handler runs meanwhile, so that one write to a file takes both lines.
+  pass.requestLine = writeRequestLine(pass, record);
+  // The pass hears of a failure where it waits for the line.
+  pass.requestLine.catch(() => undefined);
+  return undefined;
+}
+
+/**
+ * Commands about the node pass the gate during a role change, and a node without a serving scope answers a few requests about
+ * itself. Any other request fails while the audit devices are closed.
+ */
+function goesWithoutDevices(pass: Pass): boolean {
+  if (!pass.core.audit.isStopped || isStandbyRead(pass)) return false;
+  return pass.state !== 'active' || pass.target.declaration.outsideTransaction === true;
+}
+
+/** A read of an engine or an auth method, whose handler can touch nothing but its transaction. */
+function isPlainRead(pass: Pass): boolean {
+  const { mount, declaration } = pass.target;
+  if (pass.request.operation !== 'read' || mount === SYSTEM_MOUNT) return false;
+  return (
+    declaration.access === 'token' && !declaration.outsideTransaction && handlerOf(pass).ahead === undefined
+  );
+}
+
+async function writeRequestLine(pass: Pass, record: AuditRecord): Promise<void> {
+  try {
+    await pass.core.audit.request(record);
+  } catch (failure) {
+    pass.auditFailed = true;
+    throw failure;
+  }
+  pass.auditedRequest = true;
+}
+
+/** The handler that the pass leads to. */
+export function handlerOf({ target, request }: Pass): Handler<Endpoint> {
+  const handler = target.route.handlers[request.operation];
+  if (handler === undefined) throw new AssertionError(`no handler for ${target.route.endpoint.path}`);
+  return handler;
+}
+
+async function ask(pass: Pass): Promise<void> {
+  pass.question = await handlerOf(pass).ahead?.ask(contextOf(pass));
+}
+
+async function handle(pass: Pass): Promise<void> {
+  pass.response = await handlerOf(pass)(contextOf(pass), pass.finding);
+  pass.warnings.push(...(pass.response.warnings ?? []));
+}
+
+/** Makes the token of a login. */
+async function grantToken(pass: Pass): Promise<void> {
+  const { core, response } = pass;
+  pass.auth = response?.auth;
+  if (response?.created !== undefined) pass.newTokens.push(response.created);
+  if (response?.grant === undefined) return;
+  const { grant, admitted } = response;
+  assert(admitted !== undefined, 'no login gets a token past the step requireMfa');
+  const tx = txOf(pass);
+  const { mount, path, identity: entity } = admitted;
+  const now = core.env.clock.now();
+  const ttls = effectiveTtls(core, mount);
+  const granted = grantToSpec(grant, {
+    mount,
+    path,
+    limits: { defaultTtlMs: ttls.defaultLeaseTtlMs, maxTtlMs: ttls.maxLeaseTtlMs },
+    entityId: entity?.entityId ?? '',
+    identityPolicies: entity?.policies ?? [],
+    groupAliases: grant.groupAliases && entity?.groupAliases,
+    now,
+  });
+  const { text, entry } = await createToken(tx, tokenDeps(core), granted.spec);
+  pass.newTokens.push(entry);
+  countCreation(tx, core.env.metrics, entry, mount.type);
+  pass.auth = authBlock(text, entry, entity?.policies ?? [], now);
+  if (entity?.isNew) {
+    noteFirstLogin(pass.auth);
+    countEntity(tx, core.env.metrics, mount);
+  }
+  pass.warnings.push(...granted.warnings);
+}
+
+/** Where and for whom a secret is made. */
+function leaseOrigin({ core, request, caller, target }: Pass) {
+  if (caller === undefined) throw new AssertionError('a secret with a lease needs a caller');
+  const { mount } = target;
+  if (engineNamed(core.backends, mount.type)?.secrets === undefined) {
+    throw new AssertionError(`nobody could revoke a secret of type ${mount.type}`);
+  }
+  return {
+    path: request.path,
+    token: caller.token,
+    mountPath: mountRequestPath(mount),
+    mountType: mount.type,
+    storage: mountPrefix(mount),
+  };
+}
+
+/** Stores the lease of a secret before it is made: it ends by itself when nobody confirms it. */
+async function intend(pass: Pass): Promise<void> {
+  const makes = handlerOf(pass).ahead?.makes;
+  if (makes === undefined) return;
+  pass.intent = await registerLease(txOf(pass), tokenDeps(pass.core), {
+    ...leaseOrigin(pass),
+    ttlMs: UNCONFIRMED_MS,
+    maxTtlMs: 0,
+    renewable: false,
+    internal: makes(pass.question),
+    unconfirmed: true,
+  });
+}
+
+/** Keeps that lease from expiring while the handler waits outside. If this fails, `confirmLease` refuses the request. */
+export function keepIntent({ core: { env }, intent }: Pass, { signal, writeAll }: World): void {
+  if (intent === undefined) return;
+  repeat(createScope(signal), env.timers, EXTENSION_INTERVAL_MS, {
+    run: () => writeAll((tx) => extendUnconfirmed(tx, intent, env.clock.now())),
+    failed: (failure) =>
+      env.log.write('warn', 'extending the lease of a pending secret failed; retrying', {
+        reason: String(failure),
+      }),
+  });
+}
+
+/** Gives a secret that ends by itself its lease. */
+async function registerSecretLease(pass: Pass): Promise<void> {
+  const { core, response, intent } = pass;
+  if (response?.lease === undefined) {
+    if (intent !== undefined) throw new AssertionError('a secret was made and got no lease');
+    return;
+  }
+  const deps = tokenDeps(core);
+  countLease(txOf(pass), core.env, pass.target.mount, response.lease.ttlMs);
+  const lease =
+    intent === undefined
+      ? await registerLease(txOf(pass), deps, { ...leaseOrigin(pass), ...response.lease })
+      : await confirmLease(txOf(pass), deps, intent, response.lease);
+  pass.leaseId = relativeTo(lease.namespace, lease.id);
+}
+
+/** Puts the answer together; Vault's rules for what is 404 and what is 204 are here. */
+function compose(pass: Pass): void {
+  const { request, target } = pass;
+  const { operation } = request;
+  const response = pass.response;
+  if (response === undefined) throw new AssertionError('nothing to answer');
+  if ((response.bare ?? response.raw ?? response.refusal) !== undefined) return;
+  if (response.status === 204) {
+    // Clients repeat the path's name and send fields of other versions, and Vault still answers 204. Other warnings get a body.
+    const routine = pass.validated?.isMisspelt === false ? pass.validated.warnings : [];
+    if (pass.warnings.every((warning) => routine.includes(warning))) return;
+    pass.response = { ...response, status: 200 };
+  }
+  if (response.envelope !== undefined) {
+    // What was wrapped keeps the id of the request that made it, as in Vault.
+    pass.envelope = response.envelope;
+    return;
+  }
+  const keys = response.data?.['keys'];
+  if (operation === 'list' && Array.isArray(keys) && keys.length === 0) throw new Refusal(404, []);
+  const bodiless = response.data === undefined && pass.auth === undefined && pass.warnings.length === 0;
+  if (bodiless && operation === 'read') throw new Refusal(404, []);
+  if (bodiless) {
+    pass.response = { ...response, status: response.status ?? 204 };
+    return;
+  }
+  pass.envelope = envelope({
+    requestId: request.id,
+    response,
+    auth: pass.auth,
+    leaseId: pass.leaseId || (response.leaseId ?? ''),
+    leaseSeconds:
+      response.lease === undefined
+        ? (response.leaseDurationSeconds ?? 0)
+        : Math.floor(response.lease.ttlMs / 1000),
+    renewable: response.lease?.renewable ?? response.renewable ?? false,
+    warnings: pass.warnings,
+    mountType: target.mount.type,
+  });
+}
+
+const SECOND_MS = 1000;
+
+/** On the performance primary: refuses, before the commit, a response that the secondary could not complete. */
+function composeForwarded(pass: Pass): void {
+  const { response, request } = pass;
+  assert(
+    !(response?.lease ?? response?.auth ?? response?.raw?.archive ?? response?.raw?.feed),
+    'it can be forwarded',
+  );
+  if (response?.grant === undefined) compose(pass);
+  if (request.wrapTtlMs && (pass.envelope ?? response?.grant)) checkWrapTtl(request.wrapTtlMs);
+}
+
+function checkWrapTtl(ttlMs: number): void {
+  if (ttlMs < SECOND_MS) throw badRequest('wrap TTL must be at least one second');
+}
+
+/** What a node did to itself is wrapped too, unless it can keep no token any more: then the answer is given plainly. */
+async function wrapLate(pass: Pass): Promise<void> {
+  // It is done already, and a wrong TTL no reason to call it refused.
+  if ((pass.request.wrapTtlMs ?? 0) < SECOND_MS || pass.core.nodeState() !== 'active') return;
+  await wrap(pass);
+}
+
+async function wrap(pass: Pass): Promise<void> {
+  const { request, response, core, envelope: whole } = pass;
+  const forced = response?.wrap;
+  const asked = request.wrapTtlMs || forced?.ttlMs;
+  if (asked === undefined || whole === undefined) return;
+  const ttlMs = Math.min(asked, forced?.ttlMs ?? asked);
+  checkWrapTtl(ttlMs);
+  const wrappedAccessor = pass.auth?.accessor ?? response?.wrappedAccessor;
+  const write = (tx: Tx) =>
+    wrapResponse(tx, tokenDeps(core), {
+      envelope: whole,
+      ttlMs,
+      format: forced?.format ?? request.wrapFormat,
+      creationPath: request.path,
+      apiAddress: core.config.apiAddress,
+      created: (token) => pass.newTokens.push(token),
+      ...(wrappedAccessor !== undefined && { wrappedAccessor }),
+    });
+  const info = await (pass.tx === undefined ? core.store.transact(write) : write(pass.tx));
+  pass.envelope = wrappedEnvelope(info, forced === undefined ? [] : pass.warnings);
+}
+
+async function auditResponse(pass: Pass): Promise<void> {
+  if (pass.target.declaration.unaudited || goesWithoutDevices(pass)) return;
+  const { core } = pass;
+  const record = auditRecord(pass, pass);
+  try {
+    if (!pass.auditFailed) await core.audit.response(record);
+    await pass.requestLine;
+  } catch (failure) {
+    // A fenced cluster has no audit devices in use. A command that ends the fence brings them back, and is done by then:
+    // the record of this node keeps it, and the answer says what happened.
+    if (pass.state === 'fenced') return core.audit.localRecord(record);
+    pass.auditFailed = true;
+    throw failure;
+  }
+}
+
+/** On a DR secondary nothing is audited; what is done to the cluster itself is kept on this node. */
+async function recordLocally(pass: Pass): Promise<void> {
+  const { core, request, caller, target } = pass;
+  const isOrdinary = pass.state === 'standby' && clusterState(core) === 'active';
+  const ofActive = pass.state === 'active' && target.declaration.access !== 'dr-operation';
+  const what = isOrdinary
+    ? 'operation on a standby node'
+    : ofActive
+      ? 'operation during a role change'
+      : undefined;
+  try {
+    await core.audit.localRecord({ request, caller, mount: target.mount }, what);
+  } catch {
+    throw new Refusal(500, 'internal error: no record of the operation could be written, so it was not run');
+  }
+}
+
+export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | void } = {
+  validate,
+  identify,
+  authenticate,
+  confirmReplicated,
+  adoptCaller,
+  authorize,
+  authorizeDrOperation,
+  spendUse,
+  auditRequest,
+  refuseLocked,
+  place,
+  admitForwarded,
+  describe,
+  ask,
+  intend,
+  takeCall,
+  reserveAhead,
+  handle,
+  takeResponse,
+  confirmWhole,
+  writeIdentity,
+  forgetFailures,
+  requireMfa,
+  grantToken,
+  registerLease: registerSecretLease,
+  compose,
+  composeForwarded,
+  wrap,
+  reserveLeases,
+  wrapLate,
+  refuseCommitted,
+  awaitSecondaries,
+  awaitKeys,
+  auditResponse,
+  recordLocally,
+};

@@ -1,0 +1,34 @@
+/** What mounting and unmounting need from a core. */
+
+import { sameNamespace } from '../../../base/namespace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { needsStorage } from '../../../model/leases/owned.ts';
+import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
+import type { MountDeps } from '../../../model/mounts/lifecycle.ts';
+import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { mountOwner } from '../../../model/tokens/owner.ts';
+import type { Core } from '../core.ts';
+import { tokenDeps } from '../matrix/steps.ts';
+
+const HAS_SECRETS =
+  'the mount was not moved: its leases must be revoked before it changes its namespace. Try again when sys/leases/revoke-prefix has finished, or abandon them with sys/leases/revoke-force';
+
+export function mountDeps(core: Core): MountDeps {
+  return {
+    env: core.env,
+    catalog: core.backends,
+    isAlone: core.replication.drMode() === 'disabled',
+    maxLeaseTtlMs: core.config.maxLeaseTtlMs,
+    async revokeLeases(tx, mount, moved = mount) {
+      const path = mountRequestPath(mount);
+      // The other namespace may lack the credentials to revoke them, and its administrator may change the configuration.
+      if (
+        !sameNamespace(mount.namespace, moved.namespace) &&
+        (await needsStorage(tx, mountPrefix(mount), path))
+      )
+        throw new Refusal(409, HAS_SECRETS);
+      await revokePrefix(tx, tokenDeps(core), path, { force: false, owner: mountOwner(mount) });
+    },
+    removed: (mount) => core.mounts.disabled(mount),
+  };
+}

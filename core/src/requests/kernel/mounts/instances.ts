@@ -1,0 +1,259 @@
+/**
+ * The mount instances of a serving node. An idle instance is one small object, without a timer or a task.
+ *
+ * An instance can be created after its mount was disabled: by a request or a job that read the mount table just before, or
+ * to revoke a remaining lease. So each new instance is checked against the table once, by `sweep`.
+ */
+
+import { assert } from '../../../base/assert.ts';
+import type { Signal } from '../../../base/env.ts';
+import { Memory, type Slot } from '../../../base/memory.ts';
+import { type Namespace, sameNamespace } from '../../../base/namespace.ts';
+import { createScope, type Scope } from '../../../base/scope.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { MountInstance, Mounts, PoolSlot } from '../../../model/logical/instance.ts';
+import type { Reach, ReachOptions, World } from '../../../model/logical/reach.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import { type MountEntry, type MountId, mountPrefix, parseMountPrefix } from '../../../model/mounts/mount.ts';
+import { mountView } from '../../../model/mounts/split-view.ts';
+import { mountByUuid } from '../../../model/mounts/table.ts';
+import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Store, Tx } from '../../../storage/barrier/store.ts';
+import { type ReachDeps, reachFrom, roleLeft } from '../bulkheads/reach.ts';
+import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+
+export type MountInstancesDeps = ReachDeps & {
+  /** Holds the mount tables and the data of every mount. */
+  readonly store: Store;
+  /** Aborted when this node stops serving. */
+  readonly role: Signal;
+  readonly backends: readonly Backend[];
+};
+
+type TypedId = MountId & Pick<MountEntry, 'type' | 'namespace'>;
+type LeaseOrigin = Parameters<Mounts['at']>[0];
+
+/** New instances that one sweep looks up in the mount table. */
+const SWEPT_MAX = 100;
+
+type Running = {
+  readonly kind: 'running';
+  readonly deps: MountInstancesDeps;
+  /** The pools of all mounts. */
+  readonly pools: Memory;
+  /** Undefined until the mount keeps something; most never do. */
+  kept: { readonly memory: Memory; readonly pools: Set<PoolSlot<unknown>> } | undefined;
+  jobs: readonly Scope[];
+  /** Calls of `reach` in progress. */
+  calls: number;
+};
+type State = Running | { readonly kind: 'ended' };
+
+const ENDED: State = { kind: 'ended' };
+
+export class Instance implements MountInstance {
+  readonly table: MountId['table'];
+  readonly uuid: string;
+  readonly local: boolean;
+  readonly prefix: string;
+  namespace: Namespace | undefined;
+  store: Store;
+  readonly #localPaths: Backend['localPaths'];
+  #state: State;
+
+  constructor(
+    id: TypedId,
+    { store, backends }: Pick<MountInstancesDeps, 'store' | 'backends'>,
+    state: State,
+  ) {
+    this.table = id.table;
+    this.local = id.local;
+    this.#localPaths = backendAt(backends, id)?.localPaths;
+    this.uuid = id.uuid;
+    this.prefix = mountPrefix(id);
+    this.namespace = id.namespace;
+    this.store = storeInNamespace(store, id.namespace);
+    this.#state = state;
+  }
+
+  view(tx: Tx): Promise<Tx> {
+    return mountView(tx, this, this.#localPaths);
+  }
+
+  memory<T>(slot: Slot<T>): T {
+    const state = this.#state;
+    return state.kind === 'ended' ? slot.create() : keptBy(state).memory.of(slot);
+  }
+
+  pool<T>(slot: PoolSlot<T>): T {
+    const state = this.#state;
+    if (state.kind === 'ended') return slot.create();
+    keptBy(state).pools.add(slot);
+    return state.pools.of(slot);
+  }
+
+  async reach<T>(work: (world: World) => Promise<T>, options?: ReachOptions): Promise<T> {
+    const state = this.#state;
+    if (state.kind === 'ended') throw roleLeft();
+    state.calls += 1;
+    try {
+      return await reachFrom(state.deps, this, state.deps.role)(work, options);
+    } finally {
+      state.calls -= 1;
+    }
+  }
+
+  /** Runs `task` with a signal that a disable aborts. Undefined when the task was aborted, or the instance has ended. */
+  async runJob<T>(task: (signal: Signal, reach: Reach) => Promise<T>): Promise<T | undefined> {
+    const state = this.#state;
+    if (state.kind === 'ended') return undefined;
+    const scope = createScope(state.deps.role);
+    state.jobs = [...state.jobs, scope];
+    try {
+      return await task(scope.signal, reachFrom(state.deps, this, scope.signal));
+    } catch (failure) {
+      if (scope.signal.aborted) return undefined;
+      throw failure;
+    } finally {
+      state.jobs = state.jobs.filter((job) => job !== scope);
+      void scope.end();
+    }
+  }
+
+  /**
+   * Aborts the jobs and ends the instance. False while calls of `reach` are in progress: they hold locks in its memory,
+   * which the revocation of the mount's remaining leases has to see.
+   */
+  retire(): boolean {
+    const state = this.#state;
+    assert(state.kind === 'running', 'an instance ends once');
+    for (const job of state.jobs) void job.end();
+    if (state.calls > 0) return false;
+    for (const slot of state.kept?.pools ?? []) slot.evict(state.pools.of(slot), this.uuid);
+    this.end();
+    return true;
+  }
+
+  end(): void {
+    if (this.#state.kind === 'running') this.#state.kept = undefined;
+    this.#state = ENDED;
+  }
+}
+
+export class MountInstances implements Mounts {
+  readonly #deps: MountInstancesDeps;
+  readonly #byUuid = new Map<string, Instance>();
+  /** Instances whose mount may be missing from the table, oldest first. */
+  readonly #unconfirmed = new Map<Instance, MountId>();
+  readonly #pools = new Memory();
+  /** By mount type: ending the scope ends the pause of that type's jobs. */
+  readonly #pauses = new Map<string, Scope>();
+
+  constructor(deps: MountInstancesDeps) {
+    this.#deps = deps;
+    deps.role.addEventListener('abort', () => this.#endAll(), { once: true });
+  }
+
+  of(mount: TypedId): Instance {
+    const instance = this.#byUuid.get(mount.uuid) ?? this.#create(mount);
+    // A remount may have moved it.
+    if (!sameNamespace(instance.namespace, mount.namespace)) {
+      instance.namespace = mount.namespace;
+      instance.store = storeInNamespace(this.#deps.store, mount.namespace);
+    }
+    return instance;
+  }
+
+  at(lease: LeaseOrigin): Instance {
+    const id = idOf(lease);
+    return this.#byUuid.get(id.uuid) ?? this.#create(id);
+  }
+
+  /** Aborted by the next `wakeJobs` for a mount of `type`, and at the end of the role. */
+  wakeSignal(type: string): Signal {
+    const pause = this.#pauses.get(type) ?? createScope(this.#deps.role);
+    this.#pauses.set(type, pause);
+    return pause.signal;
+  }
+
+  wakeJobs({ type }: MountEntry): void {
+    void this.#pauses.get(type)?.end();
+    this.#pauses.delete(type);
+  }
+
+  disabled(mount: MountId): void {
+    const instance = this.#byUuid.get(mount.uuid);
+    if (instance === undefined) return;
+    this.#unconfirmed.delete(instance);
+    if (instance.retire()) this.#byUuid.delete(mount.uuid);
+    else this.#unconfirmed.set(instance, mount);
+  }
+
+  /** Another node has changed the mount tables, so the next sweeps check every instance. */
+  recheck(): void {
+    for (const instance of this.#byUuid.values()) {
+      if (instance.uuid !== SYSTEM_MOUNT.uuid)
+        this.#unconfirmed.set(instance, parseMountPrefix(instance.prefix));
+    }
+  }
+
+  /** Ends the instances of mounts that no longer exist. One bounded step. */
+  async sweep(): Promise<void> {
+    for (const [instance, id] of [...this.#unconfirmed].slice(0, SWEPT_MAX)) {
+      // Taken off the list before the read: a disable during the read puts it back, and must not be overruled.
+      if (!this.#unconfirmed.delete(instance)) continue;
+      try {
+        const mount = await instance.store.read((tx) => mountByUuid(tx, id, id.uuid));
+        if (mount === undefined) this.disabled(id);
+      } catch (failure) {
+        if (this.#byUuid.get(id.uuid) === instance) this.#unconfirmed.set(instance, id);
+        throw failure;
+      }
+    }
+  }
+
+  #create({ table, local, uuid, type, namespace }: TypedId): Instance {
+    const deps = this.#deps;
+    const id = { table, local, uuid, type, namespace };
+    if (deps.role.aborted) return new Instance(id, deps, ENDED);
+    const running: Running = {
+      kind: 'running',
+      deps,
+      pools: this.#pools,
+      kept: undefined,
+      jobs: [],
+      calls: 0,
+    };
+    const instance = new Instance(id, deps, running);
+    this.#byUuid.set(uuid, instance);
+    // No table has a row with the UUID of sys/.
+    if (uuid !== SYSTEM_MOUNT.uuid) this.#unconfirmed.set(instance, id);
+    return instance;
+  }
+
+  #endAll(): void {
+    for (const instance of this.#byUuid.values()) instance.end();
+    this.#byUuid.clear();
+    this.#unconfirmed.clear();
+    this.#pools.clear();
+  }
+}
+
+/** The mounts of a node that is not active. Its sys/ endpoints get an instance that retains nothing and cannot reach out. */
+export function inactiveMounts(deps: Pick<MountInstancesDeps, 'store' | 'backends'>): Mounts {
+  return {
+    of: (mount) => new Instance(mount, deps, ENDED),
+    at: (lease) => new Instance(idOf(lease), deps, ENDED),
+    wakeJobs: () => undefined,
+    disabled: () => undefined,
+  };
+}
+
+function idOf({ storage, mountType, namespace }: LeaseOrigin): TypedId {
+  return { ...parseMountPrefix(storage), type: mountType, namespace };
+}
+
+function keptBy(state: Running): NonNullable<Running['kept']> {
+  state.kept ??= { memory: new Memory(), pools: new Set() };
+  return state.kept;
+}

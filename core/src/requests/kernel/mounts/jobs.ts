@@ -1,0 +1,162 @@
+/** Runs the jobs of engines and auth methods. Each job has one timer for all mounts of its type, and visits them in turn. */
+
+import type { Env, Signal } from '../../../base/env.ts';
+import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
+import { Shares } from '../../../base/shares.ts';
+import type { Backend, BackendJob } from '../../../model/logical/backend.ts';
+import { type JobContext, ownerOfMount, type PoolSlot } from '../../../model/logical/instance.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { holdsNamespace } from '../../../model/mounts/builtin.ts';
+import { isWritable, layoutOf } from '../../../model/mounts/layout.ts';
+import type { MountEntry, MountId } from '../../../model/mounts/mount.ts';
+import { heldMounts, membership } from '../../../model/mounts/mount-set.ts';
+import { mountsForJob } from '../../../model/mounts/walk.ts';
+import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
+import type { Store } from '../../../storage/barrier/store.ts';
+import { type OutsideDeps, outsideOf } from '../namespaces/outside.ts';
+import type { MountInstances } from './instances.ts';
+
+/** What jobs need of performance replication. */
+export type JobCluster = {
+  id(): string;
+  /** The shared data is being resynchronized, and must not be acted on. */
+  isPartial(): boolean;
+  tellWriter(mount: MountId, message: Json): Promise<boolean>;
+};
+
+export type MountJobDeps = OutsideDeps & {
+  readonly cluster: JobCluster;
+  readonly env: Env;
+  readonly store: Store;
+  readonly mounts: MountInstances;
+  /** Of the active role. Its end waits for spawned tasks. */
+  readonly scope: Pick<Scope, 'run' | 'signal'>;
+  readonly activeSince: number;
+};
+
+/** The pause of a job that has nothing to do before the next role change, ms. */
+export const DORMANT_MS: number = 24 * 3_600_000;
+
+/** A round waits so long for the step of one mount. Then the step goes on beside it, within its tenant's share. */
+const STEP_WAIT_MS = 2000;
+const LONG_STEPS_MAX = 1024;
+const SPAWNED_MAX = 1024;
+
+/** Tasks and steps give their shares back when their mount ends. */
+const SPAWNED: PoolSlot<Shares> = { create: () => new Shares(SPAWNED_MAX), evict: () => undefined };
+const LONG_STEPS: PoolSlot<Shares> = { create: () => new Shares(LONG_STEPS_MAX), evict: () => undefined };
+
+/**
+ * Runs one step of `job` for every mount of `backend`, and returns the pause before the next round, ms. A mount whose step
+ * fails does not keep the others from theirs; the round then throws the first failure.
+ */
+export async function runRound(
+  deps: MountJobDeps,
+  backend: Pick<Backend, 'kind' | 'name'>,
+  job: BackendJob,
+): Promise<number> {
+  const { store, env, scope } = deps;
+  const table = backend.kind === 'auth' ? 'auth' : 'mounts';
+  if (job.runs === 'in-set' && (await store.read(layoutOf)) === 'joined') return DORMANT_MS;
+  let pauseMs = job.intervalMs;
+  let failed: { readonly failure: unknown } | undefined;
+  for await (const mount of mountsForJob(store, env, { table, type: backend.name }, scope.signal)) {
+    try {
+      const access = await accessTo(deps, mount);
+      if (access === 'none' || (access === 'read' && job.runs === undefined)) continue;
+      const asked = await runStep(deps, job, { mount, isWritable: access === 'write' });
+      if (typeof asked === 'number') pauseMs = Math.min(pauseMs, asked);
+    } catch (failure) {
+      failed ??= { failure };
+    }
+  }
+  if (failed !== undefined) throw failed.failure;
+  return pauseMs;
+}
+
+/** Gives the pause that the mount asks for. A mount never runs two steps of a job at once. */
+async function runStep(
+  deps: MountJobDeps,
+  job: BackendJob,
+  facts: Pick<JobContext, 'mount' | 'isWritable'>,
+): Promise<unknown> {
+  const { env, scope, mounts } = deps;
+  const long = mounts.of(facts.mount).pool(LONG_STEPS);
+  const owner = ownerOfMount(facts.mount, job.what);
+  if (long.held(owner) > 0 || long.room(owner) === 0) return undefined;
+  const step = runTask<unknown>(deps, job, facts, job.step);
+  const waiting = createScope(scope.signal);
+  const goOn = () => {
+    scope.run(
+      async () => {
+        const asked = await step.finally(long.add(owner));
+        if (typeof asked === 'number' && asked < job.intervalMs) mounts.wakeJobs(facts.mount);
+      },
+      (failure) => warn(env, job, failure),
+    );
+  };
+  try {
+    return await Promise.race([step, env.timers.sleep(STEP_WAIT_MS, waiting.signal).then(goOn, () => step)]);
+  } finally {
+    void waiting.end();
+  }
+}
+
+function warn({ log }: Env, job: BackendJob, failure: unknown): void {
+  log.write('warn', `${job.what} failed; retrying`, { reason: String(failure) });
+}
+
+/** What this cluster may do with the mount's shared data. */
+async function accessTo(
+  { store, cluster }: MountJobDeps,
+  mount: MountEntry,
+): Promise<'none' | 'read' | 'write'> {
+  const { namespace } = mount;
+  // A retained mount rests: nobody could read a password that it rotates.
+  if (mount.local)
+    return !namespace || (await store.read((tx) => holdsNamespace(tx, namespace))) ? 'write' : 'none';
+  if (cluster.isPartial()) return 'none';
+  return store.read(async (tx) => {
+    if (!membership(await heldMounts(tx))(mount.uuid)) return 'none';
+    return (await isWritable(tx, mount)) ? 'write' : 'read';
+  });
+}
+
+/** Undefined when the task was aborted, or this cluster ceased to write the shared data meanwhile. */
+function runTask<T>(
+  deps: MountJobDeps,
+  job: BackendJob,
+  facts: Pick<JobContext, 'mount' | 'isWritable'>,
+  task: (context: JobContext) => Promise<T>,
+): Promise<T | undefined> {
+  const { env, scope, activeSince, cluster } = deps;
+  const { mount } = facts;
+  const instance = deps.mounts.of(mount);
+  const spawnUnless = (ended: Signal) => (spawned: (context: JobContext) => Promise<void>) => {
+    if (ended.aborted) return;
+    scope.run(
+      () => runTask(deps, job, facts, spawned).finally(instance.pool(SPAWNED).add(ownerOfMount(mount))),
+      (failure) => warn(env, job, failure),
+    );
+  };
+  return instance
+    .runJob((signal, reach) =>
+      task({
+        ...facts,
+        instance,
+        env,
+        outside: outsideOf(deps, mount.namespace === undefined),
+        signal,
+        activeSince,
+        reach,
+        spawn: spawnUnless(signal),
+        spawnRoom: () => instance.pool(SPAWNED).room(ownerOfMount(mount)),
+        clusterId: cluster.id(),
+        tellWriter: (message) => orAborted(cluster.tellWriter(mount, message), signal),
+      }),
+    )
+    .catch((failure: unknown) => {
+      if (failure instanceof SharedWrite && facts.isWritable) return undefined;
+      throw failure;
+    });
+}

@@ -1,0 +1,108 @@
+/**
+ * Deleting a namespace that is marked. Each step is one commit and removes one mount, which revokes its tokens and leases and
+ * orders its data deleted. So a crash or a promotion only continues the work.
+ */
+
+import type { Signal } from '../../../base/env.ts';
+import { builtinUuid, type Namespace, sameNamespace } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { unindexNextGroup } from '../../../model/identity/foreign-members.ts';
+import { isServed } from '../../../model/mounts/builtin.ts';
+import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
+import { keepIndexed } from '../../../model/mounts/durability.ts';
+import { type MountDeps, unmount } from '../../../model/mounts/lifecycle.ts';
+import { FIRST_NAMESPACE_SLOT, type MountEntry, slotIn, slotOf } from '../../../model/mounts/mount.ts';
+import { EVERY_MOUNT } from '../../../model/mounts/orders.ts';
+import { MOUNT_TABLES, ofPartBehind } from '../../../model/mounts/part-search.ts';
+import { deleteQuotasOfNamespace } from '../../../model/mounts/quotas.ts';
+import { isDiscarded, retain, retainableOf, unlistRetained } from '../../../model/mounts/retained.ts';
+import { addTombstone, isNamespaceDeleted } from '../../../model/mounts/tombstones.ts';
+import { childNames, deletingIds, dropNamespace, namespaceById } from '../../../model/namespaces/registry.ts';
+import { findDeparture } from '../../../replication/performance/departures/rows.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { isInSet, isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
+import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
+import { featureKey } from '../../../storage/ledger/features.ts';
+
+/** More than the built-in mounts of one table. */
+const LOOKED_AT_MAX = 8;
+
+/** `waits`: a child namespace goes first. */
+export async function deletionStep(tx: Tx, deps: MountDeps, id: string): Promise<'again' | 'waits' | 'done'> {
+  const entry = await namespaceById(tx, id);
+  if (!entry?.isDeleting) return 'done';
+  if ((await childNames(tx, entry, { limit: 1 })).length > 0) return 'waits';
+  if (await unindexNextGroup(inNamespace(tx, entry))) return 'again';
+  const mount = await nextMount(tx, entry);
+  if (mount !== undefined) {
+    await unmount(inNamespace(tx, undefined), deps, mount);
+    return 'again';
+  }
+  await deleteQuotasOfNamespace(tx, entry);
+  dropNamespace(tx, entry);
+  await addTombstone(tx, 'namespace', id, { parentId: entry.parentId });
+  return 'done';
+}
+
+/** The job of the active node. A performance secondary gets the deletion of shared mounts, and removes its local ones itself. */
+export async function deleteNamespaces(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
+  if ((await store.read((tx) => tx.get(featureKey('namespaces')))) === undefined) return;
+  if (await store.read(isInSet)) await reviewLocalMounts(store, deps, signal);
+  if (await store.read(isSetReadOnly)) return;
+  const pace = paceOf(deps.env);
+  for (const id of await store.read(deletingIds)) {
+    while (!signal.aborted && (await store.transact((tx) => deletionStep(tx, deps, id))) === 'again')
+      await pace();
+  }
+}
+
+/** Hidden mounts too. The built-in ones go last: revoking a secret may need a password policy. */
+async function nextMount(tx: ReadTx, namespace: Namespace): Promise<MountEntry | undefined> {
+  const found: MountEntry[] = [];
+  for (const table of MOUNT_TABLES) {
+    for (const local of [true, false]) {
+      for (let after = slotIn(namespace, ''), seen = 0; seen < LOOKED_AT_MAX; seen++) {
+        const [mount] = await ofPartBehind(tx, { table, local }, EVERY_MOUNT, after, 1);
+        if (mount === undefined || !sameNamespace(mount.namespace, namespace)) break;
+        if (!SINGLETON_TYPES.has(mount.type)) return mount;
+        found.push(mount);
+        after = slotOf(mount);
+      }
+    }
+  }
+  return found[0];
+}
+
+async function reviewLocalMounts(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
+  const pace = paceOf(deps.env);
+  for (const table of MOUNT_TABLES) {
+    for (let after: string | undefined = FIRST_NAMESPACE_SLOT; after !== undefined && !signal.aborted; ) {
+      const slot: string = after;
+      after = await store.transact(async (tx) => {
+        const [mount] = await ofPartBehind(tx, { table, local: true }, EVERY_MOUNT, slot, 1);
+        if (mount?.namespace) await reviewLocalMount(tx, deps, mount, mount.namespace);
+        return mount && slotOf(mount);
+      });
+      await pace();
+    }
+  }
+}
+
+/** It is the only copy, so a namespace that is merely absent, filtered or hidden does not take it along. */
+async function reviewLocalMount(
+  tx: Tx,
+  deps: MountDeps,
+  mount: MountEntry,
+  { id }: Namespace,
+): Promise<void> {
+  const item = retainableOf('local-mount', mount);
+  const entry = await namespaceById(tx, id);
+  if (entry !== undefined && (await isServed(tx, entry))) {
+    await keepIndexed(tx, mount);
+    return unlistRetained(tx, item);
+  }
+  const isDeleted =
+    (await isNamespaceDeleted(tx, id)) ||
+    (entry === undefined && (await findDeparture(tx, builtinUuid('system', id)))?.isDisabled);
+  return isDeleted || (await isDiscarded(tx, item)) ? unmount(tx, deps, mount) : retain(tx, deps.env, item);
+}

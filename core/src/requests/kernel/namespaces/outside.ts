@@ -1,0 +1,44 @@
+/**
+ * What a mount in a namespace may use of the outside world. Its administrator chooses the hosts that it calls, so it must not
+ * send them the server's own credentials.
+ */
+
+import type { Outside } from '../../../base/outside.ts';
+import { lastTenant } from '../../../model/leases/owned.ts';
+import { parseMountPrefix } from '../../../model/mounts/mount.ts';
+import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { loadProgress } from '../../../replication/performance/rows.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+export type OutsideDeps = {
+  readonly outside: Outside;
+  /** `allow_server_credentials_in_namespaces`. */
+  readonly sharesCredentials?: boolean | undefined;
+};
+
+/**
+ * Whether a tenant may have configured the mount with this storage prefix, also a hidden or disabled one. A Merkle sync may
+ * bring a tenant's configuration before the move that made it the tenant's.
+ */
+export async function mayBeOfTenant(tx: ReadTx, storage: string): Promise<boolean> {
+  const id = parseMountPrefix(storage);
+  if (!id.local && !tx.isOutsideSet && (await loadProgress(tx)).partial) return true;
+  const mount = await ofPartWith(tx, id, 'uuid', id.uuid);
+  return (mount ? mount.namespace : await lastTenant(tx, id.uuid)) !== undefined;
+}
+
+export function outsideOf({ outside, sharesCredentials }: OutsideDeps, asServer: boolean): Outside {
+  if (asServer || sharesCredentials) return outside;
+  const { aws, databases } = outside;
+  return {
+    ...outside,
+    podFiles: async () => ({ caPem: (await outside.podFiles()).caPem, token: undefined }),
+    ...(aws && { aws: { call: (call, signal) => aws.call(call, signal), retries: aws.retries } }),
+    ...(databases && {
+      databases: {
+        session: (lane, target, signal, work) =>
+          databases.session(lane, { ...target, isConfined: true }, signal, work),
+      },
+    }),
+  };
+}

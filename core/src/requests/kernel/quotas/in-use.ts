@@ -1,0 +1,17 @@
+/** A cluster that has never had a lease count quota, or a rate limit in a namespace, does not look for one. */
+
+import type { QuotaType } from '../../../model/mounts/quotas.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
+
+/** The first such quota starts one of these. */
+export const QUOTA_FEATURES: Readonly<Record<QuotaType, readonly Feature[]>> = {
+  'lease-count': ['lease-count-quotas', 'local-quotas'],
+  'rate-limit': ['rate-limit-scopes', 'local-quotas'],
+};
+
+export async function mayHaveQuotas(tx: ReadTx, type: QuotaType): Promise<boolean> {
+  for (const feature of QUOTA_FEATURES[type])
+    if ((await tx.get(featureKey(feature))) !== undefined) return true;
+  return false;
+}

@@ -1,0 +1,48 @@
+/** The stored leases, as a tally reads them. */
+
+import type { Backend } from '../../../model/logical/backend.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import { findMountInCluster } from '../../../model/mounts/table.ts';
+import { LEASE_PREFIX, leaseKey, OF_TOKEN, tokenKey } from '../../../model/tokens/keys.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import { scanKeys } from '../../../storage/barrier/listing.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../core.ts';
+import type { LeaseSource } from './lease-tally.ts';
+
+/** The backends are loaded after the start. */
+export type SourceDeps = Pick<Core, 'barrier' | 'store'> & { readonly backends: () => readonly Backend[] };
+
+/** The role of the login that made a token, or ''. */
+export async function roleOfToken(
+  tx: ReadTx,
+  backends: readonly Backend[],
+  token: TokenEntry,
+): Promise<string> {
+  const found = token.mountPath === '' ? undefined : await findMountInCluster(tx, token.mountPath);
+  return (found && backendAt(backends, found.mount)?.roleOfToken?.(token)) ?? '';
+}
+
+export function leaseSource(core: SourceDeps): LeaseSource {
+  const { ledger } = core.barrier;
+  return {
+    async page(prefix, after, limit) {
+      // It is not validated: under load it would conflict for ever, and the tally accounts for concurrent changes.
+      const reading = ledger.begin();
+      const behind = after === undefined ? undefined : leaseKey(after);
+      const keys = await scanKeys((range) => reading.range(range), leaseKey(prefix), limit, behind);
+      // The storage shows a commit before the ledger reports it.
+      await ledger.writerAccess().settled();
+      return keys.map((key) => key.slice(LEASE_PREFIX.length));
+    },
+    roles: (ids) =>
+      core.store.read((tx) => Promise.all(ids.map((id) => roleOfLease(tx, core.backends(), id)))),
+  };
+}
+
+async function roleOfLease(tx: ReadTx, backends: readonly Backend[], id: string): Promise<string> {
+  const tokenId = OF_TOKEN.exec(id)?.[1];
+  const token = tokenId === undefined ? undefined : await getJson<TokenEntry>(tx, tokenKey(tokenId));
+  return token === undefined ? '' : roleOfToken(tx, backends, token);
+}

@@ -1,0 +1,81 @@
+/** Where the request matrix reserves room for the leases of a request. A refusal ends the transaction, so nothing is stored. */
+
+import { assert } from '../../../base/assert.ts';
+import { base62 } from '../../../base/ids.ts';
+import { namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
+import { authLeaseId } from '../../../model/tokens/keys.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { RANDOM_LETTERS } from '../../../model/tokens/token-text.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { contextOf, type Pass } from '../matrix/pass.ts';
+import { mayHaveQuotas } from './in-use.ts';
+import type { NewLease } from './lease-quotas.ts';
+import { roleOfToken } from './lease-source.ts';
+
+/** Before a call that creates a secret outside, or that the performance primary commits: room for all that will follow it. */
+export function reserveAhead(pass: Pass): Promise<void> | undefined {
+  const { intent, forwarding, request, target } = pass;
+  const isLogin = forwarding !== undefined && target.declaration.access === 'login';
+  const wraps = (intent ?? forwarding) !== undefined && Boolean(request.wrapTtlMs);
+  if (intent === undefined && !isLogin && !wraps) return undefined;
+  return reserve(pass, request.path, async () => {
+    const later = () => placeholder(pass, namespacePath(request.namespace) + request.path);
+    // Nobody is authenticated yet, so a login holds no room against others.
+    const role = isLogin ? ((await target.route.roleOf?.(contextOf(pass))) ?? '') : undefined;
+    return [
+      ...(intent ? [{ id: intent.id, role: '' }] : []),
+      ...(role === undefined ? [] : [{ id: later(), role, isUncounted: true }]),
+      ...(wraps ? [{ id: later(), role: '', isUncounted: isLogin }] : []),
+    ];
+  });
+}
+
+/** At the end of the transaction: room for the tokens and the secret that it has created. */
+export function reserveLeases(pass: Pass): Promise<void> | undefined {
+  const { core, request, intent, leaseId, newTokens } = pass;
+  const secret = intent === undefined && leaseId !== '';
+  if (!secret && newTokens.length === 0) return undefined;
+  // With a root token an operator can get in and recover.
+  const tokens = newTokens.filter(({ policies }) => !policies.includes('root'));
+  return reserve(pass, pass.response?.admitted?.path ?? request.path, async (tx) => {
+    const leases: NewLease[] = secret ? [{ id: namespacePath(request.namespace) + leaseId, role: '' }] : [];
+    // A batch token does not keep the internal data of its grant.
+    const internal = pass.response?.grant?.internal;
+    for (const token of tokens)
+      leases.push(leaseOfToken(pass, token, await roleOfToken(tx, core.backends, { ...token, internal })));
+    return leases;
+  });
+}
+
+/** The request has ended. */
+export function releaseLeases({ core, reserved }: Pass): void {
+  if (reserved !== undefined) core.leaseQuotas.release(reserved);
+}
+
+async function reserve(
+  pass: Pass,
+  path: string,
+  leasesOf: (tx: ReadTx) => Promise<readonly NewLease[]>,
+): Promise<void> {
+  const { core, tx, request } = pass;
+  assert(tx !== undefined, 'leases are reserved in a transaction');
+  // An activation token is wrapped, and a full quota must not keep a secondary from joining.
+  if (request.path.startsWith('sys/replication/') || !(await mayHaveQuotas(tx, 'lease-count'))) return;
+  const leases = await leasesOf(tx);
+  await core.leaseQuotas.reserve(leases, pass.reserved ?? [], path);
+  pass.reserved = leases;
+}
+
+function leaseOfToken(pass: Pass, token: TokenEntry, role: string): NewLease {
+  return token.type === 'batch'
+    ? { id: placeholder(pass, token.path), role, isUncounted: true }
+    : { id: authLeaseId(token), role };
+}
+
+/** An ID that no stored lease has. `path` counts from the root namespace. */
+function placeholder({ core, request }: Pass, path: string): string {
+  return withNamespaceSuffix(
+    `${path.replace(/\/+$/, '')}/${base62(core.env.entropy, RANDOM_LETTERS)}`,
+    request.namespace,
+  );
+}

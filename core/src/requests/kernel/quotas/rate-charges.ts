@@ -1,0 +1,181 @@
+/**
+ * Which rate limits hold for a request: one of each namespace from the root down to its own. It reads storage only for what a
+ * limit depends on, so a cluster without limits reads nothing.
+ */
+
+import { type Namespace, namespacePath } from '../../../base/namespace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import type { Request } from '../../../model/logical/request.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { applying, dependsOnRole, hasSuffix, type QuotaIndex } from '../../../model/mounts/quota-index.ts';
+import { type QuotaConfig, quotaKey, type RateLimit } from '../../../model/mounts/quotas.ts';
+import { backendOf, type FoundMount } from '../../../model/mounts/table.ts';
+import { liveChain } from '../../../model/namespaces/registry.ts';
+import { lookupToken } from '../../../model/tokens/lookup.ts';
+import { inNamespace, storedKey } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
+import { accessPath } from '../authorization/access-question.ts';
+import type { Core } from '../core.ts';
+import { tokenDeps } from '../matrix/steps.ts';
+import { enterNamed, enterNamespace } from '../namespaces/enter.ts';
+import type { Match, Router } from '../routing/router.ts';
+import { validateFields } from '../validation/fields.ts';
+import { mayHaveQuotas } from './in-use.ts';
+import { quotaLabels } from './labels.ts';
+import type { Charge } from './rate-counts.ts';
+
+export type RateRules = { readonly config: QuotaConfig; readonly root: QuotaIndex<RateLimit> };
+
+export type ChargeDeps = {
+  readonly core: Core;
+  readonly router: Router;
+  readonly read: Store['read'];
+};
+
+/** A request in one namespace. `owners` are that namespace and its ancestors below the root. */
+type Place = {
+  readonly request: Request;
+  readonly found: FoundMount | undefined;
+  readonly owners: readonly Namespace[];
+};
+
+type LimitsOf = (owner: Namespace) => Promise<QuotaIndex<RateLimit>>;
+
+/** Clients that one limit counts, of the root namespace and of another. */
+const GROUPS_MAX = 100_000;
+const NAMESPACE_GROUPS_MAX = 10_000;
+
+/** Outermost owner first, so that a tenant's refusal spares the client nothing under the limits above. */
+export async function chargesOf(
+  deps: ChargeDeps,
+  { config, root }: RateRules,
+  limitsOf: LimitsOf,
+  request: Request,
+): Promise<readonly Charge[]> {
+  // No namespace is called "sys". The probes are answered without storage.
+  if (request.path.startsWith('sys/') && startsWithAny(request.path, config.exemptPaths)) return [];
+  const charges = new Map<string, Charge>();
+  for (const place of await deps.read((tx) => placesOf(tx, request))) {
+    if (isExempt(config, place.request)) continue;
+    for (const owner of [undefined, ...place.owners]) {
+      const index = owner === undefined ? root : await limitsOf(owner);
+      for (const limit of index.quotas.length === 0 ? [] : await limitsAt(deps, index, place)) {
+        const key = storedKey(owner, quotaKey('rate-limit', limit));
+        if (!charges.has(key))
+          charges.set(key, chargeOf(owner, limit, request, await entityOf(deps, limit, request)));
+      }
+    }
+  }
+  return [...charges.values()];
+}
+
+/** For a request whose namespace cannot be looked up: the root's limit for the path as it was sent. */
+export function plainCharges({ config, root }: RateRules, request: Request): readonly Charge[] {
+  const limit = applying(root.covering({ namespaceId: undefined, path: bare(request.path) }), '');
+  return limit === undefined || isExempt(config, request) ? [] : [chargeOf(undefined, limit, request, '')];
+}
+
+function bare(path: string): string {
+  return path.replace(/\/+$/, '');
+}
+
+function startsWithAny(path: string, prefixes: readonly string[] = []): boolean {
+  const asked = bare(path);
+  return prefixes.some((prefix) => asked.startsWith(prefix));
+}
+
+function isExempt({ exemptPaths, absoluteExemptPaths }: QuotaConfig, { namespace, path }: Request): boolean {
+  return (
+    startsWithAny(path, exemptPaths) || startsWithAny(namespacePath(namespace) + path, absoluteExemptPaths)
+  );
+}
+
+/** A request that goes to the namespace of a token or a lease is limited there, and also where it was sent. */
+async function placesOf(tx: ReadTx, given: Request): Promise<readonly Place[]> {
+  const entered = await enterNamespace(tx, given);
+  const all = entered.request.isRedirected ? [await enterNamed(tx, given), entered] : [entered];
+  const places: Place[] = [];
+  for (const { request, found } of all) {
+    const mayOwn = request.namespace && (await mayHaveQuotas(tx, 'rate-limit'));
+    places.push({ request, found, owners: (mayOwn && (await liveChain(tx, request.namespace))) || [] });
+  }
+  return places;
+}
+
+/** The path counts as policies see it. A limit on another name of the same operation holds too. */
+async function limitsAt(
+  deps: ChargeDeps,
+  index: QuotaIndex<RateLimit>,
+  place: Place,
+): Promise<readonly RateLimit[]> {
+  const { request, found } = place;
+  const match = found && deps.router.find(backendOf(found.mount), found.rest);
+  const meant =
+    match && (await unlessRefused(() => accessPath(match.route.endpoint, match.parameters, request)));
+  const covering = ({ path, spelling }: { readonly path: string; readonly spelling?: unknown }) =>
+    index.covering({
+      namespaceId: request.namespace?.id,
+      path: bare(namespacePath(request.namespace) + path),
+      caselessIn: spelling === undefined ? undefined : found && mountPathOf(request, found),
+    });
+  const own = covering(meant ?? request);
+  const role = match && dependsOnRole(own) ? await roleOf(deps, place, match) : '';
+  // Without knowing the role, no limit of a role can be ruled out.
+  const applied = role === undefined ? own.filter((limit) => limit.role !== undefined) : [];
+  const others = (meant?.equivalents ?? []).flatMap((other) => covering(other).filter(hasSuffix).slice(0, 1));
+  return [applying(own, role ?? ''), ...applied, ...others].filter((limit) => limit !== undefined);
+}
+
+/** One entry stands for `sys/` in every namespace. */
+function mountPathOf({ namespace }: Request, { mount }: FoundMount): string {
+  return mountRequestPath({ ...mount, namespace });
+}
+
+/** A login that its method will refuse has no role. */
+async function roleOf({ core, read }: ChargeDeps, { request, found }: Place, { route, parameters }: Match) {
+  const { roleOf: ask, endpoint } = route;
+  if (ask === undefined || found === undefined || endpoint.operations[request.operation] === undefined)
+    return '';
+  const instance = core.mounts.of(found.mount);
+  const asked = await unlessRefused(() =>
+    read(async (tx) => {
+      const { fields } = validateFields(endpoint, request.operation, parameters, request.body, request.query);
+      const view = await instance.view(inNamespace(tx, request.namespace));
+      return { role: await ask({ request, fields, view, instance, env: core.env }) };
+    }),
+  );
+  return asked === undefined ? '' : asked.role;
+}
+
+async function unlessRefused<T>(work: () => Promise<T> | T): Promise<T | undefined> {
+  try {
+    return await work();
+  } catch (failure) {
+    if (failure instanceof Refusal && failure.status < 500) return undefined;
+    throw failure;
+  }
+}
+
+/** '' when the request has none, or the limit does not ask. An entity ID is unique only in its namespace. */
+async function entityOf(
+  { core, read }: ChargeDeps,
+  { groupBy }: RateLimit,
+  { token }: Request,
+): Promise<string> {
+  if (token === undefined || !groupBy?.startsWith('entity')) return '';
+  const entry = await read((tx) => lookupToken(tx, tokenDeps(core), token));
+  return entry?.entityId ? `entity ${entry.namespace?.id ?? ''} ${entry.entityId}` : '';
+}
+
+function chargeOf(owner: Namespace | undefined, limit: RateLimit, request: Request, entity: string): Charge {
+  const { rate, secondaryRate = rate, intervalMs, blockMs, groupBy } = limit;
+  return {
+    key: storedKey(owner, quotaKey('rate-limit', limit)),
+    labels: quotaLabels(owner, limit),
+    group: entity || (groupBy?.endsWith('none') ? '' : request.remoteAddress),
+    groupsMax: owner === undefined ? GROUPS_MAX : NAMESPACE_GROUPS_MAX,
+    rate: entity === '' ? secondaryRate : rate,
+    intervalMs,
+    blockMs,
+  };
+}

@@ -1,0 +1,97 @@
+/** The requests that each client has sent in its current interval. A restart or a promotion begins the counts anew. */
+import type { Clock, Labels } from '../../../base/env.ts';
+
+/** One request under one rate limit. It is plain data, so that a request worker can send it to the writer. */
+export type Charge = {
+  /** The storage key of the quota. */
+  readonly key: string;
+  /** Of its metric. */
+  readonly labels: Labels;
+  /** Requests with the same group share a count. */
+  readonly group: string;
+  /** Beyond so many groups, the one whose interval began first is forgotten. */
+  readonly groupsMax: number;
+  readonly rate: number;
+  readonly intervalMs: number;
+  readonly blockMs: number;
+};
+
+export type Counted = {
+  /** The first charge that was over its limit. */
+  readonly refused: Charge | undefined;
+  readonly headers: Readonly<Record<string, string>>;
+};
+
+type Count = { readonly begun: number; readonly used: number; readonly blockedUntil: number };
+
+const REMAINING = 'x-ratelimit-remaining';
+
+/** Rounded up: a client that waits so long is served. */
+const seconds = (ms: number) => String(Math.ceil(Math.max(0, ms) / 1000));
+
+const maxOf = ({ rate }: Charge) => Math.max(1, Math.round(rate));
+
+export class RateCounts {
+  readonly #clock: Pick<Clock, 'monotonic'>;
+  readonly #byQuota = new Map<string, Map<string, Count>>();
+
+  constructor(clock: Pick<Clock, 'monotonic'>) {
+    this.#clock = clock;
+  }
+
+  /** Counts a request under each charge until one refuses it. The headers are those of the limit with the least room. */
+  take(charges: readonly Charge[]): Counted {
+    let tightest: Counted = { refused: undefined, headers: {} };
+    for (const charge of charges) {
+      const counted = this.#count(charge);
+      if (counted.refused !== undefined) {
+        const waitMs = Math.max(...charges.map((one) => this.#waitMs(one)));
+        return { ...counted, headers: { ...counted.headers, 'retry-after': seconds(waitMs) } };
+      }
+      if (!(Number(tightest.headers[REMAINING]) <= Number(counted.headers[REMAINING]))) tightest = counted;
+    }
+    return tightest;
+  }
+
+  /** The quota at this storage key was written or deleted. */
+  forget(key: string): void {
+    this.#byQuota.delete(key);
+  }
+
+  clear(): void {
+    this.#byQuota.clear();
+  }
+
+  /** Until this limit admits the client again. */
+  #waitMs(charge: Charge): number {
+    const known = this.#byQuota.get(charge.key)?.get(charge.group);
+    if (known === undefined || known.used < maxOf(charge)) return 0;
+    return (known.blockedUntil || known.begun + charge.intervalMs) - this.#clock.monotonic();
+  }
+
+  #count(charge: Charge): Counted {
+    const { key, group, intervalMs, blockMs } = charge;
+    const counts = this.#byQuota.get(key) ?? new Map<string, Count>();
+    this.#byQuota.set(key, counts);
+    const now = this.#clock.monotonic();
+    const max = maxOf(charge);
+    const known = counts.get(group);
+    if (known !== undefined && known.blockedUntil > now) return { refused: charge, headers: {} };
+    const goesOn = known !== undefined && known.blockedUntil === 0 && now - known.begun < intervalMs;
+    const { begun, used } = goesOn ? known : { begun: now, used: 0 };
+    const allowed = used < max;
+    const blockedUntil = allowed || blockMs === 0 ? 0 : now + blockMs;
+    // Those whose interval began last stand last.
+    if (!goesOn) counts.delete(group);
+    counts.set(group, { begun, used: allowed ? used + 1 : used, blockedUntil });
+    const [oldest] = counts.keys();
+    if (counts.size > charge.groupsMax && oldest !== undefined) counts.delete(oldest);
+    const reset = blockedUntil === 0 ? intervalMs - (now - begun) : blockMs;
+    const headers = {
+      'x-ratelimit-limit': String(max),
+      [REMAINING]: String(allowed ? max - used - 1 : 0),
+      'x-ratelimit-reset': seconds(reset),
+    };
+    return { refused: allowed ? undefined : charge, headers };
+  }
+}

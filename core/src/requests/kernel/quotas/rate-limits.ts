@@ -1,0 +1,175 @@
+/** Keeps clients to the rate limits of sys/quotas, before anything else is done for a request. */
+
+import type { Clock, Labels } from '../../../base/env.ts';
+import type { Namespace } from '../../../base/namespace.ts';
+import type { Request } from '../../../model/logical/request.ts';
+import { QuotaIndex } from '../../../model/mounts/quota-index.ts';
+import {
+  CONFIG,
+  isQuotaKey,
+  listQuotas,
+  namespaceChangedBy,
+  quotaConfig,
+  type RateLimit,
+} from '../../../model/mounts/quotas.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { featureKey } from '../../../storage/ledger/features.ts';
+import type { HttpAnswer } from '../answer.ts';
+import type { Core } from '../core.ts';
+import { enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
+import { errorAnswer, jsonBody, refusalOf } from '../response/respond.ts';
+import { mayHaveQuotas, QUOTA_FEATURES } from './in-use.ts';
+import { type ChargeDeps, chargesOf, plainCharges, type RateRules } from './rate-charges.ts';
+import { type Charge, RateCounts } from './rate-counts.ts';
+
+/** What the limits say to one request. */
+export type Verdict = {
+  /** The labels of the limit that refuses it. */
+  readonly refusedBy: Labels | undefined;
+  readonly isAudited: boolean;
+  readonly headers: Readonly<Record<string, string>>;
+};
+
+/** `hasOwners`: namespaces may have limits of their own. */
+export type LoadedRules = RateRules & { readonly hasOwners: boolean };
+
+const SETTINGS: readonly string[] = [CONFIG, ...QUOTA_FEATURES['rate-limit'].map(featureKey)];
+
+export async function loadRateRules(tx: ReadTx): Promise<LoadedRules> {
+  return {
+    config: await quotaConfig(tx),
+    root: new QuotaIndex(await listQuotas(tx, 'rate-limit')),
+    hasOwners: await mayHaveQuotas(tx, 'rate-limit'),
+  };
+}
+
+export function changesRateRules(key: string): boolean {
+  return isQuotaKey(key, 'rate-limit') || SETTINGS.includes(key);
+}
+
+export class RateLimits {
+  readonly #counts: RateCounts;
+  /** By the ID of their owner, from its first request on. */
+  readonly #owned = new Map<string, Promise<QuotaIndex<RateLimit>>>();
+  #rules: LoadedRules | undefined;
+
+  constructor(clock: Pick<Clock, 'monotonic'>) {
+    this.#counts = new RateCounts(clock);
+  }
+
+  /** Undefined while this node serves nobody. */
+  follow(rules: LoadedRules | undefined): void {
+    this.#rules = rules;
+    if (rules !== undefined) return;
+    this.#counts.clear();
+    this.#owned.clear();
+  }
+
+  /** A limit that is written begins its counts anew. */
+  changed(keys: readonly string[]): void {
+    if (this.isIdle()) return;
+    for (const key of keys) {
+      const id = namespaceChangedBy(key, 'rate-limit');
+      if (id !== undefined) this.#owned.delete(id);
+      if (id !== undefined || isQuotaKey(key, 'rate-limit')) this.#counts.forget(key);
+    }
+  }
+
+  /** Whether no request has a limit. */
+  isIdle(): boolean {
+    return this.#rules === undefined || (this.#rules.root.quotas.length === 0 && !this.#rules.hasOwners);
+  }
+
+  /** It counts nothing. */
+  async chargesOf(deps: ChargeDeps, request: Request): Promise<readonly Charge[]> {
+    const rules = this.#rules;
+    if (rules === undefined) return [];
+    try {
+      return await chargesOf(deps, rules, (owner) => this.#limitsOf(deps.core, owner), request);
+    } catch (failure) {
+      // The node has left its role meanwhile, or the request is about the node and may need no storage.
+      const isAboutNode =
+        request.path.startsWith('sys/') &&
+        (request.headers['x-vault-namespace'] ?? request.listener.chroot) === undefined;
+      if (this.#rules === undefined || isAboutNode) return plainCharges(rules, request);
+      throw failure;
+    }
+  }
+
+  /** Counts a request. */
+  take(charges: readonly Charge[]): Verdict {
+    const { refused, headers } = this.#counts.take(charges);
+    const { isAudited = false, hasHeaders = false } = this.#rules?.config ?? {};
+    return { refusedBy: refused?.labels, isAudited, headers: hasHeaders ? headers : {} };
+  }
+
+  #limitsOf({ store }: Core, owner: Namespace): Promise<QuotaIndex<RateLimit>> {
+    const known = this.#owned.get(owner.id);
+    if (known !== undefined) return known;
+    const loading = store.read(
+      async (tx) => new QuotaIndex(await listQuotas(inNamespace(tx, owner), 'rate-limit')),
+    );
+    if (this.#rules !== undefined) this.#owned.set(owner.id, loading);
+    loading.catch(() => this.#owned.delete(owner.id));
+    return loading;
+  }
+}
+
+/** `handle` for those requests that the limits let through. */
+export function limitRates(
+  deps: ChargeDeps,
+  limits: RateLimits,
+  handle: (request: Request) => Promise<HttpAnswer>,
+): (request: Request) => Promise<HttpAnswer> {
+  const { core } = deps;
+  return async (request) => {
+    const counted = request.handedOver?.rateHeaders;
+    if (counted !== undefined) return withHeaders(await handle(request), counted);
+    if (limits.isIdle()) return handle(request);
+    let verdict: Verdict;
+    let entered = request;
+    try {
+      verdict = limits.take(await limits.chargesOf(deps, request));
+      if (verdict.refusedBy !== undefined && verdict.isAudited) {
+        const found = enterWithoutStorage(request) ?? (await deps.read((tx) => enterNamespace(tx, request)));
+        entered = found.request;
+      }
+    } catch (failure) {
+      return errorAnswer(refusalOf(core, request, failure));
+    }
+    if (verdict.refusedBy !== undefined) return refuseOverLimit(core, request, entered, verdict);
+    return withHeaders(await handle(request), verdict.headers);
+  };
+}
+
+export function withHeaders(answer: HttpAnswer, headers: Verdict['headers']): HttpAnswer {
+  return { ...answer, headers: { ...answer.headers, ...headers } };
+}
+
+/** `request` is as it was sent, and `entered` the same in its namespace. */
+export async function refuseOverLimit(
+  { env, audit }: Pick<Core, 'env' | 'audit'>,
+  request: Request,
+  entered: Request,
+  { refusedBy, isAudited, headers }: Verdict,
+): Promise<HttpAnswer> {
+  env.metrics.increment('vault.quota.rate_limit.violation', 1, refusedBy);
+  const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];
+  if (isAudited) {
+    const record = { request: entered, caller: undefined, mount: undefined };
+    try {
+      await audit.request(record);
+      await audit.response({ ...record, errors, status: 429 });
+    } catch (failure) {
+      env.log.write('warn', 'no audit device logged a rate-limited request', {
+        reason: String(failure),
+      });
+    }
+  }
+  return {
+    status: 429,
+    headers: { 'content-type': 'application/json', ...headers },
+    body: jsonBody({ errors }),
+  };
+}

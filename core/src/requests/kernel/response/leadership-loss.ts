@@ -1,0 +1,34 @@
+/** What the client is told when this node loses leadership in the middle of a request. */
+import { Fault, NotActive, Refusal } from '../../../base/refusal.ts';
+import { isRead, type Request } from '../../../model/logical/request.ts';
+import { DamagedData, FencedError } from '../../../storage/engine/engine.ts';
+import { hasEffect, type Pass } from '../matrix/pass.ts';
+
+const LOST_WRITING =
+  'this node lost its place as the active node before it could respond; the request may have been carried out';
+/** The text of a standby node that forwarded the read: to the client the two cases are the same. */
+const LOST_READING = 'the active node went away before it responded: try again';
+
+/** NotActive makes the edge forward the request, which is wrong once it may have had an effect. The client decides then. */
+export function outcomeUnknown(request: Request, failure: unknown): unknown {
+  if (!(failure instanceof NotActive)) return failure;
+  return isRead(request) ? new Refusal(503, LOST_READING) : new Refusal(502, LOST_WRITING);
+}
+
+/**
+ * A node that lost leadership has read stale data, so its errors are as unreliable as its answers. A commit with an old
+ * fencing token wrote nothing. A commit that failed in another way may be stored.
+ */
+export async function underLeadership(pass: Pass, failure: unknown): Promise<unknown> {
+  const { core, request } = pass;
+  if (pass.phase === 'committing' && failure instanceof Fault)
+    return outcomeUnknown(request, core.ha.commitFailure(failure));
+  if (failure instanceof DamagedData && core.ha.yieldToIntactNode?.())
+    return hasEffect(pass) ? outcomeUnknown(request, new NotActive()) : new NotActive();
+  const known = failure instanceof FencedError ? core.ha.commitFailure(failure) : failure;
+  const confirmed = await core.ha.confirmLease()?.then(
+    () => known,
+    (notActive: unknown) => notActive,
+  );
+  return hasEffect(pass) ? outcomeUnknown(request, confirmed ?? known) : (confirmed ?? known);
+}

@@ -1,0 +1,88 @@
+/** Turns a finished pass, or a failure, into the HTTP answer. */
+
+import { EMPTY, utf8 } from '../../../base/bytes.ts';
+import { jsonBytes } from '../../../base/json-text.ts';
+import { inTurns, paceOf } from '../../../base/pace.ts';
+import { NotActive, Refusal } from '../../../base/refusal.ts';
+import { OverShare } from '../../../base/shares.ts';
+import type { Request } from '../../../model/logical/request.ts';
+import { DamagedData } from '../../../storage/engine/engine.ts';
+import type { HttpAnswer } from '../answer.ts';
+import type { Core } from '../core.ts';
+import { DURABILITY_HEADER } from '../durability/cover.ts';
+import { forwardedAnswer } from '../forwarding/from-secondary.ts';
+import type { Pass } from '../matrix/pass.ts';
+import { withNamespaceWarning } from '../namespaces/ignored.ts';
+import { ForSuccessor } from '../routing/admission.ts';
+
+const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
+const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
+
+/** These need no token, so a listener may redact fields of them. */
+export const STATUS_PATHS: ReadonlySet<string> = new Set(['sys/health', 'sys/leader', 'sys/seal-status']);
+
+export async function answerOf(pass: Pass): Promise<HttpAnswer> {
+  const { core, response, envelope, durability } = pass;
+  if (pass.request.forwarded !== undefined) {
+    const body = await inTurns(jsonBytes(forwardedAnswer(pass)), paceOf(core.env));
+    return { status: 200, headers: JSON_HEADERS, body };
+  }
+  const given = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
+  const headers = durability === undefined ? given : { ...given, [DURABILITY_HEADER]: durability };
+  if (response?.raw !== undefined) {
+    const { contentType, bytes, archive, feed } = response.raw;
+    return {
+      status: response.status ?? 200,
+      headers: { ...headers, 'content-type': contentType },
+      body: bytes,
+      ...(archive && { archive }),
+      ...(feed && { feed }),
+    };
+  }
+  if (response?.bare !== undefined) {
+    return { status: response.status ?? 200, headers, body: jsonBody(redacted(pass, response.bare)) };
+  }
+  if (envelope === undefined) return { status: response?.status ?? 204, headers, body: EMPTY };
+  const body = await inTurns(jsonBytes(withNamespaceWarning(envelope, pass.request)), paceOf(core.env));
+  return { status: response?.status ?? 200, headers, body };
+}
+
+const DAMAGED =
+  'internal error: the stored data is damaged. The server repairs it if an intact copy exists; run sys/replication/merkle-check for details';
+
+/** What a client may see of a failure. The details of an unexpected one go to the log. */
+export function refusalOf(core: Pick<Core, 'env'>, request: Request, failure: unknown): Refusal {
+  if (failure instanceof Refusal) return failure;
+  const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
+  core.env.log.write('error', 'request failed', { request_id: request.id, path: request.path, reason });
+  return internalError(failure);
+}
+
+export function internalError(failure: unknown): Refusal {
+  return new Refusal(500, failure instanceof DamagedData ? DAMAGED : 'internal error');
+}
+
+export function errorAnswer(refusal: Refusal): HttpAnswer {
+  return {
+    ...(refusal instanceof NotActive && { misdirected: true }),
+    ...(refusal instanceof ForSuccessor && { successor: refusal.successor }),
+    status: refusal.status,
+    headers:
+      refusal instanceof OverShare && refusal.resource !== 'mount_table' ? RETRY_HEADERS : JSON_HEADERS,
+    body: jsonBody({ errors: refusal.errors, ...refusal.body }),
+  };
+}
+
+/** Empties the fields that the listener's `redact_*` settings name. */
+function redacted({ request }: Pass, bare: object): object {
+  const names = request.listener.redacted ?? [];
+  if (names.length === 0 || !STATUS_PATHS.has(request.path)) return bare;
+  return Object.fromEntries(
+    Object.entries(bare).map(([name, value]) => [name, names.includes(name) ? '' : value]),
+  );
+}
+
+/** With the trailing newline of Go's encoder. */
+export function jsonBody(document: unknown): Uint8Array {
+  return utf8(`${JSON.stringify(document)}\n`);
+}

@@ -1,0 +1,43 @@
+/** The handlers of a node. They are half of the program, so a new process answers its probes before it loads them. */
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import { createRouter, type Router } from './router.ts';
+
+export type Handlers = { readonly backends: readonly Backend[]; readonly routes: readonly Route[] };
+
+export type HandlerSource = Handlers | (() => Promise<Handlers>);
+
+export interface HandlerTable extends Router {
+  /** Only the probes, until the others are loaded. */
+  current(): Handlers;
+  /** Loads all handlers. Undefined when they are there, or when `path` is that of a probe. */
+  load(path?: string): Promise<void> | undefined;
+}
+
+/** `probes` are routes below sys/ without a parameter. */
+export function createHandlerTable(probes: readonly Route[], source: HandlerSource): HandlerTable {
+  let loader = typeof source === 'function' ? source : undefined;
+  let handlers = typeof source === 'function' ? { backends: [], routes: probes } : source;
+  let router = createRouter(handlers.routes);
+  return {
+    current: () => handlers,
+    find: (backend, rest) => router.find(backend, rest),
+    load(path) {
+      if (loader === undefined || probes.some(({ endpoint }) => path === `sys/${endpoint.path}`)) return;
+      return loader().then((all) => {
+        if (loader === undefined) return;
+        router = createRouter(all.routes);
+        handlers = all;
+        loader = undefined;
+      });
+    },
+  };
+}
+
+/** Wraps `handle` so that it first loads the handlers that a request needs. */
+export function afterLoading<R extends { readonly path: string }, A>(
+  table: HandlerTable,
+  handle: (request: R) => Promise<A>,
+): (request: R) => Promise<A> {
+  return (request) => table.load(request.path)?.then(() => handle(request)) ?? handle(request);
+}

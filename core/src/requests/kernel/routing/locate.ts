@@ -1,0 +1,173 @@
+/** Finds the mount, the endpoint and the declaration of a request. */
+
+import { accessIn, type NodeState, type OperationDeclaration, type OperationName } from '@holdfast/api';
+import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { Refusal } from '../../../base/refusal.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import { NO_CONTENT, type Request } from '../../../model/logical/request.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import { lackingMountOver } from '../../../model/mounts/hidden.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { backendOf, findMount } from '../../../model/mounts/table.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../core.ts';
+import { asksForHelp, type HelpDeps, helpTarget } from '../matrix/help.ts';
+import { type Pass, type Target, undeclared } from '../matrix/pass.ts';
+import { confirmNamespace, type Entered, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
+import { admit } from './admission.ts';
+import { hasValidIdentifiers, NO_IDENTIFIER, type Router } from './router.ts';
+import type { RoutingFacts } from './routing.ts';
+import { SYSTEM_MOUNT } from './system-mount.ts';
+
+const ROOT_ONLY = 'unsupported path; it is only available in root namespace';
+
+/** Needs no storage, so it works in every node state. Undefined for paths outside `sys/`. */
+export function systemDeclaration(
+  router: Router,
+  path: string,
+  operation: OperationName,
+): OperationDeclaration | undefined {
+  if (!path.startsWith('sys/')) return undefined;
+  return router.find('sys', path.slice(4).replace(/\/+$/, ''))?.route.endpoint.operations[operation];
+}
+
+/** The request as its namespace sees it, and what answers it. */
+export type Located = { readonly request: Request; readonly target: Target };
+
+export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts): Promise<Located> {
+  const { core } = deps;
+  const { operation, path } = given;
+  if (path.endsWith('/') && (operation === 'update' || operation === 'patch')) {
+    throw new Refusal(400, "cannot write to a path ending in '/'");
+  }
+  const help = asksForHelp(given);
+  // Only an active node may read the mount table.
+  if (help || !path.startsWith('sys/')) admit(core, { path, declaration: undefined }, facts);
+  if (given.listener.chroot !== undefined && facts.node !== 'active') confineToStatus(deps, given, facts);
+  const entered =
+    enterWithoutStorage(given, facts.node !== 'active' || isStatus(deps.router, given)) ??
+    (await core.store.read((tx) => enterNamespace(tx, given)));
+  const { request, unknown } = entered;
+  if (unknown !== undefined) {
+    const target = missing(operation, undefined, 404, [
+      // Clients recognize the first.
+      noHandler(unknown + path),
+      `namespace not found: ${JSON.stringify(unknown)}`,
+      ...chrootHint(given),
+    ]);
+    return { request, target: { ...target, kind: 'open' } };
+  }
+  return { request, target: await (help ? helpTarget(deps, request) : targetOf(deps, entered, facts)) };
+}
+
+/** A node that cannot read namespaces serves the root namespace. On a listener with a chroot it serves only its status. */
+function confineToStatus({ core, router }: HelpDeps, request: Request, facts: RoutingFacts): void {
+  if (isStatus(router, request)) return;
+  const { path, operation } = request;
+  if (systemDeclaration(router, path, operation)?.states?.includes(facts.node))
+    throw new Refusal(404, [ROOT_ONLY, ...chrootHint(request)]);
+  admit(core, { path, declaration: undefined }, facts);
+}
+
+/** The status of the node is the same in every namespace, and needs no storage. */
+function isStatus(router: Router, { path, operation }: Request): boolean {
+  const endpoint = path.startsWith('sys/') ? router.find('sys', path.slice(4))?.route.endpoint : undefined;
+  return endpoint?.inNamespaces === true && endpoint.operations[operation]?.outsideTransaction === true;
+}
+
+/** Endpoints below `sys/` manage the whole cluster unless they say otherwise. */
+export function answersIn({ namespace }: Request, { endpoint }: Route): boolean {
+  return namespace === undefined || endpoint.backend !== 'sys' || endpoint.inNamespaces === true;
+}
+
+async function targetOf(
+  { core, router }: HelpDeps,
+  { request, found }: Entered,
+  facts: RoutingFacts,
+): Promise<Target> {
+  const { operation, path } = request;
+  const bare = operation === 'list' || path.startsWith('sys/') ? path.replace(/\/+$/, '') : path;
+  if (found === undefined) {
+    // As in Vault, a read of a filtered mount finds no value.
+    const reads = operation === 'read' || operation === 'list';
+    const isFiltered =
+      reads &&
+      (await core.store.read((tx) => lackingMountOver(inNamespace(tx, request.namespace), bare))) !==
+        undefined;
+    return missing(operation, undefined, 404, isFiltered ? [] : noHandler(path));
+  }
+  const { mount, rest } = found;
+  if (request.forwarded?.kind === 'identity') return identityCall(mount);
+  const match = router.find(backendOf(mount), rest);
+  // identity/mfa/method/duo would pass for the ID of a method.
+  if (match === undefined || (mount.type === 'identity' && absentAt(ABSENT_PATHS, bare, '/'))) {
+    return missing(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
+  }
+  if (!answersIn(request, match.route))
+    return missing(operation, mount, 404, [ROOT_ONLY, ...chrootHint(request)]);
+  const declaration = match.route.endpoint.operations[operation];
+  if (declaration === undefined) {
+    if (isOpen(match.route, facts.node)) throw new Refusal(405, []);
+    return missing(operation, mount, 405, 'unsupported operation');
+  }
+  if (!hasValidIdentifiers(match)) return missing(operation, mount, 404, NO_IDENTIFIER);
+  return { mount, route: match.route, declaration, parameters: match.parameters };
+}
+
+/** Namespace and mount table may have changed since `locate`, so each transaction reads them again. */
+export async function confirmMount({ target, request }: Pass, tx: ReadTx): Promise<void> {
+  if (request.namespace !== undefined) await confirmNamespace(tx, request);
+  if (target.mount === SYSTEM_MOUNT) return;
+  const found = await findMount(inNamespace(tx, request.namespace), request.path);
+  if (found?.mount.uuid !== target.mount.uuid) throw new Refusal(404, noHandler(request.path));
+}
+
+/** The step `writeIdentity` does the work of this call. */
+function identityCall(mount: MountEntry): Target {
+  return { ...undeclared('update', mount, async () => NO_CONTENT), kind: 'open' };
+}
+
+/** Whether an endpoint needs no token in this state. Then anyone may learn which methods it has. */
+function isOpen(route: Route, state: NodeState): boolean {
+  const declarations = Object.values(route.endpoint.operations);
+  return declarations.every((declaration) => {
+    const access = accessIn(declaration, state);
+    const admitted = (declaration.states ?? ['active']).includes(state);
+    return admitted && (access === 'unauthenticated' || access === 'dr-operation');
+  });
+}
+
+function chrootHint({ listener: { chroot } }: Request): readonly string[] {
+  return chroot === undefined
+    ? []
+    : [`this listener has chroot_namespace "${chroot}": namespaces and paths are relative to that`];
+}
+
+function noHandler(path: string): string {
+  return `no handler for route "${path}". route entry not found.`;
+}
+
+/** False for a mount type that only a later version knows. */
+function isServed(core: Core, mount: MountEntry): boolean {
+  return mount === SYSTEM_MOUNT || backendAt(core.backends, mount) !== undefined;
+}
+
+/** Clients that probe for features continue after a 404, whatever its text. */
+function unsupported(path: string): string {
+  const absent = absentAt(ABSENT_PATHS, path, '/');
+  return absent === undefined ? 'unsupported path' : `unsupported path; ${notInHoldfast(absent)}`;
+}
+
+/**
+ * A target that only refuses. It runs through the matrix, so the request is audited (R25), and only callers whose policies
+ * cover the path learn what is wrong with it (CVE-2020-25594).
+ */
+function missing(
+  operation: Request['operation'],
+  mount: MountEntry | undefined,
+  status: number,
+  text: string | readonly string[],
+): Target {
+  return undeclared(operation, mount, () => Promise.reject(new Refusal(status, text)));
+}

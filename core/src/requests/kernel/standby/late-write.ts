@@ -1,0 +1,37 @@
+/**
+ * A forwarded write that was acknowledged before it reached this performance secondary. Only the active node knows whose it is
+ * (`forwarding/freshness.ts`), so standby nodes forward every read until it has arrived.
+ */
+
+import { reachedBy } from '../../../replication/performance/position.ts';
+import { loadProgress, ROWS_PREFIX } from '../../../replication/performance/rows.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { replicatedIndex } from '../consistency/index-header.ts';
+import type { Core } from '../core.ts';
+
+const KEY = `${ROWS_PREFIX}late-write`;
+
+/** `index` is a replicated index in decimal, and `time` the Unix time of the response in ms. */
+type LateWrite = { readonly index: string; readonly time: number };
+
+/** `index` is in the primary's WAL. It never rejects: the write is done, and its client must be told so. */
+export async function storeLateWrite(core: Core, index: number): Promise<void> {
+  const { barrier, config, env, replication, store } = core;
+  if (!config.haEnabled) return;
+  await store
+    .transact(async (tx) => {
+      const here = await reachedBy(tx, barrier, replication.performance.roles.running());
+      const earlier = BigInt((await getFrozenJson<LateWrite>(tx, KEY))?.index ?? 0);
+      const late = replicatedIndex({ ...here, index });
+      putJson(tx, KEY, { index: String(late > earlier ? late : earlier), time: env.clock.now() });
+    })
+    .catch(() => undefined);
+}
+
+/** A primary that has lost the write never reaches its index. Then it is enough to have all that it had later. */
+export async function lacksLateWrite({ barrier }: Core, tx: ReadTx): Promise<boolean> {
+  const late = await getFrozenJson<LateWrite>(tx, KEY);
+  if (late === undefined || ((await loadProgress(tx)).completeAt ?? 0) > late.time) return false;
+  return replicatedIndex(await reachedBy(tx, barrier, undefined)) < BigInt(late.index);
+}

@@ -1,0 +1,58 @@
+/** The transaction of a performance standby. It ends with NotActive at the first thing that only the active node can do. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Namespace } from '../../../base/namespace.ts';
+import { NotActive } from '../../../base/refusal.ts';
+import type { Parse, ReadTx, Tx } from '../../../storage/barrier/store.ts';
+
+export class StandbyTx implements Tx {
+  readonly #tx: ReadTx;
+  #needsActiveNode = false;
+
+  constructor(tx: ReadTx) {
+    this.#tx = tx;
+  }
+
+  /** A handler may have caught the error. */
+  confirm(): void {
+    if (this.#needsActiveNode) throw new NotActive();
+  }
+
+  get(key: string, reader?: Namespace): Promise<Bytes | undefined> {
+    return this.#tx.get(this.#replicated(key), reader);
+  }
+
+  parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
+    return this.#tx.parsed(this.#replicated(key), parse, reader);
+  }
+
+  list(prefix: string, page?: Parameters<Tx['list']>[1]): Promise<readonly string[]> {
+    return this.#tx.list(this.#replicated(prefix), page);
+  }
+
+  scan(prefix: string, limit: number, after?: string): Promise<readonly string[]> {
+    return this.#tx.scan(this.#replicated(prefix), limit, after);
+  }
+
+  put(): never {
+    return this.#decline();
+  }
+
+  delete(): never {
+    return this.#decline();
+  }
+
+  afterCommit(): never {
+    return this.#decline();
+  }
+
+  /** Changes below `own/` are in no WAL entry, so no catch-up brings them. */
+  #replicated(key: string): string {
+    return key.startsWith('own/') ? this.#decline() : key;
+  }
+
+  #decline(): never {
+    this.#needsActiveNode = true;
+    throw new NotActive();
+  }
+}

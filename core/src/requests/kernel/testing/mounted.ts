@@ -1,0 +1,237 @@
+/**
+ * Mount tables, router, field validation and handlers over a store in memory, without tokens, audit and HTTP. For
+ * tests of engines and of what sys/* says about mounts.
+ */
+
+import type { OperationName } from '@holdfast/api';
+import { BACKENDS } from '../../../backends/backends.ts';
+import { assert } from '../../../base/assert.ts';
+import { utf8 } from '../../../base/bytes.ts';
+import { JSON_FREE_FORM_LIMITS, parseJsonBody } from '../../../base/json.ts';
+import { Memory } from '../../../base/memory.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { createScope } from '../../../base/scope.ts';
+import { testEnv } from '../../../base/testing/env.ts';
+import { nobodyOutside } from '../../../base/testing/outside.ts';
+import type { Caller, Route } from '../../../model/logical/context.ts';
+import { ReachFirst, type World } from '../../../model/logical/reach.ts';
+import type { Json, Request } from '../../../model/logical/request.ts';
+import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
+import { addMount, type MountDeps } from '../../../model/mounts/lifecycle.ts';
+import { type MountEntry, mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { backendOf, findMount } from '../../../model/mounts/table.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
+import { mapStore } from '../../../storage/engine/testing/map-store.ts';
+import type { Core, CoreConfig, SystemContext } from '../core.ts';
+import { createRouter } from '../routing/router.ts';
+import { validateFields } from '../validation/fields.ts';
+import { testMounts } from './mounts.ts';
+
+export type Outcome = {
+  readonly status: number;
+  readonly data?: unknown;
+  readonly warnings?: readonly string[];
+  readonly errors?: readonly string[];
+  readonly leaseDurationSeconds?: number;
+  readonly bare?: unknown;
+};
+
+export type Asked = {
+  /** JSON text, parsed as the edge parses it. */
+  readonly text?: string;
+  readonly body?: Json;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly caller?: Caller;
+};
+
+const SYSTEM_TTL_MS = 768 * 3_600_000;
+
+export type Mounted = Awaited<ReturnType<typeof mountedWorld>>;
+
+/** Begins with the default mounts, `kv/` (version 1) and `secret/` (version 2). */
+export async function mountedWorld(systemRoutes: readonly Route[] = []) {
+  const store = mapStore();
+  const env = testEnv();
+  const routes = [...systemRoutes, ...BACKENDS.flatMap((backend) => backend.routes)];
+  const router = createRouter(routes);
+  const revoked: string[] = [];
+  const mounts = testMounts({ env, store });
+  const deps: MountDeps = {
+    env,
+    catalog: BACKENDS,
+    maxLeaseTtlMs: SYSTEM_TTL_MS,
+    revokeLeases: async (_tx, mount) => {
+      revoked.push(mountRequestPath(mount));
+    },
+    removed: (mount) => mounts.disabled(mount),
+  };
+  await store.transact(async (tx) => {
+    await createDefaultMounts(tx, env);
+    await addMount(tx, deps, { table: 'mounts', path: 'kv', type: 'kv' });
+    await addMount(tx, deps, { table: 'mounts', path: 'secret', type: 'kv-v2' });
+  });
+  const config: Partial<CoreConfig> = {
+    defaultLeaseTtlMs: SYSTEM_TTL_MS,
+    maxLeaseTtlMs: SYSTEM_TTL_MS,
+    apiLevel: '1.18.3',
+  };
+  const cipher = { seal: (plaintext: Uint8Array) => plaintext, open: (sealed: Uint8Array) => sealed };
+  // Handlers of this family reach only these parts.
+  const core = {
+    env,
+    store,
+    mounts,
+    memory: new Memory(),
+    config,
+    backends: BACKENDS,
+    routes,
+    barrier: { cipher },
+    replication: { drMode: () => 'disabled' },
+  } as unknown as Core;
+
+  type Found = {
+    readonly route: Route;
+    readonly context: SystemContext;
+    readonly warnings: readonly string[];
+  };
+
+  /** Runs `work` in a transaction with the route of `path` and its context. */
+  function locate<T>(
+    operation: OperationName,
+    path: string,
+    asked: Asked,
+    work: (found: Found) => Promise<T>,
+  ): Promise<T> {
+    const body =
+      asked.text === undefined
+        ? (asked.body ?? {})
+        : (parseJsonBody(utf8(asked.text), JSON_FREE_FORM_LIMITS) as Json);
+    const query = Object.fromEntries(
+      Object.entries(asked.query ?? {}).map(([name, value]) => [name, [value]]),
+    );
+    return store.transact(async (tx) => {
+      const found = await findMount(tx, path);
+      if (found === undefined) {
+        throw new Refusal(404, `no handler for route "${path}". route entry not found.`);
+      }
+      const { mount, rest } = found;
+      const bare = operation === 'list' ? rest.replace(/\/+$/, '') : rest;
+      const match = router.find(backendOf(mount), bare);
+      if (match?.route.endpoint.operations[operation] === undefined) {
+        throw new Refusal(405, 'unsupported operation');
+      }
+      const validated = validateFields(match.route.endpoint, operation, match.parameters, body, query);
+      const request: Request = {
+        id: 'request-1',
+        operation,
+        path,
+        body,
+        query,
+        token: undefined,
+        wrapTtlMs: undefined,
+        wrapFormat: 'token',
+        remoteAddress: '127.0.0.1',
+        remotePort: 50_000,
+        headers: {},
+        listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+      };
+      const context: SystemContext = {
+        request,
+        fields: validated.fields as SystemContext['fields'],
+        given: validated.given,
+        tx,
+        view: viewOf(tx, mountPrefix(mount)),
+        mount,
+        instance: mounts.of(mount),
+        mounts,
+        caller: asked.caller,
+        env,
+        cipher,
+        defaultLeaseTtlMs: mount.config.defaultLeaseTtlMs || SYSTEM_TTL_MS,
+        maxLeaseTtlMs: mount.config.maxLeaseTtlMs || SYSTEM_TTL_MS,
+        apiAddress: 'http://127.0.0.1:8200',
+        useFeature: async () => undefined,
+        node: 'a',
+        epochs: () => [],
+        backends: BACKENDS,
+        core,
+      };
+      return work({ route: match.route, context, warnings: validated.warnings });
+    });
+  }
+
+  /** What a handler of `mount` reaches; no server answers there. */
+  function worldOf(mount: MountEntry): World {
+    return {
+      instance: mounts.of(mount),
+      env,
+      outside: nobodyOutside,
+      signal: createScope().signal,
+      turn: mountPrefix(mount),
+      areKeysReplicated: async () => true,
+      epochs: () => [],
+      readAll: store.read,
+      writeAll: store.transact,
+      read: (work) => store.read((tx) => work(viewOf(tx, mountPrefix(mount)))),
+      write: (work) => store.transact((tx) => work(viewOf(tx, mountPrefix(mount)))),
+    };
+  }
+
+  /** Asks as a client does; a refusal is an outcome like any other. */
+  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Outcome> {
+    try {
+      const handlerFor = ({ route }: Found) => {
+        const handler = route.handlers[operation];
+        assert(handler !== undefined, `${route.endpoint.path} has no ${operation}`);
+        return handler;
+      };
+      const answer = async (found: Found, finding?: unknown) => {
+        const { context, warnings: before } = found;
+        const response = await handlerFor(found)(context, finding);
+        const warnings = [...before, ...(response.warnings ?? [])];
+        return {
+          status: response.status ?? 200,
+          // As a client reads it.
+          ...(response.data !== undefined && { data: JSON.parse(JSON.stringify(response.data)) }),
+          ...(response.bare !== undefined && { bare: JSON.parse(JSON.stringify(response.bare)) }),
+          ...(warnings.length > 0 && { warnings }),
+          ...(response.leaseDurationSeconds !== undefined && {
+            leaseDurationSeconds: response.leaseDurationSeconds,
+          }),
+        };
+      };
+      const atOnce = () => locate(operation, path, asked, (found) => answer(found));
+      const theLongWay = async () => {
+        const asking = await locate(operation, path, asked, async (found) => {
+          const { ahead } = handlerFor(found);
+          return ahead && { ahead, mount: found.context.mount, question: await ahead.ask(found.context) };
+        });
+        const finding = asking && (await asking.ahead.reach(asking.question, worldOf(asking.mount)));
+        return locate(operation, path, asked, (found) => answer(found, finding));
+      };
+      const isSeldom = await locate(
+        operation,
+        path,
+        asked,
+        async (found) => handlerFor(found).ahead?.isSeldom,
+      );
+      if (!isSeldom) return await theLongWay();
+      return await atOnce().catch((failure: unknown) => {
+        if (failure instanceof ReachFirst) return theLongWay();
+        throw failure;
+      });
+    } catch (failure) {
+      if (!(failure instanceof Refusal)) throw failure;
+      return { status: failure.status, errors: failure.errors };
+    }
+  }
+
+  /** What a policy is asked for by a write to `path`. */
+  function asksFor(path: string, caller?: Caller): Promise<'create' | 'update'> {
+    return locate('update', path, caller === undefined ? {} : { caller }, async ({ route, context }) =>
+      route.exists === undefined || (await route.exists(context)) ? 'update' : 'create',
+    );
+  }
+
+  return { ask, asksFor, store, env, deps, core, routes, revoked };
+}

@@ -1,0 +1,273 @@
+/**
+ * Validates a request's parameters against the declaration: body, query (reads, lists, deletes) and path.
+ * Conversions are as forgiving as Vault's (weak typing of field schemas): "true" is a bool, "5" a number,
+ * "a,b" a list, [] an empty object (as PHP writes it), null within a value nothing. Beyond Vault, an object may come
+ * as its JSON text, which is all that `key=value` on a command line can say.
+ */
+
+import type { Endpoint, Field, FieldType, OperationName } from '@holdfast/api';
+import { pastedText } from '@holdfast/api/text';
+import { isObject, parseBool } from '@holdfast/api/values';
+import { utf8 } from '../../../base/bytes.ts';
+import { lowerUuid } from '../../../base/ids.ts';
+import {
+  exactNumberText,
+  JSON_BODY_LIMITS,
+  JSON_DOCUMENT_LIMITS,
+  parseJsonBody,
+} from '../../../base/json.ts';
+import { JSON_KEYS_MAX } from '../../../base/limits.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { suggestion } from '../../../base/suggest.ts';
+import { parseDuration } from '../../../base/time.ts';
+import { isReset, resetValue } from '../../../model/logical/patch.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { batchWarnings } from './batch-warnings.ts';
+import { holdsPrivateKey } from './private-key.ts';
+import { refuseUnsupportedFields } from './unsupported.ts';
+
+export type Validated = {
+  readonly fields: Readonly<Record<string, unknown>>;
+  readonly given: ReadonlySet<string>;
+  readonly warnings: readonly string[];
+  /** An ignored parameter is near to one that was not given. */
+  readonly isMisspelt: boolean;
+};
+
+const WRONG = Symbol('wrong type');
+
+/** A truth value becomes "1" or "0", as Vault's clients read it back. */
+function convertText(value: unknown): string | typeof WRONG {
+  if (typeof value === 'string') return value;
+  if (typeof value === 'number') return String(value);
+  if (typeof value === 'boolean') return value ? '1' : '0';
+  return exactNumberText(value) ?? WRONG;
+}
+
+/** The object itself, or the members of a list of objects put together. */
+function convertObject(value: unknown): Record<string, unknown> | typeof WRONG {
+  if (isObject(value)) return value;
+  if (!Array.isArray(value)) return WRONG;
+  const objects = value.filter((item) => item !== null);
+  return objects.every(isObject) ? Object.assign(Object.create(null), ...objects) : WRONG;
+}
+
+function convertInt(value: unknown): number | typeof WRONG {
+  const number = typeof value === 'string' && /^(?:[+-]?\d+)?$/.test(value.trim()) ? Number(value) : value;
+  if (typeof number === 'boolean') return number ? 1 : 0;
+  return typeof number === 'number' && Number.isSafeInteger(number) ? number : WRONG;
+}
+
+function convertBool(value: unknown): boolean | typeof WRONG {
+  if (typeof value === 'boolean') return value;
+  if (typeof value === 'number') return value !== 0;
+  if (typeof value !== 'string') return WRONG;
+  return value === '' ? false : (parseBool(value) ?? WRONG);
+}
+
+function convertList(value: unknown): readonly string[] | typeof WRONG {
+  if (typeof value === 'string') {
+    const parts = value === '' ? [] : value.split(',', JSON_KEYS_MAX + 1);
+    if (parts.length > JSON_KEYS_MAX) throw new Refusal(413, 'JSON body has too many fields');
+    return parts.map((part) => part.trim());
+  }
+  if (isObject(value) && Object.keys(value).length === 0) return [];
+  const items = (Array.isArray(value) ? value : [value]).filter((item) => item !== null).map(convertText);
+  return items.includes(WRONG) ? WRONG : (items as string[]).map((item) => item.trim());
+}
+
+function convertPairs(value: unknown): Readonly<Record<string, string>> | typeof WRONG {
+  const pairs: [string, unknown][] = [];
+  const object = convertObject(value);
+  if (object !== WRONG) {
+    pairs.push(...Object.entries(object));
+  } else {
+    // One text is one pair: its value may hold commas, as distinguished names do.
+    const list = typeof value === 'string' ? (value === '' ? [] : [value]) : convertList(value);
+    if (list === WRONG) return WRONG;
+    for (const item of list) {
+      const at = item.indexOf('=');
+      if (at < 1 || item.trimStart().startsWith('{')) return WRONG;
+      pairs.push([item.slice(0, at), item.slice(at + 1)]);
+    }
+  }
+  const out: Record<string, string> = Object.create(null);
+  for (const [name, member] of pairs) {
+    const converted = member === null ? '' : convertText(member);
+    if (converted === WRONG) return WRONG;
+    out[name] = converted;
+  }
+  return out;
+}
+
+function convertDuration(value: unknown): number | typeof WRONG {
+  if (typeof value !== 'string' && typeof value !== 'number') return WRONG;
+  return parseDuration(value) ?? WRONG;
+}
+
+const CONVERT: { readonly [type in FieldType]: (value: unknown) => unknown } = {
+  string: convertText,
+  int: convertInt,
+  bool: convertBool,
+  duration: convertDuration,
+  list: convertList,
+  kvpairs: convertPairs,
+  map: convertObject,
+  any: (value) => value,
+};
+
+const OBJECT_TEXT = /^\s*(?:\[\s*)?\{/;
+
+/** `value` with the JSON text of an object, or of a list of objects, parsed. A key that is repeated gives a list of texts. */
+function parsedObjects(name: string, field: Field, value: unknown): unknown {
+  if (field.type !== 'map' && field.type !== 'kvpairs' && field.type !== 'any') return value;
+  const isText = (item: unknown): item is string => typeof item === 'string' && OBJECT_TEXT.test(item);
+  const parse = (text: string): unknown => {
+    try {
+      // Secret data keeps its numbers exactly, as it does in a body.
+      return parseJsonBody(utf8(text), field.sensitive ? JSON_DOCUMENT_LIMITS : JSON_BODY_LIMITS);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      throw new Refusal(
+        error.status,
+        `Field validation failed: error converting input for field "${name}": ${error.errors.join('; ')}`,
+      );
+    }
+  };
+  if (isText(value)) return parse(value);
+  return Array.isArray(value) && value.length > 0 && value.every(isText) ? value.flatMap(parse) : value;
+}
+
+function convert(name: string, field: Field, given: unknown): unknown {
+  const value = parsedObjects(name, field, given);
+  const isOneEntry = field.whole && typeof value === 'string' && value !== '';
+  const converted = CONVERT[field.type](isOneEntry ? [value] : value);
+  if (converted === WRONG) {
+    const got = Array.isArray(value) ? 'list' : value === null ? 'null' : typeof value;
+    const why =
+      field.type === 'duration' && got === 'string'
+        ? 'time: invalid duration; write it like 90s, 12h or 7d'
+        : `expected type '${field.type}', got unconvertible type '${got}'`;
+    throw badRequest(`Field validation failed: error converting input for field "${name}": ${why}`);
+  }
+  return converted;
+}
+
+/** A path stays as it is: policies were asked about it. */
+function cleanText({ pasted, name }: Field, text: string, inPath: boolean): string {
+  if (pasted) return pastedText(text);
+  return name && !inPath ? text.trim() : text;
+}
+
+function inLowerCase(value: unknown): unknown {
+  if (typeof value === 'string') return lowerUuid(value);
+  return Array.isArray(value) ? value.map(inLowerCase) : value;
+}
+
+/** `value` as the handler of `field` gets it. Refusal 400 for one of the wrong type. */
+export function fieldValue(name: string, field: Field, value: unknown, inPath = false): unknown {
+  const converted = convert(name, field, value);
+  const clean = typeof converted === 'string' ? cleanText(field, converted, inPath) : converted;
+  return field.uuid ? inLowerCase(clean) : clean;
+}
+
+/** Says nothing of the key itself. */
+function privateKeyText(name: string): string {
+  return `"${name}" contains a private key, but accepts only public keys and certificates. Nothing was stored; generate a new key if others may have seen this one`;
+}
+
+/** So many unknown names are compared with the known ones. */
+const SUGGESTED_MAX = 5;
+
+/** Beside Vault's warning: which parameter an ignored one may have been meant for. */
+function meant(endpoint: Endpoint, unknown: readonly string[], given: ReadonlySet<string>): string[] {
+  const free = Object.keys(endpoint.fields).filter(
+    (name) => endpoint.fields[name]?.in !== 'path' && !given.has(name),
+  );
+  return unknown.slice(0, SUGGESTED_MAX).flatMap((name) => {
+    const near = suggestion(name, free);
+    return near === undefined ? [] : [`"${name}" is an unrecognized parameter; did you mean "${near}"?`];
+  });
+}
+
+/**
+ * Go's clients send null for a list that lost its last item, and Vault empties the list. Below `sys/` they send null for all
+ * that they leave alone.
+ */
+function isEmptiedByNull({ backend }: Endpoint, operation: OperationName, field: Field): boolean {
+  const hasItems = field.type === 'list' || field.type === 'kvpairs';
+  return hasItems && operation === 'update' && backend !== 'sys' && !field.required;
+}
+
+function empty(value: unknown): boolean {
+  return value === undefined || value === null || value === '';
+}
+
+/**
+ * The fields of one request. Refusal 400 for a value of the wrong type or a missing required one. Warnings
+ * name parameters nobody reads, with Vault's words.
+ */
+export function validateFields(
+  endpoint: Endpoint,
+  operation: OperationName,
+  parameters: Readonly<Record<string, string>>,
+  body: Json,
+  query: Readonly<Record<string, readonly string[]>>,
+): Validated {
+  const fields: Record<string, unknown> = Object.create(null);
+  const given = new Set<string>();
+  const replaced: string[] = [];
+  const takesQuery = operation === 'read' || operation === 'list' || operation === 'delete';
+  for (const name of Object.keys(endpoint.fields)) {
+    const field = endpoint.fields[name] as Field;
+    const inPath = Object.hasOwn(parameters, name);
+    const sent = field.in !== 'query' && Object.hasOwn(body, name) ? body[name] : undefined;
+    let inBody = sent;
+    if (sent === null && isReset({ operation, body }, name)) inBody = resetValue(field);
+    else if (sent === null && isEmptiedByNull(endpoint, operation, field)) inBody = [];
+    const inQuery = takesQuery || field.in === 'query' ? query[name] : undefined;
+    if (inPath && inBody !== undefined) replaced.push(name);
+    const value = inPath
+      ? parameters[name]
+      : (inBody ?? (field.type === 'list' && (inQuery?.length ?? 0) > 1 ? inQuery : inQuery?.[0]));
+    if (value === undefined || value === null) {
+      if (field.default !== undefined)
+        fields[name] = field.type === 'duration' ? parseDuration(field.default) : field.default;
+    } else {
+      fields[name] = fieldValue(name, field, value, inPath);
+      if (field.public && holdsPrivateKey(fields[name])) throw badRequest(privateKeyText(name));
+      given.add(name);
+    }
+    if (
+      field.required &&
+      operation !== 'read' &&
+      operation !== 'list' &&
+      operation !== 'delete' &&
+      empty(fields[name])
+    ) {
+      throw badRequest(`missing required field '${name}'`);
+    }
+  }
+  refuseUnsupportedFields(endpoint, body, query, fields);
+  const warnings: string[] = [];
+  let slips: readonly string[] = [];
+  if (!endpoint.freeForm) {
+    const unknown = Object.keys(body)
+      .filter((name) => !Object.hasOwn(endpoint.fields, name))
+      .sort();
+    if (unknown.length > 0) {
+      warnings.push(`Endpoint ignored these unrecognized parameters: [${unknown.join(' ')}]`);
+      slips = meant(endpoint, unknown, given);
+      warnings.push(...slips);
+    }
+    for (const name of given) {
+      if (endpoint.fields[name]?.batch) warnings.push(...batchWarnings(endpoint, name, body));
+    }
+    if (replaced.length > 0) {
+      warnings.push(
+        `Endpoint replaced the value of these parameters with the values captured from the endpoint's path: [${replaced.sort().join(' ')}]`,
+      );
+    }
+  }
+  return { fields, given, warnings, isMisspelt: slips.length > 0 };
+}

@@ -1,0 +1,14 @@
+/** The ledger's epochs, with the snapshot restores that engines treat like a failover. */
+
+import { readRestores, withRestores } from '../../replication/dr/restores.ts';
+import type { Core } from '../kernel/core.ts';
+
+export async function loadEpochs(
+  { store, backends, barrier }: Core,
+  node: 'active' | 'standby',
+): Promise<Core['epochs']> {
+  const tracking = backends.filter(({ secrets, tracksRestores }) => tracksRestores ?? secrets?.promisedUntil);
+  const types = tracking.map(({ name }) => name);
+  const restores = await readRestores(store, types, node === 'active');
+  return () => withRestores(barrier.ledger.epochs(), restores);
+}

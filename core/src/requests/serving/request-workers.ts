@@ -1,0 +1,22 @@
+/** What a node knows of the request workers of its process. `workers/pool.ts` implements it. */
+
+import type { WorkerRequests } from '../kernel/bulkheads/in-flight.ts';
+import type { Core } from '../kernel/core.ts';
+import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
+import type { Gate } from '../kernel/routing/gate.ts';
+import type { ServingScope } from './serving-scope.ts';
+
+/** An active node. */
+export type WriterNode = {
+  readonly core: Core;
+  readonly gate: Gate;
+  readonly rateLimits: RateLimits;
+  readonly scope: ServingScope;
+  /** How long the node may certainly serve from now on, ms. */
+  servesForMs(): number;
+};
+
+export interface RequestWorkers extends WorkerRequests {
+  /** Lets the workers serve for `node` whenever its gate is open, until its scope ends. */
+  serve(node: WriterNode): void;
+}

@@ -1,0 +1,88 @@
+/**
+ * What a node needs to answer clients: audit devices, CORS rules, UI headers, rate limits, the cache and mount instances.
+ * It writes nothing, and follows the WAL whoever writes it: a handler of this node, the writer of a request worker, the active
+ * node or a performance primary.
+ */
+
+import type { Signal } from '../../base/env.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
+import { ROLE_KEY as PERFORMANCE_ROLE_KEY } from '../../replication/performance/rows.ts';
+import { type Caching, KEYRING_KEY, SET_KEYRING_KEY } from '../../storage/barrier/barrier.ts';
+import type { ReachDeps } from '../kernel/bulkheads/reach.ts';
+import type { Core } from '../kernel/core.ts';
+import { MountInstances } from '../kernel/mounts/instances.ts';
+import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
+import { EdgeSettings } from './edge-settings.ts';
+
+export type ServingDeps = Omit<ReachDeps, 'env'> & {
+  readonly core: Core;
+  readonly rateLimits: RateLimits;
+  readonly caching: Caching;
+};
+
+/** A scope does not follow these. A standby node or a worker stops serving when one changes, until it has loaded it. */
+export const LOADED_KEYS: ReadonlySet<string> = new Set([KEYRING_KEY, SET_KEYRING_KEY, PERFORMANCE_ROLE_KEY]);
+
+const MOUNT_TABLES = /^(?:shared|local)\/core\/(?:mounts|auth)/;
+
+export class ServingScope {
+  readonly edge: EdgeSettings;
+  /** They end with the scope. */
+  readonly mounts: MountInstances;
+  readonly epochs: Core['epochs'];
+  readonly #core: Core;
+  readonly #scope: Scope = createScope();
+  readonly #unwatch: () => void;
+
+  /** If that fails, nothing of it is left running. */
+  static async start(deps: ServingDeps): Promise<ServingScope> {
+    const serving = new ServingScope(deps);
+    try {
+      await serving.edge.current();
+      await deps.core.audit.start();
+      return serving;
+    } catch (failure) {
+      await serving.end();
+      throw failure;
+    }
+  }
+
+  private constructor({ core, rateLimits, caching, ...reach }: ServingDeps) {
+    const { env, store, barrier, audit, backends } = core;
+    this.#core = core;
+    barrier.setCaching(caching);
+    this.edge = new EdgeSettings(core, rateLimits);
+    const { requestMsMax } = core.config;
+    this.mounts = new MountInstances({
+      ...reach,
+      requestMsMax,
+      env,
+      store,
+      backends,
+      role: this.#scope.signal,
+    });
+    this.epochs = reach.epochs;
+    this.#unwatch = barrier.ledger.onChange((keys) => {
+      audit.changed(keys);
+      this.edge.changed(keys);
+    });
+  }
+
+  get signal(): Signal {
+    return this.#scope.signal;
+  }
+
+  /** For changes that another node or thread has made, which may have disabled a mount. */
+  recheckMounts(keys: readonly string[]): void {
+    if (keys.some((key) => MOUNT_TABLES.test(key))) this.mounts.recheck();
+  }
+
+  /** Aborts what the mount instances run, and closes the audit devices. */
+  async end(): Promise<void> {
+    const { barrier, audit } = this.#core;
+    this.#unwatch();
+    barrier.setCaching(false);
+    this.edge.stop();
+    await Promise.all([this.#scope.end(), audit.stop()]);
+  }
+}

@@ -1,0 +1,52 @@
+/** The Acl of a token that is not the caller's. */
+
+import { isWithin, namespacePath, relativeTo } from '../../base/namespace.ts';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import { callerOf } from '../../model/logical/caller.ts';
+import type { Acl } from '../../model/policy/acl.ts';
+import type { TokenEntry } from '../../model/tokens/token.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { Core } from '../kernel/core.ts';
+
+/** What `find` gives in the namespace of `tx`, or else a token from outside whose entity is in a group that counts there. */
+export async function tokenOrGuest(
+  tx: ReadTx,
+  core: Core,
+  find: (from: ReadTx) => Promise<TokenEntry | undefined>,
+): Promise<TokenEntry | undefined> {
+  const entry = await find(inNamespace(tx, undefined));
+  if (entry === undefined || isWithin(entry.namespace, tx.namespace)) return entry;
+  try {
+    const { memberships } = await callerOf(tx, core.memory, entry, '', paceOf(core.env));
+    return memberships && entry;
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 403) return undefined;
+    throw error;
+  }
+}
+
+/** Policies of the token and of its entity, for paths in the namespace of `tx`. Refusal 400 when the entity is disabled or gone. */
+export async function aclOfToken(
+  tx: ReadTx,
+  core: Core,
+  entry: TokenEntry,
+): Promise<Pick<Acl, 'capabilities'>> {
+  try {
+    const home = isWithin(entry.namespace, tx.namespace) ? inNamespace(tx, entry.namespace) : tx;
+    const { acl } = await callerOf(home, core.memory, entry, '', paceOf(core.env));
+    const prefix = relativeTo(tx.namespace, namespacePath(home.namespace));
+    if (prefix === '') return acl;
+    return {
+      capabilities(asked) {
+        const path = typeof asked === 'string' ? asked : asked.path;
+        return path.startsWith(prefix) ? acl.capabilities(path.slice(prefix.length)) : ['deny'];
+      },
+    };
+  } catch (error) {
+    // The question was about the token: its owner's state must not look like the caller's lack of rights.
+    if (error instanceof Refusal && error.status === 403) throw badRequest('invalid token');
+    throw error;
+  }
+}

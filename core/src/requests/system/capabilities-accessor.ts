@@ -1,0 +1,18 @@
+/** sys/capabilities-accessor: of the token behind an accessor. */
+import { sysCapabilitiesAccessor } from '@holdfast/api/endpoints/sys-capabilities';
+import { badRequest } from '../../base/refusal.ts';
+import { lookupByAccessor } from '../../model/tokens/lookup.ts';
+import { systemRoute } from '../kernel/core.ts';
+import { tokenDeps } from '../kernel/matrix/steps.ts';
+import { aclOfToken, tokenOrGuest } from './acl-of-token.ts';
+import { capabilitiesOn } from './capabilities-on.ts';
+
+export const capabilitiesAccessorRoute = systemRoute(sysCapabilitiesAccessor, {
+  update: async ({ tx, fields, core }) => {
+    const { accessor } = fields;
+    if (!accessor) throw badRequest('missing accessor');
+    const entry = await tokenOrGuest(tx, core, (from) => lookupByAccessor(from, tokenDeps(core), accessor));
+    if (entry === undefined) throw badRequest('invalid accessor');
+    return capabilitiesOn({ tx, fields, core }, entry, await aclOfToken(tx, core, entry));
+  },
+});

@@ -1,0 +1,32 @@
+import {
+  sysGenerateRootAttempt,
+  sysGenerateRootTokenAttempt,
+} from '@holdfast/api/endpoints/sys-generate-root';
+import { badRequest } from '../../../base/refusal.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { attemptHandlers, inEnvelope } from './handlers.ts';
+
+const NO_ROOT_TOKEN =
+  'this cluster serves no clients, so it cannot generate a root token: generate a DR operation token instead ("operator generate-root -dr-token"), which can promote a DR secondary or demote a fenced primary';
+
+const attempt = attemptHandlers('generate-root', (core) => core.ceremonies.generateRoot);
+
+/**
+ * A cluster that writes nothing stores no root token. It says so before key holders hand in their keys, and names the
+ * token that they can make.
+ */
+const handlers: typeof attempt = {
+  ...attempt,
+  update(context) {
+    const state = context.core.nodeState();
+    if (state === 'dr-secondary' || state === 'fenced') throw badRequest(NO_ROOT_TOKEN);
+    return attempt.update(context);
+  },
+};
+
+export const generateRootAttemptRoute = systemRoute(sysGenerateRootAttempt, handlers);
+export const generateRootTokenAttemptRoute = systemRoute(sysGenerateRootTokenAttempt, {
+  read: inEnvelope(handlers.read),
+  update: inEnvelope(handlers.update),
+  delete: handlers.delete,
+});

@@ -1,0 +1,163 @@
+import type { Fields, NodeState } from '@holdfast/api';
+import { sysHealth } from '@holdfast/api/endpoints/sys-status';
+import { parseBool } from '@holdfast/api/values';
+import { Refusal } from '../../base/refusal.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
+import { autoSealFields, storageFields } from './seal-status.ts';
+import { mayBeReplaced, type Standing, standingOf } from './standing.ts';
+
+type HealthFields = Fields<typeof sysHealth>;
+type HealthState = NodeState | 'performance-standby' | 'ha-unhealthy' | 'removed';
+
+/** A Raft standby without an active node for so long is unhealthy, ms. A takeover is shorter. */
+const HA_SILENCE_MS_MAX = 5000;
+
+/** Each state's status and the parameters that replace it; the first one given counts. */
+const CODES: {
+  readonly [state in HealthState]: {
+    readonly status: number;
+    readonly fields: readonly (keyof HealthFields)[];
+  };
+} = {
+  uninitialized: { status: 501, fields: ['uninitcode'] },
+  sealed: { status: 503, fields: ['sealedcode'] },
+  standby: { status: 429, fields: ['standbycode'] },
+  'performance-standby': { status: 473, fields: ['performancestandbycode'] },
+  'dr-secondary': { status: 472, fields: ['drsecondarycode'] },
+  // It refuses everything else too, so load balancers must send no client here. Those that ask to reach DR secondaries or
+  // sealed nodes are there for operators, who have to reach this one to demote it.
+  fenced: { status: 503, fields: ['fencedcode', 'drsecondarycode', 'sealedcode'] },
+  active: { status: 200, fields: ['activecode'] },
+  'ha-unhealthy': { status: 474, fields: ['haunhealthycode'] },
+  removed: { status: 530, fields: ['removedcode'] },
+};
+
+const CODE_FIELDS = [
+  'activecode',
+  'standbycode',
+  'drsecondarycode',
+  'performancestandbycode',
+  'sealedcode',
+  'uninitcode',
+  'fencedcode',
+  'haunhealthycode',
+  'removedcode',
+] as const;
+
+/** Empty is false: load balancers ask for `/v1/sys/health?standbyok`. Undefined when the text is no boolean. */
+function flagValue(flag = ''): boolean | undefined {
+  return flag === '' ? false : parseBool(flag.toLowerCase());
+}
+
+/** A malformed parameter is a 400 without text, as in Vault. */
+function check(fields: HealthFields): void {
+  const codes = CODE_FIELDS.map((name) => fields[name]).filter((value) => value !== undefined);
+  const flags = [fields.standbyok, fields.perfstandbyok].filter((value) => value !== undefined);
+  const wellFormed =
+    codes.every((code) => /^\d{3}$/.test(code) && Number(code) >= 200 && Number(code) <= 599) &&
+    flags.every((flag) => flagValue(flag) !== undefined);
+  if (!wellFormed) throw new Refusal(400, []);
+}
+
+/**
+ * A standby passes for what its cluster is when that is no place for clients, or when the caller takes one for as good. A
+ * node without its database passes for a sealed one: probes that ask whether it lives take both.
+ */
+function passesFor(core: Core, standing: Standing, fields: HealthFields): HealthState {
+  const { state, performanceStandby, servesReads } = standing;
+  if (core.raftLifecycle === undefined) {
+    if (state !== 'uninitialized' && core.ha.database.isUnreachable()) return 'sealed';
+  } else {
+    if (core.raftLifecycle.isRemoved()) return 'removed';
+    // As in Vault, a standby that has not met an active node since its start is an ordinary one.
+    if (state === 'standby' && core.ha.activeSeenAgoMs?.() !== undefined && !isConnected(core))
+      return 'ha-unhealthy';
+  }
+  const cluster = clusterPassesFor(core, state);
+  if (state !== 'standby' || cluster !== 'active') return cluster;
+  if (servesReads) return flagValue(fields.perfstandbyok) ? 'active' : 'performance-standby';
+  return flagValue(fields.standbyok) || (performanceStandby && flagValue(fields.perfstandbyok))
+    ? 'active'
+    : 'standby';
+}
+
+/** By what clients get there: a former primary forwards their requests, and one that is out of service refuses them. */
+function clusterPassesFor(core: Core, state: NodeState): NodeState {
+  const cluster = clusterState(core);
+  if (cluster === 'dr-secondary' && core.replication.forwarding.overlaps()) return 'active';
+  return isOutOfService(core, state) ? 'fenced' : cluster;
+}
+
+function isOutOfService(core: Core, state: NodeState): boolean {
+  if (clusterState(core) !== 'active') return false;
+  return core.replication.isOutOfService(state === 'standby' ? 'of a standby node' : undefined);
+}
+
+function isConnected({ ha }: Core): boolean {
+  const msMax = HA_SILENCE_MS_MAX * (ha.multiplier ?? 1);
+  return !ha.database.isUnreachable() && (ha.activeSeenAgoMs?.() ?? msMax) < msMax;
+}
+
+function raftFields(core: Core, { standby }: Standing): Json {
+  if (core.raftLifecycle === undefined) return {};
+  const ago = standby ? core.ha.activeSeenAgoMs?.() : undefined;
+  return {
+    removed_from_cluster: core.raftLifecycle.isRemoved(),
+    ...(standby && { ha_connection_healthy: isConnected(core) }),
+    ...(ago !== undefined && { last_request_forwarding_heartbeat_ms: Math.round(ago) }),
+  };
+}
+
+/** A DR secondary has the role of its primary stored, and does not run it. */
+function performanceMode(core: Core): string {
+  const { performance } = core.replication;
+  if (clusterState(core) !== 'active') return 'disabled';
+  // Clients wait for a mode here, and then expect it in the status.
+  return core.nodeState() === 'standby' ? performance.mode() : performance.reportedMode();
+}
+
+function healthJson(core: Core, standing: Standing): Json {
+  const { state, initialized, sealed, standby, performanceStandby } = standing;
+  const open = !sealed;
+  const seal = core.seal.remembered();
+  const identity = open ? core.identity() : undefined;
+  return {
+    initialized,
+    sealed,
+    standby: sealed || standby,
+    performance_standby: performanceStandby,
+    replication_performance_mode: open ? performanceMode(core) : 'unknown',
+    replication_dr_mode: open ? core.replication.drMode() : 'unknown',
+    server_time_utc: Math.floor(core.env.clock.now() / 1000),
+    version: core.config.apiLevel,
+    enterprise: false,
+    ...(identity && { cluster_name: identity.clusterName, cluster_id: identity.clusterId }),
+    echo_duration_ms: 0,
+    clock_skew_ms: 0,
+    replication_primary_canary_age_ms: 0,
+    ...(seal && autoSealFields(seal)),
+    ...(open && !standby && core.replication.health()),
+    ...(open && core.replication.forwarding.overlaps() && { forwarding_to_primary: true }),
+    ...(open && core.replication.performance.roles.isFenced() && { replication_performance_fenced: true }),
+    ...(isOutOfService(core, state) && { write_lease_lapsed: true }),
+    ...storageFields(core),
+    ...raftFields(core, standing),
+  };
+}
+
+const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
+  check(fields);
+  const isUnsure = await mayBeReplaced(core);
+  const standing = standingOf(core);
+  if (!standing.sealed) core.replication.forwarding.noteHealthCheck();
+  const state =
+    isUnsure && !standing.sealed && !standing.standby ? 'ha-unhealthy' : passesFor(core, standing, fields);
+  const { status, fields: names } = CODES[state];
+  const first =
+    state === 'standby' && standing.performanceStandby ? fields.performancestandbycode : undefined;
+  const given = [first, ...names.map((name) => fields[name])].find((code) => code !== undefined);
+  return { status: given === undefined ? status : Number(given), bare: healthJson(core, standing) };
+};
+
+export const healthRoute = systemRoute(sysHealth, { read });

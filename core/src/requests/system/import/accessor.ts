@@ -1,0 +1,32 @@
+/** sys/import/accessor. */
+
+import { sysImportAccessor } from '@holdfast/api/endpoints/sys-import';
+import { sameNamespace } from '../../../base/namespace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { withSubject } from '../../../model/logical/context.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { pathInNamespace } from '../../../model/mounts/mount.ts';
+import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { mountByAccessorInCluster, storeMount } from '../../../model/mounts/table.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { serial } from '../../kernel/matrix/serial.ts';
+import { mountDeps } from '../../kernel/mounts/deps.ts';
+import { subjectOfField } from '../mount-subject.ts';
+import { idOf, placeAt } from './given.ts';
+
+export const accessorRoute = withSubject(
+  systemRoute(sysImportAccessor, { update: serial(update) }),
+  subjectOfField,
+);
+
+async function update({ tx, core, fields }: SystemContext<typeof sysImportAccessor>): Promise<Response> {
+  const { mount } = await placeAt(tx, fields.mount);
+  const accessor = idOf(fields.accessor);
+  const owner = await mountByAccessorInCluster(tx, accessor);
+  if (owner === undefined) await storeMount(tx, { ...mount, accessor }, writingOf(mountDeps(core)));
+  else if (owner.uuid !== mount.uuid)
+    throw badRequest(
+      `${sameNamespace(owner.namespace, tx.namespace) ? pathInNamespace(owner) : 'a mount in another namespace'} has the accessor ${accessor}`,
+    );
+  return NO_CONTENT;
+}

@@ -1,0 +1,23 @@
+/** sys/import/aws-denied-tag. The usual write needs the role of the tag, which must not be here before its denials. */
+
+import { sysImportAwsDeniedTag } from '@holdfast/api/endpoints/sys-import';
+import { putDeniedTag } from '../../../backends/auth/aws/deny-list.ts';
+import { withSubject } from '../../../model/logical/context.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { subjectOfField } from '../mount-subject.ts';
+import { placeAt, timeOf } from './given.ts';
+
+export const awsDeniedTagRoute = withSubject(
+  systemRoute(sysImportAwsDeniedTag, {
+    async update({ tx, fields }) {
+      const { view } = await placeAt(tx, fields.mount, 'aws-auth');
+      putDeniedTag(view, fields.tag, {
+        creationTime: timeOf(fields.creation_time) ?? 0,
+        expirationTime: timeOf(fields.expiration_time) ?? 0,
+      });
+      return NO_CONTENT;
+    },
+  }),
+  subjectOfField,
+);

@@ -1,0 +1,29 @@
+/** sys/import/aws-role. The usual write would choose a new role ID, and bind to whoever has the names of the principals now. */
+
+import { sysImportAwsRole } from '@holdfast/api/endpoints/sys-import';
+import { getRole, putRole } from '../../../backends/auth/aws/role.ts';
+import { roleAfter } from '../../../backends/auth/aws/role-fields.ts';
+import { roleName } from '../../../backends/auth/role-name.ts';
+import { withSubject } from '../../../model/logical/context.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { subjectOfField } from '../mount-subject.ts';
+import { idOf, placeAt } from './given.ts';
+
+export const awsRoleRoute = withSubject(
+  systemRoute(sysImportAwsRole, {
+    async update({ tx, env, fields }) {
+      const { view } = await placeAt(tx, fields.mount, 'aws-auth');
+      const name = roleName(fields.name);
+      const role = roleAfter(undefined, fields, { env, maxLeaseTtlMs: Number.POSITIVE_INFINITY });
+      putRole(view, name, {
+        ...role,
+        id: idOf(fields.role_id),
+        boundPrincipalIds: fields.bound_iam_principal_id ?? [],
+        hmacKey: fields.hmac_key || ((await getRole(view, name)) ?? role).hmacKey,
+      });
+      return NO_CONTENT;
+    },
+  }),
+  subjectOfField,
+);

@@ -1,0 +1,50 @@
+/** sys/import/mfa-secret. */
+
+import { sysImportMfaSecret } from '@holdfast/api/endpoints/sys-import';
+import { totpSettingsOf } from '../../../backends/engines/identity/mfa/method.ts';
+import { fromBase32 } from '../../../backends/engines/totp/base32.ts';
+import { KEY_BYTES_MAX } from '../../../backends/engines/totp/key.ts';
+import { toBase64 } from '../../../base/bytes.ts';
+import { uuid } from '../../../base/ids.ts';
+import { sameNamespace } from '../../../base/namespace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { sharedEntity } from '../../../model/identity/entity.ts';
+import { usableMethod } from '../../../model/identity/mfa/methods.ts';
+import { getSecret, type MfaSecret, secretKey } from '../../../model/identity/mfa/secrets.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { uuidOf } from './given.ts';
+
+const SETTINGS = ['periodSeconds', 'algorithm', 'digits', 'skew'] as const;
+
+export const mfaSecretRoute = systemRoute(sysImportMfaSecret, {
+  async update({ tx, env, fields }) {
+    const [entityId, methodId] = [uuidOf(fields.entity_id), uuidOf(fields.method_id)];
+    if (!fields.key) {
+      tx.delete(secretKey(entityId, methodId));
+      return NO_CONTENT;
+    }
+    if ((await sharedEntity(tx, entityId)) === undefined) throw badRequest('its entity is not here');
+    const method = await usableMethod(tx, methodId);
+    if (method === undefined) throw badRequest('its MFA method is not here');
+    const settings = totpSettingsOf(fields);
+    if (
+      !sameNamespace(method.namespace, tx.namespace) &&
+      SETTINGS.some((name) => settings[name] !== method[name])
+    )
+      throw badRequest(
+        'its settings differ from those of its MFA method, which belongs to a parent namespace',
+      );
+    const bytes = fields.key.length > 2 * KEY_BYTES_MAX ? 0 : fromBase32(fields.key);
+    if (typeof bytes === 'number') throw badRequest('the key is not base32, or is too long');
+    const secret = toBase64(bytes);
+    const before = await getSecret(tx, entityId, methodId);
+    // Under the same ID its used passcodes stay used.
+    const id = before?.secret === secret ? before.id : uuid(env.entropy);
+    // The source server has accepted its passcodes too, so it is never the own secret of a drill's copy.
+    const stored: MfaSecret = { id, secret, creationTime: 0, ...settings };
+    putJson(tx, secretKey(entityId, methodId), stored);
+    return NO_CONTENT;
+  },
+});

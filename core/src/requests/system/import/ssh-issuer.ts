@@ -1,0 +1,26 @@
+/** sys/import/ssh-issuer. */
+
+import { sysImportSshIssuer } from '@holdfast/api/endpoints/sys-import';
+import { submittedHalves, submittedLine } from '../../../backends/engines/ssh/authority.ts';
+import { findByKey, getIssuers, putIssuers, withIssuer } from '../../../backends/engines/ssh/issuer.ts';
+import { withSubject } from '../../../model/logical/context.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { subjectOfField } from '../mount-subject.ts';
+import { idOf, placeAt } from './given.ts';
+
+export const sshIssuerRoute = withSubject(
+  systemRoute(sysImportSshIssuer, {
+    async update({ tx, env, fields }) {
+      const { view } = await placeAt(tx, fields.mount, 'ssh');
+      const before = await getIssuers(view);
+      const publicKey = submittedLine(fields.public_key);
+      const halves = fields.private_key
+        ? submittedHalves(env, publicKey, fields.private_key)
+        : { publicKey, privateKey: findByKey(before, publicKey)?.privateKey ?? '' };
+      putIssuers(view, withIssuer(before, { ...halves, id: idOf(fields.id), name: fields.name }));
+      return NO_CONTENT;
+    },
+  }),
+  subjectOfField,
+);

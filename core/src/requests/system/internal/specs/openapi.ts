@@ -1,0 +1,51 @@
+/** sys/internal/specs/openapi: the API below the mounts that the caller can see, as one document. */
+import { sysInternalSpecsOpenapi } from '@holdfast/api/endpoints/sys-internal';
+import { jsonBytes } from '../../../../base/json-text.ts';
+import { inTurns, paceOf } from '../../../../base/pace.ts';
+import { Refusal } from '../../../../base/refusal.ts';
+import { documentedMount } from '../../../../model/logical/documented-mount.ts';
+import { type DocumentedMount, openApiSteps } from '../../../../model/logical/openapi.ts';
+import { reaching, type World } from '../../../../model/logical/reach.ts';
+import type { Response } from '../../../../model/logical/request.ts';
+import { MOUNT_TABLES } from '../../../../model/mounts/part-search.ts';
+import { eachMount } from '../../../../model/mounts/walk.ts';
+import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
+import { isVisible, selectionFor } from '../ui/mounts.ts';
+
+type Call = SystemContext<typeof sysInternalSpecsOpenapi>;
+type Question = Pick<Call, 'caller' | 'core' | 'fields'>;
+
+/** Most mounts and endpoints of one document, which has some kilobytes for each endpoint. */
+const MOUNTS_MAX = 5000;
+const ENDPOINTS_MAX = 40_000;
+/** The document of more mounts is written in steps. */
+const MOUNTS_AT_ONCE_MAX = 16;
+
+const TOO_MANY = `more than ${MOUNTS_MAX} mounts or ${ENDPOINTS_MAX} endpoints are visible; ask with a token that reaches fewer mounts`;
+
+async function describe({ caller, core, fields }: Question, { env, readAll }: World): Promise<Response> {
+  const pace = paceOf(env);
+  const mounts: DocumentedMount[] = [];
+  let endpoints = 0;
+  for (const table of MOUNT_TABLES) {
+    for await (const mount of eachMount({ read: readAll }, pace, table, selectionFor(caller))) {
+      if (!isVisible(mount, caller)) continue;
+      const documented = documentedMount(core.routes, mount, fields.generic_mount_paths);
+      mounts.push(documented);
+      endpoints += documented.endpoints.length;
+      if (mounts.length > MOUNTS_MAX || endpoints > ENDPOINTS_MAX) throw new Refusal(413, TOO_MANY);
+    }
+  }
+  const document = await inTurns(openApiSteps(mounts, core.config.apiLevel), pace);
+  if (mounts.length <= MOUNTS_AT_ONCE_MAX) return { bare: document };
+  return { raw: { contentType: 'application/json', bytes: await inTurns(jsonBytes(document), pace) } };
+}
+
+const read = reaching<typeof sysInternalSpecsOpenapi, Question, Response>({
+  // The kernel passes a SystemContext to every sys route.
+  ask: async (call) => call as Call,
+  reach: describe,
+  handle: async (_call, response) => response,
+});
+
+export const internalSpecsOpenapiRoute = systemRoute(sysInternalSpecsOpenapi, { read });

@@ -1,0 +1,69 @@
+/** sys/internal/ui/mounts: the mounts a caller can see, and the one that serves a path. */
+import { sysInternalUiMount, sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { badRequest, notFound, permissionDenied, Refusal } from '../../../../base/refusal.ts';
+import type { Caller } from '../../../../model/logical/context.ts';
+import type { Json, Response } from '../../../../model/logical/request.ts';
+import { lackingMountOver } from '../../../../model/mounts/hidden.ts';
+import { type MountEntry, pathInNamespace } from '../../../../model/mounts/mount.ts';
+import { mountPath, quoted } from '../../../../model/mounts/mount-path.ts';
+import { EVERY_MOUNT, PUBLIC_MOUNTS, type Selection } from '../../../../model/mounts/orders.ts';
+import { findMount } from '../../../../model/mounts/table.ts';
+import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
+import { mountInfo, shownOptions } from '../../mount-info.ts';
+import { mountListing } from '../../mount-listing.ts';
+
+/** Whether `caller` (undefined: nobody) may know of `mount`. */
+export function isVisible(mount: MountEntry, caller: Caller | undefined): boolean {
+  return mount.config.listingVisibility === 'unauth' || caller?.acl.reaches(pathInNamespace(mount)) === true;
+}
+
+/** Where the visible mounts are: a request without a token never goes through a large table. */
+export function selectionFor(caller: Caller | undefined): Selection {
+  return caller === undefined ? PUBLIC_MOUNTS : EVERY_MOUNT;
+}
+
+function shown(mount: MountEntry, caller: Caller | undefined): Json {
+  if (caller !== undefined) return mountInfo(mount);
+  return { description: mount.description, options: shownOptions(mount), type: mount.type };
+}
+
+const readAll = mountListing<typeof sysInternalUiMounts>(({ caller }) => ({
+  tables: { auth: 'auth', secret: 'mounts' },
+  selection: selectionFor(caller),
+  shown: (mount) => (isVisible(mount, caller) ? shown(mount, caller) : undefined),
+}));
+
+const NOTHING_MOUNTED = 'no secrets engine is mounted there; "secrets list" shows those that are';
+
+function mayList({ acl }: Caller): boolean {
+  return acl.capabilities('sys/mounts').some((capability) => capability === 'root' || capability === 'read');
+}
+
+/**
+ * A mount that is not there and one that may not be seen give the same answer, so nobody can guess mounts. Callers who may
+ * list them are told which it is.
+ */
+async function readOne({
+  tx,
+  caller,
+  fields,
+  request,
+}: SystemContext<typeof sysInternalUiMount>): Promise<Response> {
+  if (fields.path === '') throw badRequest('path not set');
+  if (caller === undefined) throw permissionDenied();
+  const path = mountPath(fields.path);
+  const found = await findMount(tx, path);
+  // After a 404 the kv commands go on, and report that a filtered mount has no value.
+  const filtered = found === undefined ? await lackingMountOver(tx, path) : undefined;
+  if (filtered !== undefined && caller.acl.reaches(pathInNamespace(filtered))) throw notFound();
+  if (found === undefined || !caller.acl.reaches(pathInNamespace(found.mount))) {
+    const denied = `preflight capability check returned 403, please ensure client's policies grant access to path ${quoted(path)}`;
+    throw new Refusal(403, found === undefined && mayList(caller) ? [denied, NOTHING_MOUNTED] : denied);
+  }
+  // The client has named the namespace as a part of the mount's path.
+  const above = request.isRedirected ? (tx.namespace?.path ?? '') : '';
+  return { data: { ...mountInfo(found.mount), path: above + found.mount.path } };
+}
+
+export const internalUiMountsRoute = systemRoute(sysInternalUiMounts, { read: readAll });
+export const internalUiMountRoute = systemRoute(sysInternalUiMount, { read: readOne });

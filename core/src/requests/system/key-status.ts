@@ -1,0 +1,13 @@
+import { sysKeyStatus } from '@holdfast/api/endpoints/sys-seal';
+import { rfc3339 } from '../../base/time.ts';
+import { type SystemHandler, systemRoute } from '../kernel/core.ts';
+
+const read: SystemHandler<typeof sysKeyStatus> = async ({ core }) => {
+  const { set, encryptions, ...own } = core.barrier.keyStatus();
+  // All clusters of a performance replication set report one term, as in Vault.
+  const { term, installTime } = set ?? own;
+  const local = set && { local_term: own.term, local_install_time: rfc3339(own.installTime) };
+  return { data: { term, install_time: rfc3339(installTime), encryptions, ...local }, topLevel: true };
+};
+
+export const keyStatusRoute = systemRoute(sysKeyStatus, { read });

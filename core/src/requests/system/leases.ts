@@ -1,0 +1,52 @@
+/** sys/leases: leases whose engines could not revoke them. */
+
+import { sysLeases } from '@holdfast/api/endpoints/sys-leases';
+import { relativeTo } from '../../base/namespace.ts';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest, notFound } from '../../base/refusal.ts';
+import { mountOfLease } from '../../model/leases/lease.ts';
+import { irrevocableLeases } from '../../model/leases/list.ts';
+import { type SystemContext, systemRoute } from '../kernel/core.ts';
+
+/** As sys/leases shows a lease. */
+export type ListedLease = { readonly lease_id: string; readonly mount_id: string; readonly error: string };
+
+/** Vault's own limit. */
+export const LEASES_MAX = 10_000;
+
+/** Up to `limit` leases of `type`, which must be `irrevocable`; every other type is 404 as in Vault. */
+export async function leasesOfType(
+  context: SystemContext,
+  type: string | undefined,
+  limit: number,
+  withDescendants: boolean,
+): Promise<readonly ListedLease[]> {
+  if (type?.toLowerCase() !== 'irrevocable') throw notFound();
+  const leases: ListedLease[] = [];
+  for (const lease of await irrevocableLeases(context.tx, limit, withDescendants, paceOf(context.env))) {
+    const mount = await mountOfLease(context.tx, lease);
+    const error = lease.revokeError ?? '';
+    leases.push({ lease_id: relativeTo(lease.namespace, lease.id), mount_id: mount?.accessor ?? '', error });
+  }
+  return leases;
+}
+
+function limitOf(text: string | undefined): number {
+  if (text === undefined || text === '' || text.toLowerCase() === 'none') return LEASES_MAX;
+  if (!/^[+-]?\d+$/.test(text))
+    throw badRequest(`invalid 'limit' provided: ${JSON.stringify(text)} is not a number`);
+  if (Number(text) < 1) throw badRequest("limit must be 'none' or a positive integer");
+  return Math.min(Number(text), LEASES_MAX);
+}
+
+export const leasesRoute = systemRoute(sysLeases, {
+  async read(context) {
+    const leases = await leasesOfType(
+      context,
+      context.fields.type,
+      limitOf(context.fields.limit),
+      context.fields.include_child_namespaces,
+    );
+    return { data: { lease_count: leases.length, leases } };
+  },
+});

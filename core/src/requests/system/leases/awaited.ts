@@ -1,0 +1,55 @@
+/** Revocations that a caller waits for. The expiry job takes the secrets that are left. */
+
+import { createScope, orAborted } from '../../../base/scope.ts';
+import type { SecretLease } from '../../../model/leases/lease.ts';
+import { secretsBelow, secretsLeftBy } from '../../../model/leases/owned.ts';
+import { claimRevocation, dropLease } from '../../../model/leases/revoke.ts';
+import type { World } from '../../../model/logical/reach.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { mountOwner } from '../../../model/tokens/owner.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { revokeSecret } from '../../kernel/bulkheads/secret-reach.ts';
+import type { Core } from '../../kernel/core.ts';
+import { tokenDeps } from '../../kernel/matrix/steps.ts';
+
+/** A caller waits for so many secrets, and so long. */
+export const AWAITED_SECRETS_MAX = 256;
+const AWAITED_MS_MAX = 15_000;
+
+type Order = { readonly core: Core; readonly secrets: readonly SecretLease[]; readonly force?: boolean };
+
+/** Those of a mount, also from its former paths. */
+export async function awaitedOfMount(tx: ReadTx, mount: MountEntry): Promise<readonly SecretLease[]> {
+  const below = await secretsBelow(tx, mountOwner(mount), mountRequestPath(mount), AWAITED_SECRETS_MAX);
+  return awaitedAmong([...below, ...(await secretsLeftBy(tx, mount.uuid, AWAITED_SECRETS_MAX))]);
+}
+
+/** A secret that is still being created cannot be revoked yet. */
+export function awaitedAmong(secrets: readonly SecretLease[]): readonly SecretLease[] {
+  const made = secrets.filter(({ unconfirmed }) => !unconfirmed);
+  return [...new Map(made.map((secret) => [secret.id, secret])).values()].slice(0, AWAITED_SECRETS_MAX);
+}
+
+/** Revokes one secret after the other, and removes its lease. `failed` says what follows when an engine could not. */
+export async function revokeAwaited(
+  { core, secrets, force = false }: Order,
+  world: World,
+  failed: (secret: SecretLease, failure: unknown) => Promise<'stop' | 'remove the lease'>,
+): Promise<true> {
+  if (secrets.length === 0) return true;
+  // The write comes first: a primary that may not write revokes nothing, and a crash forgets no revocation.
+  await world.writeAll(async (tx) => {
+    for (const { id } of secrets) await claimRevocation(tx, tokenDeps(core), id, force, AWAITED_MS_MAX);
+  });
+  const patience = createScope(world.signal);
+  void world.env.timers.sleep(AWAITED_MS_MAX, world.signal).then(patience.end, patience.end);
+  for (const secret of secrets) {
+    try {
+      await orAborted(revokeSecret(core, secret), patience.signal);
+    } catch (failure) {
+      if (patience.signal.aborted || (await failed(secret, failure)) === 'stop') break;
+    }
+    await world.writeAll((tx) => dropLease(tx, secret.id));
+  }
+  return true;
+}

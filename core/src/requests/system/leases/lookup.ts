@@ -1,0 +1,51 @@
+/** sys/leases/lookup, and LIST below a prefix. */
+
+import { sysLeasesLookup, sysLeasesLookupPrefix } from '@holdfast/api/endpoints/sys-leases';
+import { relativeTo } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { storedLeaseId } from '../../../model/leases/given.ts';
+import { graceEnd } from '../../../model/leases/grace.ts';
+import { getLease, isRetained, renewalRefusal } from '../../../model/leases/lease.ts';
+import { listLeases } from '../../../model/leases/list.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { tokenDeps } from '../../kernel/matrix/steps.ts';
+
+async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
+  const id = context.fields.lease_id ?? '';
+  if (id === '') throw badRequest('lease_id must be specified');
+  const lease = await getLease(context.tx, tokenDeps(context.core), await storedLeaseId(context.tx, id));
+  if (lease === undefined) throw badRequest('invalid lease');
+  const now = context.env.clock.now();
+  const grace = await graceEnd(context.tx, lease, now);
+  const error = lease.kind === 'secret' ? lease.revokeError : undefined;
+  return {
+    data: {
+      id,
+      issue_time: rfc3339(lease.issueTime),
+      expire_time: rfc3339(lease.expireTime),
+      last_renewal: lease.lastRenewal === undefined ? null : rfc3339(lease.lastRenewal),
+      renewable: renewalRefusal(lease, now, grace) === undefined && !(await isRetained(context.tx, lease)),
+      ttl: Math.round((lease.expireTime - now) / 1000),
+      path: relativeTo(context.tx.namespace, lease.path),
+      ...(grace !== undefined && { grace_until: rfc3339(grace) }),
+      ...(error !== undefined && { revoke_error: error }),
+    },
+  };
+}
+
+async function list(context: SystemContext, prefix: string): Promise<Response> {
+  const keys = await listLeases(context.tx, prefix, paceOf(context.env));
+  if (keys.length === 0) throw notFound();
+  return { data: { keys } };
+}
+
+export const leasesLookupRoute = systemRoute(sysLeasesLookup, {
+  update: show,
+  list: (context) => list(context, ''),
+});
+export const leasesLookupPrefixRoute = systemRoute(sysLeasesLookupPrefix, {
+  list: (context) => list(context, context.fields.prefix),
+});

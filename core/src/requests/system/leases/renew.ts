@@ -1,0 +1,88 @@
+/** sys/leases/renew, and its old path sys/renew. */
+
+import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
+import { DURATION_MS_MAX } from '../../../base/limits.ts';
+import { relativeTo } from '../../../base/namespace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { storedLeaseId } from '../../../model/leases/given.ts';
+import { getLease, isRetained, mountOfLease } from '../../../model/leases/lease.ts';
+import { intendRenewal, renewedLease, renewLease, type SecretRenewal } from '../../../model/leases/renew.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { engineNamed } from '../../../model/mounts/catalog.ts';
+import { reachOfLease } from '../../kernel/bulkheads/secret-reach.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { effectiveTtls } from '../../kernel/matrix/pass.ts';
+import { tokenDeps } from '../../kernel/matrix/steps.ts';
+
+type RenewFields = {
+  readonly lease_id: string | undefined;
+  readonly url_lease_id?: string;
+  readonly increment: number;
+};
+
+type Call = SystemContext & { readonly fields: RenewFields };
+
+function idOf({ tx, fields }: Call): Promise<string> {
+  const id = fields.lease_id || fields.url_lease_id || '';
+  if (id === '') throw badRequest('lease_id must be specified');
+  return storedLeaseId(tx, id);
+}
+
+async function renewalOf(call: Call): Promise<SecretRenewal> {
+  const { tx, core, fields } = call;
+  const lease = await getLease(tx, tokenDeps(core), await idOf(call));
+  const mount = (lease?.kind === 'secret' && (await mountOfLease(tx, lease))) || call.mount;
+  if (await isRetained(tx, lease))
+    throw badRequest('lease is not renewable: its mount or namespace is absent from this cluster');
+  const ttls = effectiveTtls(core, mount);
+  const times = engineNamed(core.backends, mount.type)?.secrets?.times;
+  return {
+    ...(lease?.kind === 'secret' && (await times?.(lease.internal, await core.mounts.at(lease).view(tx)))),
+    incrementMs: Math.min(Math.max(0, fields.increment), DURATION_MS_MAX),
+    limits: { defaultTtlMs: ttls.defaultLeaseTtlMs, maxTtlMs: ttls.maxLeaseTtlMs },
+  };
+}
+
+/** The renewal as it would be now, for the engine of the secret. */
+async function ask(call: Call) {
+  const { core } = call;
+  const { lease } = await renewedLease(call.tx, tokenDeps(core), await idOf(call), await renewalOf(call));
+  return { core, lease };
+}
+
+/** Until when the engine knows the secret to live; undefined when it need not know. */
+async function reach(
+  { core, lease }: Awaited<ReturnType<typeof ask>>,
+  { writeAll }: World,
+): Promise<number | undefined> {
+  const renew = engineNamed(core.backends, lease.mountType)?.secrets?.renew;
+  if (renew === undefined) return undefined;
+  await writeAll((tx) => intendRenewal(tx, tokenDeps(core), lease));
+  await (await reachOfLease(core, lease)).reach((world) => renew(lease.internal, lease.expireTime, world));
+  return lease.expireTime;
+}
+
+async function handle(call: Call, knownUntil: number | undefined): Promise<Response> {
+  const { tx, core, env } = call;
+  const id = await idOf(call);
+  const { lease, warnings } = await renewLease(tx, tokenDeps(core), id, await renewalOf(call), knownUntil);
+  return {
+    data: null,
+    leaseId: relativeTo(tx.namespace, id),
+    renewable: lease.renewable,
+    leaseDurationSeconds: Math.round((lease.expireTime - env.clock.now()) / 1000),
+    warnings,
+  };
+}
+
+const update = reaching({
+  ask: (context) => ask(context as Call),
+  reach,
+  handle: (context, knownUntil: number | undefined) => handle(context as Call, knownUntil),
+});
+
+export const leasesRenewRoute = systemRoute(sysLeasesRenew, { update });
+export const leasesRenewIdRoute = systemRoute(sysLeasesRenewId, { update });
+export const renewRoute = systemRoute(sysRenew, { update });
+export const renewIdRoute = systemRoute(sysRenewId, { update });

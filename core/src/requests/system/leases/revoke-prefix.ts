@@ -1,0 +1,90 @@
+/** sys/leases/revoke-prefix and its old path. */
+
+import { sysLeasesRevokePrefix, sysRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
+import { sameNamespace } from '../../../base/namespace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { servedChildAt, storedLeasePrefix } from '../../../model/leases/given.ts';
+import type { SecretLease } from '../../../model/leases/lease.ts';
+import { secretsBelow, secretsLeftBy } from '../../../model/leases/owned.ts';
+import { loggedCause, noteRevokeError, revokeLease } from '../../../model/leases/revoke.ts';
+import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
+import { REMOVED_BY_FORCE } from '../../../model/leases/secret-revoker.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { findMount } from '../../../model/mounts/table.ts';
+import { namespaceOwner } from '../../../model/tokens/owner.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { AWAITED_SECRETS_MAX, awaitedAmong, revokeAwaited } from './awaited.ts';
+import { revocationRefusal } from './revoke.ts';
+
+type Call = SystemContext & { readonly fields: { readonly prefix: string; readonly sync?: boolean } };
+
+async function ask({ core, tx, fields: { prefix: given, sync = true } }: Call, force: boolean) {
+  if (given === '') throw badRequest('prefix must be specified');
+  const prefix = await storedLeasePrefix(tx, given);
+  const owner = namespaceOwner(tx);
+  const secrets = sync
+    ? [...(await secretsBelow(tx, owner, prefix, AWAITED_SECRETS_MAX)), ...(await leftBelow(tx, given))]
+    : [];
+  return { core, prefix, force, owner, secrets: awaitedAmong(secrets) };
+}
+
+/** The secrets that would be below the prefix, had their IDs moved with their mount. */
+async function leftBelow(tx: ReadTx, given: string): Promise<readonly SecretLease[]> {
+  const found = await findMount(tx, given.replace(/\/?$/, '/'));
+  if (found === undefined) return [];
+  return (await secretsLeftBy(tx, found.mount.uuid, AWAITED_SECRETS_MAX)).filter(
+    ({ id, mountPath, namespace }) =>
+      sameNamespace(namespace, tx.namespace) && id.startsWith(mountPath + found.rest),
+  );
+}
+
+async function reach(order: Awaited<ReturnType<typeof ask>>, world: World): Promise<string> {
+  const { core, prefix, force, owner } = order;
+  await revokeAwaited(order, world, async (secret, failure) => {
+    if (!force) {
+      await world.writeAll(async (tx) => {
+        await noteRevokeError(tx, secret.id, failure);
+        await revokePrefix(tx, tokenDeps(core), prefix, { force, owner });
+      });
+      throw revocationRefusal(failure);
+    }
+    world.env.log
+      .named('expiration')
+      .write('error', REMOVED_BY_FORCE, { lease_id: secret.id, error: loggedCause(failure) });
+    return 'remove the lease';
+  });
+  return prefix;
+}
+
+/** 204 when all are revoked, 202 when the expiry job goes on with them. */
+async function handle({ tx, core, fields }: Call, prefix: string, force: boolean): Promise<Response> {
+  const { more } = await revokePrefix(tx, tokenDeps(core), prefix, { force, owner: namespaceOwner(tx) });
+  const left = await leftBelow(tx, fields.prefix);
+  for (const { id } of left) await revokeLease(tx, tokenDeps(core), id, force);
+  const goesOn = more || left.length > 0 || fields.sync === false;
+  const child = await servedChildAt(tx, fields.prefix);
+  if (child === undefined) return goesOn ? { status: 202 } : NO_CONTENT;
+  const warning = `The leases of the namespace "${child.path}" were not revoked, only others that are stored below its path`;
+  return { ...(goesOn && { status: 202 }), warnings: [warning] };
+}
+
+export function revokeBelow({ force }: { readonly force: boolean }) {
+  // The kernel passes a SystemContext to every sys route.
+  return reaching({
+    async atOnce(context) {
+      const { secrets, prefix } = await ask(context as Call, force);
+      return secrets.length > 0 ? undefined : handle(context as Call, prefix, force);
+    },
+    ask: (context) => ask(context as Call, force),
+    reach,
+    handle: (context, prefix: string) => handle(context as Call, prefix, force),
+  });
+}
+
+const update = revokeBelow({ force: false });
+
+export const leasesRevokePrefixRoute = systemRoute(sysLeasesRevokePrefix, { update });
+export const revokePrefixRoute = systemRoute(sysRevokePrefix, { update });

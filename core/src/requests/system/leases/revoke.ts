@@ -1,0 +1,104 @@
+/** sys/leases/revoke, and its old path sys/revoke. */
+
+import {
+  sysLeasesRevoke,
+  sysLeasesRevokeId,
+  sysRevoke,
+  sysRevokeId,
+} from '@holdfast/api/endpoints/sys-leases';
+import { relativeTo } from '../../../base/namespace.ts';
+import { badRequest, type Refusal } from '../../../base/refusal.ts';
+import { stopwatch } from '../../../base/stopwatch.ts';
+import { storedLeaseId, storedLeasePrefix } from '../../../model/leases/given.ts';
+import { getLease, type SecretLease } from '../../../model/leases/lease.ts';
+import { ownsAnyBelow } from '../../../model/leases/owned.ts';
+import {
+  claimRevocation,
+  dropLease,
+  noteRevokeError,
+  revokeErrorOf,
+  revokeLease,
+} from '../../../model/leases/revoke.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { namespaceOwner } from '../../../model/tokens/owner.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { REACH_MS_MAX } from '../../kernel/bulkheads/reach.ts';
+import { revokeSecret } from '../../kernel/bulkheads/secret-reach.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { tokenDeps } from '../../kernel/matrix/steps.ts';
+
+type RevokeFields = {
+  readonly lease_id: string | undefined;
+  readonly url_lease_id?: string;
+  readonly sync: boolean;
+};
+
+type Call = SystemContext & { readonly fields: RevokeFields };
+
+function idOf({ tx, fields }: Call): Promise<string> {
+  const id = fields.lease_id || fields.url_lease_id || '';
+  if (id === '') throw badRequest('lease_id must be specified');
+  return storedLeaseId(tx, id);
+}
+
+/** The secret that the caller waits for, and what revokes it. */
+async function ask(call: Call) {
+  const lease = await getLease(call.tx, tokenDeps(call.core), await idOf(call));
+  const waits = call.fields.sync && lease?.kind === 'secret' && !lease.unconfirmed;
+  return { core: call.core, secret: waits ? lease : undefined };
+}
+
+async function reach(
+  { core, secret }: Awaited<ReturnType<typeof ask>>,
+  world: World,
+): Promise<SecretLease | undefined> {
+  if (secret === undefined) return undefined;
+  await world.writeAll((tx) => claimRevocation(tx, tokenDeps(core), secret.id, false, REACH_MS_MAX));
+  try {
+    const revoked = stopwatch(core.env, 'vault.expire.revoke');
+    await revokeSecret(core, secret);
+    revoked();
+  } catch (failure) {
+    // The expiry job goes on trying.
+    await world.writeAll(async (tx) => {
+      await noteRevokeError(tx, secret.id, failure);
+      await revokeLease(tx, tokenDeps(core), secret.id);
+    });
+    throw revocationRefusal(failure);
+  }
+  return secret;
+}
+
+export function revocationRefusal(failure: unknown): Refusal {
+  return badRequest(`failed to revoke lease: ${revokeErrorOf(failure)}`);
+}
+
+/** 204 when it is done, 202 when the expiry job does it next. A lease that is not there is revoked already. */
+async function handle(call: Call, revoked: SecretLease | undefined): Promise<Response> {
+  const { tx, core, fields } = call;
+  const id = await idOf(call);
+  if (revoked !== undefined) {
+    await dropLease(tx, id);
+    return NO_CONTENT;
+  }
+  if ((await revokeLease(tx, tokenDeps(core), id)) === undefined) await refusePrefix(tx, id);
+  return fields.sync ? NO_CONTENT : { status: 202 };
+}
+
+async function refusePrefix(tx: ReadTx, id: string): Promise<void> {
+  const folder = await storedLeasePrefix(tx, relativeTo(tx.namespace, id).replace(/\/?$/, '/'));
+  if (await ownsAnyBelow(tx, namespaceOwner(tx), folder))
+    throw badRequest('nothing was revoked: this is a prefix of lease IDs; use sys/leases/revoke-prefix');
+}
+
+const update = reaching({
+  ask: (context) => ask(context as Call),
+  reach,
+  handle: (context, revoked: SecretLease | undefined) => handle(context as Call, revoked),
+});
+
+export const leasesRevokeRoute = systemRoute(sysLeasesRevoke, { update });
+export const leasesRevokeIdRoute = systemRoute(sysLeasesRevokeId, { update });
+export const revokeRoute = systemRoute(sysRevoke, { update });
+export const revokeIdRoute = systemRoute(sysRevokeId, { update });

@@ -1,0 +1,7 @@
+import { sysLeasesTidy } from '@holdfast/api/endpoints/sys-leases';
+import { startTidy } from '../../../model/leases/tidy.ts';
+import { systemRoute } from '../../kernel/core.ts';
+
+export const leasesTidyRoute = systemRoute(sysLeasesTidy, {
+  update: ({ tx }) => startTidy(tx),
+});

@@ -1,0 +1,43 @@
+/** sys/locked-users: those of the namespace and its descendants. */
+import { sysLockedUsers } from '@holdfast/api/endpoints/sys-locked-users';
+import { lockedUsers } from '../../backends/auth/lockout/locks.ts';
+import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
+import { mountByAccessorInCluster } from '../../model/mounts/table.ts';
+import { isInReach } from '../../model/tokens/owner.ts';
+import { systemRoute } from '../kernel/core.ts';
+
+type OfMount = { mount_accessor: string; counts: number; alias_identifiers: readonly string[] | null };
+
+const mostFirst = (a: { readonly counts: number }, b: { readonly counts: number }) => b.counts - a.counts;
+const sumOf = (rows: readonly { readonly counts: number }[]) =>
+  rows.reduce((sum, row) => sum + row.counts, 0);
+
+export const lockedUsersRoute = systemRoute(sysLockedUsers, {
+  read: async ({ tx, env, fields }) => {
+    const asked = fields.mount_accessor || undefined;
+    const own: OfMount[] = [];
+    const found = new Map<string, { namespace: Namespace | undefined; mounts: OfMount[] }>([
+      [namespaceId(tx.namespace), { namespace: tx.namespace, mounts: own }],
+    ]);
+    for (const [accessor, users] of await lockedUsers(tx, env.clock.now(), asked)) {
+      const namespace = (await mountByAccessorInCluster(tx, accessor))?.namespace;
+      if (!(await isInReach(tx, namespace))) continue;
+      const group = found.get(namespaceId(namespace)) ?? { namespace, mounts: [] };
+      found.set(namespaceId(namespace), group);
+      group.mounts.push({
+        mount_accessor: accessor,
+        counts: users.length,
+        alias_identifiers: [...users].sort(),
+      });
+    }
+    if (asked !== undefined && found.size === 1 && own.length === 0)
+      own.push({ mount_accessor: asked, counts: 0, alias_identifiers: null });
+    const rows = [...found.values()].map(({ namespace, mounts }) => ({
+      namespace_id: namespaceId(namespace),
+      namespace_path: namespacePath(namespace),
+      counts: sumOf(mounts),
+      mount_accessors: mounts.sort(mostFirst),
+    }));
+    return { data: { by_namespace: rows.sort(mostFirst), total: sumOf(rows) } };
+  },
+});

@@ -1,0 +1,73 @@
+/** A mount as sys/mounts, sys/auth and sys/internal/ui/mounts show it. */
+
+import type { Json } from '../../model/logical/request.ts';
+import { durabilityText } from '../../model/mounts/durability.ts';
+import type { MountConfig, MountEntry } from '../../model/mounts/mount.ts';
+
+function seconds(ms: number): number {
+  return Math.trunc(ms / 1000);
+}
+
+/** The settings that are shown only where they were set. */
+export function configLists(config: MountConfig): Json {
+  return {
+    ...(config.auditNonHmacRequestKeys.length > 0 && {
+      audit_non_hmac_request_keys: config.auditNonHmacRequestKeys,
+    }),
+    ...(config.auditNonHmacResponseKeys.length > 0 && {
+      audit_non_hmac_response_keys: config.auditNonHmacResponseKeys,
+    }),
+    ...(config.durability !== undefined && { durability: durabilityText(config.durability) }),
+    ...(config.listingVisibility !== '' && { listing_visibility: config.listingVisibility }),
+    ...(config.passthroughRequestHeaders.length > 0 && {
+      passthrough_request_headers: config.passthroughRequestHeaders,
+    }),
+    ...(config.allowedResponseHeaders.length > 0 && {
+      allowed_response_headers: config.allowedResponseHeaders,
+    }),
+  };
+}
+
+/** What was said of locking out users; 0 and false where nothing was. Empty for a mount that was never tuned so. */
+export function lockoutInfo({ userLockout }: MountConfig): Json {
+  if (userLockout === undefined) return {};
+  return {
+    user_lockout_counter_reset_duration: seconds(userLockout.counterResetMs ?? 0),
+    user_lockout_disable: userLockout.disabled ?? false,
+    user_lockout_duration: seconds(userLockout.durationMs ?? 0),
+    user_lockout_threshold: userLockout.threshold ?? 0,
+  };
+}
+
+export function mountInfo(mount: MountEntry): Json {
+  const { config } = mount;
+  return {
+    accessor: mount.accessor,
+    config: {
+      default_lease_ttl: seconds(config.defaultLeaseTtlMs),
+      force_no_cache: config.forceNoCache,
+      max_lease_ttl: seconds(config.maxLeaseTtlMs),
+      ...configLists(config),
+      ...(mount.table === 'auth' && { token_type: config.tokenType }),
+      ...(config.userLockout && { user_lockout_config: lockoutInfo(config) }),
+    },
+    ...(!BUILT_IN.has(mount.type) && { deprecation_status: 'supported' }),
+    description: mount.description,
+    external_entropy_access: mount.externalEntropyAccess,
+    local: mount.local,
+    options: shownOptions(mount),
+    plugin_version: '',
+    running_plugin_version: mount.runningVersion,
+    running_sha256: '',
+    seal_wrap: mount.sealWrap,
+    type: mount.namespace && BUILT_IN.has(mount.type) ? `ns_${mount.type}` : mount.type,
+    uuid: mount.uuid,
+  };
+}
+
+/** Mounts that every cluster has are made without options; for all others no options are an empty map. */
+export function shownOptions({ type, options }: MountEntry): MountEntry['options'] {
+  return options ?? (BUILT_IN.has(type) ? null : {});
+}
+
+const BUILT_IN: ReadonlySet<string> = new Set(['system', 'identity', 'cubbyhole', 'token']);

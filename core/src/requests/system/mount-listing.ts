@@ -1,0 +1,139 @@
+/**
+ * Answers that show whole mount tables. Small tables are read in the transaction of the request. Large ones are read and
+ * written in steps beside it, straight into bytes: no step can enumerate an object of 100,000 members in time.
+ */
+
+import type { Endpoint } from '@holdfast/api';
+import { type Bytes, concat, joined, text, utf8 } from '../../base/bytes.ts';
+import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
+import { sameNamespace } from '../../base/namespace.ts';
+import { inTurns, paceOf } from '../../base/pace.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { Context, Handler } from '../../model/logical/context.ts';
+import { reaching, type World } from '../../model/logical/reach.ts';
+import type { Json, Request, Response } from '../../model/logical/request.ts';
+import { isHidden } from '../../model/mounts/hidden.ts';
+import type { MountEntry } from '../../model/mounts/mount.ts';
+import type { Selection } from '../../model/mounts/orders.ts';
+import { smallTable } from '../../model/mounts/stored-table.ts';
+import type { MountTable } from '../../model/mounts/table.ts';
+import { eachMount } from '../../model/mounts/walk.ts';
+import { envelope } from '../kernel/response/envelope.ts';
+
+export type Listing = {
+  /** One table, whose mounts are the members of `data` and stand beside it too; or tables by their names in `data`. */
+  readonly tables: MountTable | Readonly<Record<string, MountTable>>;
+  /** Has every mount that `shown` shows; absent: all. */
+  readonly selection?: Selection;
+  /** Undefined leaves the mount out. */
+  readonly shown: (mount: MountEntry) => Json | undefined;
+};
+
+type Question = { readonly listing: Listing; readonly request: Request };
+
+/** Letters that are turned into bytes at a time. */
+const PART_LETTERS: number = 32 * 1024;
+
+export function mountListing<E extends Endpoint>(listingOf: (call: Context<E>) => Listing): Handler<E> {
+  return reaching<E, Question, Response>({
+    atOnce: (call) => smallAnswer(call, listingOf(call)),
+    ask: async (call) => ({ listing: listingOf(call), request: call.request }),
+    reach: largeAnswer,
+    handle: async (_call, response) => response,
+  });
+}
+
+type Reader = Pick<Context, 'tx' | 'env'>;
+
+async function smallAnswer(call: Reader, listing: Listing): Promise<Response | undefined> {
+  if (typeof listing.tables === 'string') {
+    const data = await smallMembers(call, listing.tables, listing);
+    return data && { data, topLevel: true };
+  }
+  const data: Record<string, Json> = {};
+  for (const [name, table] of Object.entries(listing.tables)) {
+    const members = await smallMembers(call, table, listing);
+    if (members === undefined) return undefined;
+    data[name] = members;
+  }
+  return { data };
+}
+
+async function smallMembers(
+  { tx, env }: Reader,
+  table: MountTable,
+  { shown }: Listing,
+): Promise<Json | undefined> {
+  const pace = paceOf(env);
+  const mounts = await smallTable(tx, table);
+  if (mounts === undefined) return undefined;
+  const members: Record<string, Json> = {};
+  for (const mount of mounts.filter(({ namespace }) => sameNamespace(namespace, tx.namespace))) {
+    const info = (await isHidden(tx, mount)) ? undefined : shown(mount);
+    if (info !== undefined) members[mount.path] = info;
+    await pace();
+  }
+  return members;
+}
+
+async function largeAnswer({ listing, request }: Question, world: World): Promise<Response> {
+  const topLevel = typeof listing.tables === 'string';
+  const members = await writtenData(world, listing);
+  const data = [utf8('{'), ...members, utf8('}')];
+  if (data.reduce((bytes, part) => bytes + part.length, 0) <= ENTRY_BYTES_MAX) {
+    return { data: JSON.parse(text(concat(...data))), ...(topLevel && { topLevel }) };
+  }
+  // A wrapped answer is one entry, and the kernel sends bytes as they are.
+  if (request.wrapTtlMs)
+    throw new Refusal(413, `a response of more than ${ENTRY_BYTES_MAX} bytes cannot be wrapped`);
+  const beside = topLevel ? [...members, utf8(',')] : [];
+  const parts = [utf8('{'), ...beside, utf8('"data":'), ...data, utf8(`,${restOfEnvelope(request)}}\n`)];
+  return { raw: { contentType: 'application/json', bytes: await inTurns(joined(parts), paceOf(world.env)) } };
+}
+
+/** The members of `data` as JSON, without the braces around them. */
+async function writtenData(world: World, listing: Listing): Promise<readonly Bytes[]> {
+  if (typeof listing.tables === 'string') return writtenMounts(world, listing.tables, listing);
+  let parts: readonly Bytes[] = [];
+  for (const [name, table] of Object.entries(listing.tables)) {
+    const opening = utf8(`${parts.length === 0 ? '' : ','}${JSON.stringify(name)}:{`);
+    parts = [...parts, opening, ...(await writtenMounts(world, table, listing)), utf8('}')];
+  }
+  return parts;
+}
+
+async function writtenMounts(
+  { env, readAll, signal }: World,
+  table: MountTable,
+  { selection, shown }: Listing,
+): Promise<readonly Bytes[]> {
+  const parts: Bytes[] = [];
+  let part = '';
+  let separator = '';
+  for await (const mount of eachMount({ read: readAll }, paceOf(env), table, selection)) {
+    if (signal.aborted) throw signal.reason;
+    const info = shown(mount);
+    if (info === undefined) continue;
+    part += `${separator}${JSON.stringify(mount.path)}:${JSON.stringify(info)}`;
+    separator = ',';
+    if (part.length < PART_LETTERS) continue;
+    parts.push(utf8(part));
+    part = '';
+  }
+  return [...parts, utf8(part)];
+}
+
+/** The members of the envelope besides `data`, as JSON. */
+function restOfEnvelope(request: Request): string {
+  const whole = envelope({
+    requestId: request.id,
+    response: {},
+    auth: undefined,
+    leaseId: '',
+    leaseSeconds: 0,
+    renewable: false,
+    warnings: request.warnings ?? [],
+    mountType: 'system',
+  });
+  return JSON.stringify({ ...whole, data: undefined }).slice(1, -1);
+}

@@ -1,0 +1,37 @@
+/** The mounts that requests below sys/ name, for a performance secondary and its primary. */
+
+import type { Request } from '../../model/logical/request.ts';
+import { LOCAL_SUBJECT, type Subject, subjectOfMounts } from '../../model/logical/subject.ts';
+import { mountPath } from '../../model/mounts/mount-path.ts';
+import { findMount, type MountTable, mountAt, mountInTheWay } from '../../model/mounts/table.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+
+type Enabling = {
+  readonly tx: ReadTx;
+  readonly request: Request;
+  readonly fields: { readonly path: string; readonly local: boolean | undefined };
+};
+
+/** Of enabling and disabling a mount. A local mount in the way of a shared one refuses it here, where it is known. */
+export function subjectInTable(table: MountTable): (call: Enabling) => Promise<Subject> {
+  return async ({ tx, request, fields }) => {
+    const path = mountPath(fields.path);
+    if (request.operation !== 'update') return subjectOfMounts(await mountAt(tx, table, path));
+    return fields.local
+      ? LOCAL_SUBJECT
+      : subjectOfMounts(await mountInTheWay(tx, { table, local: false }, path));
+  };
+}
+
+/** The mount that serves `path`, as requests name it. */
+export async function subjectAt(tx: ReadTx, path: string): Promise<Subject> {
+  return subjectOfMounts((await findMount(tx, mountPath(path)))?.mount);
+}
+
+/** Of the requests with a field `mount`. */
+export function subjectOfField(call: {
+  readonly tx: ReadTx;
+  readonly fields: { readonly mount: string };
+}): Promise<Subject> {
+  return subjectAt(call.tx, call.fields.mount);
+}

@@ -1,0 +1,155 @@
+/** sys/namespaces and sys/namespaces/<name>. */
+import { sysNamespace, sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
+import type { SecretLease } from '../../model/leases/lease.ts';
+import { withSubject } from '../../model/logical/context.ts';
+import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
+import { isReset } from '../../model/logical/patch.ts';
+import { reaching, type World } from '../../model/logical/reach.ts';
+import { type Json, NO_CONTENT, type Response } from '../../model/logical/request.ts';
+import { holdsNamespace } from '../../model/mounts/builtin.ts';
+import { quoted } from '../../model/mounts/mount-path.ts';
+import { EVERY_MOUNT } from '../../model/mounts/orders.ts';
+import { mountsBehind } from '../../model/mounts/table.ts';
+import { checkNamespaceName } from '../../model/namespaces/names.ts';
+import {
+  childNames,
+  childNamespace,
+  type NamespaceEntry,
+  namespaceById,
+  storeNamespace,
+} from '../../model/namespaces/registry.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import { featureKey } from '../../storage/ledger/features.ts';
+import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { serial } from '../kernel/matrix/serial.ts';
+import { mountDeps } from '../kernel/mounts/deps.ts';
+import { deletionStep } from '../kernel/namespaces/deletion.ts';
+import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
+import { createNamespace, newNamespace } from './namespaces/create.ts';
+import { namespaceAt, subjectOfNamespace } from './namespaces/given.ts';
+
+type Call = SystemContext<typeof sysNamespace>;
+
+const FIRST_USE =
+  'This is the first namespace. From now on a request that names an unknown namespace gets status 404; until now it was served from the root namespace';
+const UNKNOWN = 'The namespace does not exist, so nothing was deleted';
+const STILL_DELETING = 'The namespace no longer serves requests. Its deletion continues in the background';
+/** A caller waits for the secrets of so many mounts, and for so many steps of the deletion. */
+const AWAITED_MOUNTS_MAX = 20;
+const AWAITED_STEPS_MAX = 100;
+
+function shown({ id, path, customMetadata, lock }: NamespaceEntry): Json {
+  return { id, path, custom_metadata: customMetadata, locked: lock !== undefined };
+}
+
+function nameIn({ fields }: Call): string {
+  const name = fields.path.replace(/^\/+/, '');
+  checkNamespaceName(name);
+  return name;
+}
+
+async function list({ tx, env }: SystemContext): Promise<Response> {
+  const pace = paceOf(env);
+  const info = new Map<string, Json>();
+  for (const name of await childNames(tx, tx.namespace)) {
+    const child = await childNamespace(tx, tx.namespace, name);
+    if (child && !child.isDeleting && (await holdsNamespace(tx, child))) info.set(`${name}/`, shown(child));
+    await pace();
+  }
+  return { data: { keys: [...info.keys()].sort(), key_info: Object.fromEntries(info) } };
+}
+
+async function read({ tx, fields }: Call): Promise<Response> {
+  const entry = await namespaceAt(tx, fields.path);
+  if (entry === undefined || entry.id === tx.namespace?.id) throw notFound();
+  return { data: shown(entry) };
+}
+
+async function update(call: Call): Promise<Response> {
+  const { tx, core, fields } = call;
+  const name = nameIn(call);
+  const customMetadata = parseCustomMetadata(fields.custom_metadata ?? {}, true);
+  const present = await childNamespace(tx, tx.namespace, name);
+  if (present?.isDeleting)
+    throw new Refusal(409, `the namespace ${quoted(present.path)} is still being deleted; try again`);
+  if (present !== undefined) {
+    const entry = fields.custom_metadata === undefined ? present : { ...present, customMetadata };
+    storeNamespace(tx, entry);
+    return { data: shown(entry) };
+  }
+  const isFirst = (await tx.get(featureKey('namespaces'))) === undefined;
+  const entry = { ...(await newNamespace(tx, core.env, name)), customMetadata };
+  await createNamespace(tx, core, entry);
+  return { data: shown(entry), warnings: isFirst ? [FIRST_USE] : [] };
+}
+
+async function patch(call: Call): Promise<Response> {
+  const { tx, fields, request } = call;
+  const present = await namespaceAt(tx, nameIn(call));
+  if (present === undefined) throw notFound();
+  const before = isReset(request, 'custom_metadata') ? {} : present.customMetadata;
+  const customMetadata = parseCustomMetadata({ ...before, ...fields.custom_metadata }, true);
+  const entry = { ...present, customMetadata };
+  storeNamespace(tx, entry);
+  return { data: shown(entry) };
+}
+
+/** Refusal 400 while it has children that stay. */
+async function mustBeLeaf(tx: ReadTx, entry: NamespaceEntry): Promise<void> {
+  for (const name of await childNames(tx, entry)) {
+    if (!(await childNamespace(tx, entry, name))?.isDeleting)
+      throw badRequest(`cannot delete namespace (${quoted(entry.path)}) containing child namespaces`);
+  }
+}
+
+async function askDeletion(call: Call) {
+  const { tx, core } = call;
+  const entry = await childNamespace(tx, tx.namespace, nameIn(call));
+  const secrets: SecretLease[] = [];
+  if (entry === undefined) return { core, secrets, id: undefined };
+  await mustBeLeaf(tx, entry);
+  for (const mount of await mountsBehind(
+    inNamespace(tx, entry),
+    'mounts',
+    EVERY_MOUNT,
+    '',
+    AWAITED_MOUNTS_MAX,
+  ))
+    secrets.push(...(await awaitedOfMount(tx, mount)));
+  return { core, secrets, id: entry.id };
+}
+
+/** The mark comes first, so that nothing new is issued meanwhile. */
+async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world: World): Promise<Response> {
+  const { core, id } = order;
+  if (id === undefined) return { warnings: [UNKNOWN] };
+  await world.writeAll(async (tx) => {
+    const entry = await namespaceById(tx, id);
+    if (entry === undefined) return;
+    await mustBeLeaf(tx, entry);
+    storeNamespace(tx, { ...entry, isDeleting: true });
+  });
+  await revokeAwaited(order, world, async () => 'stop');
+  for (let steps = 0; steps < AWAITED_STEPS_MAX && !world.signal.aborted; steps++) {
+    const result = await world.writeAll((tx) => deletionStep(tx, mountDeps(core), id));
+    if (result === 'done') return NO_CONTENT;
+    if (result === 'waits') break;
+  }
+  return { warnings: [STILL_DELETING] };
+}
+
+const remove = reaching({
+  // The kernel passes a SystemContext to every sys route.
+  ask: (context) => askDeletion(context as Call),
+  reach: runDeletion,
+  handle: async (_context, response: Response) => response,
+});
+
+export const namespacesRoute = systemRoute(sysNamespaces, { list });
+export const namespaceRoute = withSubject(
+  systemRoute(sysNamespace, { read, update: serial(update), patch, delete: remove }),
+  subjectOfNamespace,
+);

@@ -1,0 +1,45 @@
+/** The namespace that a request below sys/namespaces names. */
+
+import { namespacePath } from '../../../base/namespace.ts';
+import { SHARED_SUBJECT, type Subject, subjectOfMounts } from '../../../model/logical/subject.ts';
+import { builtinMount, holdsNamespace } from '../../../model/mounts/builtin.ts';
+import { mountInTheWay } from '../../../model/mounts/table.ts';
+import { descend, type NamespaceEntry } from '../../../model/namespaces/registry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+function folderOf(given: string): string {
+  const bare = given.replace(/^\/+|\/+$/g, '');
+  return bare === '' ? '' : `${bare}/`;
+}
+
+/** The field `namespace`, with which a token asks about its rights in a descendant: with a trailing slash, or ''. */
+export function descendantNamed(given: string): string {
+  return folderOf(given.replace(/^\/*root(?:\/|$)/, ''));
+}
+
+async function storedAt(tx: ReadTx, given: string): Promise<NamespaceEntry | undefined> {
+  const { chain, rest } = await descend(tx, undefined, namespacePath(tx.namespace) + folderOf(given));
+  return rest === '' ? chain.at(-1) : undefined;
+}
+
+/** A descendant of the namespace of `tx`, or for '' that one itself; undefined unless this cluster serves it. */
+export async function namespaceAt(tx: ReadTx, given: string): Promise<NamespaceEntry | undefined> {
+  const entry = await storedAt(tx, given);
+  return entry && !entry.isDeleting && (await holdsNamespace(tx, entry)) ? entry : undefined;
+}
+
+/** A performance secondary cannot change a namespace that its filter withholds, or create one over a local mount. */
+export async function subjectOfNamespace({
+  tx,
+  fields,
+}: {
+  readonly tx: ReadTx;
+  readonly fields: { readonly path: string };
+}): Promise<Subject> {
+  const entry = await storedAt(tx, fields.path);
+  if (entry !== undefined) return subjectOfMounts(builtinMount(entry, 'system'));
+  const path = folderOf(fields.path);
+  return path === ''
+    ? SHARED_SUBJECT
+    : subjectOfMounts(await mountInTheWay(tx, { table: 'mounts', local: false }, path));
+}

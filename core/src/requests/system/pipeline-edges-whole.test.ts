@@ -1,0 +1,351 @@
+/** What the request pipeline makes of unusual requests and answers. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { declare, type OperationName } from '@holdfast/api';
+import { tokenRoutes } from '../../backends/auth/token/routes.ts';
+import { BACKENDS } from '../../backends/backends.ts';
+import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
+import { Memory } from '../../base/memory.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { createAuditBroker } from '../../model/audit/devices.ts';
+import { newEntity, saveEntity } from '../../model/identity/entity.ts';
+import { getLease } from '../../model/leases/lease.ts';
+import { callerOf } from '../../model/logical/caller.ts';
+import { route } from '../../model/logical/context.ts';
+import { findMount, storeMount } from '../../model/mounts/table.ts';
+import { createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
+import { lookupToken } from '../../model/tokens/lookup.ts';
+import { tokenDeps } from '../kernel/matrix/steps.ts';
+import { type Asked, systemNode } from './testing/system-node.ts';
+
+/** Stands in for an engine: its answers are what the pipeline has to deal with. */
+const answers = declare({
+  backend: 'kv-v1',
+  path: '{path...}',
+  synopsis: '',
+  description: '',
+  fields: { path: { type: 'string', in: 'path', description: '' } },
+  operations: {
+    read: { summary: '', access: 'token' },
+    update: { summary: '', access: 'token' },
+    list: { summary: '', access: 'token' },
+  },
+});
+
+const engine = route(answers, {
+  async read({ fields }) {
+    if (fields.path === 'creds') {
+      const lease = { ttlMs: 90_500, maxTtlMs: 100_000, renewable: true, internal: { user: 'v-1' } };
+      return { data: { user: 'v-1' }, lease };
+    }
+    if (fields.path === 'crash') throw new Error('the password is hunter2');
+    if (fields.path === 'sealed') return { data: { a: 1 }, wrap: { ttlMs: 30_000, format: 'token' } };
+    return {};
+  },
+  async update({ fields }) {
+    return fields.path === 'warned' ? { status: 204, warnings: ['careful'] } : {};
+  },
+  list: async ({ fields }) => ({ data: { keys: fields.path === 'some' ? ['a'] : [] } }),
+});
+
+type Body = {
+  readonly data: Record<string, unknown>;
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+  readonly lease_id: string;
+  readonly lease_duration: number;
+  readonly renewable: boolean;
+  readonly mount_type: string;
+  readonly auth: { readonly client_token: string; readonly accessor: string };
+  readonly wrap_info: { readonly token: string; readonly ttl: number; readonly wrapped_accessor?: string };
+};
+
+async function node() {
+  // An engine without a revoker gives no lease.
+  const secrets = { revoke: async () => undefined };
+  const backends = BACKENDS.map((backend) => (backend.name === 'kv' ? { ...backend, secrets } : backend));
+  const made = await systemNode({}, [...tokenRoutes, ...kvV2Routes, engine], { backends });
+  const { rootToken } = await made.open();
+  const { env, core, barrier } = made;
+  const lines: { type: string; request: { operation: string; path: string } }[] = [];
+  const device = {
+    write: async (line: string) => void lines.push(JSON.parse(line)),
+    reopen: async () => undefined,
+    close: async () => undefined,
+  };
+  const openDevice = async () => device;
+  const audit = createAuditBroker({ env, store: barrier, openDevice, openLocalRecord: undefined });
+  barrier.ledger.onChange((keys) => audit.changed(keys));
+  await audit.start();
+  Object.assign(core, { audit });
+  const ask = async (operation: OperationName, path: string, asked: Asked = {}) => {
+    const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
+    return { status, body: body as Body };
+  };
+  await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
+  await ask('update', 'sys/mounts/engine', { body: { type: 'kv' } });
+  return { ...made, ask, lines };
+}
+
+test('a secret with a lease gets one that ends with the token that asked', async () => {
+  const { ask, core, barrier, tokenWith } = await node();
+  const token = await tokenWith('path "engine/*" { capabilities = ["read"] }');
+  const { body } = await ask('read', 'engine/creds', { token });
+  assert.deepEqual(
+    [body.lease_duration, body.renewable, body.data, body.mount_type],
+    [90, true, { user: 'v-1' }, 'kv'],
+  );
+  const deps = tokenDeps(core);
+  const owner = await barrier.read((tx) => lookupToken(tx, deps, token));
+  const lease = await barrier.read((tx) => getLease(tx, deps, body.lease_id));
+  assert.ok(lease?.kind === 'secret');
+  assert.match(lease.id, /^engine\/creds\/[0-9A-Za-z]{24}$/);
+  const { path, mountPath, mountType, tokenId, ttlMs, maxTtlMs, renewable, internal } = lease;
+  assert.deepEqual(
+    { path, mountPath, mountType, tokenId, ttlMs, maxTtlMs, renewable, internal },
+    {
+      path: 'engine/creds',
+      mountPath: 'engine/',
+      mountType: 'kv',
+      tokenId: owner?.id,
+      ttlMs: 90_500,
+      maxTtlMs: 100_000,
+      renewable: true,
+      internal: { user: 'v-1' },
+    },
+  );
+});
+
+test('an answer without content is 204, of a read or of an empty LIST a 404 without words', async () => {
+  const { ask } = await node();
+  const got = async (operation: OperationName, path: string) => {
+    const { status, body } = await ask(operation, path);
+    return [status, typeof body === 'object' ? (body.errors ?? body.data) : body];
+  };
+  assert.deepEqual(await got('read', 'engine/nothing'), [404, []]);
+  assert.deepEqual(await got('list', 'engine/none/'), [404, []]);
+  assert.deepEqual(await got('list', 'engine/some/'), [200, { keys: ['a'] }]);
+  assert.deepEqual(await got('update', 'engine/nothing'), [204, '']);
+  const warned = await ask('update', 'engine/warned');
+  assert.deepEqual([warned.status, warned.body.warnings], [200, ['careful']]);
+});
+
+test('a failure of the program tells the client nothing', async () => {
+  const { ask, env } = await node();
+  const { status, body } = await ask('read', 'engine/crash');
+  assert.deepEqual([status, body.errors], [500, ['internal error']]);
+  assert.ok(env.log.lines.some((line) => line.message === 'request failed'));
+});
+
+test('a client that names a namespace is served as if it named none', async () => {
+  const { ask } = await node();
+  for (const namespace of ['', '/', 'root', 'admin', 'admin/team']) {
+    const headers = { 'x-vault-namespace': namespace };
+    assert.equal(
+      (await ask('update', 'secret/data/a', { headers, body: { data: { namespace } } })).status,
+      200,
+    );
+    for (const path of ['sys/mounts', 'sys/health', 'auth/token/lookup-self']) {
+      assert.equal((await ask('read', path, { headers })).status, 200, `${namespace} ${path}`);
+    }
+    assert.deepEqual((await ask('read', 'secret/data/a')).body.data['data'], { namespace });
+  }
+});
+
+test('nothing is written to a folder', async () => {
+  const { ask } = await node();
+  for (const operation of ['update', 'patch'] as const) {
+    for (const path of ['secret/data/a/', 'engine/a/', 'sys/mounts/new/']) {
+      const { status, body } = await ask(operation, path, { body: { data: {} } });
+      assert.deepEqual([status, body.errors], [400, ["cannot write to a path ending in '/'"]], path);
+    }
+  }
+});
+
+test('what a policy says of parameters holds for those of a query', async () => {
+  const { ask, tokenWith } = await node();
+  for (const n of [1, 2]) await ask('update', 'secret/data/a', { body: { data: { n } } });
+  const token = await tokenWith(`
+    path "secret/data/a" { capabilities = ["read"] denied_parameters = { "version" = ["1"] } }
+    path "secret/metadata/a" { capabilities = ["read"] required_parameters = ["why"] }`);
+  const read = async (path: string, query = {}) => (await ask('read', path, { token, query })).status;
+  assert.equal(await read('secret/data/a'), 200);
+  assert.equal(await read('secret/data/a', { version: '2' }), 200);
+  assert.equal(await read('secret/data/a', { version: '1' }), 403);
+  assert.equal(await read('secret/data/a', { Version: '1' }), 403);
+  assert.equal(await read('secret/metadata/a'), 403);
+  assert.equal(await read('secret/metadata/a', { why: 'audit' }), 200);
+});
+
+test('a wrapped token is known by its accessor to whoever holds the wrapping', async () => {
+  const { ask } = await node();
+  const { body } = await ask('update', 'auth/token/create', { wrapTtlMs: 60_000 });
+  assert.equal(body.auth, null);
+  const { wrapped_accessor: accessor, token } = body.wrap_info;
+  const unwrapped = await ask('update', 'sys/wrapping/unwrap', { body: { token } });
+  assert.equal(unwrapped.body.auth.accessor, accessor);
+  const plain = await ask('read', 'sys/mounts', { wrapTtlMs: 60_000 });
+  assert.equal('wrapped_accessor' in plain.body.wrap_info, false);
+});
+
+test('every operation leaves a line before it is done and one before it is answered', async () => {
+  const { ask, lines } = await node();
+  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const calls: [OperationName, string, Asked, number][] = [
+    ['update', 'secret/data/a', { body: { data: {} } }, 200],
+    ['patch', 'secret/data/a', { body: { data: {} } }, 200],
+    ['read', 'secret/data/a', {}, 200],
+    ['list', 'secret/metadata/', {}, 200],
+    ['delete', 'secret/data/a', {}, 204],
+    ['read', 'secret/data/none', {}, 404],
+    ['update', 'auth/token/lookup', { token: 'hvs.nobody' }, 403],
+  ];
+  for (const [operation, path, asked, status] of calls) {
+    lines.length = 0;
+    assert.equal((await ask(operation, path, asked)).status, status, `${operation} ${path}`);
+    // The first write makes the entry, and the line says what the policies were asked for.
+    const logged = operation === 'update' && path === 'secret/data/a' ? 'create' : operation;
+    assert.deepEqual(
+      lines.map(({ type, request }) => [type, request.operation, request.path]),
+      ['request', 'response'].map((type) => [type, logged, path]),
+    );
+  }
+});
+
+test('an answer that no audit device took is not given, though its work is done', async () => {
+  const { ask, core } = await node();
+  await ask('update', 'secret/data/a', { body: { data: { n: 1 } } });
+  const { audit } = core;
+  const full = {
+    ...audit,
+    request: async () => undefined,
+    response: async () => {
+      throw new Refusal(500, 'disk full');
+    },
+  };
+  Object.assign(core, { audit: full });
+  const written = await ask('update', 'secret/data/a', { body: { data: { n: 2 } } });
+  assert.deepEqual([written.status, written.body.data], [500, undefined]);
+  for (const path of ['secret/data/a', 'secret/data/none', 'sys/mounts']) {
+    const { status, body } = await ask('read', path);
+    assert.deepEqual([status, body.data], [500, undefined], path);
+  }
+  Object.assign(core, { audit });
+  const { data } = (await ask('read', 'secret/data/a')).body;
+  assert.deepEqual(data['data'], { n: 2 });
+});
+
+test('an answer that must be wrapped is wrapped as it says, and no longer than the client asks for', async () => {
+  const { ask } = await node();
+  for (const [wrapTtlMs, ttl] of [
+    [undefined, 30],
+    [60_000, 30],
+    [10_000, 10],
+  ] as const) {
+    const { body } = await ask('read', 'engine/sealed', {
+      ...(wrapTtlMs !== undefined && { wrapTtlMs }),
+      wrapFormat: 'jwt',
+    });
+    assert.equal(body.data, null);
+    assert.equal(body.wrap_info.ttl, ttl);
+    assert.match(body.wrap_info.token, /^hvs\./);
+  }
+});
+
+test('a token pays for what it does to the node itself', async () => {
+  const { ask, stepDowns } = await node();
+  await ask('update', 'sys/policies/acl/op', {
+    body: { policy: 'path "sys/step-down" { capabilities = ["update", "sudo"] }' },
+  });
+  const { body } = await ask('update', 'auth/token/create', { body: { policies: ['op'], num_uses: 2 } });
+  const { client_token: token } = body.auth;
+  const statuses: number[] = [];
+  for (let i = 0; i < 3; i++) statuses.push((await ask('update', 'sys/step-down', { token })).status);
+  assert.deepEqual([statuses, stepDowns()], [[204, 204, 403], 2]);
+});
+
+test('a DR operation is let in by the token in its body, else by that of the call, and recorded before it runs', async () => {
+  const { ask, become, core } = await node();
+  const recorded: (string | undefined)[] = [];
+  let full = false;
+  const localRecord: typeof core.audit.localRecord = async ({ request }) => {
+    if (full) throw new Error('disk full');
+    recorded.push(request.path);
+  };
+  Object.assign(core, { audit: { ...core.audit, localRecord } });
+  become('dr-secondary');
+  const path = 'sys/replication/dr/secondary/config/reload/license';
+  const reload = async (token: string, dr_operation_token?: string) =>
+    (await ask('update', path, { token, body: { ...(dr_operation_token && { dr_operation_token }) } }))
+      .status;
+  assert.equal(await reload('wrong', 'batch-dr-token'), 204);
+  assert.equal(await reload('batch-dr-token'), 204);
+  assert.equal(await reload('batch-dr-token', 'wrong'), 403);
+  assert.equal(await reload('wrong'), 403);
+  assert.deepEqual(recorded, [path, path]);
+  full = true;
+  const { status, body } = await ask('update', path, { token: 'batch-dr-token' });
+  assert.deepEqual(
+    [status, body.errors],
+    [500, ['internal error: no record of the operation could be written, so it was not run']],
+  );
+});
+
+test('the policies of an entity are not those of a token that does without', async () => {
+  const { core, barrier } = await node();
+  const deps = tokenDeps(core);
+  const caller = await barrier.transact(async (tx) => {
+    const entity = { ...newEntity(core.env, 'ann'), policies: ['of-ann'] };
+    await saveEntity(tx, entity, undefined);
+    const spec = { ...ROOT_TOKEN, policies: ['own'], ttlMs: 60_000, entityId: entity.id };
+    const [plain, bare] = [
+      await createToken(tx, deps, spec),
+      await createToken(tx, deps, { ...spec, noIdentityPolicies: true }),
+    ];
+    return [
+      await callerOf(tx, new Memory(), plain.entry, plain.text),
+      await callerOf(tx, new Memory(), bare.entry, bare.text),
+    ];
+  });
+  assert.deepEqual(
+    caller.map(({ policies }) => policies),
+    [['own', 'of-ann'], ['own']],
+  );
+});
+
+test('a token pays where an endpoint asks for one by itself', async () => {
+  const { ask } = await node();
+  await ask('update', 'sys/policies/acl/ha', {
+    body: { policy: 'path "sys/ha-status" { capabilities = ["read"] }' },
+  });
+  const { body } = await ask('update', 'auth/token/create', { body: { policies: ['ha'], num_uses: 2 } });
+  const { client_token: token } = body.auth;
+  const statuses: number[] = [];
+  for (let i = 0; i < 3; i++) statuses.push((await ask('read', 'sys/ha-status', { token })).status);
+  assert.deepEqual(statuses, [200, 200, 403]);
+});
+
+test('what a listener keeps to itself is empty in status answers, and only there', async () => {
+  const { ask } = await node();
+  const redacted = ['version', 'build_date', 'cluster_name', 'leader_address'];
+  for (const path of ['sys/health', 'sys/seal-status', 'sys/leader']) {
+    const plain = (await ask('read', path)).body as Record<string, unknown>;
+    const shown = (await ask('read', path, { redacted })).body as Record<string, unknown>;
+    assert.deepEqual(Object.keys(shown), Object.keys(plain));
+    for (const [name, value] of Object.entries(plain)) {
+      assert.deepEqual(shown[name], redacted.includes(name) ? '' : value, `${path} ${name}`);
+    }
+  }
+});
+
+test('a mount whose type this version does not know answers like none', async () => {
+  const { ask, core } = await node();
+  await core.store.transact(async (tx) => {
+    const found = await findMount(tx, 'engine/a');
+    assert.ok(found !== undefined);
+    await storeMount(tx, { ...found.mount, type: 'of-tomorrow' });
+  });
+  const { status, body } = await ask('read', 'engine/a');
+  assert.deepEqual([status, body.errors], [404, ['no handler for route "engine/a". route entry not found.']]);
+});

@@ -1,0 +1,280 @@
+/** What the request pipeline itself promises, whatever the endpoint: over a real ledger, where transactions do conflict. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { OperationName } from '@holdfast/api';
+import { tokenRoutes } from '../../backends/auth/token/routes.ts';
+import { identityRoutes } from '../../backends/engines/identity/routes.ts';
+import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
+import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
+import type { AuditDevice } from '../../model/audit/device.ts';
+import { createAuditBroker } from '../../model/audit/devices.ts';
+import type { Store, Tx } from '../../storage/barrier/store.ts';
+import { type Asked, systemNode } from './testing/system-node.ts';
+
+type Body = {
+  readonly data: Record<string, unknown>;
+  readonly auth: { readonly client_token: string };
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+};
+
+async function node() {
+  const made = await systemNode({}, [...tokenRoutes, ...kvV1Routes, ...kvV2Routes, ...identityRoutes]);
+  const { barrier, core, env } = made;
+  const { rootToken } = await made.open();
+  const lines: string[] = [];
+  const device: AuditDevice = {
+    async write(line) {
+      lines.push(line);
+    },
+    reopen: async () => undefined,
+    close: async () => undefined,
+  };
+  const openDevice = async () => device;
+  /** Once, in the next transaction of a request: before its steps, or behind them and before its commit. */
+  let meanwhile: { readonly when: 'before' | 'behind'; readonly act: () => Promise<unknown> } | undefined;
+  const happens = async (when: 'before' | 'behind') => {
+    if (meanwhile?.when !== when) return;
+    const { act } = meanwhile;
+    meanwhile = undefined;
+    await act();
+  };
+  const store: Store = {
+    read: (work) => barrier.read(work),
+    async transact<T>(work: (tx: Tx) => Promise<T>): Promise<T> {
+      await happens('before');
+      return barrier.transact(async (tx) => {
+        const result = await work(tx);
+        await happens('behind');
+        return result;
+      });
+    },
+  };
+  const audit = createAuditBroker({ env, store: barrier, openDevice, openLocalRecord: undefined });
+  barrier.ledger.onChange((keys) => audit.changed(keys));
+  await audit.start();
+  Object.assign(core, { audit, store });
+  const ask = async (operation: OperationName, path: string, asked: Asked = {}) => {
+    const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
+    return { status, body: body as Body };
+  };
+  await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
+  return {
+    ...made,
+    ask,
+    lines,
+    create: async (body: Record<string, unknown>, path = 'auth/token/create') =>
+      (await ask('update', path, { body })).body.auth.client_token,
+    during(when: 'before' | 'behind', act: () => Promise<unknown>) {
+      meanwhile = { when, act };
+    },
+  };
+}
+
+test('a request that ran again after a conflict leaves one line of each kind, and one version', async () => {
+  const { ask, lines, during } = await node();
+  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const before = lines.length;
+  during('behind', () => ask('update', 'secret/data/a', { body: { data: { by: 'other' } } }));
+  const { body } = await ask('update', 'secret/data/a', { body: { data: { by: 'me' }, options: {} } });
+  assert.equal(body.data['version'], 2, 'the other one came first');
+  const types = lines.slice(before).map((line) => JSON.parse(line).type);
+  assert.deepEqual(types.sort(), ['request', 'request', 'response', 'response']);
+});
+
+test('a request that ran again warns of what the last run found', async () => {
+  const { ask, during } = await node();
+  during('behind', () => ask('update', 'sys/policies/acl/one', { body: { policy: 'path "x" {}' } }));
+  const { body } = await ask('update', 'auth/token/create', { body: { policies: ['one', 'two'] } });
+  assert.deepEqual(body.warnings, ['Policy "two" does not exist']);
+});
+
+test('a request whose mount was replaced on its way reaches neither the old one nor the new one', async () => {
+  const { ask, during } = await node();
+  await ask('update', 'secret/data/a', { body: { data: { old: 1 } } });
+  during('before', async () => {
+    await ask('delete', 'sys/mounts/secret');
+    await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
+  });
+  assert.equal((await ask('update', 'secret/data/b', { body: { data: { late: 1 } } })).status, 404);
+  assert.equal((await ask('read', 'secret/data/b')).status, 404);
+});
+
+test('a refused request takes a use, also the last one', async () => {
+  const { ask, create } = await node();
+  const token = await create({ policies: ['default'], num_uses: 2 });
+  for (const path of ['secret/data/a', 'sys/mounts']) {
+    assert.equal((await ask('read', path, { token })).status, 403);
+  }
+  assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 403);
+});
+
+test('a token bound to ranges is worth nothing from outside of them', async () => {
+  const { ask, create } = await node();
+  await ask('update', 'auth/token/roles/here', { body: { token_bound_cidrs: ['10.0.0.0/8'] } });
+  const token = await create({ policies: ['default'] }, 'auth/token/create/here');
+  const self = async (remoteAddress: string) =>
+    (await ask('read', 'auth/token/lookup-self', { token, remoteAddress })).status;
+  assert.equal(await self('10.1.2.3'), 200);
+  assert.equal(await self('192.0.2.1'), 403);
+});
+
+test('only those whose policies reach a path are told that nothing is there', async () => {
+  const { ask, create } = await node();
+  const token = await create({ policies: ['default'] });
+  for (const path of ['nowhere/a', 'sys/nothing', 'secret/nothing/at/all']) {
+    const [root, other] = [await ask('read', path), await ask('read', path, { token })];
+    assert.equal(root.status, 404, path);
+    assert.equal(other.status, 403, path);
+  }
+});
+
+test('help is for an active node', async () => {
+  const { ask, become } = await node();
+  const help = () => ask('read', 'sys/mounts', { query: { help: '1' } });
+  assert.equal((await help()).status, 200);
+  become('dr-secondary');
+  assert.equal((await help()).status, 400);
+  become('fenced');
+  assert.equal((await help()).status, 503);
+});
+
+test('a wrapping TTL is a second or more', async () => {
+  const { ask } = await node();
+  const wrapped = async (wrapTtlMs: number) => (await ask('read', 'sys/mounts', { wrapTtlMs })).status;
+  assert.equal(await wrapped(999), 400);
+  assert.equal(await wrapped(1000), 200);
+});
+
+test('R25: what is answered about a path that is not there, or about what a path is for, was logged before', async () => {
+  const { ask, create, lines } = await node();
+  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const token = await create({ policies: ['default'] });
+  const rows: [path: string, asked: Asked, status: number, mount: string | undefined][] = [
+    ['nowhere/a', {}, 404, undefined],
+    ['nowhere/a', { token }, 403, undefined],
+    ['nowhere/a', { token: 'hvs.nobody' }, 403, undefined],
+    ['sys/nothing', {}, 404, 'sys/'],
+    ['secret/data/a', { query: { help: '1' }, token }, 200, 'secret/'],
+    ['secret/config', { token }, 403, 'secret/'],
+    ['nowhere/a', { query: { help: '1' }, token }, 404, undefined],
+    ['secret/data/a', { query: { help: '1' }, token: 'hvs.nobody' }, 403, 'secret/'],
+  ];
+  for (const [path, asked, status, mount] of rows) {
+    const before = lines.length;
+    assert.equal((await ask('read', path, asked)).status, status, path);
+    const written = lines.slice(before).map((line) => JSON.parse(line));
+    assert.deepEqual(
+      written.map(({ type, request, error }) => [
+        type,
+        request.path,
+        request.mount_point,
+        error !== undefined,
+      ]),
+      [
+        ['request', path, mount, status === 403],
+        // A 404 without a word has none to log either.
+        ['response', path, mount, status !== 200 && !(status === 404 && asked.query !== undefined)],
+      ],
+      `${path} ${status}`,
+    );
+  }
+});
+
+test('a token pays for every question, also for one about a path that is not there', async () => {
+  const { ask, create } = await node();
+  const token = await create({ policies: ['default'], num_uses: 3 });
+  assert.equal((await ask('read', 'nowhere/a', { token })).status, 403);
+  assert.equal(
+    (await ask('update', 'sys/seal-status', { token })).status,
+    405,
+    'an open path asks for no token',
+  );
+  assert.equal((await ask('delete', 'sys/mounts', { token })).status, 403);
+  assert.equal((await ask('read', 'sys/mounts', { query: { help: '1' }, token })).status, 200);
+  assert.equal((await ask('read', 'sys/mounts', { query: { help: '1' }, token })).status, 403);
+});
+
+test('an audit device of a request that failed is not in use', async () => {
+  const { ask, lines, during } = await node();
+  during('behind', () => Promise.reject(new Error('the disk is full')));
+  const body = { type: 'file', options: { file_path: 'x' } };
+  assert.equal((await ask('update', 'sys/audit/file', { body })).status, 500);
+  const before = lines.length;
+  assert.equal((await ask('read', 'sys/mounts')).status, 200);
+  assert.equal(lines.length, before);
+});
+
+test('a removed audit device gets no lines any more, one whose removal failed gets them still', async () => {
+  const { ask, lines, during } = await node();
+  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  during('behind', () => Promise.reject(new Error('the disk is full')));
+  assert.equal((await ask('delete', 'sys/audit/file')).status, 500);
+  let before = lines.length;
+  await ask('read', 'sys/mounts');
+  assert.equal(lines.length, before + 2);
+  assert.equal((await ask('delete', 'sys/audit/file')).status, 204);
+  before = lines.length;
+  await ask('read', 'sys/mounts');
+  assert.equal(lines.length, before);
+});
+
+test('an answer that comes when status says fenced is no acknowledgement, however late the audit device is', async () => {
+  const { core, ask, become } = await node();
+  const { audit } = core;
+  Object.assign(core, {
+    audit: {
+      request: (record: Parameters<typeof audit.request>[0]) => audit.request(record),
+      response: async (record: Parameters<typeof audit.response>[0]) => {
+        await audit.response(record);
+        become('fenced');
+      },
+    },
+  });
+  const answer = await ask('update', 'secret/data/late', { body: { data: { a: 'b' } } });
+  assert.equal(answer.status, 503);
+  assert.match(JSON.stringify(answer.body), /fenced/);
+});
+
+test('before it is known who reigns a node tells of itself, and begins no ceremony', async () => {
+  const { core, ask } = await node();
+  const known = Promise.withResolvers<void>();
+  Object.assign(core.replication, { settled: () => known.promise });
+  const began = ask('update', 'sys/generate-root/attempt');
+  assert.equal((await ask('read', 'sys/seal-status')).status, 200);
+  const { body } = await ask('read', 'sys/generate-root/attempt');
+  assert.equal(Object(body).started, false);
+  known.resolve();
+  assert.equal(Object((await began).body).started, true);
+});
+
+test('a parameter that nobody reads is named, where there is nothing else to answer too', async () => {
+  const { ask } = await node();
+  const role = await ask('update', 'auth/token/roles/r', { body: { allowed_policy: 'p', orphan: true } });
+  assert.equal(role.status, 200);
+  assert.deepEqual(role.body.warnings, [
+    'Endpoint ignored these unrecognized parameters: [allowed_policy]',
+    '"allowed_policy" is an unrecognized parameter; did you mean "allowed_policies"?',
+  ]);
+  assert.equal((await ask('update', 'auth/token/roles/r', { body: { orphan: true } })).status, 204);
+});
+
+test('a policy about an entity holds for its id in any letter case', async () => {
+  const { ask } = await node();
+  const { body: made } = await ask('update', 'identity/entity', { body: { name: 'ann' } });
+  const path = `identity/entity/id/${String(made.data['id'])}`;
+  const upper = `identity/entity/id/${String(made.data['id']).toUpperCase()}`;
+  assert.equal((await ask('read', upper)).body.data['name'], 'ann');
+  const rules = `path "identity/*" { capabilities = ["read"] }\npath "${path}" { capabilities = ["deny"] }`;
+  await ask('update', 'sys/policies/acl/most', { body: { policy: rules } });
+  const limited = await ask('update', 'auth/token/create', { body: { policies: ['most'] } });
+  const token = limited.body.auth.client_token;
+  for (const one of [path, upper]) assert.equal((await ask('read', one, { token })).status, 403, one);
+});
+
+test('a repeated name and a field of another version leave a 204 as it is, as in Vault', async () => {
+  const { ask } = await node();
+  for (const body of [{ role_name: 'r' }, { quite_another_field: true }]) {
+    assert.equal((await ask('update', 'auth/token/roles/r', { body })).status, 204);
+  }
+});

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Refusal } from '../../base/refusal.ts';
+import { parsePasswordPolicy } from '../../model/policy/password-policy.ts';
+import { createDefaultPolicies } from '../../model/policy/policies.ts';
+import { handlerWorld } from '../kernel/testing/call.ts';
+import { policiesAclNameRoute, policiesAclRoute } from './policies/acl.ts';
+import { policiesPasswordGenerateRoute } from './policies/password/generate.ts';
+import { policiesPasswordNameRoute, policiesPasswordRoute } from './policies/password.ts';
+import { policyNameRoute, policyRoute } from './policy.ts';
+
+const RULES = 'path "a" { capabilities = ["read"] }';
+const refused = (status: number, message: string) => (error: unknown) =>
+  error instanceof Refusal && error.status === status && error.message === message;
+
+test('an ACL policy is written, listed, read and deleted; its name is folded with a warning', async () => {
+  const { store, call } = handlerWorld();
+  await store.transact(createDefaultPolicies);
+  const write = (name: string, policy: string) =>
+    call(policiesAclNameRoute, 'update', { path: { name }, body: { policy } });
+  assert.deepEqual(await write('team', RULES), { status: 204 });
+  assert.deepEqual(await write('Team', RULES), { warnings: ['policy name was converted to team'] });
+  assert.deepEqual(await call(policiesAclRoute, 'list'), { data: { keys: ['default', 'team', 'root'] } });
+  const read = { data: { name: 'team', policy: RULES } };
+  assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'TEAM' } }), read);
+  assert.deepEqual(await call(policiesAclNameRoute, 'delete', { path: { name: 'Team' } }), { status: 204 });
+  assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'team' } }), {});
+});
+
+test('a policy may come as base64', async () => {
+  const { call } = handlerWorld();
+  const policy = Buffer.from(RULES).toString('base64');
+  await call(policiesAclNameRoute, 'update', { path: { name: 'p' }, body: { policy } });
+  assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'p' } }), {
+    data: { name: 'p', policy: RULES },
+  });
+});
+
+test('mistakes are refused as Vault words them', async () => {
+  const { call } = handlerWorld();
+  const write = (name: string, body: object) =>
+    call(policiesAclNameRoute, 'update', { path: { name }, body: { ...body } });
+  await assert.rejects(write('p', {}), refused(400, "'policy' parameter not supplied or empty"));
+  await assert.rejects(write('', { policy: RULES }), refused(400, 'policy name must be provided in the URL'));
+  await assert.rejects(write('ROOT', { policy: RULES }), refused(400, 'cannot update "root" policy'));
+  await assert.rejects(
+    write('p', { policy: 'path "x" { capabilities = ["nope"] }' }),
+    refused(400, 'failed to parse policy: path "x": invalid capability "nope"'),
+  );
+  await assert.rejects(
+    call(policiesAclNameRoute, 'delete', { path: { name: 'root' } }),
+    refused(400, 'cannot delete "root" policy'),
+  );
+});
+
+test('the old path shows rules and takes rules with a warning', async () => {
+  const { call } = handlerWorld();
+  const warnings = ["'rules' is deprecated, please use 'policy' instead"];
+  assert.deepEqual(await call(policyNameRoute, 'update', { path: { name: 'p' }, body: { rules: RULES } }), {
+    warnings,
+  });
+  assert.deepEqual(await call(policyNameRoute, 'read', { path: { name: 'p' } }), {
+    data: { name: 'p', rules: RULES },
+    topLevel: true,
+  });
+  assert.deepEqual(await call(policyRoute, 'read'), {
+    data: { keys: ['p', 'root'], policies: ['p', 'root'] },
+    topLevel: true,
+  });
+  assert.deepEqual(await call(policyNameRoute, 'delete', { path: { name: 'p' } }), { status: 204 });
+});
+
+test('a generated password follows its policy', async () => {
+  const { call } = handlerWorld();
+  const policy = `length = 12
+    rule "charset" { charset = "abc" min-chars = 3 }
+    rule "charset" { charset = "0123456789" min-chars = 8 }`;
+  await call(policiesPasswordNameRoute, 'update', { path: { name: 'p' }, body: { policy } });
+  assert.deepEqual(await call(policiesPasswordRoute, 'list'), { data: { keys: ['p'] } });
+  const seen = new Set<string>();
+  for (let i = 0; i < 50; i++) {
+    const { data } = await call(policiesPasswordGenerateRoute, 'read', { path: { name: 'p' } });
+    const password = String(data?.['password']);
+    assert.match(password, /^[abc0-9]{12}$/);
+    assert.ok(password.replace(/[^abc]/g, '').length >= 3);
+    assert.ok(password.replace(/[^0-9]/g, '').length >= 8);
+    seen.add(password);
+  }
+  assert.equal(seen.size, 50);
+  await assert.rejects(
+    call(policiesPasswordGenerateRoute, 'read', { path: { name: 'q' } }),
+    refused(404, 'policy does not exist'),
+  );
+});
+
+test('password policies that cannot be kept are refused', () => {
+  const rule = 'rule "charset" { charset = "abc" min-chars = 3 }';
+  for (const [text, message] of [
+    [rule, /"length" must be a whole number/],
+    [`length = 3\n${rule}`, /passwords must be between 4 and 100 characters/],
+    ['length = 8', /at least one rule/],
+    ['length = 8\nrule "charset" { charset = "" }', /no charset specified/],
+    [`length = 5\n${rule}\n${rule}`, /more characters than the length/],
+    ['length = 8\nrule "charset" { charset = "a\\n" }', /non-printable/],
+    ['length = 8\nrule "regex" { }', /unknown rule "regex"/],
+    ['length = 8\nwidth = 1', /invalid key "width"/],
+  ] as const) {
+    assert.throws(() => parsePasswordPolicy(text), message, text);
+  }
+});
+
+test('a text that only looks like base64 is taken as it is', async () => {
+  const { call } = handlerWorld();
+  const path = { name: 'p' };
+  // Letters that decode to bytes which are no text, and are no policy either.
+  const write = call(policiesAclNameRoute, 'update', { path, body: { policy: '/+/+' } });
+  await assert.rejects(
+    write,
+    (error) => error instanceof Refusal && /failed to parse policy/.test(error.message),
+  );
+});
+
+test('a password policy is read as it was written, and deleted', async () => {
+  const { call } = handlerWorld();
+  const policy = 'length = 4 rule "charset" { charset = "abc" }';
+  const path = { name: 'p' };
+  await call(policiesPasswordNameRoute, 'update', { path, body: { policy } });
+  assert.deepEqual(await call(policiesPasswordNameRoute, 'read', { path }), { data: { policy } });
+  assert.deepEqual(await call(policiesPasswordNameRoute, 'delete', { path }), { status: 204 });
+  await assert.rejects(
+    call(policiesPasswordNameRoute, 'read', { path }),
+    refused(404, 'policy does not exist'),
+  );
+  assert.deepEqual((await call(policiesPasswordRoute, 'list')).data, { keys: [] });
+});
+
+test('rules by their old name are taken only where there is no policy, and nothing is no policy', async () => {
+  const { call } = handlerWorld();
+  const write = (body: Record<string, unknown>) =>
+    call(policyNameRoute, 'update', { path: { name: 'p' }, body });
+  const shown = async () => (await call(policyNameRoute, 'read', { path: { name: 'p' } })).data?.['rules'];
+  assert.deepEqual(await call(policyNameRoute, 'read', { path: { name: 'p' } }), {});
+  assert.deepEqual(await write({ policy: RULES, rules: 'path "b" {}' }), { status: 204 });
+  assert.equal(await shown(), RULES);
+  await write({ policy: '', rules: 'path "b" {}' });
+  assert.equal(await shown(), 'path "b" {}');
+  await assert.rejects(write({}), refused(400, "'policy' parameter not supplied or empty"));
+});

@@ -1,0 +1,29 @@
+/** sys/policies/password and sys/policies/password/{name}. */
+import { sysPoliciesPassword, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import {
+  PASSWORD_POLICIES,
+  parsePasswordPolicy,
+  passwordPolicyText,
+} from '../../../model/policy/password-policy.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { policyText } from './acl.ts';
+
+export const policiesPasswordRoute = systemRoute(sysPoliciesPassword, {
+  list: async ({ tx }) => ({ data: { keys: await tx.list(PASSWORD_POLICIES) } }),
+});
+
+export const policiesPasswordNameRoute = systemRoute(sysPoliciesPasswordName, {
+  read: async ({ tx, fields }) => ({ data: { policy: await passwordPolicyText(tx, fields.name) } }),
+  update: async ({ tx, fields }) => {
+    const policy = policyText(fields.policy);
+    parsePasswordPolicy(policy);
+    putJson(tx, PASSWORD_POLICIES + fields.name, { policy });
+    return NO_CONTENT;
+  },
+  delete: async ({ tx, fields }) => {
+    tx.delete(PASSWORD_POLICIES + fields.name);
+    return NO_CONTENT;
+  },
+});

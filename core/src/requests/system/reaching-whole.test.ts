@@ -1,0 +1,129 @@
+/** Requests whose handlers reach beyond the cluster, through the real pipeline. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { declare } from '@holdfast/api';
+import { tokenRoutes } from '../../backends/auth/token/routes.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { route } from '../../model/logical/context.ts';
+import { reaching } from '../../model/logical/reach.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { REACH_MS_MAX } from '../kernel/bulkheads/reach.ts';
+import { systemNode } from './testing/system-node.ts';
+
+const asks = declare({
+  backend: 'kv-v1',
+  path: '{path...}',
+  synopsis: '',
+  description: '',
+  fields: { path: { type: 'string', in: 'path', description: '' } },
+  operations: { update: { summary: '', access: 'token' } },
+});
+
+/** An engine that counts its effects in the world, and adds each to one entry that all requests change. */
+async function world() {
+  const state = { effects: 0, runs: 0, hold: false, release: () => {} };
+  const engine = route(asks, {
+    update: reaching({
+      async ask({ fields, view }) {
+        if (fields.path === 'wrong') throw badRequest('a wrong question');
+        return { before: await getJson<number>(view, 'sum') };
+      },
+      async reach() {
+        state.effects += 1;
+        if (state.hold) await new Promise<void>((resolve) => (state.release = resolve));
+        return { worth: 10 };
+      },
+      async handle({ view }, { worth }) {
+        state.runs += 1;
+        const sum = ((await getJson<number>(view, 'sum')) ?? 0) + worth;
+        putJson(view, 'sum', sum);
+        return { data: { sum } };
+      },
+    }),
+  });
+  const node = await systemNode({}, [...tokenRoutes, engine]);
+  const { rootToken } = await node.open();
+  await node.ask('update', 'sys/mounts/engine', { token: rootToken, body: { type: 'kv' } });
+  const write = (path = 'a', token = rootToken) => node.ask('update', `engine/${path}`, { token });
+  return { node, state, write, rootToken };
+}
+
+const turns = async (count: number) => {
+  for (let n = 0; n < count; n++) await new Promise((resolve) => setImmediate(resolve));
+};
+
+test('each of many requests at once has one effect outside, however often its transaction runs', async () => {
+  const { state, write } = await world();
+  const answers = await Promise.all(Array.from({ length: 8 }, () => write()));
+  assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([200]));
+  assert.equal(state.effects, 8);
+  assert.ok(state.runs > 8, 'no transaction ran again, so nothing was tried');
+  const last = (await write()).body as { readonly data: { readonly sum: number } };
+  assert.equal(last.data.sum, 90);
+});
+
+test('a handler that can answer at once reaches only when it has to, and leaves no trace of its attempt', async () => {
+  const reached: string[] = [];
+  const engine = route(asks, {
+    update: reaching({
+      ask: async ({ fields }) => fields.path,
+      async reach(path) {
+        reached.push(path);
+        return path;
+      },
+      handle: async (_, path) => ({ data: { path } }),
+      async atOnce({ fields, view }) {
+        const tries = (await getJson<number>(view, 'tries')) ?? 0;
+        putJson(view, 'tries', tries + 1);
+        return fields.path === 'long' ? undefined : { data: { tries } };
+      },
+    }),
+  });
+  const node = await systemNode({}, [...tokenRoutes, engine]);
+  const { rootToken } = await node.open();
+  await node.ask('update', 'sys/mounts/engine', { token: rootToken, body: { type: 'kv' } });
+  const made = { policies: ['root'], num_uses: 3 };
+  const { body } = await node.ask('update', 'auth/token/create', { token: rootToken, body: made });
+  const { client_token: token } = (body as { readonly auth: { readonly client_token: string } }).auth;
+  const answers = [];
+  for (const path of ['short', 'long', 'short', 'short']) {
+    const answer = await node.ask('update', `engine/${path}`, { token });
+    answers.push(answer.status === 200 ? (answer.body as { readonly data: unknown }).data : answer.status);
+  }
+  assert.deepEqual(answers, [{ tries: 0 }, { path: 'long' }, { tries: 1 }, 403], 'each request is one use');
+  assert.deepEqual(reached, ['long']);
+});
+
+test('nothing is asked outside for a caller without rights or a wrong question', async () => {
+  const { node, state, write } = await world();
+  const stranger = await node.tokenWith('path "other/*" { capabilities = ["read"] }');
+  assert.equal((await write('a', stranger)).status, 403);
+  assert.equal((await write('wrong')).status, 400);
+  assert.equal(state.effects, 0);
+});
+
+test('a server that never answers holds up neither the seal nor anybody else', async () => {
+  const { node, state, write, rootToken } = await world();
+  state.hold = true;
+  const waiting = write();
+  await turns(20);
+  assert.equal(state.effects, 1);
+  assert.equal((await node.ask('read', 'sys/mounts', { token: rootToken })).status, 200);
+  assert.equal((await node.ask('update', 'sys/seal', { token: rootToken })).status, 204);
+  state.release();
+  const { status, body } = await waiting;
+  assert.deepEqual([status, body], [503, { errors: ['Vault is sealed'] }]);
+});
+
+test('a request gives up after the deadline and changes nothing', async () => {
+  const { node, state, write } = await world();
+  state.hold = true;
+  const waiting = write();
+  await turns(20);
+  await node.env.clock.advance(REACH_MS_MAX);
+  const { status, body } = await waiting;
+  const error =
+    'the request took longer than 30 s: a server outside of this cluster is slow, or this one is busy';
+  assert.deepEqual([status, body], [504, { errors: [error] }]);
+  assert.equal(state.runs, 0);
+});

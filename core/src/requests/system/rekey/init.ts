@@ -1,0 +1,54 @@
+import {
+  sysRekeyInit,
+  sysRekeyRecoveryKeyInit,
+  sysRotateRecoveryInit,
+  sysRotateRootInit,
+} from '@holdfast/api/endpoints/sys-rekey';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
+
+const read: RekeyHandler<typeof sysRekeyInit> = async (_context, rekey) => ({ bare: await rekey.status() });
+
+const update: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
+  const { fields, request } = context;
+  const options = {
+    shares: fields.secret_shares,
+    threshold: fields.secret_threshold,
+    pgpKeys: fields.pgp_keys ?? [],
+    backup: fields.backup,
+    verification: fields.require_verification,
+  };
+  return { bare: await rekey.start(options, request.remoteAddress) };
+};
+
+const cancel: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
+  const { fields, request } = context;
+  // Says no on a node that is not open.
+  await rekey.status();
+  rekey.cancel({ nonce: fields.nonce, remoteAddress: request.remoteAddress });
+  return NO_CONTENT;
+};
+
+export const rekeyInitRoutes = [
+  systemRoute(sysRekeyInit, {
+    read: atRekey('rekey', read),
+    update: atRekey('rekey', update),
+    delete: atRekey('rekey', cancel),
+  }),
+  systemRoute(sysRotateRootInit, {
+    read: atRotate('rekey', read),
+    update: atRotate('rekey', update),
+    delete: atRotate('rekey', cancel),
+  }),
+  systemRoute(sysRekeyRecoveryKeyInit, {
+    read: atRekey('recoveryRekey', read),
+    update: atRekey('recoveryRekey', update),
+    delete: atRekey('recoveryRekey', cancel),
+  }),
+  systemRoute(sysRotateRecoveryInit, {
+    read: atRotate('recoveryRekey', read),
+    update: atRotate('recoveryRekey', update),
+    delete: atRotate('recoveryRekey', cancel),
+  }),
+];

@@ -1,0 +1,51 @@
+import {
+  sysRekeyRecoveryKeyVerify,
+  sysRekeyVerify,
+  sysRotateRecoveryVerify,
+  sysRotateRootVerify,
+} from '@holdfast/api/endpoints/sys-rekey';
+import { wipe } from '../../../base/bytes.ts';
+import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
+
+const read: RekeyHandler<typeof sysRekeyVerify> = async (_context, rekey) => ({
+  bare: await rekey.verification(),
+});
+
+const update: RekeyHandler<typeof sysRekeyVerify> = async (context, rekey) => {
+  const { fields, request } = context;
+  const share = decodeShare(shareText(fields.key));
+  try {
+    return { bare: await rekey.verify(share, fields.nonce, request.remoteAddress) };
+  } finally {
+    wipe(share);
+  }
+};
+
+const restart: RekeyHandler<typeof sysRekeyVerify> = async (_context, rekey) => ({
+  bare: await rekey.restartVerification(),
+});
+
+export const rekeyVerifyRoutes = [
+  systemRoute(sysRekeyVerify, {
+    read: atRekey('rekey', read),
+    update: atRekey('rekey', update),
+    delete: atRekey('rekey', restart),
+  }),
+  systemRoute(sysRotateRootVerify, {
+    read: atRotate('rekey', read),
+    update: atRotate('rekey', update),
+    delete: atRotate('rekey', restart),
+  }),
+  systemRoute(sysRekeyRecoveryKeyVerify, {
+    read: atRekey('recoveryRekey', read),
+    update: atRekey('recoveryRekey', update),
+    delete: atRekey('recoveryRekey', restart),
+  }),
+  systemRoute(sysRotateRecoveryVerify, {
+    read: atRotate('recoveryRekey', read),
+    update: atRotate('recoveryRekey', update),
+    delete: atRotate('recoveryRekey', restart),
+  }),
+];

@@ -1,0 +1,116 @@
+/** sys/remount: moves a mount. The move is done when it answers; its record is kept for those who ask how it went. */
+
+import { sysRemount } from '@holdfast/api/endpoints/sys-remount';
+import { uuid } from '../../base/ids.ts';
+import { relativeTo, sameNamespace } from '../../base/namespace.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { noteRevokeError, revokeErrorOf } from '../../model/leases/revoke.ts';
+import { withSubject } from '../../model/logical/context.ts';
+import { reaching, type World } from '../../model/logical/reach.ts';
+import type { Response } from '../../model/logical/request.ts';
+import { type Subject, subjectOfMounts } from '../../model/logical/subject.ts';
+import { builtinMount } from '../../model/mounts/builtin.ts';
+import { moveMount, placeBelow, planMove } from '../../model/mounts/lifecycle.ts';
+import { mountRequestPath, splitTable } from '../../model/mounts/mount.ts';
+import { mountPath } from '../../model/mounts/mount-path.ts';
+import { findMount, mountInTheWay } from '../../model/mounts/table.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { isInSet } from '../../storage/barrier/set-keys.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { serial } from '../kernel/matrix/serial.ts';
+import { mountDeps } from '../kernel/mounts/deps.ts';
+import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
+
+export type Migration = {
+  readonly id: string;
+  readonly source: string;
+  readonly target: string;
+  /** ms since 1970. */
+  readonly time: number;
+};
+
+type Call = SystemContext<typeof sysRemount>;
+
+/** A move to another namespace begins no further round of revocations after this time. */
+const REVOKING_MS_MAX = 10_000;
+
+/** The latest moves, so that the record of them stays small. */
+const MIGRATIONS_MAX = 64;
+
+const SHARED = 'shared/core/mount-migrations/';
+/** The moves of local mounts in a performance replication set. */
+const LOCAL = 'local/core/mount-migrations/';
+
+export async function findMigration(tx: ReadTx, id: string): Promise<Migration | undefined> {
+  return (await getJson<Migration>(tx, SHARED + id)) ?? getJson<Migration>(tx, LOCAL + id);
+}
+
+/** Keeps room for one more record. Ids are random, so which of the old ones goes is left to chance. */
+async function makeRoom(tx: Tx, prefix: string): Promise<void> {
+  const kept = await tx.scan(prefix, MIGRATIONS_MAX);
+  const [first] = kept;
+  if (first !== undefined && kept.length === MIGRATIONS_MAX) tx.delete(first);
+}
+
+async function move({ tx, fields, core, env }: Call): Promise<Response> {
+  const source = fields.from ?? '';
+  const moved = await moveMount(tx, mountDeps(core), source, fields.to ?? '');
+  const migration: Migration = {
+    id: uuid(env.entropy),
+    source: mountPath(source),
+    target: relativeTo(tx.namespace, mountRequestPath(moved)),
+    time: env.clock.now(),
+  };
+  const prefix = moved.local && (await isInSet(tx)) ? LOCAL : SHARED;
+  await makeRoom(tx, prefix);
+  putJson(tx, prefix + migration.id, migration);
+  return { data: { migration_id: migration.id }, topLevel: true };
+}
+
+/** The secrets that must end before the move: no lease follows its mount into another namespace. */
+async function ask({ tx, fields, core }: Call) {
+  const { entry, moved } = await planMove(tx, fields.from ?? '', fields.to ?? '');
+  return {
+    core,
+    entry,
+    secrets: sameNamespace(entry.namespace, moved.namespace) ? [] : await awaitedOfMount(tx, entry),
+  };
+}
+
+async function revokeFirst(
+  { core, entry, secrets: first }: Awaited<ReturnType<typeof ask>>,
+  world: World,
+): Promise<true> {
+  const { clock } = world.env;
+  const deadline = clock.monotonic() + REVOKING_MS_MAX;
+  for (let secrets = first; secrets.length > 0 && clock.monotonic() < deadline; ) {
+    await revokeAwaited({ core, secrets }, world, async ({ id }, failure) => {
+      await world.writeAll((tx) => noteRevokeError(tx, id, failure));
+      throw badRequest(`the mount was not moved: failed to revoke lease: ${revokeErrorOf(failure)}`);
+    });
+    secrets = await world.readAll((tx) => awaitedOfMount(tx, entry));
+  }
+  return true;
+}
+
+const update = reaching({
+  // The kernel passes a SystemContext to every sys route.
+  atOnce: async (context) =>
+    (await ask(context as Call)).secrets.length > 0 ? undefined : move(context as Call),
+  ask: (context) => ask(context as Call),
+  reach: revokeFirst,
+  handle: (context) => move(context as Call),
+});
+
+async function subject({ tx, fields }: Call): Promise<Subject> {
+  const [from, to] = [await placeBelow(tx, fields.from ?? ''), await placeBelow(tx, fields.to ?? '')];
+  const { table, path } = splitTable(to.path);
+  return subjectOfMounts(
+    (await findMount(from.tx, from.path))?.mount,
+    await mountInTheWay(to.tx, { table, local: false }, path),
+    to.tx.namespace && builtinMount(to.tx.namespace, 'system'),
+  );
+}
+
+export const remountRoute = withSubject(systemRoute(sysRemount, { update: serial(update) }), subject);

@@ -1,0 +1,39 @@
+/** The handlers that backup/config and Vault's snapshot-auto/config share. */
+
+import { backupNames, readSettings } from '../../../../../backup/rows.ts';
+import { type GivenSettings, type Settings, shownSettings } from '../../../../../backup/settings.ts';
+import { notFound } from '../../../../../base/refusal.ts';
+import { NO_CONTENT, type Response } from '../../../../../model/logical/request.ts';
+import type { Tx } from '../../../../../storage/barrier/store.ts';
+import type { Core } from '../../../../kernel/core.ts';
+
+type Call = {
+  readonly core: Core;
+  readonly tx: Tx;
+  readonly fields: GivenSettings & { readonly name: string };
+};
+type Handlers = Record<'read' | 'update' | 'delete', (call: Call) => Promise<Response>>;
+
+export async function listBackups({ tx }: { readonly tx: Tx }): Promise<Response> {
+  const keys = await backupNames(tx);
+  if (keys.length === 0) throw notFound();
+  return { data: { keys } };
+}
+
+export function settingsHandlers(defaults: Settings): Handlers {
+  return {
+    async read({ tx, fields }) {
+      const settings = await readSettings(tx, fields.name);
+      if (settings === undefined) throw notFound();
+      return { data: shownSettings(settings) };
+    },
+    async update({ core, fields }) {
+      const warnings = await core.backups.configure(fields.name, fields, defaults);
+      return warnings.length === 0 ? NO_CONTENT : { status: 200, warnings };
+    },
+    async delete({ core, fields }) {
+      await core.backups.remove(fields.name);
+      return NO_CONTENT;
+    },
+  };
+}

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DR, Sites } from '../../../../testing/sites.ts';
+
+test('a cluster tells only its state, and only under its own id', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const path = `${DR}/serving/${b.vault.core.identity()?.clusterId}`;
+  const said = async () => (await b.send('read', path, {}, '')).at('data');
+  assert.equal((await a.read(path)).status, 404);
+  assert.deepEqual(await said(), { state: 'standby', epoch: 1 });
+  await sites.part(a, b);
+  await b.operate('promote');
+  assert.deepEqual(await said(), { state: 'serving', epoch: 2 });
+  await b.vault.close();
+  assert.deepEqual(await said(), { state: 'sealed', epoch: null });
+});

@@ -1,0 +1,25 @@
+import { sysReplicationDrServingCluster } from '@holdfast/api/endpoints/sys-replication-failover';
+import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
+import { notFound } from '../../../../base/refusal.ts';
+import { systemRoute } from '../../../kernel/core.ts';
+import { checkListener } from '../status.ts';
+
+export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
+  async read(context) {
+    checkListener(context);
+    return { data: await context.core.replication.whoServes() };
+  },
+});
+
+/** People open a cluster under names that its peers do not know. So the id admits a page, and not its origin. */
+export const replicationDrServingClusterRoute = systemRoute(sysReplicationDrServingCluster, {
+  async read(context) {
+    checkListener(context);
+    const self = await context.core.replication.ownSighting();
+    if (self?.cluster_id !== context.fields.cluster_id) throw notFound();
+    return {
+      data: { state: self.state, epoch: self.epoch },
+      headers: { 'access-control-allow-origin': '*' },
+    };
+  },
+});

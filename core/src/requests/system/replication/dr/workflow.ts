@@ -1,0 +1,67 @@
+/** The handlers that failover, switchover, failback and follow share. */
+
+import { sysReplicationDrFailback } from '@holdfast/api/endpoints/sys-replication-failover';
+import type { Workflow } from '@holdfast/api/failover';
+import { accessQuestion } from '../../../kernel/authorization/access-question.ts';
+import type { SystemContext } from '../../../kernel/core.ts';
+import { connectOptions } from '../connect-options.ts';
+import { checkListener } from '../status.ts';
+import { checkExactParameters } from './exact-parameters.ts';
+
+/** A failback has the fields of all workflows. */
+type Fields = SystemContext<typeof sysReplicationDrFailback>['fields'];
+type Call = Pick<SystemContext, 'core' | 'request' | 'caller'> & { readonly fields: Partial<Fields> };
+
+const UNSET = {
+  cluster: '',
+  force: false,
+  primary_cluster_addr: '',
+  primary_token: '',
+  id: '',
+  primary_api_addr: '',
+  ca_file: '',
+  ca_path: '',
+  ca_cert: '',
+  client_cert_pem: '',
+  client_key_pem: '',
+};
+
+export function workflowHandlers(workflow: Workflow) {
+  const plan = async ({ core, fields }: Call) => ({
+    data: await core.replication.workflows.plan(workflow, fields.cluster ?? ''),
+  });
+  return {
+    async read(call: Call) {
+      checkListener(call);
+      return plan(call);
+    },
+    update: async (call: Call) => (call.fields.dry_run ? plan(call) : { data: await run(workflow, call) }),
+  };
+}
+
+/** Reports need no token, so they name only the request. The local log of DR operations has the caller under that ID. */
+export function orderedBy({ caller, request }: Pick<Call, 'caller' | 'request'>): string {
+  return `${caller === undefined ? 'the DR operation token' : `a ${caller.token.type} token`}, in request ${request.id}`;
+}
+
+function run(workflow: Workflow, call: Call) {
+  const { core, request } = call;
+  checkExactParameters(workflow, sysReplicationDrFailback, request);
+  const fields = { ...UNSET, ...call.fields };
+  const { token, path, body, remoteAddress } = request;
+  return core.replication.workflows.run({
+    workflow,
+    cluster: fields.cluster,
+    force: fields.force,
+    primaryClusterAddr: fields.primary_cluster_addr,
+    primaryToken: fields.primary_token,
+    connect: connectOptions(fields, fields.token),
+    id: fields.id,
+    orderedBy: orderedBy(call),
+    authorize: () =>
+      core.replication.authorizeDrOperation(token, path, body, {
+        remoteAddress,
+        question: accessQuestion(sysReplicationDrFailback, {}, request),
+      }),
+  });
+}

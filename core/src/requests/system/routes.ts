@@ -1,0 +1,187 @@
+/** Every endpoint below sys/. A family adds its routes here, in the order of the alphabet. */
+
+import type { Route } from '../../model/logical/context.ts';
+import { auditPathRoute, auditRoute } from './audit.ts';
+import { auditHashRoute } from './audit-hash.ts';
+import { authTuneRoute } from './auth/tune.ts';
+import { authMountRoute, authRoute } from './auth.ts';
+import { capabilitiesRoute } from './capabilities.ts';
+import { capabilitiesAccessorRoute } from './capabilities-accessor.ts';
+import { capabilitiesSelfRoute } from './capabilities-self.ts';
+import {
+  configAuditingRequestHeaderRoute,
+  configAuditingRequestHeadersRoute,
+} from './config/auditing/request-headers.ts';
+import { configCorsRoute } from './config/cors.ts';
+import { groupPolicyApplicationRoute } from './config/group-policy-application.ts';
+import { configStateSanitizedRoute } from './config/state/sanitized.ts';
+import { configUiHeaderRoute, configUiHeadersRoute } from './config/ui/headers.ts';
+import { decodeTokenRoute } from './decode-token.ts';
+import { featuresRoute } from './features.ts';
+import { generateRootAttemptRoute, generateRootTokenAttemptRoute } from './generate-root/attempt.ts';
+import { generateRootTokenUpdateRoute, generateRootUpdateRoute } from './generate-root/update.ts';
+import { haStatusRoute } from './ha-status.ts';
+import { healthRoute } from './health.ts';
+import { hostInfoRoute } from './host-info.ts';
+import { importRoutes } from './import/routes.ts';
+import { inFlightReqRoute } from './in-flight-req.ts';
+import { initRoute } from './init.ts';
+import { internalSpecsOpenapiRoute } from './internal/specs/openapi.ts';
+import { internalUiFeatureFlagsRoute } from './internal/ui/feature-flags.ts';
+import { internalUiMountRoute, internalUiMountsRoute } from './internal/ui/mounts.ts';
+import { internalUiNamespacesRoute } from './internal/ui/namespaces.ts';
+import { internalUiResultantAclRoute } from './internal/ui/resultant-acl.ts';
+import { keyStatusRoute } from './key-status.ts';
+import { leaderRoute } from './leader.ts';
+import { leaseRoutes } from './leases/routes.ts';
+import { unlockRoute } from './locked-users/unlock.ts';
+import { lockedUsersRoute } from './locked-users.ts';
+import { loggerRoute, loggersRoute } from './loggers.ts';
+import { metricsRoute } from './metrics.ts';
+import { mfaValidateRoute } from './mfa/validate.ts';
+import { monitorRoute } from './monitor.ts';
+import { mountTuneRoute } from './mounts/tune.ts';
+import { mountRoute, mountsRoute } from './mounts.ts';
+import { namespaceLockRoute } from './namespaces/api-lock/lock.ts';
+import { namespaceUnlockRoute } from './namespaces/api-lock/unlock.ts';
+import { namespaceRoute, namespacesRoute } from './namespaces.ts';
+import {
+  pluginsCatalogEntryRoute,
+  pluginsCatalogOfTypeRoute,
+  pluginsCatalogRoute,
+} from './plugins/catalog.ts';
+import { pluginsReloadBackendRoute } from './plugins/reload/backend.ts';
+import { policiesAclNameRoute, policiesAclRoute } from './policies/acl.ts';
+import { policiesCheckRoute } from './policies/check.ts';
+import { policiesPasswordGenerateRoute } from './policies/password/generate.ts';
+import { policiesPasswordNameRoute, policiesPasswordRoute } from './policies/password.ts';
+import { policyNameRoute, policyRoute } from './policy.ts';
+import { quotasConfigRoute } from './quotas/config.ts';
+import { quotasLeaseCountRoute, quotasLeaseCountsRoute } from './quotas/lease-count.ts';
+import { quotasRateLimitRoute, quotasRateLimitsRoute } from './quotas/rate-limit.ts';
+import { rawRoute } from './raw.ts';
+import { rekeyBackupRoutes } from './rekey/backup.ts';
+import { rekeyInitRoutes } from './rekey/init.ts';
+import { rekeyUpdateRoutes } from './rekey/update.ts';
+import { rekeyVerifyRoutes } from './rekey/verify.ts';
+import { remountStatusRoute } from './remount/status.ts';
+import { remountRoute } from './remount.ts';
+import { generateOperationTokenAttemptRoute } from './replication/dr/secondary/generate-operation-token/attempt.ts';
+import { generateOperationTokenUpdateRoute } from './replication/dr/secondary/generate-operation-token/update.ts';
+import { replicationRoutes } from './replication/routes.ts';
+import { rotateConfigRoute } from './rotate/config.ts';
+import { rotateKeyringRoute, rotateRoute } from './rotate.ts';
+import { sealRoute } from './seal.ts';
+import { sealBackendStatusRoute } from './seal-backend-status.ts';
+import { sealStatusRoute } from './seal-status.ts';
+import { sealwrapRewrapRoute } from './sealwrap/rewrap.ts';
+import { searchRoute } from './search.ts';
+import { stepDownRoute } from './step-down.ts';
+import { storageRaftRoutes } from './storage/raft/routes.ts';
+import { toolsHashAlgorithmRoute, toolsHashRoute } from './tools/hash.ts';
+import { toolsRandomBytesRoute, toolsRandomRoute, toolsRandomSourceBytesRoute } from './tools/random.ts';
+import { unsealRoute } from './unseal.ts';
+import { versionHistoryRoute } from './version-history.ts';
+import { wellKnownLabelRoute, wellKnownRoute } from './well-known.ts';
+import { wrappingRoutes } from './wrapping/routes.ts';
+
+export const systemRoutes: readonly Route[] = [
+  auditHashRoute,
+  auditPathRoute,
+  auditRoute,
+  authMountRoute,
+  authRoute,
+  authTuneRoute,
+  capabilitiesAccessorRoute,
+  capabilitiesRoute,
+  capabilitiesSelfRoute,
+  configAuditingRequestHeaderRoute,
+  configAuditingRequestHeadersRoute,
+  configCorsRoute,
+  groupPolicyApplicationRoute,
+  configStateSanitizedRoute,
+  configUiHeaderRoute,
+  configUiHeadersRoute,
+  decodeTokenRoute,
+  featuresRoute,
+  generateOperationTokenAttemptRoute,
+  generateOperationTokenUpdateRoute,
+  generateRootAttemptRoute,
+  generateRootTokenAttemptRoute,
+  generateRootTokenUpdateRoute,
+  generateRootUpdateRoute,
+  haStatusRoute,
+  healthRoute,
+  hostInfoRoute,
+  inFlightReqRoute,
+  ...importRoutes,
+  initRoute,
+  internalSpecsOpenapiRoute,
+  internalUiFeatureFlagsRoute,
+  internalUiMountRoute,
+  internalUiMountsRoute,
+  internalUiNamespacesRoute,
+  internalUiResultantAclRoute,
+  searchRoute,
+  keyStatusRoute,
+  leaderRoute,
+  ...leaseRoutes,
+  lockedUsersRoute,
+  loggerRoute,
+  loggersRoute,
+  metricsRoute,
+  mfaValidateRoute,
+  monitorRoute,
+  mountRoute,
+  mountTuneRoute,
+  mountsRoute,
+  namespaceLockRoute,
+  namespaceRoute,
+  namespaceUnlockRoute,
+  namespacesRoute,
+  pluginsCatalogEntryRoute,
+  pluginsCatalogOfTypeRoute,
+  pluginsCatalogRoute,
+  pluginsReloadBackendRoute,
+  policiesAclNameRoute,
+  policiesAclRoute,
+  policiesCheckRoute,
+  policiesPasswordGenerateRoute,
+  policiesPasswordNameRoute,
+  policiesPasswordRoute,
+  policyNameRoute,
+  policyRoute,
+  quotasConfigRoute,
+  quotasLeaseCountRoute,
+  quotasLeaseCountsRoute,
+  quotasRateLimitRoute,
+  quotasRateLimitsRoute,
+  rawRoute,
+  ...rekeyBackupRoutes,
+  ...rekeyInitRoutes,
+  ...rekeyUpdateRoutes,
+  ...rekeyVerifyRoutes,
+  remountRoute,
+  remountStatusRoute,
+  ...replicationRoutes,
+  rotateConfigRoute,
+  rotateKeyringRoute,
+  rotateRoute,
+  sealRoute,
+  sealBackendStatusRoute,
+  sealStatusRoute,
+  sealwrapRewrapRoute,
+  stepDownRoute,
+  ...storageRaftRoutes,
+  toolsHashAlgorithmRoute,
+  toolsHashRoute,
+  toolsRandomBytesRoute,
+  toolsRandomRoute,
+  toolsRandomSourceBytesRoute,
+  unlockRoute,
+  unsealRoute,
+  versionHistoryRoute,
+  wellKnownLabelRoute,
+  wellKnownRoute,
+  ...wrappingRoutes,
+];

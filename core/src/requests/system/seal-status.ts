@@ -1,0 +1,90 @@
+import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
+import { DatabaseUnreachable } from '../../model/ha/state.ts';
+import { chrootField, type Json } from '../../model/logical/request.ts';
+import { STALE_STORE } from '../../storage/ledger/member/view.ts';
+import type { SealStatus } from '../../storage/seal/control.ts';
+import { type Core, type CoreConfig, type SystemHandler, systemRoute } from '../kernel/core.ts';
+import { standingOf } from './standing.ts';
+
+/** Vault's answer of seal-status and unseal; cluster name and id only while the node is open. */
+export function sealStatusJson(core: Core, status: SealStatus): Json {
+  const { config } = core;
+  const { initialized, sealed } = standingOf(core);
+  const identity = sealed ? undefined : core.identity();
+  const reason = status.auto?.why ? undefined : core.sealedFor?.();
+  return {
+    ...sealStatusFields({ ...status, initialized, sealed }, config, identity),
+    ...(core.raftLifecycle && { removed_from_cluster: core.raftLifecycle.isRemoved() }),
+    ...(reason !== undefined && { seal_reason: reason }),
+    ...storageFields(core),
+  };
+}
+
+/** Also in `sys/health`. On a shared storage only the active node knows of damage. */
+export function storageFields(core: Core): Json {
+  const { sealed, standby } = standingOf(core);
+  const { integrity, member } = core.barrier.ledger;
+  const store = member?.status();
+  const isDamaged = store?.state === 'damaged' || (!sealed && !standby && integrity.isDamaged);
+  return {
+    ...(member?.isStale() && { storage_problem: STALE_STORE }),
+    ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
+    ...(isDamaged && { storage_damaged: true }),
+    ...(core.config.isIsolatedCopy && { isolated_copy: true }),
+  };
+}
+
+/** In Vault's order. A node that is joining a cluster answers with these too. */
+export function sealStatusFields(
+  status: SealStatus,
+  config: CoreConfig,
+  identity?: ReturnType<Core['identity']>,
+): Json {
+  const { initialized, auto, migratedAt } = status;
+  const type = auto?.type ?? 'shamir';
+  return {
+    type,
+    initialized,
+    sealed: status.sealed,
+    t: status.threshold,
+    n: status.shares,
+    progress: status.progress,
+    ...(status.failedRounds !== undefined && { failed_rounds: status.failedRounds }),
+    nonce: status.nonce,
+    version: config.apiLevel,
+    build_date: config.buildDate,
+    migration: auto?.migration ?? false,
+    ...(migratedAt !== undefined && { migration_done_at_epoch: Math.floor(migratedAt / 1000) }),
+    ...(identity && { cluster_name: identity.clusterName, cluster_id: identity.clusterId }),
+    recovery_seal: type !== 'shamir',
+    ...(type !== 'shamir' && initialized && { recovery_seal_type: 'shamir' }),
+    storage_type: config.storageType,
+    ...(auto && (initialized || auto.strict) && { recovery_strict: auto.strict }),
+    ...autoSealFields(status),
+  };
+}
+
+/** What sys/health reports too: why the node is sealed, or that it runs without its key service. */
+export function autoSealFields({ auto }: SealStatus): Json {
+  return {
+    ...(auto?.why && { seal_state: auto.why.state, seal_reason: auto.why.reason }),
+    ...(auto?.recovered && { unsealed_with_recovery_keys: true }),
+  };
+}
+
+const read: SystemHandler<typeof sysSealStatus> = async ({ core, request }) => ({
+  bare: { ...sealStatusJson(core, await statusOf(core)), ...chrootField(request) },
+});
+
+/** While a database is away a node tells what it knows of its seal. */
+async function statusOf({ ha, seal }: Core): Promise<SealStatus> {
+  try {
+    return await ha.database.orUnreachable(seal.status());
+  } catch (failure) {
+    const remembered = failure instanceof DatabaseUnreachable ? seal.remembered() : undefined;
+    if (remembered === undefined) throw failure;
+    return remembered;
+  }
+}
+
+export const sealStatusRoute = systemRoute(sysSealStatus, { read });

@@ -1,0 +1,10 @@
+import { sysSeal } from '@holdfast/api/endpoints/sys-seal';
+import { NO_CONTENT } from '../../model/logical/request.ts';
+import { type SystemHandler, systemRoute } from '../kernel/core.ts';
+
+const update: SystemHandler<typeof sysSeal> = async ({ core }) => {
+  await core.seal.sealByOperator();
+  return NO_CONTENT;
+};
+
+export const sealRoute = systemRoute(sysSeal, { update });

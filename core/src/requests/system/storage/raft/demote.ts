@@ -1,0 +1,17 @@
+import { sysStorageRaftDemote } from '@holdfast/api/endpoints/sys-storage-raft';
+import { badRequest } from '../../../../base/refusal.ts';
+import { NO_CONTENT } from '../../../../model/logical/request.ts';
+import { type SystemHandler, systemRoute } from '../../../kernel/core.ts';
+import { requireServer } from './named-server.ts';
+
+const update: SystemHandler<typeof sysStorageRaftDemote> = async ({ core, fields }) => {
+  const { id, nonVoter, isSelf } = await requireServer(core, fields.server_id);
+  if (isSelf) throw badRequest('refusing to demote current leader: run "operator step-down" first');
+  if (nonVoter) throw badRequest(`server ${id} is already a non-voter`);
+  // In this order, a demotion that is refused for the quorum's sake changes nothing.
+  await core.raft?.setVoter(id, false);
+  await core.raft?.setNonVoter(id, true);
+  return NO_CONTENT;
+};
+
+export const storageRaftDemoteRoute = systemRoute(sysStorageRaftDemote, { update });

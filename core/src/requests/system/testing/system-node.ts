@@ -1,0 +1,316 @@
+/**
+ * A node for tests of the endpoints about the node itself: real barrier, seal, ceremonies, tokens and request
+ * pipeline over a ledger in memory. Only the role comes from the test, so that no second cluster is needed.
+ */
+
+import type { NodeState, OperationName } from '@holdfast/api';
+import { createLockout } from '../../../backends/auth/lockout/lockout.ts';
+import { BACKENDS } from '../../../backends/backends.ts';
+import { text, toBase64 } from '../../../base/bytes.ts';
+import type { LogLevel } from '../../../base/env.ts';
+import { Memory } from '../../../base/memory.ts';
+import type { Outside } from '../../../base/outside.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { testEnv } from '../../../base/testing/env.ts';
+import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { SingleNode } from '../../../model/ha/single-node.ts';
+import type { Backend } from '../../../model/logical/backend.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import { pathHelp } from '../../../model/logical/path-help.ts';
+import type { Feed, Json, Request } from '../../../model/logical/request.ts';
+import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
+import { createDefaultPolicies, putPolicy } from '../../../model/policy/policies.ts';
+import { createRootToken, createToken, type TokenSpec } from '../../../model/tokens/create.ts';
+import { fencedText } from '../../../replication/dr/fencing/fence.ts';
+import { Forwarding } from '../../../replication/dr/forwarding.ts';
+import { RoleStore } from '../../../replication/dr/role-store.ts';
+import { SAFETY_DEFAULTS } from '../../../replication/dr/safety/settings.ts';
+import { WriteGuard } from '../../../replication/dr/safety/write-guard.ts';
+import { newSecondaryView } from '../../../replication/dr/secondary/view.ts';
+import { createCeremonies } from '../../../storage/seal/ceremonies/token-ceremonies.ts';
+import { Seal } from '../../../storage/seal/seal.ts';
+import { memoryBarrier } from '../../../storage/seal/testing/memory-barrier.ts';
+import { createInFlight } from '../../kernel/bulkheads/in-flight.ts';
+import type { Core, CoreConfig } from '../../kernel/core.ts';
+import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { createPipeline } from '../../kernel/pipeline.ts';
+import { LeaseQuotas } from '../../kernel/quotas/lease-quotas.ts';
+import { Gate } from '../../kernel/routing/gate.ts';
+import { createRouter } from '../../kernel/routing/router.ts';
+import { testMounts } from '../../kernel/testing/mounts.ts';
+import { systemRoutes } from '../routes.ts';
+
+export type Asked = {
+  readonly id?: string;
+  readonly body?: Json;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly token?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly unauthenticatedMetrics?: boolean;
+  readonly redacted?: readonly string[];
+  readonly remoteAddress?: string;
+  readonly clientCertificates?: readonly Uint8Array[];
+  readonly wrapTtlMs?: number;
+  readonly wrapFormat?: 'token' | 'jwt';
+};
+
+export type Answered = {
+  readonly status: number;
+  readonly body: unknown;
+  readonly contentType: string;
+  readonly feed?: Feed;
+};
+
+const METHODS: { readonly [operation in OperationName]: string } = {
+  read: 'GET',
+  update: 'PUT',
+  delete: 'DELETE',
+  list: 'LIST',
+  patch: 'PATCH',
+};
+
+const CONFIG: CoreConfig = {
+  apiAddress: 'https://a.example:8200',
+  clusterAddress: 'https://a.example:8201',
+  clusterName: undefined,
+  defaultLeaseTtlMs: 768 * 3_600_000,
+  maxLeaseTtlMs: 768 * 3_600_000,
+  apiLevel: '1.18.3',
+  version: '0.1.0',
+  buildDate: '2024-01-01T00:00:00Z',
+  storageType: 'inmem',
+  haEnabled: false,
+  logLevel: 'info',
+  unauthenticatedAccess: ['generate-root', 'generate-operation-token', 'rekey'],
+  rawStorageEndpoint: false,
+  sanitized: { api_addr: 'https://a.example:8200' },
+};
+
+const SPEC: TokenSpec = {
+  type: 'service',
+  policies: [],
+  parent: '',
+  path: 'auth/token/create',
+  displayName: 'token',
+  metadata: {},
+  ttlMs: 3_600_000,
+  explicitMaxTtlMs: 0,
+  periodMs: 0,
+  renewable: true,
+  numUses: 0,
+  role: '',
+  entityId: '',
+  boundCidrs: [],
+  noIdentityPolicies: false,
+  mountPath: 'auth/token/',
+};
+
+export type SystemNodeWorld = { readonly backends?: readonly Backend[]; readonly outside?: Outside };
+
+/** Not initialised. `ask` sends a request the way the edge does. `mounted` are routes besides those of sys. */
+export async function systemNode(
+  config: Partial<CoreConfig> = {},
+  mounted: readonly Route[] = [],
+  { backends = BACKENDS, outside = nobodyOutside }: SystemNodeWorld = {},
+) {
+  const env = testEnv();
+  const { barrier } = await memoryBarrier(env);
+  const gate = new Gate();
+  const watchers = new Set<(line: string) => void>();
+  const operationTokens: string[] = [];
+  let role: 'active' | 'standby' | 'dr-secondary' | 'fenced' = 'active';
+  let initialized = false;
+  let stepDowns = 0;
+  let headers: Readonly<Record<string, string>> = {};
+  const levels = new Map<string, LogLevel>([
+    ['core', 'info'],
+    ['replication', 'info'],
+  ]);
+
+  const seal = new Seal(barrier, env, {
+    async prepare(tx) {
+      await createDefaultMounts(tx, env);
+      await createDefaultPolicies(tx);
+    },
+    createRootToken: (tx) => createRootToken(tx, tokenDeps(core)),
+    unsealed: async () => undefined,
+    sealing: async () => undefined,
+  });
+  const roleStore = new RoleStore(barrier);
+  const replication: Partial<Core['replication']> = {
+    guard: new WriteGuard({
+      env,
+      barrier,
+      settings: SAFETY_DEFAULTS,
+      store: roleStore,
+      sessions: () => [],
+      report: () => undefined,
+    }),
+    forwarding: new Forwarding({
+      env,
+      barrier,
+      settings: SAFETY_DEFAULTS,
+      store: roleStore,
+      view: newSecondaryView,
+    }),
+    // The pipeline and sys/health reach these parts of it only.
+    performance: {
+      mode: () => 'disabled',
+      reportedMode: () => 'disabled',
+      roles: { isFenced: () => false },
+    } as Core['replication']['performance'],
+    isOutOfService: () => false,
+    fenced: () => role === 'fenced',
+    fencedText: () => fencedText(undefined),
+    drMode: () => (role === 'dr-secondary' ? 'secondary' : 'disabled'),
+    settled: () => undefined,
+    health: () => ({ last_wal: barrier.ledger.head().index }),
+    async authorizeDrOperation(token) {
+      if (token !== 'batch-dr-token') throw new Refusal(403, 'permission denied');
+      return 'operation-token';
+    },
+  };
+  const hostInfo = async () => ({ timestamp: '2024-01-01T00:00:00Z', host: { hostname: 'node-a' } });
+  const core: Core = {
+    env,
+    config: { ...CONFIG, ...config },
+    backends,
+    epochs: () => [],
+    mounts: testMounts({ env, store: barrier, outside }),
+    memory: new Memory(),
+    inFlight: createInFlight(env.clock),
+    lockout: createLockout(env),
+    leaseQuotas: new LeaseQuotas({ env, barrier, store: barrier, backends: () => backends }),
+    store: barrier,
+    barrier,
+    seal,
+    ceremonies: createCeremonies({
+      env,
+      ledger: barrier.ledger,
+      seal,
+      sealed: () => barrier.sealed(),
+      makeRootToken: (text) =>
+        barrier.transact(async (tx) => {
+          const root = { ...SPEC, policies: ['root'], ttlMs: 0, renewable: false };
+          const spec = { ...root, ...(text !== undefined && { text }) };
+          return (await createToken(tx, tokenDeps(core), spec)).text;
+        }),
+      async storeOperationToken(token) {
+        operationTokens.push(token);
+      },
+    }),
+    // The endpoints under test reach these parts of them only.
+    replication: replication as Core['replication'],
+    backups: {} as Core['backups'],
+    drills: {} as Core['drills'],
+    audit: {
+      request: async () => undefined,
+      response: async () => undefined,
+      localRecord: async () => undefined,
+      devices: () => [],
+      takesAtOnce: () => true,
+      writeRelayed: async () => false,
+    } as unknown as Core['audit'],
+    loggers: {
+      levels: () => Object.fromEntries(levels),
+      setLevel(level) {
+        for (const name of levels.keys()) levels.set(name, level);
+      },
+      setLevelOf: (name, level) => levels.has(name) && levels.set(name, level) !== undefined,
+      watch(level, format, take) {
+        const watcher = (line: string) => take(`${level} ${format} ${line}`);
+        watchers.add(watcher);
+        return () => watchers.delete(watcher);
+      },
+    },
+    routes: systemRoutes,
+    metrics: (format) => ({
+      contentType: format === 'json' ? 'application/json' : 'text/plain; version=0.0.4',
+      text: format === 'json' ? '{"Gauges":[]}' : '# TYPE vault_core_unsealed gauge\n',
+    }),
+    hostInfo,
+    ha: new SingleNode({ config: { ...CONFIG, ...config }, hostInfo }),
+    nodeState(): NodeState {
+      if (!initialized) return 'uninitialized';
+      return barrier.sealed() ? 'sealed' : role;
+    },
+    identity: () => (barrier.sealed() ? undefined : { clusterId: 'c1', clusterName: 'vault-cluster-c1' }),
+    activeSince: () => (barrier.sealed() ? undefined : Date.UTC(2024, 0, 2)),
+    async stepDown() {
+      stepDowns += 1;
+    },
+  };
+  const handle = createPipeline({
+    core,
+    gate,
+    router: createRouter([...systemRoutes, ...mounted]),
+    help: (route, mount, path) =>
+      pathHelp([...systemRoutes, ...mounted], route, mount, path, CONFIG.apiLevel),
+  });
+
+  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answered> {
+    const request: Request = {
+      id: asked.id ?? 'request-1',
+      operation,
+      method: METHODS[operation],
+      path,
+      body: asked.body ?? {},
+      query: Object.fromEntries(Object.entries(asked.query ?? {}).map(([name, value]) => [name, [value]])),
+      token: asked.token,
+      wrapTtlMs: asked.wrapTtlMs,
+      wrapFormat: asked.wrapFormat ?? 'token',
+      remoteAddress: asked.remoteAddress ?? '192.0.2.1',
+      remotePort: 50_000,
+      ...(asked.clientCertificates !== undefined && { clientCertificates: asked.clientCertificates }),
+      headers: asked.headers ?? {},
+      listener: {
+        statusEndpointsDisabled: false,
+        unauthenticatedMetrics: asked.unauthenticatedMetrics ?? false,
+        redacted: asked.redacted ?? [],
+      },
+    };
+    const answer = await handle(request);
+    initialized = await barrier.initialized();
+    const contentType = answer.headers['content-type'] ?? '';
+    headers = answer.headers;
+    // DER comes in base64.
+    const sent = /pkix-|ocsp-/.test(contentType) ? toBase64(answer.body) : text(answer.body);
+    const body = contentType === 'application/json' && sent !== '' ? JSON.parse(sent) : sent;
+    return { status: answer.status, body, contentType, ...(answer.feed && { feed: answer.feed }) };
+  }
+
+  /** Initialises with 3 shares and threshold 2, and unseals. */
+  async function open(): Promise<{ keys: readonly string[]; rootToken: string }> {
+    const { body } = await ask('update', 'sys/init', { body: { secret_shares: 3, secret_threshold: 2 } });
+    const { keys, root_token } = body as { keys: readonly string[]; root_token: string };
+    for (const key of keys.slice(0, 2)) await ask('update', 'sys/unseal', { body: { key } });
+    return { keys, rootToken: root_token };
+  }
+
+  return {
+    env,
+    core,
+    barrier,
+    ask,
+    open,
+    operationTokens,
+    /** Of the latest answer. */
+    headers: () => headers,
+    stepDowns: () => stepDowns,
+    /** Hands a line to everybody who watches the log. Returns how many do. */
+    log(line: string) {
+      for (const watcher of watchers) watcher(line);
+      return watchers.size;
+    },
+    become(next: typeof role) {
+      role = next;
+    },
+    /** A token with this HCL as its only policy besides `default`. */
+    tokenWith: (hcl: string) =>
+      barrier.transact(async (tx) => {
+        await putPolicy(tx, 'test', hcl);
+        const { text: token } = await createToken(tx, tokenDeps(core), { ...SPEC, policies: ['test'] });
+        return token;
+      }),
+  };
+}

@@ -1,0 +1,91 @@
+/** What a client asks for is done or refused: namespaces, fields of Vault that we lack, and settings inside of objects. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { OperationName } from '@holdfast/api';
+import { BACKENDS } from '../../backends/backends.ts';
+import type { AnyJson } from '../../testing/backends/pki.ts';
+import { type Asked, systemNode } from './testing/system-node.ts';
+
+async function node() {
+  const made = await systemNode(
+    {},
+    BACKENDS.flatMap(({ routes }) => routes),
+  );
+  const { rootToken } = await made.open();
+  const ask = (operation: OperationName, path: string, asked: Asked = {}): Promise<AnyJson> =>
+    made.ask(operation, path, { token: rootToken, ...asked });
+  const write = (path: string, body: object) => ask('update', path, { body: { ...body } });
+  await write('sys/mounts/kv', { type: 'kv' });
+  return { env: made.env, ask, write };
+}
+
+test('a namespace is named in answers that have a body, and once in the log', async () => {
+  const { env, ask } = await node();
+  const from = (name: string) => ({ headers: { 'x-vault-namespace': name } });
+  for (const name of ['team-a', 'team-b/', 'team-a/'])
+    assert.equal((await ask('update', 'kv/a', { ...from(name), body: { name } })).status, 204);
+  for (const wrapping of [{}, { wrapTtlMs: 60_000 }]) {
+    const { body } = await ask('read', 'kv/a', { ...from('team-b'), ...wrapping });
+    assert.match(body.warnings.join(), /^Namespace "team-b" was ignored/);
+  }
+  for (const root of ['', '/', 'root', 'root/'])
+    assert.equal((await ask('read', 'kv/a', from(root))).body.warnings, null);
+  const logged = () => env.log.lines.filter(({ message }) => message.startsWith('X-Vault-Namespace'));
+  assert.equal(logged().length, 2);
+  await env.clock.advance(3_600_000);
+  await ask('read', 'kv/a', from('team-a'));
+  assert.equal(logged().length, 3);
+});
+
+test('a request for a loaded snapshot neither reads nor replaces the live secret', async () => {
+  const { ask, write } = await node();
+  await write('kv/a', { v: 'live', read_snapshot_id: 'a key like any other' });
+  const refused = [
+    await ask('read', 'kv/a', { query: { read_snapshot_id: 's' } }),
+    await ask('list', 'kv/', { query: { read_snapshot_id: 's' } }),
+    await ask('update', 'kv/a', { query: { recover_snapshot_id: 's' }, body: { v: 'x' } }),
+    await ask('update', 'kv/a', { headers: { 'x-vault-recover-snapshot-id': 's' }, body: { v: 'x' } }),
+  ];
+  for (const { status, body } of refused)
+    assert.deepEqual([status, /snapshots/.test(body.errors)], [400, true]);
+  assert.equal((await ask('read', 'kv/a', { query: { read_snapshot_id: '' } })).body.data.v, 'live');
+});
+
+test('an auth method is enabled with its lockout, and a misspelt one is refused', async () => {
+  const { ask, write } = await node();
+  const enable = (user_lockout_config: object) =>
+    write('sys/auth/up', { type: 'userpass', config: { user_lockout_config } });
+  assert.match((await enable({ lockout_treshold: 2 })).body.errors[0], /"lockout_threshold"/);
+  assert.equal((await enable({ lockout_threshold: '2', lockout_counter_reset: '1m' })).status, 204);
+  const { data } = (await ask('read', 'sys/auth/up/tune')).body;
+  assert.deepEqual([data.user_lockout_threshold, data.user_lockout_counter_reset_duration], [2, 60]);
+});
+
+test('a mount is refused with a version or a setting that it cannot have', async () => {
+  const { write } = await node();
+  for (const more of [{ plugin_version: 'v9.9.9' }, { config: '{"allowed_managed_keys":["k"]}' }])
+    assert.equal((await write('sys/mounts/t', { type: 'transit', ...more })).status, 400);
+  const config = { allowed_managed_keys: null, identity_token_key: '', user_lockout_config: null };
+  assert.equal((await write('sys/mounts/t', { type: 'transit', plugin_version: '', config })).status, 204);
+});
+
+test('a write by name takes the id of that entity or group, and no other', async () => {
+  const { write } = await node();
+  for (const kind of ['entity', 'group']) {
+    const { id } = (await write(`identity/${kind}/name/a`, {})).body.data;
+    assert.equal((await write(`identity/${kind}/name/a`, { id })).status, 204);
+    assert.equal((await write(`identity/${kind}/name/b`, { id })).status, 400);
+  }
+});
+
+test('a list of KV can leave out deleted secrets, page by page', async () => {
+  const { ask, write } = await node();
+  await write('sys/mounts/v2', { type: 'kv-v2' });
+  for (const name of ['a', 'b', 'c', 'd/x', 'e']) await write(`v2/data/${name}`, { data: '{"k":1}' });
+  for (const name of ['a', 'b', 'd/x']) await ask('delete', `v2/data/${name}`);
+  const list = async (query: Record<string, string>) =>
+    (await ask('list', 'v2/metadata/', { query: { exclude_deleted: 'true', ...query } })).body.data.keys;
+  assert.deepEqual(await list({}), ['c', 'd/', 'e']);
+  assert.deepEqual(await list({ limit: '2' }), ['c', 'd/']);
+  assert.equal((await list({ exclude_deleted: 'false' })).length, 5);
+});

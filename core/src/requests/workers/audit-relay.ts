@@ -1,0 +1,44 @@
+/** Sends a worker's audit lines to the writer's devices. The lines of a cohort share one call and one write for each device. */
+
+import { Fault } from '../../base/refusal.ts';
+import type { Relayed } from '../../model/audit/broker.ts';
+import type { ToWriter } from './calls.ts';
+
+type Batch = { readonly lines: string[]; readonly isTaken: Promise<Relayed> };
+
+export class AuditRelay {
+  readonly #writer: ToWriter;
+  readonly #deviceGone: () => void;
+  /** By device. They are in the channel's next message, whose number is `#message`. */
+  readonly #batches = new Map<string, Batch>();
+  #message = 0;
+
+  /** `deviceGone` is called before a line reports that its device was disabled. */
+  constructor(writer: ToWriter, deviceGone: () => void) {
+    this.#writer = writer;
+    this.#deviceGone = deviceGone;
+  }
+
+  /** False when the device is no longer in the table; rejects when it fails. */
+  async write(deviceUuid: string, line: string): Promise<boolean> {
+    if (this.#message !== this.#writer.nextMessage) this.#batches.clear();
+    this.#message = this.#writer.nextMessage;
+    const batch = this.#batches.get(deviceUuid) ?? this.#begin(deviceUuid);
+    const at = batch.lines.push(line) - 1;
+    const taken = await batch.isTaken;
+    if (typeof taken === 'boolean') return taken;
+    if (taken[at] !== true) throw new Fault('the audit device did not take the entry');
+    return true;
+  }
+
+  #begin(deviceUuid: string): Batch {
+    const lines: string[] = [];
+    const isTaken = this.#writer.call('audit', deviceUuid, lines).then((taken) => {
+      if (!taken) this.#deviceGone();
+      return taken;
+    });
+    const batch = { lines, isTaken };
+    this.#batches.set(deviceUuid, batch);
+    return batch;
+  }
+}

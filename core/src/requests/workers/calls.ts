@@ -1,0 +1,114 @@
+/** The calls between the writer and a request worker. Arguments and results are plain data. */
+
+import type { Attempt } from '../../backends/auth/lockout/lockout.ts';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Relayed } from '../../model/audit/broker.ts';
+import type { EpochStart } from '../../model/logical/context.ts';
+import type { Json } from '../../model/logical/request.ts';
+import type { DrMode } from '../../replication/control.ts';
+import type { Demand } from '../../replication/dr/safety/write-guard.ts';
+import type { Key, Range } from '../../storage/engine/engine.ts';
+import type { ReadRange } from '../../storage/ledger/commit/recent-writes.ts';
+import type { Head } from '../../storage/ledger/ledger.ts';
+import type { SharedIndex } from '../../storage/ledger/pages/shared-index.ts';
+import type { Core, CoreConfig } from '../kernel/core.ts';
+import type { NewLease } from '../kernel/quotas/lease-quotas.ts';
+import type { Charge } from '../kernel/quotas/rate-counts.ts';
+import type { Verdict } from '../kernel/quotas/rate-limits.ts';
+import type { RingMark } from './change-ring.ts';
+import type { Channel } from './channel.ts';
+
+/** What stays the same throughout a session. The writer begins a new one when any of it changes. */
+export type SessionFacts = {
+  /** In shared memory, so that no message holds a copy that cannot be wiped. */
+  readonly rootKey: Bytes;
+  /** Where the worker begins to read the change ring. */
+  readonly start: RingMark;
+  readonly config: CoreConfig;
+  readonly entryBytesMax: number | undefined;
+  readonly identity: ReturnType<Core['identity']>;
+  readonly head: Head;
+  readonly epochs: readonly EpochStart[];
+  readonly drMode: DrMode;
+  readonly guardsAll: boolean;
+  readonly performanceMode: ReturnType<Core['replication']['performance']['mode']>;
+  /** Whether a failed commit ends this node's leadership. */
+  readonly hasLeaderLease: boolean;
+};
+
+/** Writes with their values in one buffer. A length of -1 is a deletion. */
+export type PackedWrites = readonly [keys: readonly Key[], lengths: readonly number[], values: Bytes];
+
+export type WriterCalls = {
+  /** NeedsWriter unless `session` is the current one. */
+  open(session: number): Promise<SessionFacts>;
+  /** Renews the grant, or withdraws it. */
+  renew(): Promise<void>;
+  get(key: Key): Promise<Bytes | undefined>;
+  /** These two are those of `WriterAccess`. */
+  sharedIndex(): Promise<SharedIndex | undefined>;
+  getUnchecked(key: Key): Promise<Bytes | undefined>;
+  /** The keys of `range`, as a transaction with `writes` sees them. */
+  keys(range: Range, writes: PackedWrites): Promise<readonly Key[]>;
+  /** The reads are valid as of commit number `sequence`. Only a Fault leaves the outcome unknown. */
+  commit(
+    sequence: number,
+    reads: readonly Key[],
+    ranges: readonly ReadRange[],
+    ...writes: PackedWrites
+  ): Promise<void>;
+  /** Resolves when the commit that is in progress has ended. */
+  settled(): Promise<void>;
+  /** For a worker whose grant has lapsed: rejects as the writer would before its own answer. */
+  confirmServing(path: string, hasCommitted: boolean): Promise<void>;
+  /** The value of X-Vault-Index for a write that has ended. */
+  indexHeader(): Promise<string | undefined>;
+  /** As `AuditBroker.writeRelayed`. */
+  audit(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
+  countRequest(charges: readonly Charge[]): Promise<Verdict>;
+  /** As `LeaseQuotas.reserve`, for leases that take no room. */
+  checkLeases(leases: readonly NewLease[], path: string): Promise<void>;
+  hasFailedLogins(attempt: Attempt): Promise<boolean>;
+  /** These two are those of `WriteGuard`. */
+  admit(demands: readonly Demand[]): Promise<void>;
+  confirm(demands: readonly Demand[]): Promise<string | undefined>;
+  /** These two are those of `KeyGuard`. */
+  beforeUse(read: readonly Key[], demand: Demand): Promise<void>;
+  unprotected(read: readonly Key[]): Promise<readonly string[]>;
+};
+
+export type WorkerCalls = {
+  /** The first call. `inFlight` is this worker's own counter. */
+  attach(state: SharedArrayBuffer, ring: SharedArrayBuffer, inFlight: SharedArrayBuffer): Promise<void>;
+  /** Resolves when the worker's requests have ended, and it holds no key and no plaintext. */
+  release(): Promise<void>;
+  /** As sys/in-flight-req shows them. */
+  inFlight(): Promise<Json>;
+};
+
+export type ToWriter = Pick<Channel<WorkerCalls, WriterCalls>, 'call' | 'nextMessage'>;
+
+export function packWrites(writes: Iterable<readonly [Key, Bytes | undefined]>): PackedWrites {
+  const all = [...writes];
+  const values = new Uint8Array(all.reduce((bytes, [, value]) => bytes + (value?.length ?? 0), 0));
+  let at = 0;
+  for (const [, value] of all) {
+    if (value === undefined) continue;
+    values.set(value, at);
+    at += value.length;
+  }
+  return [all.map(([key]) => key), all.map(([, value]) => value?.length ?? -1), values];
+}
+
+export function unpackWrites(
+  [keys, lengths, values]: PackedWrites,
+  into: { put(key: Key, value: Bytes): void; delete(key: Key): void },
+): void {
+  let at = 0;
+  for (const [n, key] of keys.entries()) {
+    const length = lengths[n] ?? -1;
+    if (length < 0) into.delete(key);
+    else into.put(key, values.subarray(at, at + length));
+    at += Math.max(length, 0);
+  }
+}

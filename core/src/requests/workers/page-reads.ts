@@ -1,0 +1,80 @@
+/**
+ * A worker's reads of stored values. Where the writer shares the pages of its Merkle index, the worker checks a value itself
+ * (R6), and the writer only fetches the row. Whatever is in doubt is read and checked by the writer.
+ */
+import { briefUtf8 } from '../../base/brief.ts';
+import { type Bytes, equalConstantTime } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import type { Key } from '../../storage/engine/engine.ts';
+import { keyClassOf } from '../../storage/ledger/layout/rows.ts';
+import { DamagedPage, type Pages } from '../../storage/ledger/pages/pages.ts';
+import { type FileReader, Marks, openShared } from '../../storage/ledger/pages/shared-index.ts';
+import type { ToWriter } from './calls.ts';
+
+export type PageReadsDeps = {
+  readonly env: Pick<Env, 'clock' | 'crypto'>;
+  readonly writer: ToWriter;
+  /** Absent where a worker cannot read the writer's files. */
+  readonly fileOf?: FileReader | undefined;
+};
+
+type Index = { readonly marks: Marks; readonly shared: Pages; readonly local: Pages };
+
+/** Between two requests for the pages, ms. Most storages have none. */
+const ASK_MS = 1000;
+
+export class PageReads {
+  readonly #deps: PageReadsDeps;
+  #index: Index | undefined;
+  #askedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: PageReadsDeps) {
+    this.#deps = deps;
+  }
+
+  read(key: Key): Promise<Bytes | undefined> {
+    if (this.#index === undefined || this.#index.marks.isSuperseded) this.#ask();
+    const index = this.#index;
+    const keyClass = keyClassOf(key);
+    if (index === undefined || (keyClass !== 'shared' && keyClass !== 'local'))
+      return this.#deps.writer.call('get', key);
+    return this.#checked(key, index[keyClass], index.marks);
+  }
+
+  async #checked(key: Key, pages: Pages, marks: Marks): Promise<Bytes | undefined> {
+    const { env, writer } = this.#deps;
+    const keyHash = env.crypto.sha256(briefUtf8(key));
+    try {
+      if (!marks.has(keyHash)) {
+        const expected = await pages.find(keyHash);
+        const value = expected && (await writer.call('getUnchecked', key));
+        const fits =
+          expected === undefined ||
+          (value !== undefined && equalConstantTime(expected, env.crypto.sha256(value)));
+        if (fits && !marks.has(keyHash)) return value;
+      }
+    } catch (error) {
+      if (!(error instanceof DamagedPage)) throw error;
+    }
+    return writer.call('get', key);
+  }
+
+  #ask(): void {
+    const { env, writer, fileOf } = this.#deps;
+    this.#index = undefined;
+    if (fileOf === undefined || env.clock.monotonic() - this.#askedAt < ASK_MS) return;
+    this.#askedAt = env.clock.monotonic();
+    const checksum = (bytes: Bytes) => env.crypto.crc32(bytes);
+    writer.call('sharedIndex').then(
+      (index) => {
+        this.#index = index && {
+          marks: new Marks(index.marks),
+          shared: openShared(index.shared, fileOf, checksum),
+          local: openShared(index.local, fileOf, checksum),
+        };
+      },
+      // The session is ending.
+      () => undefined,
+    );
+  }
+}

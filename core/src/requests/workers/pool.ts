@@ -1,0 +1,132 @@
+/**
+ * The request workers of a process, as the writer sees them. It outlives the vaults that succeed each other there.
+ *
+ * Invariant: while any worker may serve or hold keys, the pool is inside the gate of the active node, like one long request. So
+ * a seal and a role change wait for every worker.
+ */
+import type { Env } from '../../base/env.ts';
+import { Mutex } from '../../base/mutex.ts';
+import type { Json } from '../../model/logical/request.ts';
+import type { RequestWorkers, WriterNode } from '../serving/request-workers.ts';
+import type { WriterCalls } from './calls.ts';
+import { ChangeRing, RING_UNITS } from './change-ring.ts';
+import type { Port } from './port.ts';
+import { allowsWorkers, Publisher, type SharedMemory } from './publisher.ts';
+import { SharedState } from './shared-state.ts';
+import { WorkerLink } from './worker-link.ts';
+import { writerCalls } from './writer-calls.ts';
+
+type Publishing = { readonly publisher: Publisher; readonly calls: WriterCalls };
+
+type State =
+  | { readonly kind: 'idle' }
+  /** No worker has been attached yet, so commits cost nothing more. */
+  | { readonly kind: 'ready'; readonly node: WriterNode }
+  | ({ readonly kind: 'serving'; readonly node: WriterNode } & Publishing)
+  /** The requests in flight are finishing. */
+  | ({ readonly kind: 'releasing' } & Publishing);
+
+export class WorkerPool implements RequestWorkers {
+  readonly #env: Pick<Env, 'timers' | 'log'>;
+  readonly #ringUnits: number;
+  readonly #links = new Set<WorkerLink>();
+  readonly #oneNode = new Mutex();
+  #memory: SharedMemory | undefined;
+  #state: State = { kind: 'idle' };
+
+  constructor(env: Pick<Env, 'timers' | 'log'>, ringUnits: number = RING_UNITS) {
+    this.#env = env;
+    this.#ringUnits = ringUnits;
+  }
+
+  /**
+   * `terminate` is called for a worker that does not release its keys, and resolves when its thread has ended. Call the
+   * returned function when the thread has ended, for whatever reason.
+   */
+  attach(port: Port, terminate: () => Promise<void>): () => void {
+    this.#memory ??= { state: new SharedState(), ring: ChangeRing.create(this.#ringUnits) };
+    const calls = () => ('calls' in this.#state ? this.#state.calls : undefined);
+    const link = new WorkerLink({ env: this.#env, port, memory: this.#memory, terminate, calls });
+    this.#links.add(link);
+    this.#startPublishing();
+    return () => {
+      link.close();
+      void link.idle().then(() => this.#links.delete(link));
+    };
+  }
+
+  /** Whether workers could serve now, attached or not. */
+  isServing(): boolean {
+    return 'node' in this.#state && allowsWorkers(this.#state.node);
+  }
+
+  /** Index of the last WAL entry of the node that is served, or 0. */
+  headIndex(): number {
+    return 'node' in this.#state ? this.#state.node.core.barrier.ledger.head().index : 0;
+  }
+
+  /** How many rows the workers have asked of the embedded store since the last call. */
+  takeFetches(): number {
+    return [...this.#links].reduce((sum, link) => sum + link.takeFetches(), 0);
+  }
+
+  serve(node: WriterNode): void {
+    this.#serveWhileOpen(node).catch((failure: unknown) => {
+      this.#env.log.named('core').write('error', 'the request workers stopped after an error', {
+        reason: String(failure),
+      });
+    });
+  }
+
+  countInFlight(): number {
+    let count = 0;
+    for (const link of this.#links) count += link.countInFlight();
+    return count;
+  }
+
+  async listInFlight(): Promise<Json> {
+    return Object.assign({}, ...(await Promise.all([...this.#links].map((link) => link.listInFlight()))));
+  }
+
+  /** The gate may close and open again within one role, as for a switchover that is given up. */
+  async #serveWhileOpen(node: WriterNode): Promise<void> {
+    const { gate, scope } = node;
+    while (!scope.signal.aborted) {
+      const leave = await gate.enter();
+      try {
+        if (!scope.signal.aborted) await this.#oneNode.run(() => this.#serveUntilClosing(node));
+      } finally {
+        leave();
+      }
+    }
+  }
+
+  async #serveUntilClosing(node: WriterNode): Promise<void> {
+    try {
+      this.#state = { kind: 'ready', node };
+      this.#startPublishing();
+      await node.gate.closing();
+    } finally {
+      await this.#release();
+    }
+  }
+
+  #startPublishing(): void {
+    if (this.#state.kind !== 'ready' || this.#memory === undefined) return;
+    const { node } = this.#state;
+    const publisher = new Publisher(node, this.#memory);
+    this.#state = { kind: 'serving', node, publisher, calls: writerCalls(node, publisher) };
+  }
+
+  async #release(): Promise<void> {
+    const state = this.#state;
+    if (state.kind === 'serving') {
+      const { publisher, calls } = state;
+      this.#state = { kind: 'releasing', publisher, calls };
+      publisher.stopGranting();
+      await Promise.allSettled([...this.#links].map((link) => link.release()));
+      publisher.close();
+    }
+    this.#state = { kind: 'idle' };
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * Keeps shared memory up to date for the workers of an active node: the change ring, and the grant under which they serve.
+ *
+ * Invariants
+ *   -   The grant ends no later than the leader lease and the write lease, and before a process pause would start a check for
+ *       a newer epoch (R8).
+ *   R8  It is withdrawn in the step in which the ledger is frozen for a fence.
+ *   -   A change of a keyring or of a role ends the session before the storage shows it.
+ */
+
+import { type Bytes, wipe } from '../../base/bytes.ts';
+import { repeat } from '../../base/repeat.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
+import { ROLE_KEY as DR_ROLE_KEY } from '../../replication/dr/rows.ts';
+import type { Key } from '../../storage/engine/engine.ts';
+import type { WriterAccess } from '../../storage/ledger/writer-access.ts';
+import type { WriterNode } from '../serving/request-workers.ts';
+import { LOADED_KEYS } from '../serving/serving-scope.ts';
+import type { SessionFacts } from './calls.ts';
+import type { ChangeRing, RingMark } from './change-ring.ts';
+import { needsWriter } from './failures.ts';
+import type { SharedState } from './shared-state.ts';
+
+export type SharedMemory = { readonly state: SharedState; readonly ring: ChangeRing };
+
+/** A third of PROCESS_PAUSE_MS. */
+export const GRANT_MS_MAX = 1000;
+export const GRANT_RENEW_MS = 200;
+
+/** A performance secondary forwards writes and tracks what each client has written, all on its main thread. */
+export function allowsWorkers({ core }: WriterNode): boolean {
+  const mode = core.replication.performance.mode();
+  return mode === 'disabled' || mode === 'primary';
+}
+
+export class Publisher {
+  readonly access: WriterAccess;
+  readonly #node: WriterNode;
+  readonly #memory: SharedMemory;
+  readonly #granting: Scope = createScope();
+  readonly #unwatch: readonly (() => void)[];
+  /** Every key before this position is durable. Undefined while a commit from before the watch may be in progress. */
+  #start: RingMark | undefined;
+  /** Numbers of the last commit in the ring, and of the last that has changed the facts of a session. */
+  #lastInRing = 0;
+  #factsChangedIn = 0;
+  #rootKey: Bytes | undefined;
+
+  constructor(node: WriterNode, memory: SharedMemory) {
+    const { barrier, env } = node.core;
+    const { ledger } = barrier;
+    this.#node = node;
+    this.#memory = memory;
+    this.access = ledger.writerAccess();
+    this.#endSession();
+    this.access.watch({
+      writing: (sequence, key) => this.#writing(sequence, key),
+      frozen: () => this.#withdraw(),
+    });
+    this.#unwatch = [ledger.onChange(() => this.publish()), ledger.onReplace(() => this.stopGranting())];
+    barrier.countEncryptionsOf(() => memory.state.takeEncryptions());
+    // This wait ends only when the ledger can no longer write. Its data may be stale then.
+    ledger.advanced(Number.MAX_SAFE_INTEGER, this.#granting.signal).catch(() => this.stopGranting());
+    const position = memory.ring.position();
+    void this.access.settled().then(() => {
+      if (this.#granting.signal.aborted) return;
+      this.#start ??= { position, sequence: this.access.sequence() };
+      this.renew();
+    });
+    repeat(this.#granting, env.timers, GRANT_RENEW_MS, {
+      run: async () => this.renew(),
+      failed: (error) =>
+        env.log.named('core').write('error', 'failed to renew the grant of the request workers', {
+          reason: String(error),
+        }),
+    });
+  }
+
+  renew(): void {
+    if (this.#start === undefined || this.#granting.signal.aborted) return;
+    const { state } = this.#memory;
+    const { clock } = this.#node.core.env;
+    const [wall, monotonic] = [clock.now(), clock.monotonic()];
+    const ms = this.#grantMs();
+    this.publish();
+    const steps = clock.stepBack?.()?.filter(({ until }) => until > clock.now()) ?? [];
+    state.set('stepBackOffset', steps[0]?.offsetMs ?? 0);
+    state.set('stepBackUntil', steps[0]?.until ?? 0);
+    state.set('stepBackOffsetMax', Math.max(0, ...steps.map(({ offsetMs }) => offsetMs)));
+    state.set('clockOffset', wall - monotonic);
+    state.set('grantedUntilWall', wall + ms);
+    state.set('grantedUntil', ms > 0 ? monotonic + ms : 0);
+  }
+
+  /** For good. The ring is kept up to date for the requests in flight. */
+  stopGranting(): void {
+    if (this.#granting.signal.aborted) return;
+    void this.#granting.end();
+    this.#endSession();
+  }
+
+  /** After the last request of the workers. */
+  close(): void {
+    this.stopGranting();
+    this.access.watch(undefined);
+    for (const unwatch of this.#unwatch) unwatch();
+    this.#node.core.barrier.countEncryptionsOf(undefined);
+  }
+
+  /** The sequence number also advances over a commit that came to nothing, of which no listener is told. */
+  publish(): void {
+    const { barrier, replication } = this.#node.core;
+    const { state, ring } = this.#memory;
+    const sequence = this.access.sequence();
+    if (this.#start !== undefined && sequence >= this.#lastInRing)
+      this.#start = { position: ring.position(), sequence };
+    state.set('hasUnconfirmedKeys', replication.keys.isIdle ? 0 : 1);
+    state.set('headIndex', barrier.ledger.head().index);
+    // Last, so that a worker that may use a new key also sees that it is unconfirmed (R34).
+    ring.setDurable(sequence);
+  }
+
+  factsOf(session: number): SessionFacts {
+    const { core } = this.#node;
+    const { env, barrier, replication } = core;
+    const { state } = this.#memory;
+    const start = this.#start;
+    if (start === undefined || session !== state.get('session') || !state.isGranted(env.clock)) needsWriter();
+    this.#rootKey ??= inSharedMemory(barrier.rootKey());
+    return {
+      rootKey: this.#rootKey,
+      start,
+      config: { ...core.config, capacity: core.config.workerCapacity, sanitized: {} },
+      entryBytesMax: env.entryBytesMax,
+      identity: core.identity(),
+      head: barrier.ledger.head(),
+      epochs: core.epochs(),
+      drMode: replication.drMode(),
+      guardsAll: replication.guard.guardsAll,
+      performanceMode: replication.performance.mode(),
+      hasLeaderLease: core.ha.leaseLeftMs !== undefined,
+    };
+  }
+
+  #writing(sequence: number, key: Key): void {
+    if (LOADED_KEYS.has(key) || key === DR_ROLE_KEY) {
+      this.#factsChangedIn = sequence;
+      this.#endSession();
+    }
+    this.#lastInRing = sequence;
+    this.#memory.ring.append(sequence, key);
+  }
+
+  #grantMs(): number {
+    const node = this.#node;
+    const { barrier, ha } = node.core;
+    if (this.access.sequence() < this.#factsChangedIn || barrier.ledger.frozen()) return 0;
+    if (!allowsWorkers(node) || ha.database.isUnreachable()) return 0;
+    return Math.min(GRANT_MS_MAX, node.servesForMs(), ha.leaseLeftMs?.() ?? GRANT_MS_MAX);
+  }
+
+  #withdraw(): void {
+    this.#memory.state.set('grantedUntil', 0);
+  }
+
+  #endSession(): void {
+    const { state } = this.#memory;
+    this.#withdraw();
+    state.set('session', state.get('session') + 1);
+    if (this.#rootKey !== undefined) wipe(this.#rootKey);
+    this.#rootKey = undefined;
+  }
+}
+
+/** Wipes `secret`. */
+function inSharedMemory(secret: Bytes): Bytes {
+  const shared = new Uint8Array(new SharedArrayBuffer(secret.length));
+  shared.set(secret);
+  wipe(secret);
+  return shared;
+}

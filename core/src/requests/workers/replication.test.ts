@@ -1,0 +1,171 @@
+/** Workers on the primaries of DR and performance replication, and on the active node of a cluster. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { untilIdle } from '../../base/testing/env.ts';
+import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
+import { RaftNodes } from '../../testing/raft-nodes.ts';
+import { Regions } from '../../testing/regions.ts';
+import { sitesWithWorkers, workersOf } from '../../testing/served.ts';
+import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
+import { DR, PERFORMANCE, Sites } from '../../testing/sites.ts';
+import { INDEX_HEADER } from '../kernel/consistency/index-header.ts';
+import { GRANT_RENEW_MS } from './publisher.ts';
+
+async function pair(safety: Partial<SafetySettings> = {}) {
+  const made = await Sites.pair(safety, sitesWithWorkers(new Sites()));
+  const [one, two] = workersOf(made.a);
+  return { ...made, one, two };
+}
+
+test('the workers of a primary stop when it is fenced, and those of the promoted cluster begin', async () => {
+  const { sites, a, b, one, two, clock } = await pair();
+  await one.put('x', 1);
+  await two.get('x');
+  const [promoted] = workersOf(b);
+  assert.equal((await promoted.try('read', 'kv/data/x')).status, 400);
+  await sites.part(a, b);
+  await sites.settle(b.operate('promote'));
+  await clock.advance(GRANT_RENEW_MS);
+  assert.equal((await promoted.put('x', 2)).at('data.version'), 2);
+  sites.network.heal(a.address, b.address);
+  await sites.until('fenced', () => a.vault.core.nodeState() === 'fenced');
+  assert.match((await two.try('read', 'kv/data/x')).text('errors'), /fenced/);
+});
+
+test('the grant is withdrawn as soon as the ledger is frozen', async () => {
+  const { a, one, clock } = await pair();
+  await one.put('x', 1);
+  void a.vault.core.barrier.ledger.freeze(new Error('about to be fenced'));
+  const { served } = one.worker;
+  await one.try('read', 'kv/data/x');
+  await clock.advance(GRANT_RENEW_MS);
+  await one.try('read', 'kv/data/x');
+  assert.equal(one.worker.served, served);
+});
+
+test('a demoted primary serves nothing from its workers', async () => {
+  const { sites, a, one } = await pair();
+  await one.put('x', 1);
+  await sites.settle(a.write(`${DR}/primary/demote`));
+  assert.match((await sites.settle(one.try('read', 'kv/data/x'))).text('errors'), /DR secondary mode/);
+});
+
+test('in synchronous mode a worker acknowledges only what the secondary has', async () => {
+  const { sites, a, b, one, two } = await pair({ durability: 1, durabilityTimeoutMs: 300 });
+  assert.equal((await one.put('x', 1)).durability, 'remote:1');
+  sites.network.hold(a.address, b.address);
+  assert.equal((await sites.settle(one.put('x', 2))).status, 504);
+  sites.network.cut(a.address, b.address);
+  sites.network.release(a.address, b.address);
+  await untilIdle();
+  assert.equal((await sites.settle(two.put('x', 3))).status, 503);
+  assert.equal(await two.get('x'), 2);
+});
+
+test('a worker uses no key that the secondary has not confirmed', async () => {
+  const { sites, a, b, one } = await pair({ durability: 1, durabilityTimeoutMs: 300 });
+  await a.write('sys/mounts/transit', { type: 'transit' });
+  await a.write('transit/keys/k');
+  const encrypt = () => sites.settle(one.send('update', 'transit/encrypt/k', { plaintext: 'eA==' }));
+  assert.equal((await encrypt()).status, 200);
+  sites.network.hold(a.address, b.address);
+  assert.equal((await sites.settle(a.send('update', 'transit/keys/k/rotate'))).status, 504);
+  assert.match((await encrypt()).text('errors'), /is not used yet/);
+  assert.match((await one.send('read', 'transit/keys/k')).text('warnings'), /No DR secondary has confirmed/);
+  sites.network.release(a.address, b.address);
+  await sites.inSync(a, b);
+  assert.match((await encrypt()).text('data.ciphertext'), /^vault:v2:/);
+});
+
+test('with stop_reads, no answer of a worker leaves after the write lease', async () => {
+  const { sites, a, b, one, two, clock } = await pair({
+    writeLease: { ttlMs: 4000, secondaries: 1, stopsReads: true },
+  });
+  await sites.inSync(a, b);
+  await one.put('x', 1);
+  await two.get('x');
+  const deliver = two.worker.toWriter.hold();
+  const late = two.try('list', 'kv/metadata/');
+  sites.network.hold(a.address, b.address);
+  await sites.until('lapsed', () => a.vault.core.replication.isOutOfService());
+  assert.equal((await one.try('read', 'kv/data/x')).status, 503);
+  deliver();
+  await clock.advance(1);
+  assert.match((await late).text('errors'), /write lease of this primary has lapsed/);
+});
+
+test('the workers of a performance primary write for its secondary, whose own workers hand over', async () => {
+  const regions = sitesWithWorkers(new Regions());
+  const [a, b] = [await regions.add('a'), await regions.add('b')];
+  await a.write('sys/mounts/kv', { type: 'kv-v2' });
+  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  await regions.join(a, b);
+  await regions.env.clock.advance(GRANT_RENEW_MS);
+  const [one, two] = workersOf(a);
+  const index = (await one.put('x', 1)).headers[INDEX_HEADER];
+  assert.ok(index);
+  assert.notEqual((await two.put('x', 2)).headers[INDEX_HEADER], index);
+  await regions.inStep(a, b);
+  const served = b.workers?.served;
+  assert.equal((await b.read('kv/data/x')).at('data.data.value'), 2);
+  await regions.settle(b.write('kv/data/x', { data: { value: 3 } }));
+  assert.deepEqual([b.workers?.served, b.workers?.pool.isServing()], [served, false]);
+  assert.equal(await one.get('x'), 3);
+});
+
+async function servedValue(nodes: SeveralNodes, node: Node): Promise<unknown> {
+  const before = node.workers?.served ?? 0;
+  const { json } = await nodes.settle(nodes.ask(node, 'read', 'kv/x'));
+  assert.equal(node.workers?.served, before + 1);
+  return json['data'];
+}
+
+test('the workers of a node that cannot renew its lease stop before another node takes over', async () => {
+  const nodes = new SeveralNodes();
+  nodes.workers = { count: 1 };
+  await nodes.begin(2);
+  const first = nodes.active() as Node;
+  const second = nodes.nodes.find((node) => node !== first) as Node;
+  await nodes.ask(first, 'update', 'sys/mounts/kv', { type: 'kv' });
+  await nodes.env.clock.advance(GRANT_RENEW_MS);
+  await nodes.ask(first, 'update', 'kv/x', { n: 1 });
+  assert.deepEqual(await servedValue(nodes, first), { n: 1 });
+  // The writer goes on renewing grants, but no longer its lease.
+  nodes.leases.cut.add(first.name);
+  await nodes.until('taken over', () => second.state === 'active');
+  await nodes.ask(second, 'update', 'kv/x', { n: 2 });
+  assert.notEqual((await nodes.settle(nodes.ask(first, 'read', 'kv/x'))).status, 200);
+
+  nodes.leases.cut.clear();
+  await nodes.until(
+    'a standby again',
+    () => first.state === 'standby' && !first.vault.core.ha.database.isUnreachable(),
+  );
+  await nodes.settle(nodes.ask(second, 'update', 'sys/step-down'));
+  await nodes.until('active again', () => nodes.active() === first);
+  await nodes.env.clock.advance(GRANT_RENEW_MS);
+  assert.deepEqual(await servedValue(nodes, first), { n: 2 });
+  await nodes.close();
+});
+
+test('workers go on when a lone Raft node becomes a member', async () => {
+  const nodes = new RaftNodes();
+  nodes.workers = { count: 2 };
+  const first = await nodes.startLone('n1');
+  await nodes.write(first, 'sys/mounts/kv', { type: 'kv' });
+  await nodes.write(first, 'kv/x', { n: 1 });
+  // The workers now read the Merkle index from pages, which the conversion closes.
+  await nodes.settle(first.vault.core.barrier.ledger.compact());
+  assert.deepEqual(await servedValue(nodes, first), { n: 1 });
+  const second = await nodes.startJoined('n2', first);
+  await nodes.until('active', () => nodes.active() === first);
+  await nodes.pass(GRANT_RENEW_MS);
+  await nodes.write(first, 'kv/x', { n: 2 });
+  assert.deepEqual(await servedValue(nodes, first), { n: 2 });
+  await nodes.until('both vote', () => nodes.machine('n2').member?.raft.voters().length === 2);
+  nodes.kill(first);
+  await nodes.until('the other node is active', () => nodes.active() === second);
+  await nodes.pass(GRANT_RENEW_MS);
+  assert.deepEqual(await servedValue(nodes, second), { n: 2 });
+  await nodes.close();
+});

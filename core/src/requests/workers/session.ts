@@ -1,0 +1,136 @@
+/**
+ * A period in which a worker serves with one set of keys and facts. It runs a serving scope, as a performance standby does. A
+ * new session begins with empty caches, so it is also the remedy for a lapped ring.
+ */
+
+import { wipe } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import type { Outside } from '../../base/outside.ts';
+import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
+import type { Backend } from '../../model/logical/backend.ts';
+import type { Request } from '../../model/logical/request.ts';
+import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
+import type { Work } from '../kernel/bulkheads/in-flight.ts';
+import { RateLimits } from '../kernel/quotas/rate-limits.ts';
+import { Gate } from '../kernel/routing/gate.ts';
+import type { Router } from '../kernel/routing/router.ts';
+import { ServingScope } from '../serving/serving-scope.ts';
+import type { ToWriter } from './calls.ts';
+import { NeedsWriter, needsWriter } from './failures.ts';
+import { handOver, serveOnWorker, type WorkerAnswer, type WorkerPipelineDeps } from './pipeline.ts';
+import type { SharedMemory } from './publisher.ts';
+import { createWorkerCore, partOf } from './worker-core.ts';
+import { WorkerLedger } from './worker-ledger.ts';
+
+export type SessionDeps = SharedMemory & {
+  readonly env: Env;
+  readonly backends: readonly Backend[];
+  readonly loadRegex?: AuditBrokerDeps['loadRegex'];
+  readonly fileOf?: FileReader | undefined;
+  readonly router: Router;
+  readonly writer: ToWriter;
+  logNamespace(request: Request): void;
+};
+
+type Open = WorkerPipelineDeps & { readonly kind: 'open'; readonly ledger: WorkerLedger };
+
+type State = { readonly kind: 'opening' } | Open | { readonly kind: 'closed' };
+
+export class Session {
+  readonly #deps: SessionDeps;
+  readonly #number: number;
+  readonly #gate = new Gate();
+  readonly #opened: Promise<void>;
+  #state: State = { kind: 'opening' };
+
+  constructor(deps: SessionDeps) {
+    this.#deps = deps;
+    this.#number = deps.state.get('session');
+    this.#opened = this.#open().then(
+      (open) => {
+        this.#state = open;
+      },
+      (failure: unknown) => this.#failed(failure),
+    );
+  }
+
+  /** Whether a request that has arrived may join it. */
+  isCurrent(): boolean {
+    const state = this.#state;
+    if (state.kind === 'closed' || this.#number !== this.#deps.state.get('session')) return false;
+    if (state.kind === 'opening') return true;
+    state.ledger.follow();
+    return !state.ledger.isLapped;
+  }
+
+  /** Never rejects. */
+  async serve(work: Work): Promise<WorkerAnswer> {
+    const leave = await this.#gate.enter();
+    try {
+      if (this.#state.kind === 'opening') await this.#opened;
+      const state = this.#state;
+      return state.kind === 'open' && this.isCurrent()
+        ? await serveOnWorker(state, work)
+        : handOver(work.request);
+    } finally {
+      leave();
+    }
+  }
+
+  /** Ends the instances of mounts that no longer exist. */
+  async sweep(): Promise<void> {
+    if (this.#state.kind === 'open') await this.#state.scope.mounts.sweep();
+  }
+
+  /** Waits for the requests, then drops the keys and the caches. */
+  end(): Promise<void> {
+    return this.#gate.exclusively(async () => {
+      await this.#opened;
+      const state = this.#state;
+      this.#state = { kind: 'closed' };
+      if (state.kind !== 'open') return;
+      state.core.barrier.seal();
+      state.core.memory.clear();
+      await state.scope.end();
+    });
+  }
+
+  async #open(): Promise<Open> {
+    const deps = this.#deps;
+    const facts = await deps.writer.call('open', this.#number);
+    const ledger = new WorkerLedger(deps, facts);
+    let scope: ServingScope | undefined;
+    const core = createWorkerCore({ ...deps, facts, ledger, mounts: () => scope?.mounts ?? needsWriter() });
+    const rateLimits = new RateLimits(core.env.clock);
+    const rootKey = facts.rootKey.slice();
+    try {
+      await core.barrier.unseal(rootKey);
+      scope = await ServingScope.start({
+        core,
+        rateLimits,
+        caching: true,
+        epochs: core.epochs,
+        outside: partOf<Outside>({}),
+        mayWrite: () => false,
+        reachStore: needsWriter,
+      });
+    } catch (failure) {
+      core.barrier.seal();
+      throw failure;
+    } finally {
+      wipe(rootKey);
+    }
+    ledger.onChange((keys) => scope.recheckMounts(keys));
+    return { ...deps, kind: 'open', core, scope, rateLimits, ledger };
+  }
+
+  /** The writer serves the requests that waited, and the next request opens another session. */
+  #failed(failure: unknown): void {
+    const isUnexpected = this.isCurrent() && !(failure instanceof NeedsWriter);
+    this.#state = { kind: 'closed' };
+    if (!isUnexpected) return;
+    this.#deps.env.log.named('core').write('warn', 'a request worker could not load its keys and settings', {
+      reason: String(failure),
+    });
+  }
+}

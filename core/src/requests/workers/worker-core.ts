@@ -1,0 +1,196 @@
+/**
+ * The `Core` of a request worker: its own barrier, caches and audit broker, and calls for the state that the writer owns.
+ *
+ * Invariant: whatever is not given here throws NeedsWriter. So code that reaches for other state of the node hands its request
+ * over, and never runs on a copy.
+ */
+
+import { createLockout, type Lockout } from '../../backends/auth/lockout/lockout.ts';
+import type { Env, Log } from '../../base/env.ts';
+import { Memory } from '../../base/memory.ts';
+import { NotActive } from '../../base/refusal.ts';
+import { type AuditBrokerDeps, createAuditBroker } from '../../model/audit/devices.ts';
+import type { Backend } from '../../model/logical/backend.ts';
+import type { Mounts } from '../../model/logical/instance.ts';
+import { mayBeKeyMaterial } from '../../replication/dr/keys/material.ts';
+import { createBarrier } from '../../storage/barrier/aes-gcm-barrier.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { Store } from '../../storage/barrier/store.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import type { Core } from '../kernel/core.ts';
+import { AuditRelay } from './audit-relay.ts';
+import type { SessionFacts, ToWriter } from './calls.ts';
+import { needsWriter } from './failures.ts';
+import type { SharedState } from './shared-state.ts';
+import type { WorkerLedger } from './worker-ledger.ts';
+
+export type WorkerCoreDeps = {
+  readonly env: Env;
+  readonly backends: readonly Backend[];
+  readonly loadRegex?: AuditBrokerDeps['loadRegex'];
+  readonly writer: ToWriter;
+  readonly state: SharedState;
+  readonly facts: SessionFacts;
+  readonly ledger: WorkerLedger;
+  mounts(): Mounts;
+};
+
+type Replication = Core['replication'];
+
+/** After so many conflicts the writer takes over: only there can a transaction run alone. */
+const ATTEMPTS_MAX = 3;
+
+/** The writer's broker has the same devices, and logs what happens to them. */
+const NO_LOG: Log = { write: () => undefined, named: () => NO_LOG };
+
+/** Its barrier is sealed. */
+export function createWorkerCore(deps: WorkerCoreDeps): Core {
+  const { backends, writer, state, facts, ledger } = deps;
+  const env = envOf(deps);
+  const barrier = barrierOf(deps, env);
+  const relay = new AuditRelay(writer, () => ledger.follow());
+  const audit = createAuditBroker({
+    env: { ...env, log: NO_LOG },
+    store: barrier,
+    loadRegex: deps.loadRegex,
+    openDevice: needsWriter,
+    openLocalRecord: undefined,
+    relay: (deviceUuid, line) => relay.write(deviceUuid, line),
+  });
+  return partOf<Core>({
+    env,
+    config: facts.config,
+    store: withFewAttempts(barrier),
+    barrier,
+    audit,
+    backends,
+    replication: replicationOf(deps),
+    lockout: lockoutOf(writer, env),
+    leaseQuotas: leaseQuotasOf(writer),
+    memory: new Memory(),
+    get mounts() {
+      return deps.mounts();
+    },
+    ha: partOf<Core['ha']>({
+      confirmLease: () => (state.isGranted(env.clock) ? undefined : writer.call('confirmServing', '', true)),
+      commitFailure: (failure) => (facts.hasLeaderLease ? new NotActive() : failure),
+    }),
+    epochs: () => facts.epochs,
+    identity: () => facts.identity,
+    nodeState: () => 'active',
+  });
+}
+
+/** A `T` whose other members throw NeedsWriter. Those that it has cost no more than in any object. */
+export function partOf<T extends object>(members: Partial<T>): T {
+  const others = new Proxy(
+    {},
+    // A promise asks its value for `then`.
+    { get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : needsWriter()) },
+  );
+  return Object.setPrototypeOf(members, others);
+}
+
+/** Its wall clock is never behind the writer's, so a system time that is set back revives no token here either (R26). */
+function envOf({ env, facts, state }: WorkerCoreDeps): Env {
+  const { clock } = env;
+  const { entryBytesMax } = facts;
+  const now = () => Math.max(clock.now(), Math.floor(clock.monotonic() + state.get('clockOffset')));
+  return {
+    ...env,
+    clock: {
+      now,
+      monotonic: () => clock.monotonic(),
+      stepBack: () => [
+        { offsetMs: state.get('stepBackOffset'), until: state.get('stepBackUntil') },
+        { offsetMs: state.get('stepBackOffsetMax'), until: Number.POSITIVE_INFINITY },
+      ],
+    },
+    ...(entryBytesMax !== undefined && { entryBytesMax }),
+  };
+}
+
+function barrierOf({ ledger, state, backends }: WorkerCoreDeps, env: Env): BarrierControl {
+  const barrier = createBarrier(
+    partOf<Ledger>({
+      head: () => ledger.head(),
+      begin: () => ledger.begin(),
+      validate: (transaction) => ledger.validate(transaction),
+      commit: (transaction) => ledger.commit(transaction),
+      // The barrier asks only whether the ledger has failed. Then the writer has withdrawn the grant.
+      advanced: async () => undefined,
+      // The barrier needs no WAL entries.
+      onChange: (listener) => ledger.onChange((keys, head) => listener(keys, head, [])),
+      onReplace: (listener) => ledger.onReplace(listener),
+    }),
+    env,
+    () => state.countEncryption(),
+  );
+  // The writer's own commit watch has to see new key material (R34).
+  barrier.watchCommits((_, writes) => {
+    for (const [key, value] of writes)
+      if (value !== undefined && mayBeKeyMaterial(backends, key)) needsWriter();
+    return undefined;
+  });
+  return barrier;
+}
+
+function withFewAttempts(store: Store): Store {
+  function limited<A, T>(work: (tx: A) => Promise<T>): (tx: A) => Promise<T> {
+    let attempts = 0;
+    return (tx) => (++attempts > ATTEMPTS_MAX ? needsWriter() : work(tx));
+  }
+  return {
+    transact: (work, beforeEffect) => store.transact(limited(work), beforeEffect),
+    read: (work) => store.read(limited(work)),
+  };
+}
+
+function replicationOf({ writer, state, facts, backends }: WorkerCoreDeps): Replication {
+  const material = (keys: readonly string[] = []) => keys.filter((key) => mayBeKeyMaterial(backends, key));
+  return partOf<Replication>({
+    drMode: () => facts.drMode,
+    performance: partOf<Replication['performance']>({ mode: () => facts.performanceMode }),
+    guard: partOf<Replication['guard']>({
+      guardsAll: facts.guardsAll,
+      admit: (demands) => writer.call('admit', demands),
+      confirm: (demands) => writer.call('confirm', demands),
+    }),
+    keys: partOf<Replication['keys']>({
+      get isIdle() {
+        return state.get('hasUnconfirmedKeys') === 0;
+      },
+      // A worker writes no key material.
+      afterWrite: async () => undefined,
+      async beforeUse(read, demand) {
+        const keys = material(read);
+        if (keys.length > 0) await writer.call('beforeUse', keys, demand);
+      },
+      async unprotectedAmong(read) {
+        const keys = material(read);
+        return keys.length === 0 ? [] : writer.call('unprotected', keys);
+      },
+    }),
+  });
+}
+
+/** Only the writer counts failed logins, so it also gets every login of a user who has any. */
+function lockoutOf(writer: ToWriter, env: Env): Lockout {
+  const stored = createLockout(env);
+  return partOf<Lockout>({
+    isLocked: async (tx, attempt) =>
+      (await writer.call('hasFailedLogins', attempt)) ? needsWriter() : stored.isLocked(tx, attempt),
+    succeeded: stored.succeeded,
+  });
+}
+
+/** The writer reserves the leases of a commit itself, so a worker that dies holds none. A batch token has no commit. */
+function leaseQuotasOf(writer: ToWriter): Core['leaseQuotas'] {
+  return partOf<Core['leaseQuotas']>({
+    async reserve(leases, _before, path) {
+      const uncounted = leases.filter(({ isUncounted }) => isUncounted);
+      if (uncounted.length > 0) await writer.call('checkLeases', uncounted, path);
+    },
+    release: () => undefined,
+  });
+}

@@ -1,0 +1,204 @@
+/**
+ * The ledger as a request worker sees it. It mirrors the writer's recent writes from the change ring, so it validates reads
+ * without a message. The writer fetches rows, validates again and commits.
+ *
+ * Invariant: the ring is read when a transaction begins, and when it is validated. So it sees every write that was
+ * acknowledged before it began.
+ */
+
+import { assert } from '../../base/assert.ts';
+import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import type { Entry, Key, Range } from '../../storage/engine/engine.ts';
+import { type ReadRange, RecentWrites } from '../../storage/ledger/commit/recent-writes.ts';
+import {
+  type CommitResult,
+  Conflict,
+  type Head,
+  type LedgerTransaction,
+} from '../../storage/ledger/ledger.ts';
+import { packWrites, type SessionFacts, type ToWriter } from './calls.ts';
+import type { Change } from './change-ring.ts';
+import { needsWriter } from './failures.ts';
+import { PageReads, type PageReadsDeps } from './page-reads.ts';
+import type { SharedMemory } from './publisher.ts';
+
+/** An older transaction runs again. A worker's transactions take milliseconds. */
+const RECENT_WRITES_MAX = 8192;
+
+export class WorkerLedger {
+  readonly writer: ToWriter;
+  readonly recent: RecentWrites = new RecentWrites(RECENT_WRITES_MAX);
+  readonly #memory: SharedMemory;
+  readonly #reads: PageReads;
+  readonly #firstHead: Head;
+  readonly #changeListeners = new Set<(keys: readonly Key[], head: Head) => void>();
+  readonly #replaceListeners = new Set<(head: Head) => void>();
+  #position: number;
+  #sequence: number;
+  /** Changes that are not durable yet. */
+  #pending: Change[] = [];
+  #isLapped = false;
+
+  constructor(deps: SharedMemory & PageReadsDeps, { start, head }: SessionFacts) {
+    this.writer = deps.writer;
+    this.#memory = deps;
+    this.#reads = new PageReads(deps);
+    this.#firstHead = head;
+    this.#position = start.position;
+    this.#sequence = start.sequence;
+  }
+
+  /** Number of the last durable commit, as of the last `follow`. */
+  get sequence(): number {
+    return this.#sequence;
+  }
+
+  /** Changes were missed. Every validation fails from now on, and nothing is cached. */
+  get isLapped(): boolean {
+    return this.#isLapped;
+  }
+
+  /** Only its epoch and its index are current. */
+  head(): Head {
+    return { ...this.#firstHead, index: this.#memory.state.get('headIndex') };
+  }
+
+  /** Reads the ring, and tells the listeners what has become durable. */
+  follow(): void {
+    if (this.#isLapped) return;
+    const { ring } = this.#memory;
+    const durable = ring.durable();
+    const position = ring.position();
+    if (position !== this.#position) {
+      const changes = ring.read(this.#position, position);
+      if (changes === undefined) {
+        this.#lapped();
+        return;
+      }
+      this.#position = position;
+      for (const change of changes) {
+        this.recent.note(change.sequence, change.key);
+        this.#pending.push(change);
+      }
+    }
+    this.#sequence = Math.max(this.#sequence, durable);
+    if ((this.#pending[0]?.sequence ?? Number.POSITIVE_INFINITY) <= this.#sequence) this.#tellDurable();
+  }
+
+  begin(): LedgerTransaction {
+    this.follow();
+    return new WorkerTransaction(this);
+  }
+
+  /** The one way from a worker to a stored value. It is as new as `sequence`, or newer. */
+  read(key: Key): Promise<Bytes | undefined> {
+    return this.#reads.read(key);
+  }
+
+  async validate(transaction: LedgerTransaction): Promise<void> {
+    if (!ours(transaction).conflicts()) return;
+    // The change may be in progress, and the next attempt would meet it again.
+    await this.writer.call('settled');
+    throw new Conflict('something that was read has changed');
+  }
+
+  async commit(transaction: LedgerTransaction): Promise<CommitResult> {
+    const own = ours(transaction);
+    if (own.conflicts()) await this.validate(own);
+    const appended = own.writes.size > 0;
+    if (appended) {
+      // Nothing that it read has changed up to now, so one sequence number stands for all its reads.
+      await this.writer.call('commit', this.#sequence, own.keys(), own.ranges(), ...packWrites(own.writes));
+      this.follow();
+    }
+    return { position: this.head(), appended };
+  }
+
+  onChange(listener: (keys: readonly Key[], head: Head) => void): () => void {
+    this.#changeListeners.add(listener);
+    return () => this.#changeListeners.delete(listener);
+  }
+
+  onReplace(listener: (head: Head) => void): () => void {
+    this.#replaceListeners.add(listener);
+    return () => this.#replaceListeners.delete(listener);
+  }
+
+  /** A key that was written twice is named twice: the cache counts the changes. */
+  #tellDurable(): void {
+    const later = this.#pending.findIndex(({ sequence }) => sequence > this.#sequence);
+    const keys = this.#pending.splice(0, later < 0 ? this.#pending.length : later).map(({ key }) => key);
+    const head = this.head();
+    for (const listener of this.#changeListeners) listener(keys, head);
+  }
+
+  #lapped(): void {
+    this.#isLapped = true;
+    this.recent.forgetUpTo(Number.MAX_SAFE_INTEGER);
+    for (const listener of this.#replaceListeners) listener(this.head());
+  }
+}
+
+class WorkerTransaction implements LedgerTransaction {
+  readonly writes = new Map<Key, Bytes | undefined>();
+  readonly #ledger: WorkerLedger;
+  /** Sequence number at the first read of each key. */
+  readonly #reads = new Map<Key, number>();
+  readonly #ranges: (ReadRange & { readonly sequence: number })[] = [];
+
+  constructor(ledger: WorkerLedger) {
+    this.#ledger = ledger;
+  }
+
+  async get(key: Key): Promise<Bytes | undefined> {
+    if (this.writes.has(key)) return this.writes.get(key);
+    this.observe(key);
+    return this.#ledger.read(key);
+  }
+
+  observe(key: Key): void {
+    if (!this.#reads.has(key)) this.#reads.set(key, this.#ledger.sequence);
+  }
+
+  unchanged(key: Key): boolean {
+    const sequence = this.#reads.get(key);
+    this.#ledger.follow();
+    return sequence !== undefined && !this.#ledger.recent.changed(key, sequence);
+  }
+
+  /** The whole range counts as read, however early its limit ends it. */
+  async range(range: Range): Promise<readonly Entry[]> {
+    if (range.keysOnly !== true) needsWriter();
+    this.#ranges.push({ from: range.from, to: range.to, sequence: this.#ledger.sequence });
+    const keys = await this.#ledger.writer.call('keys', range, packWrites(this.writes));
+    return keys.map((key) => ({ key, value: EMPTY }));
+  }
+
+  put(key: Key, value: Bytes): void {
+    this.writes.set(key, value);
+  }
+
+  delete(key: Key): void {
+    this.writes.set(key, undefined);
+  }
+
+  keys(): readonly Key[] {
+    return [...this.#reads.keys()];
+  }
+
+  ranges(): readonly ReadRange[] {
+    return this.#ranges;
+  }
+
+  conflicts(): boolean {
+    const ledger = this.#ledger;
+    ledger.follow();
+    for (const [key, sequence] of this.#reads) if (ledger.recent.changed(key, sequence)) return true;
+    return this.#ranges.some((range) => ledger.recent.changedWithin(range, range.sequence));
+  }
+}
+
+function ours(transaction: LedgerTransaction): WorkerTransaction {
+  assert(transaction instanceof WorkerTransaction, 'the transaction was not begun here');
+  return transaction;
+}

@@ -1,0 +1,114 @@
+/** What the writer does for its workers. All state that requests share is here, and so behaves as with one thread. */
+
+import type { Bytes } from '../../base/bytes.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { LEASE_PREFIX } from '../../model/tokens/keys.ts';
+import { FencedError } from '../../storage/engine/engine.ts';
+import { indexHeader } from '../kernel/consistency/headers.ts';
+import type { Core } from '../kernel/core.ts';
+import { settled } from '../kernel/pipeline.ts';
+import { type NewLease, RoleNeeded } from '../kernel/quotas/lease-quotas.ts';
+import { admit, admitUnderLease, routingFacts } from '../kernel/routing/admission.ts';
+import type { WriterNode } from '../serving/request-workers.ts';
+import { type PackedWrites, unpackWrites, type WriterCalls } from './calls.ts';
+import { NeedsWriter, needsWriter } from './failures.ts';
+import type { Publisher } from './publisher.ts';
+
+export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: Publisher): WriterCalls {
+  const { barrier, replication, ha, leaseQuotas } = core;
+  const { access } = publisher;
+  /** After a failed read the writer runs the request itself, and reports what it meets. */
+  const reading = <T>(read: Promise<T>) => ha.database.orUnreachable(read).catch(needsWriter);
+  const headers = new IndexHeaders(core);
+  return {
+    open: async (session) => publisher.factsOf(session),
+    renew: async () => publisher.renew(),
+
+    get: (key) => reading(barrier.ledger.begin().get(key)).then(withOwnBuffer),
+    sharedIndex: async () => access.sharedIndex(),
+    getUnchecked: (key) => reading(access.getUnchecked(key)).then(withOwnBuffer),
+
+    async keys(range, writes) {
+      const transaction = barrier.ledger.begin();
+      unpackWrites(writes, transaction);
+      return (await reading(transaction.range(range))).map(({ key }) => key);
+    },
+
+    async commit(sequence, reads, ranges, ...writes) {
+      const transaction = access.resume(sequence, reads, ranges);
+      unpackWrites(writes, transaction);
+      const leases = leaseQuotas.isInUse() ? newLeases(writes) : [];
+      try {
+        if (leases.length > 0) await leaseQuotas.reserve(leases, [], '');
+        await barrier.commitEncrypted(transaction);
+      } catch (failure) {
+        publisher.publish();
+        if (failure instanceof RoleNeeded) needsWriter();
+        throw failure instanceof Refusal || failure instanceof FencedError ? new NeedsWriter() : failure;
+      } finally {
+        leaseQuotas.release(leases);
+      }
+    },
+
+    async settled() {
+      await reading(access.settled());
+      publisher.publish();
+    },
+
+    async confirmServing(path, hasCommitted) {
+      const routed = { path, declaration: undefined };
+      await settled(core);
+      if (core.nodeState() === 'fenced') admit(core, routed, routingFacts(core));
+      if (!hasCommitted && replication.isOutOfService())
+        await admitUnderLease(core, routed, routingFacts(core));
+    },
+
+    indexHeader: () => headers.current(),
+    audit: (deviceUuid, lines) => core.audit.writeRelayed(deviceUuid, lines),
+
+    async countRequest(charges) {
+      await scope.edge.current();
+      return rateLimits.take(charges);
+    },
+
+    checkLeases: (leases, path) => leaseQuotas.reserve(leases, [], path),
+    hasFailedLogins: async (attempt) => core.lockout.hasFailures(attempt),
+    admit: (demands) => replication.guard.admit(demands),
+    confirm: (demands) => replication.guard.confirm(demands),
+    beforeUse: (read, demand) => replication.keys.beforeUse(read, demand),
+    unprotected: (read) => replication.keys.unprotectedAmong(read),
+  };
+}
+
+/** A worker writes a lease only to create it. The writer runs the request again when it needs the role, or has no room. */
+function newLeases([keys, lengths]: PackedWrites): readonly NewLease[] {
+  return keys
+    .filter((key, at) => key.startsWith(LEASE_PREFIX) && (lengths[at] ?? -1) >= 0)
+    .map((key) => ({ id: key.slice(LEASE_PREFIX.length), role: undefined }));
+}
+
+/** A view would be cloned with all of its buffer. */
+function withOwnBuffer(value: Bytes | undefined): Bytes | undefined {
+  return value && value.length < value.buffer.byteLength ? new Uint8Array(value) : value;
+}
+
+/** The writes of one group commit share a header. */
+class IndexHeaders {
+  readonly #core: Core;
+  #last: { readonly index: number; readonly value: Promise<string | undefined> } | undefined;
+
+  constructor(core: Core) {
+    this.#core = core;
+  }
+
+  current(): Promise<string | undefined> {
+    const { index } = this.#core.barrier.ledger.head();
+    if (this.#last?.index === index) return this.#last.value;
+    const value = indexHeader(this.#core, 0);
+    this.#last = { index, value };
+    value.catch(() => {
+      this.#last = undefined;
+    });
+    return value;
+  }
+}

@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { text } from '../base/bytes.ts';
+import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
+import { TestKeyService } from '../storage/seal/testing/key-service.ts';
+import { type SealedSite, SealedSites, type SealKind } from '../testing/sealed-sites.ts';
+
+/** The snapshot of a cluster that is lost afterwards. */
+async function lostCluster(kind: SealKind) {
+  const sites = new SealedSites();
+  const a = await sites.primary('a', kind);
+  const snapshot = await snapshotOf(a.vault.core);
+  await sites.settle(a.vault.close());
+  return { sites, a, snapshot };
+}
+
+function restore(sites: SealedSites, site: SealedSite, snapshot: Snapshot, force: boolean): Promise<unknown> {
+  const { replication, seal } = site.vault.core;
+  return sites.settle(
+    replication.restore({ file: fileOf(snapshot), force, seal: (swap) => seal.seal(swap) }),
+  );
+}
+
+async function hasData(site: SealedSite): Promise<boolean> {
+  return (await site.read('kv/app')).at('data.value') === 'kept';
+}
+
+for (const kind of ['auto', 'strict'] as const) {
+  test(`${kind}: a cluster restores its own snapshot without the key service, and restarts by itself`, async () => {
+    const sites = new SealedSites();
+    const a = await sites.primary('a', kind);
+    const snapshot = await snapshotOf(a.vault.core);
+    await a.write('kv/app', { value: 'later' });
+    a.service.rotate();
+    await a.vault.core.seal.checkNow();
+    a.service.trim();
+    a.service.state = 'unreachable';
+    await restore(sites, a, snapshot, false);
+    a.service.state = 'working';
+    await sites.reopen(a);
+    assert.ok(await hasData(a));
+  });
+
+  test(`${kind}: a new server with the same key service opens the snapshot without keys`, async () => {
+    const { sites, a, snapshot } = await lostCluster(kind);
+    const fresh = await sites.site('new', 'auto', a.service);
+    await assert.rejects(restore(sites, fresh, snapshot, false), /-force/);
+    await restore(sites, fresh, snapshot, true);
+    fresh.keys = a.keys;
+    assert.ok(await hasData(fresh));
+    await sites.reopen(fresh);
+  });
+}
+
+for (const [from, to, type, options] of [
+  ['auto', 'auto', 'transit', { recover: true }],
+  ['auto', 'auto', 'awskms', { recover: true }],
+  ['auto', 'shamir', '', {}],
+  ['shamir', 'auto', 'awskms', { migrate: true }],
+] as const) {
+  test(`key holders open a snapshot of ${from} on a new server with ${type || to}, which then restarts by its own seal`, async () => {
+    const { sites, a, snapshot } = await lostCluster(from);
+    const fresh = await sites.site('new', to, new TestKeyService(sites.env, type));
+    await restore(sites, fresh, snapshot, true);
+    fresh.keys = a.keys;
+    assert.equal(fresh.vault.core.nodeState(), 'sealed');
+    if (to === 'auto')
+      assert.ok((await fresh.send('update', 'sys/unseal', { key: a.keys.unseal })).status >= 400);
+    await sites.unseal(fresh, options);
+    await sites.env.clock.advance(100);
+    await sites.reopen(fresh);
+    assert.ok(await hasData(fresh));
+  });
+}
+
+test('a restore during an outage of the key service opens when the service is back', async () => {
+  const { sites, a, snapshot } = await lostCluster('auto');
+  const fresh = await sites.site('new', 'auto', a.service);
+  a.service.state = 'unreachable';
+  await restore(sites, fresh, snapshot, true);
+  assert.match((await fresh.read('sys/seal-status')).text('seal_reason'), /connection refused/);
+  a.service.state = 'working';
+  await sites.untilServing(fresh);
+});
+
+for (const to of ['shamir', 'auto'] as const) {
+  test(`a strict snapshot is refused by a server (${to}) without its key service, which keeps its data`, async () => {
+    const { sites, snapshot } = await lostCluster('strict');
+    const other = await sites.primary('other', to);
+    await assert.rejects(restore(sites, other, snapshot, true), /only its key service can open it/);
+    await sites.reopen(other);
+    assert.ok(await hasData(other));
+  });
+}
+
+test('a snapshot whose checksums were changed is refused once the key service has unwrapped its key', async () => {
+  const { sites, a, snapshot } = await lostCluster('auto');
+  const fresh = await sites.site('new', 'auto', a.service);
+  const changed = { ...snapshot, sealedSums: snapshot.sealedSums.map((byte) => byte ^ 1) };
+  await assert.rejects(restore(sites, fresh, changed, true), /the snapshot was changed/);
+});
+
+test('a strict snapshot keeps the present key shares on a cluster that has migrated to Shamir', async () => {
+  const sites = new SealedSites();
+  const a = await sites.primary('a', 'strict');
+  const snapshot = await snapshotOf(a.vault.core);
+  await sites.migrateToShamir(a);
+  await a.write('kv/app', { value: 'later' });
+  await restore(sites, a, snapshot, false);
+  await sites.reopen(a);
+  assert.ok(await hasData(a));
+});
+
+test('only a strict snapshot has a format that earlier releases refuse', async () => {
+  const formats: unknown[] = [];
+  for (const kind of ['shamir', 'auto', 'strict'] as const) {
+    const { state } = (await lostCluster(kind)).snapshot;
+    formats.push(/"format":(\d)/.exec(text(state.subarray(0, 40).filter((byte) => byte < 0x80)))?.[1]);
+  }
+  assert.deepEqual(formats, ['1', '1', '2']);
+});

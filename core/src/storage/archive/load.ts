@@ -1,0 +1,61 @@
+/**
+ * Loads a snapshot into a ledger that is being repaired.
+ *
+ * Entries in key order go through the ledger's bulk filling, which is several times cheaper than patches. Records wait for its
+ * end: applied behind the entries they give the same state. The rest is patched when too many wait, or when the entries come
+ * in another order, as in the files of earlier releases.
+ */
+
+import type { Entry, Key } from '../engine/engine.ts';
+import { compareKeys } from '../engine/key-order.ts';
+import type { EncodedRecord, Filling, Following, Head, Reading } from '../ledger/ledger.ts';
+import { BEGIN_NAME, type StateSink } from './archive.ts';
+
+const WAITING_BYTES_MAX = 32 * 1024 * 1024;
+/** Of one commit: small, so that it holds no request up. */
+const PATCHED_AT_ONCE_MAX = 64;
+
+export class Load implements StateSink {
+  readonly begin: string = BEGIN_NAME;
+  readonly #ledger: Reading & Following;
+  #filling: Filling | undefined;
+  #last: Key = '';
+  readonly #waiting: (readonly EncodedRecord[])[] = [];
+  #waitingBytes = 0;
+
+  constructor(ledger: Reading & Following) {
+    this.#ledger = ledger;
+    this.#filling = ledger.filling();
+  }
+
+  async entries(entries: readonly Entry[]): Promise<void> {
+    const isInOrder = entries.every(
+      ({ key }, at) => compareKeys(entries[at - 1]?.key ?? this.#last, key) < 0,
+    );
+    this.#last = entries.at(-1)?.key ?? this.#last;
+    if (this.#filling !== undefined && isInOrder) return this.#filling.add(entries);
+    await this.#endFilling();
+    for (let at = 0; at < entries.length; at += PATCHED_AT_ONCE_MAX) {
+      await this.#ledger.patch(entries.slice(at, at + PATCHED_AT_ONCE_MAX));
+    }
+  }
+
+  async records(records: readonly EncodedRecord[]): Promise<void> {
+    if (this.#filling === undefined) return this.#ledger.patchRecords(records);
+    // Copies: a view would keep the whole piece of the file that it came in.
+    this.#waiting.push(records.map((record) => ({ ...record, bytes: new Uint8Array(record.bytes) })));
+    for (const { bytes } of records) this.#waitingBytes += bytes.length;
+    if (this.#waitingBytes > WAITING_BYTES_MAX) await this.#endFilling();
+  }
+
+  async end(head: Head): Promise<void> {
+    await this.#endFilling();
+    await this.#ledger.settle(head);
+  }
+
+  async #endFilling(): Promise<void> {
+    await this.#filling?.finish(() => undefined);
+    this.#filling = undefined;
+    for (const records of this.#waiting.splice(0)) await this.#ledger.patchRecords(records);
+  }
+}

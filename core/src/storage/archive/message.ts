@@ -1,0 +1,155 @@
+/**
+ * The messages that make up the state of a snapshot: each a name and bytes, in the form in which other tools for
+ * snapshots read them (length-delimited protocol buffers with field 1, a text, and field 2, bytes).
+ */
+import { briefUtf8 } from '../../base/brief.ts';
+import { type Bytes, concat, EMPTY, text } from '../../base/bytes.ts';
+import { FRAME_KEY_BYTES_MAX, RECORD_BYTES_MAX } from '../../base/limits.ts';
+import { badRequest } from '../../base/refusal.ts';
+
+export type Message = { readonly name: string; readonly value: Bytes };
+
+/** Field number and wire type 2 (a length, then bytes). */
+const NAME_TAG = 0x0a;
+const VALUE_TAG = 0x12;
+/** Field 3 of other tools, a truth value: skipped. */
+const FLAG_TAG = 0x18;
+/** Tags and lengths around the largest record. */
+const MESSAGE_BYTES_MAX: number = RECORD_BYTES_MAX + FRAME_KEY_BYTES_MAX + 32;
+const VARINT_BYTES_MAX = 5;
+
+/** The messages behind each other, in one allocation. */
+export function encodeMessages(messages: readonly Message[]): Bytes {
+  const names = messages.map(({ name }) => briefUtf8(name));
+  const sizes = messages.map(
+    ({ value }, n) => fieldBytes(names[n] ?? EMPTY) + (value.length === 0 ? 0 : fieldBytes(value)),
+  );
+  const out = new Uint8Array(sizes.reduce((sum, size) => sum + varintBytes(size) + size, 0));
+  let at = 0;
+  for (const [n, { value }] of messages.entries()) {
+    at = putVarint(out, at, sizes[n] ?? 0);
+    at = putField(out, at, NAME_TAG, names[n] ?? EMPTY);
+    if (value.length > 0) at = putField(out, at, VALUE_TAG, value);
+  }
+  return out;
+}
+
+/** Gives name and value of each message that `encodeMessages` made into `piece`, both as views of it. */
+export function forEachEncoded(piece: Bytes, take: (name: Bytes, value: Bytes) => void): void {
+  for (let at = 0; at < piece.length; ) {
+    const size = varintAt(piece, at);
+    const name = size && varintAt(piece, size.next + 1);
+    if (size === undefined || name === undefined) throw malformed();
+    const nameEnd = name.next + name.value;
+    at = size.next + size.value;
+    const value = nameEnd < at ? varintAt(piece, nameEnd + 1) : undefined;
+    take(piece.subarray(name.next, nameEnd), piece.subarray(value?.next ?? at, at));
+  }
+}
+
+/** The messages in `chunks`, however these are cut. Refusal 400 for anything else, or for a message that is cut off. */
+export async function* messagesIn(chunks: AsyncIterable<Bytes>): AsyncGenerator<Message> {
+  let waiting: Bytes[] = [];
+  let length = 0;
+  /** So many bytes are needed before it is worth looking again. */
+  let needed = 1;
+  for await (const chunk of chunks) {
+    waiting.push(chunk);
+    length += chunk.length;
+    if (length < needed) continue;
+    const bytes = waiting.length === 1 ? chunk : concat(...waiting);
+    let at = 0;
+    for (;;) {
+      const size = varintAt(bytes, at);
+      if (size === undefined) {
+        needed = bytes.length - at + 1;
+        break;
+      }
+      if (size.value > MESSAGE_BYTES_MAX) throw malformed();
+      const end = size.next + size.value;
+      if (end > bytes.length) {
+        needed = end - at;
+        break;
+      }
+      yield decode(bytes.subarray(size.next, end));
+      at = end;
+    }
+    const rest = bytes.subarray(at);
+    waiting = rest.length === 0 ? [] : [rest];
+    length = rest.length;
+  }
+  if (length > 0) throw malformed();
+}
+
+function decode(bytes: Bytes): Message {
+  let name = '';
+  let value = EMPTY;
+  let at = 0;
+  while (at < bytes.length) {
+    const tag = bytes[at];
+    const size = varintAt(bytes, at + 1);
+    if (size === undefined) throw malformed();
+    if (tag === FLAG_TAG) {
+      at = size.next;
+      continue;
+    }
+    const end = size.next + size.value;
+    if (end > bytes.length || (tag !== NAME_TAG && tag !== VALUE_TAG)) throw malformed();
+    const field = bytes.subarray(size.next, end);
+    if (tag === VALUE_TAG) value = field;
+    else name = nameIn(field);
+    at = end;
+  }
+  return { name, value };
+}
+
+function nameIn(field: Bytes): string {
+  if (field.length > FRAME_KEY_BYTES_MAX) throw malformed();
+  try {
+    return text(field);
+  } catch {
+    throw malformed();
+  }
+}
+
+function malformed(): Error {
+  return badRequest('the state in the snapshot is damaged or was written by another program');
+}
+
+function fieldBytes({ length }: Bytes): number {
+  return 1 + varintBytes(length) + length;
+}
+
+function varintBytes(value: number): number {
+  let bytes = 1;
+  for (let rest = value; rest > 0x7f; rest >>>= 7) bytes += 1;
+  return bytes;
+}
+
+/** Gives the place behind the field, as `putVarint` does. */
+function putField(out: Bytes, at: number, tag: number, field: Bytes): number {
+  out[at] = tag;
+  const next = putVarint(out, at + 1, field.length);
+  out.set(field, next);
+  return next + field.length;
+}
+
+function putVarint(out: Bytes, at: number, value: number): number {
+  let next = at;
+  let rest = value;
+  for (; rest > 0x7f; rest >>>= 7) out[next++] = (rest & 0x7f) | 0x80;
+  out[next] = rest;
+  return next + 1;
+}
+
+/** Undefined when `bytes` end within it. */
+function varintAt(bytes: Bytes, at: number): { readonly value: number; readonly next: number } | undefined {
+  let value = 0;
+  for (let i = 0; i < VARINT_BYTES_MAX; i++) {
+    const byte = bytes[at + i];
+    if (byte === undefined) return undefined;
+    value += (byte & 0x7f) * 0x80 ** i;
+    if (byte < 0x80) return { value, next: at + i + 1 };
+  }
+  throw malformed();
+}

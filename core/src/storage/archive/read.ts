@@ -1,0 +1,196 @@
+/** Reads the state of a snapshot into a ledger that nobody uses yet, and proves that it is the one that was written. */
+
+import { MalformedBinary } from '../../base/binary.ts';
+import { type Bytes, fromBase64, text, toHex } from '../../base/bytes.ts';
+import { badRequest, Fault } from '../../base/refusal.ts';
+import type { Entry } from '../engine/engine.ts';
+import { FEATURES, unsupported } from '../ledger/features.ts';
+import type { Following, Reading } from '../ledger/ledger.ts';
+import { Divergence, type EncodedRecord, type Head } from '../ledger/ledger.ts';
+import {
+  ARCHIVE_FORMAT,
+  END_NAME,
+  FEATURES_ARCHIVE_FORMAT,
+  INCREMENT_NAME,
+  LOG_PREFIX,
+  OWN_PREFIX,
+  STRICT_ARCHIVE_FORMAT,
+  type StateSink,
+} from './archive.ts';
+import { Load } from './load.ts';
+import { type Message, messagesIn } from './message.ts';
+
+export type StateRead = {
+  readonly head: Head;
+  readonly entries: number;
+  /** What the snapshot says of its cluster, as it is stored there. */
+  readonly own: readonly Entry[];
+  /** The root key under the auto seals of the clusters that wrote the files, newest first. None under a Shamir seal. */
+  readonly wrappedRootKeys: readonly Bytes[];
+};
+
+type Begin = Pick<StateRead, 'wrappedRootKeys'>;
+
+/** Of one durable commit: small, so that it holds no request up. */
+const BATCH_RECORDS_MAX = 64;
+const BATCH_ENTRIES_MAX = 512;
+const BATCH_BYTES_MAX = 256 * 1024;
+
+const DAMAGED = 'the snapshot is damaged: its data does not match its metadata';
+
+/**
+ * Fills `staged`, which is empty, and leaves it at the head of the snapshot: its roots were computed anew from what came.
+ * Refusal 400 with the cause otherwise; `staged` is then to be discarded.
+ */
+export async function readState(
+  staged: Reading & Following,
+  sha256: (message: Bytes) => Bytes,
+  state: AsyncIterable<Bytes>,
+): Promise<StateRead> {
+  await staged.beginRepair();
+  return readMessages(state, sha256, new Load(staged));
+}
+
+/** Hands the state of a snapshot or an increment to `sink`. Refusal 400 with the cause for a damaged one. */
+export async function readMessages(
+  state: AsyncIterable<Bytes>,
+  sha256: (message: Bytes) => Bytes,
+  sink: StateSink,
+): Promise<StateRead> {
+  const batch = new Batch(sink, sha256);
+  let begin: Begin | undefined;
+  const own: Entry[] = [];
+  let end: ReturnType<typeof endOf> | undefined;
+  try {
+    for await (const message of messagesIn(state)) {
+      const { name, value } = message;
+      if (begin === undefined) begin = beginOf(message, sink.begin);
+      else if (end !== undefined) throw badRequest(DAMAGED);
+      else if (name === END_NAME) end = endOf(value);
+      else if (name.startsWith(OWN_PREFIX)) own.push({ key: name, value: value.slice() });
+      else await batch.add(message);
+    }
+    if (begin === undefined) throw badRequest('the snapshot is empty');
+    if (end === undefined) throw badRequest('the snapshot is incomplete: its end is missing');
+    await batch.write();
+    if (batch.entries !== end.entries || batch.records !== end.records) throw badRequest(DAMAGED);
+    await sink.end(end.head);
+    return { head: end.head, entries: end.entries, own, ...begin };
+  } catch (error) {
+    throw refusalOf(error);
+  }
+}
+
+/** What the ledger finds wrong with the data comes from the file, and so does what it cannot decode. */
+function refusalOf(error: unknown): unknown {
+  const undecodable =
+    error instanceof Fault &&
+    (error.cause === undefined ||
+      error.cause instanceof MalformedBinary ||
+      error.cause instanceof SyntaxError);
+  return error instanceof Divergence || undecodable ? badRequest(`${DAMAGED} (${error.message})`) : error;
+}
+
+function beginOf({ name, value }: Message, expected: string): Begin {
+  if (name === INCREMENT_NAME && name !== expected) {
+    throw badRequest('the file is an incremental backup: restore it with "operator dr backup restore"');
+  }
+  if (name !== expected) {
+    throw badRequest('the snapshot was written by another program: Holdfast restores only its own snapshots');
+  }
+  const { format, features = [], wrappedRootKey } = (parse(value) ?? {}) as Readonly<Record<string, unknown>>;
+  if (format !== ARCHIVE_FORMAT && format !== STRICT_ARCHIVE_FORMAT && format !== FEATURES_ARCHIVE_FORMAT) {
+    throw badRequest(
+      `the snapshot has format ${typeof format === 'number' ? format : 'unknown'}, this version reads formats up to ${FEATURES_ARCHIVE_FORMAT}: restore it with the version that wrote it, or a newer one`,
+    );
+  }
+  if (!Array.isArray(features)) throw badRequest(DAMAGED);
+  const unknown = unsupported(features.map(String), FEATURES);
+  if (unknown.length > 0) {
+    throw badRequest(
+      `the snapshot uses features that this version lacks (${unknown.join(', ')}): restore it with the version that wrote it, or a newer one`,
+    );
+  }
+  if (wrappedRootKey === undefined) return { wrappedRootKeys: [] };
+  const wrapped = typeof wrappedRootKey === 'string' ? fromBase64(wrappedRootKey) : undefined;
+  if (wrapped === undefined) throw badRequest(DAMAGED);
+  return { wrappedRootKeys: [wrapped] };
+}
+
+function endOf(value: Bytes): { readonly head: Head; readonly entries: number; readonly records: number } {
+  const found = parse(value) as {
+    readonly head?: Partial<Head>;
+    readonly entries?: unknown;
+    readonly records?: unknown;
+  } | null;
+  const { head, entries, records } = found ?? {};
+  const hashes = [head?.hash, head?.root, head?.sharedRoot, head?.localRoot];
+  const sound =
+    hashes.every((hash) => typeof hash === 'string' && /^[0-9a-f]{64}$/.test(hash)) &&
+    isCount(head?.index) &&
+    isCount(head?.time) &&
+    isCount(head?.epoch?.counter) &&
+    typeof head?.epoch?.id === 'string' &&
+    isCount(entries) &&
+    isCount(records);
+  if (!sound) throw badRequest(DAMAGED);
+  // Every member was looked at.
+  return { head: head as Head, entries, records };
+}
+
+function isCount(value: unknown): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}
+
+function parse(value: Bytes): unknown {
+  try {
+    return JSON.parse(text(value));
+  } catch {
+    throw badRequest(DAMAGED);
+  }
+}
+
+/** What was read and is not written yet: entries or records, in the order of the file. */
+class Batch {
+  readonly #sink: StateSink;
+  readonly #sha256: (message: Bytes) => Bytes;
+  #entries: Entry[] = [];
+  #records: EncodedRecord[] = [];
+  #bytes = 0;
+  entries = 0;
+  records = 0;
+
+  constructor(sink: StateSink, sha256: (message: Bytes) => Bytes) {
+    this.#sink = sink;
+    this.#sha256 = sha256;
+  }
+
+  async add({ name, value }: Message): Promise<void> {
+    const isRecord = name.startsWith(LOG_PREFIX);
+    const other = isRecord ? this.#entries : this.#records;
+    const full =
+      this.#bytes >= BATCH_BYTES_MAX ||
+      this.#entries.length >= BATCH_ENTRIES_MAX ||
+      this.#records.length >= BATCH_RECORDS_MAX;
+    if (full || other.length > 0) await this.write();
+    this.#bytes += name.length + value.length;
+    if (isRecord) {
+      const hash = toHex(this.#sha256(value));
+      this.#records.push({ index: Number(name.slice(LOG_PREFIX.length)), hash, bytes: value });
+      this.records += 1;
+    } else {
+      this.#entries.push({ key: name, value });
+      this.entries += 1;
+    }
+  }
+
+  async write(): Promise<void> {
+    const entries = this.#entries;
+    const records = this.#records;
+    this.#entries = [];
+    this.#records = [];
+    this.#bytes = 0;
+    if (entries.length > 0) await this.#sink.entries(entries);
+    if (records.length > 0) await this.#sink.records(records);
+  }
+}

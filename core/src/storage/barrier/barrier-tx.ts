@@ -1,0 +1,181 @@
+/** One attempt at a transaction: logical keys and plaintext above, a ledger transaction below. */
+import { assert } from '../../base/assert.ts';
+import { briefUtf8 } from '../../base/brief.ts';
+import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import { LARGE_BYTES, paceOf } from '../../base/pace.ts';
+import { Fault, Refusal } from '../../base/refusal.ts';
+import type { LedgerEnv } from '../ledger/journal.ts';
+import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
+import { UNENCRYPTED_KEYS } from './barrier.ts';
+import type { Cached, EntryCache } from './entry-cache.ts';
+import { openEnvelope, type Place, termOf, USE_ENTRY } from './envelope.ts';
+import { keyringFor, type OpenKeyring } from './keyring.ts';
+import { listNames, scanKeys } from './listing.ts';
+import type { Parse, ParsedForm, Tx } from './store.ts';
+
+const CLASSED = /^(shared|local|own)\//;
+
+export type TxParts = {
+  readonly ledgerTx: LedgerTransaction;
+  /** The keyring in use now; throws Refusal 503 when there is none any more. */
+  readonly keyring: () => OpenKeyring;
+  readonly cache: EntryCache;
+  readonly writable: boolean;
+  readonly env: LedgerEnv;
+};
+
+export class BarrierTx implements Tx {
+  readonly writes: Map<string, Bytes | undefined> = new Map<string, Bytes | undefined>();
+  readonly effects: ((position: Position) => void)[] = [];
+  /** By the written value, so that a later write of the key has none. */
+  forms: Map<Bytes, ParsedForm> | undefined;
+  /** Reads so far: a single one is always of one moment and needs no validation. */
+  reads = 0;
+  hasDeleted = false;
+  readonly #parts: TxParts;
+  /** The last miss of `parsed`. A write reads its entry twice, first to tell a creation from an update. */
+  #missed: { readonly key: string; readonly parse: Parse<unknown>; readonly parsed: unknown } | undefined;
+  #cacheHits = 0;
+  #ended = false;
+
+  constructor(parts: TxParts) {
+    this.#parts = parts;
+  }
+
+  get isOutsideSet(): boolean {
+    return this.#parts.keyring().set === undefined;
+  }
+
+  async get(key: string, reader?: Namespace): Promise<Bytes | undefined> {
+    this.#assertOpen(key);
+    if (this.writes.has(key)) return this.writes.get(key);
+    const cached = this.#cached(key);
+    return cached === undefined ? await this.#stored(key, reader) : cached.value?.slice();
+  }
+
+  async parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
+    this.#assertOpen(key);
+    const isWritten = this.writes.has(key);
+    const cached = isWritten ? undefined : this.#cached(key);
+    if (cached !== undefined) return this.#parts.cache.parsed(key, cached, parse);
+    // This very function made it, and the first read stands for both in the validation.
+    if (!isWritten && this.#missed?.key === key && this.#missed.parse === parse)
+      return this.#missed.parsed as T | undefined;
+    // Only a second read keeps what it parses: most entries of a large store are read once.
+    const value = isWritten ? this.writes.get(key) : await this.#stored(key, reader);
+    const parsed = value === undefined ? undefined : parse(value);
+    if (!isWritten) this.#missed = { key, parse, parsed };
+    return parsed;
+  }
+
+  #cached(key: string): Cached | undefined {
+    const { ledgerTx, cache } = this.#parts;
+    const cached = cache.get(key);
+    if (cached !== undefined) {
+      this.reads += 1;
+      ledgerTx.observe(key);
+      this.#cacheHits += 1;
+    }
+    return cached;
+  }
+
+  async #stored(key: string, reader: Namespace | undefined): Promise<Bytes | undefined> {
+    const { ledgerTx, cache, env } = this.#parts;
+    this.reads += 1;
+    const begun = env.clock.monotonic();
+    const stored = await ledgerTx.get(key);
+    // The ledger has hashed it, and the caller will parse it.
+    if ((stored?.length ?? 0) > LARGE_BYTES) await paceOf(env, begun)();
+    const value = stored === undefined ? undefined : this.#decrypt(key, stored);
+    if (ledgerTx.unchanged(key)) cache.offer(key, value, reader);
+    env.metrics.increment('vault.cache.miss');
+    env.metrics.sample('vault.barrier.get', env.clock.monotonic() - begun);
+    return value;
+  }
+
+  put(key: string, value: Bytes, form?: ParsedForm): void {
+    this.#assertWritable(key);
+    const bytesMax = bytesMaxOf(key, this.#parts.env.entryBytesMax);
+    if (value.length > bytesMax) throw new Refusal(413, `the entry is larger than ${bytesMax} bytes`);
+    this.writes.set(key, value);
+    if (form !== undefined) this.forms = (this.forms ?? new Map()).set(value, form);
+    // Its place among the keys, for list and scan; the ciphertext follows at commit.
+    this.#parts.ledgerTx.put(key, EMPTY);
+  }
+
+  delete(key: string): void {
+    this.#assertWritable(key);
+    this.hasDeleted = true;
+    this.writes.set(key, undefined);
+    this.#parts.ledgerTx.delete(key);
+  }
+
+  async list(
+    prefix: string,
+    page?: { readonly after?: string; readonly limit?: number },
+  ): Promise<readonly string[]> {
+    this.#assertPrefix(prefix);
+    const { ledgerTx, env } = this.#parts;
+    const begun = env.clock.monotonic();
+    this.reads += 2;
+    const names = await listNames((range) => ledgerTx.range(range), prefix, page);
+    env.metrics.sample('vault.barrier.list', env.clock.monotonic() - begun);
+    return names;
+  }
+
+  async scan(prefix: string, limit: number, after?: string): Promise<readonly string[]> {
+    this.#assertPrefix(prefix);
+    this.reads += 2;
+    return scanKeys((range) => this.#parts.ledgerTx.range(range), prefix, limit, after);
+  }
+
+  afterCommit(effect: (position: Position) => void): void {
+    assert(!this.#ended, 'the transaction has ended');
+    this.effects.push(effect);
+  }
+
+  /** No use of it counts from here on. */
+  end(): void {
+    if (!this.#ended && this.#cacheHits > 0)
+      this.#parts.env.metrics.increment('vault.cache.hit', this.#cacheHits);
+    this.#ended = true;
+  }
+
+  #decrypt(key: string, stored: Bytes): Bytes {
+    if (UNENCRYPTED_KEYS.has(key)) return stored;
+    const keyring = keyringFor(this.#parts.keyring(), key);
+    const term = termOf(stored);
+    const handle = key.startsWith('own/') ? keyring.own : keyring.handles.get(term ?? -1);
+    // Committed a moment ago by what rotated the key: memory is about to follow.
+    if (term !== undefined && handle === undefined) throw new Conflict('the entry is under a newer key');
+    const place: Place = { use: USE_ENTRY, barrierId: keyring.id, name: briefUtf8(key) };
+    const value = handle && openEnvelope(handle, place, stored);
+    if (value === undefined)
+      throw new Fault('a stored entry cannot be decrypted: it is damaged or belongs to another barrier');
+    return value;
+  }
+
+  #assertOpen(key: string): void {
+    assert(!this.#ended, 'the transaction has ended');
+    assert(CLASSED.test(key), 'a key begins with shared/, local/ or own/');
+  }
+
+  #assertPrefix(prefix: string): void {
+    this.#assertOpen(prefix);
+    assert(prefix.endsWith('/'), 'a prefix ends with "/"');
+  }
+
+  #assertWritable(key: string): void {
+    this.#assertOpen(key);
+    assert(this.#parts.writable, 'a write in a transaction that only reads');
+  }
+}
+
+/** The server cuts its own data, such as mount tables and stranded writes, into entries of the default size. */
+function bytesMaxOf(key: string, configured = ENTRY_BYTES_MAX): number {
+  return configured < ENTRY_BYTES_MAX && /^(?:own\/|\w+\/core\/(?!policy\/))/.test(key)
+    ? ENTRY_BYTES_MAX
+    : configured;
+}

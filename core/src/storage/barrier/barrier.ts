@@ -1,0 +1,152 @@
+/** The barrier's control surface. The class that implements it lives in this folder. */
+import type { Bytes } from '../../base/bytes.ts';
+import type { Epoch, Ledger, LedgerTransaction, Op } from '../ledger/ledger.ts';
+import type { BarrierCipher } from './cipher.ts';
+import type { ReadTx, Store, Tx } from './store.ts';
+
+/**
+ * Sees a transaction after its work, and may add to it or refuse it. The function that it gives is called when the attempt has
+ * ended, committed or not.
+ */
+export type CommitWatch = (
+  tx: Tx,
+  writes: ReadonlyMap<string, Bytes | undefined>,
+  opensEpoch: boolean,
+) => Promise<(() => void) | undefined> | undefined;
+
+/** `value` is ciphertext; undefined deletes. */
+export type StoredWrite = Pick<Op, 'key' | 'value'>;
+
+/** The active key of a keyring. `installTime` is Unix time in ms. */
+export type ActiveKey = { readonly term: number; readonly installTime: number };
+
+/** Of this cluster's keyring. `encryptions` counts those under the set keyring too, whose writer rotates both together. */
+export type KeyStatus = ActiveKey & { readonly encryptions: number; readonly set?: ActiveKey };
+
+export type Caching = boolean | 'caught-up';
+
+export interface BarrierControl extends Store {
+  readonly ledger: Ledger;
+  readonly cipher: BarrierCipher;
+  /** Whether a keyring is stored. */
+  initialized(): Promise<boolean>;
+  sealed(): boolean;
+  /**
+   * Creates the keyring under `rootKey` (32 bytes) with `extra` in the same record, which opens the first
+   * epoch, of `clusterId` (a random one when it is left out). Leaves it unsealed. Refusal 400 when there is one.
+   */
+  initialize(rootKey: Bytes, extra: (tx: Tx) => Promise<void>, clusterId?: string): Promise<void>;
+  /**
+   * Opens the next epoch from the head for `clusterId`, with what `work` writes in the same record, and with a
+   * new data key, so that clusters that part here never encrypt under one key (R30). Passes a frozen ledger.
+   * Its counter is also higher than `above`, the counter of an epoch that this cluster has only heard of.
+   * Unless it is `lossless`, the new key's term skips those that lost records may have used.
+   */
+  openEpoch<T>(
+    clusterId: string,
+    work: (tx: Tx, epoch: Epoch) => Promise<T>,
+    above?: number,
+    lossless?: boolean,
+  ): Promise<{ readonly epoch: Epoch; readonly result: T }>;
+  /** Opens the keyring; Refusal 400 when the key is not the right one. Copies the key. */
+  unseal(rootKey: Bytes): Promise<void>;
+  /** Forgets all keys. */
+  seal(): void;
+  /** Whether `rootKey` opens the stored keyring; changes nothing. */
+  verifyRootKey(rootKey: Bytes): Promise<boolean>;
+  /** A copy of the root key, for the bootstrap of a secondary and for rekeying. Wipe it after use. */
+  rootKey(): Bytes;
+  /**
+   * HMAC-SHA-256 of `message` under a key that all clusters of one lineage share and nobody else has, whatever
+   * keys they added since they parted. Refusal 503 while sealed.
+   */
+  lineageMac(message: Bytes): Bytes;
+  /** The same under a key that all clusters of one performance replication set share. */
+  setMac(message: Bytes): Bytes;
+  /**
+   * Adds a key and makes it the active one, within `tx`. Its term is higher than all in the keyring, and than `above`. The writer
+   * of a performance replication set adds one to the set keyring too. With `above`, that skips the terms that were possibly lost.
+   */
+  rotate(tx: Tx, above?: number): Promise<void>;
+  /**
+   * Makes this cluster the writer of its performance replication set's entries, within `tx`. The first call creates the set
+   * keyring as a copy of this cluster's. Both get a new key. A later call skips the terms that another writer may have used.
+   */
+  writeSet(tx: Tx): Promise<void>;
+  /** From the commit of `tx` on, a transaction that writes an entry of the set fails with SharedWrite. */
+  followSet(tx: Tx): void;
+  /** Adds the keys of `other`, a stored set keyring of the same origin, to the one that `tx` sees. */
+  mergeSetKeyring(tx: Tx, other: Bytes): Promise<void>;
+  /**
+   * The same on a performance primary, which goes on with a new key of its own. It writes nothing if it has all the keys. Fault
+   * for a keyring of another origin.
+   */
+  adoptSetKeys(tx: Tx, other: Bytes): Promise<void>;
+  /** Stores entries of the set as the performance primary has encrypted them, in one commit with what `extra` writes. */
+  replicate(entries: readonly StoredWrite[], extra: (tx: Tx) => void): Promise<void>;
+  /** Encrypts the keyring under another root key, within `tx`; memory follows after the commit. */
+  changeRootKey(tx: Tx, rootKey: Bytes): Promise<void>;
+  /**
+   * The keyring as `tx` sees it, under a key that every cluster of the lineage derives: what is kept together with it
+   * stays readable whatever root keys come later. Fault when the stored one is under a root key that is not held.
+   */
+  keyringToKeep(tx: ReadTx): Promise<Bytes>;
+  /**
+   * Opens entries that were sealed by a keyring that was kept, or by one as it is stored; undefined when this barrier
+   * cannot open that keyring. A set keyring that was kept alone opens on every cluster of its replication set.
+   */
+  openerOf(keyring: Bytes): ((key: string, stored: Bytes) => Bytes | undefined) | undefined;
+  /** The stored form of the entry `key` below `own/`, for a snapshot that takes it to another storage. */
+  ownEntry(key: string, plaintext: Bytes): Bytes;
+  /** Follower: the stored keyring changed; reads it again with the root key it holds. */
+  reloadKeyring(): Promise<void>;
+  keyStatus(): KeyStatus;
+  /** How often `cipher` has encrypted under the active key since the last call. A performance secondary reports it. */
+  takeCipherUses(): number;
+  /** Counts encryptions that a performance secondary has made under the set keyring. */
+  addEncryptions(count: number): void;
+  /** `take` gives the encryptions that request workers have made since its last call. Undefined when they have stopped. */
+  countEncryptionsOf(take: (() => number) | undefined): void;
+  /** Commits what the barrier of a request worker has encrypted. Fails as `Ledger.commit` does. */
+  commitEncrypted(transaction: LedgerTransaction): Promise<void>;
+  /**
+   * Whether plaintext may be cached: only on a node that serves or is a DR secondary. With 'caught-up' only `readCaughtUp` uses the cache, because
+   * another node writes. Turning it off empties the cache.
+   */
+  setCaching(allowed: Caching): void;
+  /**
+   * `read` on a standby node that has caught up: it sees the data as far as the WAL was followed, or newer, and asks the storage
+   * only for what is not cached. `work` must not read below `own/`, whose changes are in no WAL entry.
+   */
+  readCaughtUp<T>(work: (tx: ReadTx) => Promise<T>): Promise<T>;
+  /** There is one watch: a second call replaces it. */
+  watchCommits(watch: CommitWatch): void;
+  /** A Store over another ledger with another root key: the staged side of an enable. */
+  over(ledger: Ledger): BarrierControl;
+}
+
+/**
+ * Stored outside the keyring's encryption, because they are needed before it is open. All are replicated.
+ *   SEAL_CONFIG   {shares, threshold, nonce} in clear
+ *   SEALED_ROOT   the root key under the key that the unseal shares make
+ *   KEYRING       the keyring under the root key
+ */
+export const SEAL_CONFIG_KEY = 'shared/core/seal-config';
+export const SEALED_ROOT_KEY = 'shared/core/sealed-root-key';
+export const KEYRING_KEY = 'shared/core/keyring';
+/** The keyring of a performance replication set, under the root key (`set-keys.ts`). */
+export const SET_KEYRING_KEY = 'shared/core/set-keyring';
+/** The root key as this cluster's auto seals encrypted it. In clear, and not replicated. */
+export const WRAPPED_ROOT_KEY = 'own/core/wrapped-root-key';
+/** Names and addresses of the other clusters of the set, in clear and not replicated: a sealed node points to them. */
+export const PEERS_KEY = 'own/replication/dr/peers';
+/** Read through `Tx` as they are, without encryption. */
+export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([
+  SEAL_CONFIG_KEY,
+  SEALED_ROOT_KEY,
+  KEYRING_KEY,
+  SET_KEYRING_KEY,
+  'shared/core/epochs',
+  WRAPPED_ROOT_KEY,
+  PEERS_KEY,
+]);

@@ -1,0 +1,81 @@
+/**
+ * The form of an encrypted entry, as docs/formats/barrier-entry.md describes it:
+ *
+ *   4 bytes term | 1 byte version | 12 bytes nonce | ciphertext | 16 bytes tag
+ *
+ * AES-256-GCM. The additional data binds the header, what the bytes are for, the barrier and the logical key:
+ * an entry moved to another key, another barrier or another use does not open.
+ *
+ * Nonces are random. A key is rotated long before 2^32 encryptions, which keeps the chance of two equal nonces
+ * below 2^-32 (NIST SP 800-38D, 8.3); a new epoch always has a new key.
+ */
+import { brief } from '../../base/brief.ts';
+import type { Bytes } from '../../base/bytes.ts';
+import type { AeadKey } from '../../base/crypto.ts';
+import type { Entropy } from '../../base/env.ts';
+
+const VERSION = 1;
+const TERM_BYTES = 4;
+const HEADER_BYTES = TERM_BYTES + 1;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+
+/** What the encrypted bytes are; first byte of the additional data. */
+export const USE_ENTRY = 1;
+export const USE_CIPHER = 2;
+export const USE_KEYRING = 3;
+export type Use = typeof USE_ENTRY | typeof USE_CIPHER | typeof USE_KEYRING;
+
+/** Where the bytes belong: the barrier's id (empty for its keyring) and a name within its use. */
+export type Place = { readonly use: Use; readonly barrierId: Bytes; readonly name: Bytes };
+
+export function sealEnvelope(
+  key: AeadKey,
+  term: number,
+  place: Place,
+  plaintext: Bytes,
+  entropy: Entropy,
+): Bytes {
+  const header = Uint8Array.of(term >>> 24, term >>> 16, term >>> 8, term, VERSION);
+  const nonce = entropy.bytes(NONCE_BYTES);
+  const start = HEADER_BYTES + NONCE_BYTES;
+  // Only ciphertext enters it.
+  const envelope = brief(start + plaintext.length + TAG_BYTES);
+  envelope.set(header);
+  envelope.set(nonce, HEADER_BYTES);
+  key.seal(
+    envelope.subarray(HEADER_BYTES, start),
+    plaintext,
+    additionalData(header, place),
+    envelope.subarray(start),
+  );
+  return envelope;
+}
+
+/** Term of the key that sealed `envelope`; undefined when it is too short or of an unknown version. */
+export function termOf(envelope: Bytes): number | undefined {
+  if (envelope.length < HEADER_BYTES + NONCE_BYTES + TAG_BYTES || envelope[TERM_BYTES] !== VERSION) {
+    return undefined;
+  }
+  let term = 0;
+  for (let at = 0; at < TERM_BYTES; at++) term = 256 * term + (envelope[at] ?? 0);
+  return term;
+}
+
+/** The plaintext; undefined when the key is not the one or anything was changed. */
+export function openEnvelope(key: AeadKey, place: Place, envelope: Bytes): Bytes | undefined {
+  if (termOf(envelope) === undefined) return undefined;
+  const header = envelope.subarray(0, HEADER_BYTES);
+  const nonce = envelope.subarray(HEADER_BYTES, HEADER_BYTES + NONCE_BYTES);
+  return key.open(nonce, envelope.subarray(HEADER_BYTES + NONCE_BYTES), additionalData(header, place));
+}
+
+function additionalData(header: Bytes, { use, barrierId, name }: Place): Bytes {
+  // None of it is secret: the storage has the names in clear.
+  const data = brief(1 + HEADER_BYTES + barrierId.length + name.length);
+  data[0] = use;
+  data.set(header, 1);
+  data.set(barrierId, 1 + HEADER_BYTES);
+  data.set(name, 1 + HEADER_BYTES + barrierId.length);
+  return data;
+}

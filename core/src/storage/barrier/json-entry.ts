@@ -1,0 +1,69 @@
+/**
+ * Entries that are JSON documents.
+ *
+ * Every version ignores JSON fields that it does not know. So a document with a restriction that format 2 lacks is stored
+ * behind the line `format 3`: an older version cannot parse it, and refuses the request instead of ignoring the restriction.
+ */
+import { type Bytes, text, utf8 } from '../../base/bytes.ts';
+import { Refusal } from '../../base/refusal.ts';
+import type { ReadTx, Tx } from './store.ts';
+
+/** The oldest data format whose programs obey all of a document. Formats 1 and 2 store plain JSON. */
+export type DocumentFormat = 2 | 3;
+
+const FORMAT_NEWEST = 3;
+const FORMAT_LINE = /^format (\d+)\n/;
+
+/** The document at `key`, or undefined. Its shape is what this program wrote there: the barrier authenticates it. */
+export async function getJson<T>(tx: ReadTx, key: string): Promise<T | undefined> {
+  const bytes: Bytes | undefined = await tx.get(key);
+  return bytes === undefined ? undefined : parseJsonEntry<T>(bytes);
+}
+
+/** The same for documents that many requests read: all get one frozen copy, for as long as the entry is cached. */
+export function getFrozenJson<T>(tx: ReadTx, key: string): Promise<T | undefined> {
+  return tx.parsed(key, parseFrozen<T>);
+}
+
+/** Stores `document` at `key`. Give format 3 only while the document uses something that format 2 would ignore. */
+export function putJson(tx: Tx, key: string, document: unknown, format: DocumentFormat = 2): void {
+  tx.put(key, utf8((format === 2 ? '' : `format ${format}\n`) + JSON.stringify(document)));
+}
+
+/** The document in the bytes of an entry that `putJson` wrote. Refusal 500 for a format newer than this program. */
+export function parseJsonEntry<T>(bytes: Bytes): T {
+  const stored = text(bytes);
+  const line = FORMAT_LINE.exec(stored);
+  if (line === null) return JSON.parse(stored);
+  if (Number(line[1]) > FORMAT_NEWEST) {
+    throw new Refusal(
+      500,
+      `this entry was stored in format ${line[1]} by a newer version: upgrade this server`,
+    );
+  }
+  return JSON.parse(stored.slice(line[0].length));
+}
+
+/** The format that a program needs for an entry. An entry without the line needs no more than format 2. */
+export function formatOfEntry(bytes: Bytes): number {
+  return Number(FORMAT_LINE.exec(String.fromCharCode(...bytes.subarray(0, 16)))?.[1] ?? 2);
+}
+
+/** For fields whose stored name differs from their name in the code. Keeps the order of the fields. */
+export function renamed(document: object, names: ReadonlyMap<string, string>): object {
+  return Object.fromEntries(
+    Object.entries(document).map(([name, value]) => [names.get(name) ?? name, value]),
+  );
+}
+
+function parseFrozen<T>(bytes: Bytes): T {
+  const document = parseJsonEntry<T>(bytes);
+  freeze(document);
+  return document;
+}
+
+function freeze(value: unknown): void {
+  if (typeof value !== 'object' || value === null) return;
+  for (const member of Object.values(value)) freeze(member);
+  Object.freeze(value);
+}

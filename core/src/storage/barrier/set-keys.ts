@@ -1,0 +1,69 @@
+/**
+ * Which entries belong to a performance replication set, and which to one of its clusters.
+ *
+ * The set's entries are encrypted under the set keyring, so every cluster stores the same bytes. Only the performance
+ * primary writes them. A cluster that has never been in such a set has no set keyring, and uses its own for everything.
+ */
+
+import { Refusal } from '../../base/refusal.ts';
+import { type Key, keyAfter, prefixEnd } from '../engine/engine.ts';
+import { EPOCHS_KEY } from '../ledger/epochs.ts';
+import type { LogRecord } from '../ledger/ledger.ts';
+import { KEYRING_KEY, SET_KEYRING_KEY } from './barrier.ts';
+import type { ReadTx } from './store.ts';
+
+/** Present while another cluster writes the set's entries. Every commit of one reads it, so a role change is exact. */
+export const READ_ONLY_KEY = 'local/core/set-read-only';
+
+/** A secondary's position in its primary's WAL. Every commit of replicated entries writes it. */
+export const PROGRESS_KEY = 'local/replication/performance/progress';
+
+/** The set's clusters, for the topology on a DR secondary. */
+export const MEMBERS_KEY = 'local/replication/performance/members';
+
+/** The secondaries that a performance primary has no connection to. */
+export const ABSENCES_KEY = 'local/replication/performance/absences';
+
+/** Below `shared/` for the formats' sake, but each cluster has its own. A trailing slash makes a prefix. */
+const OF_EACH_CLUSTER: readonly string[] = [
+  EPOCHS_KEY,
+  KEYRING_KEY,
+  'shared/core/version-history',
+  'shared/import/',
+];
+
+/** The same as key ranges. */
+export const RANGES_OF_EACH_CLUSTER: readonly { readonly from: Key; readonly to: Key }[] =
+  OF_EACH_CLUSTER.map((from) => ({ from, to: from.endsWith('/') ? prefixEnd(from) : keyAfter(from) }));
+
+export function isSetKey(key: Key): boolean {
+  return (
+    key.startsWith('shared/') &&
+    !OF_EACH_CLUSTER.some((own) => (own.endsWith('/') ? key.startsWith(own) : key === own))
+  );
+}
+
+/** Whether this cluster is or was in a performance replication set. */
+export async function isInSet(tx: ReadTx): Promise<boolean> {
+  return !tx.isOutsideSet && (await tx.get(SET_KEYRING_KEY)) !== undefined;
+}
+
+/** Whether another cluster writes the set's entries. */
+export async function isSetReadOnly(tx: ReadTx): Promise<boolean> {
+  return !tx.isOutsideSet && (await tx.get(READ_ONLY_KEY)) !== undefined;
+}
+
+/** Whether a WAL entry holds only what this cluster has learned from or about the others of its set. Its successor learns that again. */
+export function isReplicatedEntry({ ops }: LogRecord): boolean {
+  return ops.some(
+    ({ key, value }) =>
+      key === MEMBERS_KEY || key === ABSENCES_KEY || (key === PROGRESS_KEY && value !== undefined),
+  );
+}
+
+/** A transaction on a performance secondary wrote an entry of the set. Nothing of it was stored. */
+export class SharedWrite extends Refusal {
+  constructor() {
+    super(400, 'cannot write to readonly storage: only the performance primary changes shared data');
+  }
+}

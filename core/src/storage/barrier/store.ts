@@ -1,0 +1,70 @@
+/**
+ * Plaintext storage for everything above the barrier: transactions over logical keys.
+ *
+ * `transact` runs the work against a view of the data, encrypts what it wrote and commits it as one record.
+ * When something it read was changed meanwhile the work runs again, so the work must have no effect besides
+ * its transaction; what must happen after the commit is handed to `tx.afterCommit`.
+ */
+
+import type { Bytes } from '../../base/bytes.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import type { Position } from '../ledger/ledger.ts';
+
+/** Makes a value of the bytes of an entry, and of nothing else. It leaves the bytes as they are. */
+export type Parse<T> = (bytes: Bytes) => T;
+
+/** `build` gives what `parse` would make of a written value, at less cost. It is called after the commit, or never. */
+export type ParsedForm<T = unknown> = { readonly parse: Parse<T>; readonly build: () => T };
+
+/** Keys begin with their class: `shared/`, `local/` or `own/` (see ledger.ts). */
+export interface ReadTx {
+  /** True when this cluster has never been in a performance replication set, which spares reads. Anything else says nothing. */
+  readonly isOutsideSet?: boolean | undefined;
+  /** Set by `inNamespace`. */
+  readonly namespace?: Namespace | undefined;
+  /** `inNamespace` passes `reader`: the namespace in whose share of the cache the entry counts. */
+  get(key: string, reader?: Namespace): Promise<Bytes | undefined>;
+  /**
+   * What `parse` makes of the entry; undefined when there is none. The barrier keeps the result with the cached entry, and
+   * gives it to every transaction that comes with the same function. So `parse` is a constant, and its result is read-only.
+   */
+  parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined>;
+  /**
+   * Names directly below `prefix` (which ends with "/"), sorted, as Vault lists: entries by name, folders
+   * once with a trailing "/". `after` and `limit` page through them.
+   */
+  list(
+    prefix: string,
+    page?: { readonly after?: string; readonly limit?: number },
+  ): Promise<readonly string[]>;
+  /** All keys below `prefix` in order, whole keys, at most `limit`, beginning after `after`. */
+  scan(prefix: string, limit: number, after?: string): Promise<readonly string[]>;
+}
+
+export interface Tx extends ReadTx {
+  /** `form` spares the readers of a large entry its parsing. */
+  put(key: string, value: Bytes, form?: ParsedForm): void;
+  delete(key: string): void;
+  /** Runs `effect` once after this transaction is durable; its failure does not undo the commit. */
+  afterCommit(effect: (position: Position) => void): void;
+}
+
+export interface Store {
+  /**
+   * Runs `work` in a transaction. Throws what the work throws (nothing is written then), Refusal 503 while
+   * sealed or frozen, Refusal 413 for a record over a limit. Work that has written something, or has asked for
+   * `afterCommit`, waits for `beforeEffect` and fails with it.
+   */
+  transact<T>(
+    work: (tx: Tx) => Promise<T>,
+    beforeEffect?: (writes: boolean) => Promise<void> | undefined,
+  ): Promise<T>;
+  /** Like `transact`, for work that only reads. */
+  read<T>(work: (tx: ReadTx) => Promise<T>): Promise<T>;
+}
+
+/** For code that is shared with writers, such as a handler's context. A write through it throws AssertionError. */
+export function withoutWrites(tx: ReadTx): Tx {
+  // Every store hands its readers a transaction with writing turned off.
+  return tx as Tx;
+}

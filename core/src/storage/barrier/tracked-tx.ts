@@ -1,0 +1,53 @@
+/** A transaction that records which keys it reads and writes. */
+import type { Bytes } from '../../base/bytes.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import type { Position } from '../ledger/ledger.ts';
+import type { Parse, ParsedForm, Tx } from './store.ts';
+
+/** In the order of use, with repetitions. Listings and deletions are not recorded. */
+export type Touched = { readonly read: string[]; readonly written: string[] };
+
+export class TrackedTx implements Tx {
+  readonly #tx: Tx;
+  readonly #touched: Touched;
+
+  constructor(tx: Tx, touched: Touched) {
+    this.#tx = tx;
+    this.#touched = touched;
+  }
+
+  get isOutsideSet(): boolean | undefined {
+    return this.#tx.isOutsideSet;
+  }
+
+  get(key: string, reader?: Namespace): Promise<Bytes | undefined> {
+    this.#touched.read.push(key);
+    return this.#tx.get(key, reader);
+  }
+
+  parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
+    this.#touched.read.push(key);
+    return this.#tx.parsed(key, parse, reader);
+  }
+
+  put(key: string, value: Bytes, form?: ParsedForm): void {
+    this.#touched.written.push(key);
+    this.#tx.put(key, value, form);
+  }
+
+  delete(key: string): void {
+    this.#tx.delete(key);
+  }
+
+  list(prefix: string, page?: Parameters<Tx['list']>[1]): Promise<readonly string[]> {
+    return this.#tx.list(prefix, page);
+  }
+
+  scan(prefix: string, limit: number, after?: string): Promise<readonly string[]> {
+    return this.#tx.scan(prefix, limit, after);
+  }
+
+  afterCommit(effect: (position: Position) => void): void {
+    this.#tx.afterCommit(effect);
+  }
+}

@@ -1,0 +1,176 @@
+/**
+ * The storage engine: an ordered map of text keys to bytes with one atomic durable commit.
+ * It knows nothing of what the bytes mean. Engines: memory (here), LevelDB, PostgreSQL and etcd (server/src/storage), which
+ * pass `conformance.ts`, and the embedded store (ledger/folder), which takes only the rows of a ledger.
+ *
+ * Order of keys is the order of their UTF-8 bytes (PostgreSQL: COLLATE "C"), not of UTF-16 units.
+ */
+import { assert } from '../../base/assert.ts';
+import type { Bytes } from '../../base/bytes.ts';
+import { Fault, Refusal } from '../../base/refusal.ts';
+import { compareKeys } from './key-order.ts';
+import type { GenerationFolders } from './volume.ts';
+
+export type Key = string;
+export type Entry = { readonly key: Key; readonly value: Bytes };
+
+/** `value: undefined` deletes. */
+export type Write = {
+  readonly key: Key;
+  readonly value: Bytes | undefined;
+  /** A log row of the same commit has this write too, so an engine that knows records need not store it twice. */
+  readonly isInRecord?: boolean;
+};
+
+export type Range = {
+  /** First key, inclusive. */
+  readonly from: Key;
+  /** End, exclusive; undefined reads to the last key. */
+  readonly to?: Key;
+  /** Most entries returned; 1 .. engine.limits.rangeEntriesMax. */
+  readonly limit: number;
+  readonly reverse?: boolean;
+  /** Leaves the values out (they are returned empty): what a LIST needs. */
+  readonly keysOnly?: boolean;
+  /** A ledger's transaction checks each key against the Merkle index. Engines ignore it. */
+  readonly checksKeys?: boolean;
+  /**
+   * Stops after the entry with which the values reach this many bytes; so there is one when any is there. Values
+   * that are left out count nothing.
+   */
+  readonly bytesMax?: number;
+};
+
+/** Proof of being the one writer: handed out by `acquire`, checked inside every commit. */
+export type FencingToken = { readonly token: number };
+
+export type EngineLimits = {
+  /** Most writes in one commit. */
+  readonly batchWritesMax: number;
+  /** Most bytes of keys and values in one commit. */
+  readonly batchBytesMax: number;
+  readonly rangeEntriesMax: number;
+};
+
+/** A commit came with a fence that a later `acquire` replaced: nothing was written. */
+export class FencedError extends Error {
+  override readonly name = 'FencedError';
+}
+
+/**
+ * Which room a commit may take when the disk is nearly full. 'urgent' is for what must be written even then: the role of
+ * this cluster, and what makes room. 'deletion' removes at least as many entries as it writes: a storage with a size limit
+ * takes it at that limit, and a full disk does not.
+ */
+export type Need = 'ordinary' | 'deletion' | 'urgent';
+
+/** The storage has no room or takes no writes now: nothing was written, reads go on, and a later commit may succeed. */
+export class NoRoom extends Refusal {
+  readonly why: string;
+
+  constructor(why: string, until = 'the disk is writable again') {
+    super(500, `${why}: the storage is read-only until ${until}`);
+    this.why = why;
+  }
+}
+
+/** What is stored is not what was written. Another attempt reads the same. */
+export class DamagedData extends Fault {}
+
+export interface StorageEngine {
+  /** Vault's name of the storage type, as `sys/seal-status` reports it ("inmem", "file", "raft"). */
+  readonly type: string;
+  readonly limits: EngineLimits;
+  /** Only the embedded store has them. It takes no index rows: the ledger keeps its Merkle index there. */
+  readonly folders?: GenerationFolders | undefined;
+  /** The value of `key`, or undefined. */
+  get(key: Key): Promise<Bytes | undefined>;
+  /**
+   * The values of `keys`, with every commit that any node has finished before the call. Absent where `get` promises as much.
+   * Rejects when that cannot be confirmed, as without a quorum.
+   */
+  latest?(keys: readonly Key[]): Promise<readonly (Bytes | undefined)[]>;
+  /** Entries in key order (descending when `reverse`). */
+  range(range: Range): Promise<readonly Entry[]>;
+  /** Becomes the one writer; earlier fences no longer commit. */
+  acquire(): Promise<FencingToken>;
+  /**
+   * Writes all or nothing. Resolves only when the batch is durable (R1). Rejects with FencedError for an old
+   * fence, with NoRoom while the disk is full, with Fault when it failed: then the engine refuses all further commits
+   * (fail-stop).
+   */
+  commit(writes: readonly Write[], fence: FencingToken, need?: Need): Promise<void>;
+  /**
+   * Gives writing up, where the storage is shared: a commit that waits for it ends now, later ones are refused until the
+   * next `acquire`, and reads show what is there, be it older than what this engine wrote.
+   */
+  retreat?(): void;
+  /** Rewrites its files. True when none has the key or value of a row that was deleted before; false or absent when that is unknown. */
+  compact?(): Promise<boolean>;
+  close(): Promise<void>;
+}
+
+/** An engine that stores the Merkle index as rows. Only such an engine can be shared by several nodes. */
+export interface RowEngine extends StorageEngine {
+  readonly folders?: undefined;
+}
+
+export interface EmbeddedEngine extends StorageEngine {
+  readonly folders: GenerationFolders;
+}
+
+/** An engine in front of another, and of its kind. */
+export type WrapperOf<Engine extends StorageEngine> = StorageEngine & { readonly folders: Engine['folders'] };
+
+export function isEmbedded(engine: StorageEngine): engine is EmbeddedEngine {
+  return engine.folders !== undefined;
+}
+
+/**
+ * The first key after all keys that begin with `prefix` (not empty), for use as `Range.to`: the last code
+ * point moved up by one, so that no key below the prefix is missed, whatever its letters.
+ */
+export function prefixEnd(prefix: string): Key {
+  assert(prefix !== '', 'prefixEnd of the empty prefix');
+  const letters = [...prefix];
+  for (let last = letters.pop(); last !== undefined; last = letters.pop()) {
+    const point = last.codePointAt(0) as number;
+    if (point === 0x10ffff) continue;
+    return letters.join('') + String.fromCodePoint(point === 0xd7ff ? 0xe000 : point + 1);
+  }
+  throw new RangeError('no key comes after this prefix');
+}
+
+/** The next possible key after `key`. */
+export function keyAfter(key: Key): Key {
+  return `${key}\0`;
+}
+
+export function isWithin(
+  key: Key,
+  { from, to }: { readonly from: Key; readonly to?: Key | undefined },
+): boolean {
+  return compareKeys(key, from) >= 0 && (to === undefined || compareKeys(key, to) < 0);
+}
+
+/** `range` without what a page that ended with `last` covered. */
+export function rangeBehind(range: Range, last: Key): Range {
+  return range.reverse === true ? { ...range, to: last } : { ...range, from: keyAfter(last) };
+}
+
+/** Checks of a commit that are the same for all engines. Lone surrogates have no UTF-8 form. */
+export function assertBatch(writes: readonly Write[], limits: EngineLimits): void {
+  assert(writes.length <= limits.batchWritesMax, 'commit: too many writes');
+  let bytes = 0;
+  for (const { key, value } of writes) {
+    assert(key !== '' && key.isWellFormed(), 'commit: a key is empty or not well-formed');
+    bytes += key.length + (value?.length ?? 0);
+  }
+  assert(bytes <= limits.batchBytesMax, 'commit: too many bytes');
+}
+
+/** Checks of a range read that are the same for all engines. */
+export function assertRange(range: Range, limits: EngineLimits): void {
+  assert(Number.isInteger(range.limit) && range.limit >= 1, 'range: limit below 1');
+  assert(range.limit <= limits.rangeEntriesMax, 'range: limit over rangeEntriesMax');
+}

@@ -1,0 +1,127 @@
+/**
+ * The disk of the embedded store: files, and ordered tables. Paths are relative, with "/". What writes rejects with NoRoom
+ * while the disk takes nothing, and with Fault after any other failure.
+ */
+import type { Bytes } from '../../base/bytes.ts';
+import { DamagedData, type Need, type StorageEngine, type Write } from './engine.ts';
+
+/** A file that the store cannot start without is missing or damaged. */
+export class LostFile extends DamagedData {
+  /** The message without its advice, which is for a single node. */
+  readonly problem: string;
+
+  constructor(problem: string, cause?: unknown) {
+    super(`${problem}: promote a DR secondary, or restore a backup`, cause);
+    this.problem = problem;
+  }
+}
+
+export type FileSize = { readonly name: string; readonly bytes: number };
+
+/** A file of a copy. `link` is the path of a hard link, which is opened when its turn comes. */
+export type FileSource = FileSize & ({ readonly link: string } | { readonly memory: Bytes });
+
+/** It stays readable after its name is removed. One that is never closed is closed by the garbage collector. */
+export interface VolumeFile {
+  /** By which the other threads of this process read it. */
+  readonly descriptor: number;
+  size(): Promise<number>;
+  /** Fewer bytes at the end of the file. The result may be a view of `room`, which has at least `length` bytes. */
+  read(offset: number, length: number, room?: Bytes): Promise<Bytes>;
+  /** The same on this thread. */
+  readNow(offset: number, length: number, room?: Bytes): Bytes;
+  /** After a crash any part of it may be there, until `sync` resolves. */
+  write(offset: number, bytes: Bytes): Promise<void>;
+  truncate(length: number): Promise<void>;
+  sync(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface Table extends Pick<StorageEngine, 'get' | 'range' | 'limits' | 'close'> {
+  /** Whether the disk has room for `bytes` more. They count as written when it has. */
+  takes(bytes: number, need: Need): Promise<boolean>;
+  /** After a crash any of these batches may be missing, until `flush` resolves. */
+  write(writes: readonly Write[]): Promise<void>;
+  flush(): Promise<void>;
+  /** Rewrites its files without the deleted rows. */
+  compact(): Promise<void>;
+  /**
+   * Makes the folder `path` with hard links of its files. Cut to the sizes given, they open as a table with every write so far.
+   * Later writes do not change that part of them.
+   */
+  link(path: string): Promise<readonly FileSize[]>;
+}
+
+export interface Volume {
+  /** For messages. */
+  readonly location: string;
+  /** Size at which a WAL segment ends. */
+  readonly segmentBytes: number;
+  /** CRC-32, continued from `previous`. */
+  checksum(bytes: Bytes, previous?: number): number;
+  /** The names in a folder; none when it is missing. */
+  list(folder: string): Promise<readonly string[]>;
+  makeFolder(path: string): Promise<void>;
+  /** Undefined when it is missing. */
+  open(path: string): Promise<VolumeFile | undefined>;
+  /** An empty file, in the place of any other. Its name is durable. */
+  create(path: string): Promise<VolumeFile>;
+  /** Gives the file this content, durably. A crash leaves the old content or the new one. */
+  replace(path: string, parts: readonly Bytes[]): Promise<void>;
+  /** Gives a file a second name, which need not survive a crash. */
+  link(from: string, to: string): Promise<void>;
+  /** A file, or a folder with all that is in it. */
+  remove(path: string): Promise<void>;
+  /** Opens the table in the folder `path`. `create` makes a missing one, which is a Fault otherwise. */
+  table(path: string, options: { readonly create: boolean; readonly isSmall: boolean }): Promise<Table>;
+}
+
+/** A place in the WAL of one generation, between two commits. */
+export type WalPosition = { readonly segment: number; readonly offset: number };
+
+/** What the ledger needs of a generation's folder to keep its Merkle index there. */
+export interface GenerationFolder {
+  readonly volume: Volume;
+  readonly path: string;
+  /** Whether a table of a member is too damaged to take rows. */
+  readonly isDamaged: boolean;
+  /** Behind the last commit. */
+  position(): WalPosition;
+  /** The replicated entries that were written since `from`, commit by commit. Undefined when the WAL no longer reaches back. */
+  changesSince(from: WalPosition): AsyncIterable<readonly Write[]> | undefined;
+  /** Precedes whatever stores a result of the commits so far. After NoRoom they are durable, but that must still wait. */
+  sync(): Promise<void>;
+  /** The next commit begins a segment. */
+  rotate(): Promise<void>;
+  /** Keeps the WAL from there on, in place of an earlier call. */
+  retain(from: WalPosition): void;
+  /** Whether `bytes` more leave the disk's reserve alone. */
+  hasRoom(bytes: number): Promise<boolean>;
+  /** Between two commits: `Table.link` for the replicated entries. */
+  linkData(path: string): Promise<readonly FileSize[]>;
+  /** Links both tables and the WAL into the folder `path`, while commits go on. They open with every commit before the call. */
+  linkAll(path: string): Promise<readonly FileSource[]>;
+}
+
+export interface GenerationFolders {
+  readonly volume: Volume;
+  /** The open generations. */
+  list(): readonly number[];
+  isOpen(generation: number): boolean;
+  /** As `GenerationFolder.hasRoom`. True while no generation is open. */
+  hasRoom(bytes: number): Promise<boolean>;
+  /** Rejects as a commit of `bytes` would before it writes. */
+  checkRoom(generation: number, bytes: number, need: Need): Promise<void>;
+  /** Of a generation that has had a commit. */
+  of(generation: number): GenerationFolder;
+  /** Opens a new generation whose folder has the table of a file copy. */
+  openReceived(generation: number): Promise<void>;
+  /** Opens a new generation whose folder has all files of another member's. */
+  openCopied(generation: number): Promise<void>;
+  /** As `MemberStore.setAside`. */
+  setAside(): Promise<void>;
+  /** Deletes a generation whole. */
+  drop(generation: number): Promise<void>;
+  /** Deletes every generation, durably. */
+  dropAll(): Promise<void>;
+}

@@ -1,0 +1,401 @@
+/**
+ * A ledger that another node writes: what is stored is read while that one goes on, and its log is followed.
+ *
+ * A database that failed over may lack the last commits. The Merkle index is then taken back along the records that this
+ * node remembers, and they are kept: the next writer puts them back.
+ */
+import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
+import { LOG_TAIL_BYTES_MAX } from '../../../base/limits.ts';
+import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { FencedError, type Key } from '../../engine/engine.ts';
+import type { OwnMemory } from '../commit/own-memory.ts';
+import type { OpenRecord } from '../content.ts';
+import { type Content, Draft, emptyContent, featuresIn, type HeadDocument, rootsOf } from '../content.ts';
+import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
+import type { ReplicatedClass } from '../integrity/scan.ts';
+import type { Journal } from '../journal.ts';
+import { readCurrent, readHead } from '../layout/generations.ts';
+import { CURRENT_ROW, decodeLogRow, keyClassOf, RowKeys } from '../layout/rows.ts';
+import type { EncodedRecord, Position } from '../ledger.ts';
+import type { IndexRows } from '../merkle/index-rows.ts';
+import { readTrie, replayed } from '../merkle/read-index.ts';
+import { type Trie, TrieEdit } from '../merkle/trie.ts';
+import type { LogTail } from '../wal/log-tail.ts';
+import { decodeRecord } from '../wal/record.ts';
+
+/** Log rows and bytes that are followed in one step. */
+const STEP_ROWS_MAX = 512;
+const STEP_BYTES_MAX: number = 4 * 1024 * 1024;
+/** Loads that a writer who replaces all data again and again can make useless, until the caller hears of it. */
+const ATTEMPTS_MAX = 16;
+/** About one a second. After these, damaged data is better than none. */
+const DECLINED_TAKEOVERS_MAX = 30;
+
+/** What a ledger knew of its store when it was closed: the next one over the same store begins with it. */
+export type Seen = {
+  readonly content: Content<'memory'>;
+  readonly tail: LogTail;
+  readonly missing: readonly EncodedRecord[];
+  /** What the ledger wrote last below own/. */
+  readonly own: OwnMemory;
+  readonly staleIndex: boolean;
+  readonly takeoversToDecline: number;
+};
+
+type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
+
+/** Records of the log, or undefined when they are not there or do not follow. */
+type Next = readonly OpenRecord[] | undefined;
+
+export class Reader {
+  /** The index rows were found wrong. Only a writer can repair them. */
+  staleIndex: boolean;
+  /** As the writer, this node would replace the stored Merkle root with that of its damaged copy. Another may have an intact one. */
+  takeoversToDecline: number;
+  readonly #journal: Journal<IndexRows>;
+  /** Records that were durable once and that the store lacks now, in order. */
+  #missing: readonly EncodedRecord[];
+  /** The last epoch of records that are lost for good. */
+  #lostIn = -1;
+
+  constructor(journal: Journal<IndexRows>, seen?: Seen) {
+    this.#journal = journal;
+    this.#missing = seen?.missing ?? [];
+    this.staleIndex = seen?.staleIndex ?? false;
+    this.takeoversToDecline = seen?.takeoversToDecline ?? 0;
+  }
+
+  /** Whether records were lost for good, and no epoch has begun since by which secondaries could notice it. */
+  get hasLost(): boolean {
+    return this.#journal.content.head.epoch.counter <= this.#lostIn;
+  }
+
+  get missing(): readonly EncodedRecord[] {
+    return this.#missing;
+  }
+
+  /** Brings the journal to what was stored at the call, or later. Only for work that runs in `exclusive`. */
+  async follow(): Promise<void> {
+    const journal = this.#journal;
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const stored = await this.#stored();
+      if (stored === undefined) {
+        if (journal.content.rows.generation !== 0) throw new Fault('the storage has lost all its data');
+        return;
+      }
+      const { content } = journal;
+      const { head, repairing } = stored.document;
+      const known = content.rows.generation === stored.rows.generation && content.repairing === repairing;
+      if (known && (repairing || describes(stored.document, content))) {
+        const { oldest } = stored.document;
+        if (oldest !== content.oldest) journal.trimmed(oldest);
+        return;
+      }
+      const isForward = known && head.index > content.head.index;
+      // A busy writer is ahead again by now, and would be at every further look.
+      if (isForward && (await this.#goForward(stored))) return;
+      if (known && !isForward && (await this.#goBack(stored))) continue;
+      if (known) await this.#tellReplaced(stored);
+      const loaded = await this.#load(stored);
+      if (loaded === undefined) continue;
+      journal.replace({ content: loaded, index: journal.index.of(loaded.rows) });
+      for (const record of await this.#newest(loaded)) journal.tail.push(record);
+    }
+    throw new Fault('the data was replaced repeatedly while it was read');
+  }
+
+  /** One linearizable read: whether the journal is at the stored head, and the stored values of `keys`. */
+  async probe(keys: readonly Key[]): Promise<{ isCurrent: boolean; values: readonly (Bytes | undefined)[] }> {
+    const { engine, content, sha256 } = this.#journal;
+    const { rows } = content;
+    const wanted = [CURRENT_ROW, rows.head, ...keys.map((key) => rows.dataRow(key))];
+    const found = await (engine.latest?.(wanted) ?? Promise.all(wanted.map((row) => engine.get(row))));
+    const seen = { get: async (row: Key) => found[wanted.indexOf(row)] };
+    const generation = await readCurrent(seen, sha256);
+    const document = generation === rows.generation ? await readHead(seen, rows, sha256) : undefined;
+    const isCurrent = document?.repairing === content.repairing && describes(document, content);
+    return { isCurrent, values: found.slice(2) };
+  }
+
+  /**
+   * For the ledger that writes: ends that when the store holds another state than it wrote. It lacks the last commits, as
+   * after a failover behind a pooler, or another node has taken over, and no commit of ours has met its fence yet.
+   */
+  compare(): Promise<void> {
+    const journal = this.#journal;
+    // No commit of ours is under way in here: the store shows the state that is known, or it is not ours.
+    return journal.exclusive(async () => {
+      const { head, rows } = journal.content;
+      const stored = await this.#stored();
+      const generation = stored?.rows.generation ?? 0;
+      const index = stored?.document.head.index ?? 0;
+      if (generation === rows.generation && stored !== undefined && isAt(head, stored.document.head)) return;
+      const lacks = generation < rows.generation || (generation === rows.generation && index < head.index);
+      throw journal.fail(
+        new FencedError(
+          lacks ? 'the storage lacks the last commits' : 'another writer has taken over the storage',
+        ),
+      );
+    });
+  }
+
+  /** Follows the log up to the stored head. False when it does not lead there. */
+  async #goForward({ document }: Stored): Promise<boolean> {
+    const journal = this.#journal;
+    while (journal.content.head.index < document.head.index) {
+      const next = await this.#next(journal.content, document.head.index);
+      if (next === undefined) return false;
+      const draft = journal.draft();
+      await inTurns(extend(draft, next), paceOf(journal.env));
+      this.#compareMissing(next);
+      const { content } = draft.finish();
+      journal.follow(draft, {
+        ...content,
+        oldest: document.oldest,
+        damaged: document.damaged || (content.damaged && content.head.root !== document.head.root),
+      });
+    }
+    const { head, damaged } = journal.content;
+    return isAt(head, document.head) && (damaged || head.root === document.head.root);
+  }
+
+  /** Takes the index back to a stored head that lies behind ours on the same chain. False when it does not. */
+  async #goBack({ rows, document }: Stored): Promise<boolean> {
+    const journal = this.#journal;
+    const { content, sha256 } = journal;
+    const { head, oldest } = document;
+    const records = journal.tail.from(head.index + 1, LOG_TAIL_BYTES_MAX);
+    const first = records?.[0];
+    if (records === undefined || first === undefined) return false;
+    if (records.at(-1)?.hash !== content.head.hash || decodeRecord(first.bytes).previousHash !== head.hash) {
+      return false;
+    }
+    const edits = {
+      shared: new TrieEdit(content.shared, sha256),
+      local: new TrieEdit(content.local, sha256),
+    };
+    for (const { bytes } of [...records].reverse()) {
+      for (const { key, was } of decodeRecord(bytes).ops) {
+        const edit = edits[keyClassOf(key) === 'shared' ? 'shared' : 'local'];
+        if (was === undefined) edit.delete(sha256(utf8(key)));
+        else edit.set(sha256(utf8(key)), was);
+      }
+    }
+    const tries = { shared: edits.shared.finish(), local: edits.local.finish() };
+    if (rootsOf(tries.shared, tries.local, sha256).root !== head.root) return false;
+    const epochs = await this.#epochs(rows);
+    this.#missing = [...records, ...this.#missing];
+    journal.env.log.write('warn', 'the storage lacks the last WAL entries that this node has seen', {
+      from_index: first.index,
+      to_index: content.head.index,
+    });
+    // The store may go back further still.
+    const remembered = journal.tail.all().filter(({ index }) => index <= head.index);
+    const earlier = { ...content, ...tries, head, oldest, epochs, features: featuresIn(document) };
+    journal.replace({ content: earlier, index: journal.index });
+    for (const record of remembered) journal.tail.push(record);
+    return true;
+  }
+
+  /**
+   * Says which of our records are gone from a log that we once shared. One that begins anew, as after a repair, shares
+   * none with ours.
+   */
+  async #tellReplaced({ rows }: Stored): Promise<void> {
+    const { tail, content } = this.#journal;
+    const replaced: EncodedRecord[] = [];
+    for (let { index, hash } = content.head; index > 0; index--) {
+      if ((await this.#hashAt(rows, index)) === hash) {
+        this.#missing = [...replaced, ...this.#missing];
+        this.#giveUp();
+        return;
+      }
+      const ours = tail.from(index, 1)?.[0];
+      if (ours === undefined) return;
+      replaced.unshift(ours);
+      hash = decodeRecord(ours.bytes).previousHash;
+    }
+  }
+
+  async #hashAt(rows: RowKeys, index: number): Promise<string | undefined> {
+    const row = await this.#journal.engine.get(rows.logRow(index));
+    return row && decodeLogRow(index, row, this.#journal.sha256)?.hash;
+  }
+
+  /**
+   * Records that the store lacks and that follow its head: what the next writer puts back. What does not follow is lost.
+   */
+  toPutBack(): readonly EncodedRecord[] {
+    const [first] = this.#missing;
+    if (first === undefined) return [];
+    if (decodeRecord(first.bytes).previousHash !== this.#journal.content.head.hash) this.#giveUp();
+    return this.#missing;
+  }
+
+  /** They are durable again. */
+  hasPutBack(): void {
+    this.#missing = [];
+  }
+
+  /** What another node has put back is missing no more; where it wrote something else, ours is lost. */
+  #compareMissing(next: NonNullable<Next>): void {
+    for (const { encoded } of next) {
+      const [first, ...rest] = this.#missing;
+      if (first === undefined || encoded.index < first.index) continue;
+      if (encoded.index === first.index && encoded.hash === first.hash) this.#missing = rest;
+      else this.#giveUp();
+    }
+  }
+
+  /** The missing records cannot be put back: says so. */
+  #giveUp(): void {
+    const [first] = this.#missing;
+    const last = this.#missing.at(-1);
+    if (first === undefined || last === undefined) return;
+    const { log, metrics } = this.#journal.env;
+    log.write(
+      'error',
+      'the storage has lost acknowledged WAL entries, and has different ones at their indexes',
+      {
+        from_index: first.index,
+        to_index: last.index,
+      },
+    );
+    this.#lostIn = Math.max(this.#lostIn, decodeRecord(last.bytes).epoch.counter);
+    metrics.increment('vault.storage.lost_records', last.index - first.index + 1);
+    this.#missing = [];
+  }
+
+  /** The content as it is stored, read row by row while another node writes; undefined when it was replaced meanwhile. */
+  async #load(stored: Stored): Promise<Content<'memory'> | undefined> {
+    const { engine, sha256, env } = this.#journal;
+    const { rows, document } = stored;
+    const { head, oldest, repairing, damaged } = document;
+    const empty = { ...emptyContent(rows.generation, sha256), features: featuresIn(document) };
+    // No index describes data that is being repaired: nothing is known of it until that has ended.
+    if (repairing) return { ...empty, head, oldest, repairing, damaged, epochs: await this.#epochs(rows) };
+    const read = (keyClass: ReplicatedClass) =>
+      readTrie(engine, { rows, oldest, head }, keyClass, env, (trie) => this.#mayFit(stored, keyClass, trie));
+    const [shared, local] = [await read('shared'), await read('local')];
+    // Rows that changed meanwhile are as new as they were when they were read. The records since say how all of them are.
+    let content: Content<'memory'> = {
+      ...empty,
+      head,
+      oldest,
+      damaged,
+      shared: shared.trie,
+      local: local.trie,
+      epochs: await this.#epochs(rows),
+    };
+    const after = await this.#stored();
+    if (after?.rows.generation !== rows.generation || after.document.repairing) return undefined;
+    while (content.head.index < after.document.head.index) {
+      const next = await this.#next(content, after.document.head.index);
+      if (next === undefined) return undefined;
+      const draft = new Draft(content, this.#journal.index.of(rows), sha256);
+      await inTurns(extend(draft, next), paceOf(env));
+      content = draft.finish().content;
+    }
+    const roots = rootsOf(content.shared, content.local, sha256);
+    const whole = roots.root === after.document.head.root;
+    // Both tries did fit a moment ago, so the writer has rebuilt its index since.
+    if (!whole && shared.kind !== 'damaged' && local.kind !== 'damaged') return undefined;
+    this.takeoversToDecline = whole ? 0 : DECLINED_TAKEOVERS_MAX;
+    this.staleIndex = shared.kind !== 'current' || local.kind !== 'current';
+    return {
+      ...content,
+      head: { ...content.head, ...roots },
+      oldest: after.document.oldest,
+      damaged: after.document.damaged || !whole,
+    };
+  }
+
+  /** Whether `trie`, which was read since `stored`, leads to the head of now. True also if the load must start again anyway. */
+  async #mayFit({ rows, document }: Stored, keyClass: ReplicatedClass, trie: Trie): Promise<boolean> {
+    const { engine, env } = this.#journal;
+    const now = await this.#stored();
+    if (now?.rows.generation !== rows.generation || now.document.repairing) return true;
+    const { head } = now.document;
+    const since = await replayed(engine, rows, keyClass, trie, [document.head.index + 1, head.index], env);
+    return since === undefined || toHex(since.root) === head[`${keyClass}Root`];
+  }
+
+  /** The last records of the log, back to a damaged one: whoever remembers them can put them back. */
+  async #newest({ rows, head, oldest, repairing }: Content): Promise<readonly EncodedRecord[]> {
+    if (repairing || oldest > head.index) return [];
+    const { engine, sha256 } = this.#journal;
+    const found = await engine.range({
+      from: rows.logRow(oldest),
+      to: rows.logRow(head.index + 1),
+      limit: Math.min(STEP_ROWS_MAX, engine.limits.rangeEntriesMax),
+      bytesMax: STEP_BYTES_MAX,
+      reverse: true,
+    });
+    const records: EncodedRecord[] = [];
+    for (const { key, value } of found) {
+      const record = decodeLogRow(rows.indexOfLogRow(key), value, sha256);
+      if (record?.index !== head.index - records.length) break;
+      records.push(record);
+    }
+    return records.reverse();
+  }
+
+  async #next({ rows, head }: Content, last: number): Promise<Next> {
+    const { engine, sha256 } = this.#journal;
+    const found = await engine.range({
+      from: rows.logRow(head.index + 1),
+      to: rows.logRow(last + 1),
+      limit: Math.min(STEP_ROWS_MAX, engine.limits.rangeEntriesMax),
+      bytesMax: STEP_BYTES_MAX,
+    });
+    if (found.length === 0) return undefined;
+    const next: OpenRecord[] = [];
+    let { index, hash } = head;
+    for (const { key, value } of found) {
+      index += 1;
+      if (rows.indexOfLogRow(key) !== index) return undefined;
+      const encoded = decodeLogRow(index, value, sha256);
+      if (encoded === undefined) return undefined;
+      const record = decodeRecord(encoded.bytes);
+      if (record.previousHash !== hash) return undefined;
+      hash = encoded.hash;
+      next.push({ record, encoded, row: value });
+    }
+    return next;
+  }
+
+  async #stored(): Promise<Stored | undefined> {
+    const { engine, sha256 } = this.#journal;
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const generation = await readCurrent(engine, sha256);
+      if (generation === undefined) return undefined;
+      const rows = new RowKeys(generation);
+      const document = await readHead(engine, rows, sha256);
+      if (document !== undefined) return { rows, document };
+      // Another generation took its place between the two reads.
+    }
+    throw new Fault('the head row of the current generation is missing');
+  }
+
+  async #epochs(rows: RowKeys): Promise<Content['epochs']> {
+    const stored = await this.#journal.engine.get(rows.dataRow(EPOCHS_KEY));
+    return stored === undefined ? [] : decodeEpochs(stored);
+  }
+}
+
+function* extend(draft: Draft, next: NonNullable<Next>): Steps<void> {
+  for (const opened of next) yield* draft.place(opened);
+  yield* draft.digest();
+}
+
+/** A resync or a forced reindex changes the data at one position. A damaged ledger has no root to compare. */
+function describes({ head }: HeadDocument, content: Content): boolean {
+  return (
+    isAt(content.head, head) && (content.damaged || content.repairing || content.head.root === head.root)
+  );
+}
+
+function isAt(ours: Position, theirs: Position): boolean {
+  return ours.index === theirs.index && ours.hash === theirs.hash;
+}

@@ -1,0 +1,227 @@
+/**
+ * Group commit: one engine commit for all transactions that wait when it begins. They are validated one after
+ * the other, each against everything committed since it read, its neighbours in the group included.
+ */
+import { assert } from '../../../base/assert.ts';
+import { uuid } from '../../../base/ids.ts';
+import { GROUP_COMMIT_TRANSACTIONS_MAX, RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
+import { LARGE_BYTES, paceOf, type Steps } from '../../../base/pace.ts';
+import { Fault, Refusal } from '../../../base/refusal.ts';
+import type { Draft } from '../content.ts';
+import { EPOCHS_KEY, encodeEpochs, nextEpoch } from '../epochs.ts';
+import type { Journal } from '../journal.ts';
+import { keyClassOf } from '../layout/rows.ts';
+import { type CommitResult, Conflict, type Epoch, type Inbox, type Op } from '../ledger.ts';
+import { DamagedPage } from '../pages/pages.ts';
+import { encodeRecord, opBytesMax } from '../wal/record.ts';
+import { Gathering } from './gathering.ts';
+import type { Transaction } from './transaction.ts';
+
+/** Entries of a large record that are placed before others may have a turn: some 3 ms. */
+const STEP_OPS = 64;
+/** A Raft member holds several copies of a group until the log has it, and the log takes it in small parts anyway. */
+const MEMBER_GROUP_BYTES_MAX: number = 2 * 1024 * 1024;
+
+type Waiting = {
+  readonly transaction: Transaction;
+  /** Opened by this transaction's record. */
+  readonly epoch: Epoch | undefined;
+  readonly resolve: (result: CommitResult) => void;
+  readonly reject: (error: unknown) => void;
+};
+
+export class Committer {
+  onFreeze: (() => void) | undefined;
+  readonly #journal: Journal;
+  readonly #inbox: Inbox | undefined;
+  readonly #gathering: Gathering | undefined;
+  #queue: Waiting[] = [];
+  #draining = false;
+  #frozen: Error | undefined;
+
+  constructor(journal: Journal, inbox: Inbox | undefined) {
+    this.#inbox = inbox;
+    this.#journal = journal;
+    this.#gathering = journal.membership && new Gathering(journal.env);
+  }
+
+  commit(transaction: Transaction, epoch?: Epoch): Promise<CommitResult> {
+    assert(transaction.journal === this.#journal, 'commit: the transaction is of another ledger');
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ transaction, epoch, resolve, reject });
+      this.#gathering?.arrived(this.#queue.length);
+      if (!this.#draining) void this.#drain();
+    });
+  }
+
+  /** From now on transactions with replicated writes fail with `reason`; resolves when none is under way. */
+  freeze(reason: Error): Promise<void> {
+    this.#frozen = reason;
+    this.onFreeze?.();
+    return this.#journal.settled();
+  }
+
+  resume(): void {
+    this.#frozen = undefined;
+  }
+
+  frozen(): boolean {
+    return this.#frozen !== undefined;
+  }
+
+  async #drain(): Promise<void> {
+    this.#draining = true;
+    while (this.#queue.length > 0) {
+      try {
+        await this.#journal.exclusive(() => this.#commitGroup());
+      } catch (error) {
+        // The group has been told; what still waits gets the same answer when nothing can be written any more.
+        if (this.#journal.failure !== undefined) this.#rejectAll(error);
+      }
+    }
+    this.#draining = false;
+  }
+
+  async #commitGroup(): Promise<void> {
+    const gathered = this.#gathering?.wait(this.#queue.length);
+    if (gathered !== undefined) await gathered;
+    const { clock } = this.#journal.env;
+    const begun = clock.monotonic();
+    const draft = this.#journal.draft();
+    const placed: { readonly waiting: Waiting; readonly result: CommitResult }[] = [];
+    const refused: { readonly waiting: Waiting; readonly error: unknown }[] = [];
+    const pace = paceOf(this.#journal.env, begun);
+    let taken = 0;
+    while (taken < this.#queue.length && placed.length < GROUP_COMMIT_TRANSACTIONS_MAX) {
+      const waiting = this.#queue[taken] as Waiting;
+      if (placed.length > 0 && !this.#fits(waiting, draft)) break;
+      taken += 1;
+      try {
+        // Not `inTurns`: a small transaction has no step, and is placed without an await.
+        const steps = this.#place(waiting, draft);
+        let step = steps.next();
+        for (; !step.done; step = steps.next()) await pace();
+        placed.push({ waiting, result: step.value });
+      } catch (error) {
+        refused.push({ waiting, error });
+        if (!(error instanceof DamagedPage)) continue;
+        // A part of this transaction may be in the draft.
+        for (const before of placed.splice(0)) refused.push({ waiting: before.waiting, error });
+        break;
+      }
+    }
+    this.#queue = this.#queue.slice(taken);
+    // A larger group would not fit, or would only have more conflicts.
+    const mayGrow = this.#queue.length === 0 && refused.length === 0;
+    try {
+      if (placed.length > 0 && draft.entries.size > 0) await this.#journal.write(draft, 'noted');
+      if (mayGrow) this.#gathering?.committed(taken + this.#queue.length, clock.monotonic() - begun);
+      for (const { waiting, result } of placed) waiting.resolve(result);
+    } catch (error) {
+      for (const { waiting } of placed) waiting.reject(error);
+      throw error;
+    } finally {
+      // Told only now: a transaction in conflict with its own group would otherwise run again too early.
+      for (const { waiting, error } of refused) waiting.reject(error);
+    }
+  }
+
+  /** Puts one transaction into the draft. Throws before it changes anything there, save for DamagedPage. */
+  *#place({ transaction, epoch }: Waiting, draft: Draft): Steps<CommitResult> {
+    const journal = this.#journal;
+    const writes = [...transaction.writes];
+    const own: typeof writes = [];
+    const replicated: typeof writes = [];
+    let looked = 0;
+    for (const write of writes) {
+      const [key, value] = write;
+      if (keyClassOf(key) === 'own') own.push(write);
+      else if (value !== undefined || draft.has(key)) replicated.push(write);
+      if (++looked % STEP_OPS === 0) yield;
+    }
+    assert(!transaction.writes.has(EPOCHS_KEY), 'only openEpoch writes the history of epochs');
+    if (transaction.conflicts()) throw new Conflict('something that was read has changed');
+    assertSize(writes);
+    if (replicated.length > 0 || epoch !== undefined) {
+      if (this.#frozen !== undefined && epoch === undefined) throw this.#frozen;
+      if (journal.content.repairing) throw new Refusal(503, 'the data of this cluster is being synchronized');
+      if (this.#inbox?.lastIndex !== undefined)
+        throw new Refusal(503, 'this cluster has yet to apply WAL entries of its primary');
+    }
+    if (epoch !== undefined) assertFollows(epoch, draft);
+    // A sequence number without an engine commit would make all that is read afterwards count as changed.
+    if (own.length + replicated.length === 0 && epoch === undefined) {
+      return { position: draft.position, appended: false };
+    }
+    const sequence = journal.nextSequence();
+    for (const [key, value] of own) draft.write(key, value);
+    const opened = epoch ?? (replicated.length > 0 ? this.#firstEpoch(draft) : undefined);
+    if (opened !== undefined) replicated.push([EPOCHS_KEY, encodeEpochs([...draft.epochs, opened])]);
+    if (replicated.length > 0) yield* this.#append(replicated, draft);
+    for (const [key] of [...own, ...replicated]) journal.recent.note(sequence, key);
+    return { position: draft.position, appended: replicated.length > 0 };
+  }
+
+  *#append(writes: readonly (readonly [string, Op['value']])[], draft: Draft): Steps<void> {
+    const { index, hash } = draft.position;
+    const ops: Op[] = [];
+    for (const [key, value] of writes) {
+      ops.push({ key, value, was: draft.write(key, value) });
+      if (ops.length % STEP_OPS === 0 || (value?.length ?? 0) >= LARGE_BYTES) yield;
+    }
+    const epoch = draft.epochs.at(-1);
+    assert(epoch !== undefined, 'commit: no epoch is open');
+    const record = {
+      epoch: { counter: epoch.counter, id: epoch.id },
+      index: index + 1,
+      time: this.#journal.env.clock.now(),
+      previousHash: hash,
+      ops,
+    };
+    const bytes = encodeRecord(record);
+    const isLarge = ops.length > STEP_OPS || bytes.length > LARGE_BYTES;
+    if (isLarge) yield;
+    draft.append(record, bytes);
+    if (isLarge) yield;
+  }
+
+  /** A ledger's first record opens its first epoch, unless the caller does so. */
+  #firstEpoch(draft: Draft): Epoch | undefined {
+    if (draft.epochs.length > 0) return undefined;
+    const { entropy, clock } = this.#journal.env;
+    return nextEpoch([], draft.position, uuid(entropy), { entropy, now: clock.now() });
+  }
+
+  #fits({ transaction }: Waiting, draft: Draft): boolean {
+    const { batchBytesMax, batchWritesMax } = this.#journal.engine.limits;
+    const { rows, bytes } = draft.size;
+    // An op takes a data row, an index row and its part of the record; values are in the engine twice.
+    const more = 4 * (bytesMaxOf([...transaction.writes]) + 512);
+    const bytesMax = this.#journal.membership === undefined ? batchBytesMax : MEMBER_GROUP_BYTES_MAX;
+    return bytes + more <= bytesMax && rows + 2 * transaction.writes.size + 8 <= batchWritesMax;
+  }
+
+  #rejectAll(error: unknown): void {
+    const queue = this.#queue;
+    this.#queue = [];
+    for (const waiting of queue) waiting.reject(error);
+  }
+}
+
+function bytesMaxOf(writes: readonly (readonly [string, Op['value']])[]): number {
+  return writes.reduce((sum, [key, value]) => sum + opBytesMax({ key, value }), 0);
+}
+
+function assertSize(writes: readonly (readonly [string, Op['value']])[]): void {
+  if (writes.length > RECORD_OPS_MAX) throw new Refusal(413, 'the request writes too many entries');
+  if (bytesMaxOf(writes) > RECORD_BYTES_MAX) throw new Refusal(413, 'the request writes too many bytes');
+}
+
+function assertFollows(epoch: Epoch, draft: Draft): void {
+  const { index, hash } = draft.position;
+  if (epoch.fromIndex !== index + 1 || epoch.fromHash !== hash) {
+    throw new Conflict('the head has moved since the epoch was made');
+  }
+  const last = draft.epochs.at(-1)?.counter ?? 0;
+  if (epoch.counter <= last) throw new Fault(`epoch ${epoch.counter} is not above epoch ${last}`);
+}

@@ -1,0 +1,108 @@
+/**
+ * Which keys were written since when, to find out whether what a transaction read has changed. Bounded: what
+ * began before the oldest write still remembered counts as changed.
+ */
+import { RECENT_WRITES_MAX } from '../../../base/limits.ts';
+import { isWithin, type Key } from '../../engine/engine.ts';
+
+type Written = { readonly sequence: number; readonly key: Key };
+
+/** The keys of one large commit. `set` is made when somebody asks: during a backlog nobody may. */
+type Batch = { readonly sequence: number; readonly keys: readonly Key[]; set?: ReadonlySet<Key> };
+
+const BATCH_KEYS_MIN = 256;
+
+/** A range that was read: `from` <= key < `to`. */
+export type ReadRange = { readonly from: Key; readonly to: Key | undefined };
+
+export class RecentWrites {
+  onNote: ((sequence: number, key: Key) => void) | undefined;
+  readonly #max: number;
+  readonly #last = new Map<Key, number>();
+  /** In order of sequence numbers; what stands before `#start` is forgotten. */
+  #writes: Written[] = [];
+  #start = 0;
+  /** Oldest first, with a bound of their own. */
+  #batches: Batch[] = [];
+  #batchedKeys = 0;
+  /** Writes up to this sequence number may be forgotten. */
+  #floor = 0;
+
+  constructor(max: number = RECENT_WRITES_MAX) {
+    this.#max = max;
+  }
+
+  /** Notes that commit number `sequence` writes `key`. Sequence numbers never fall. */
+  note(sequence: number, key: Key): void {
+    this.#writes.push({ sequence, key });
+    this.#last.set(key, sequence);
+    this.onNote?.(sequence, key);
+    if (this.#writes.length - this.#start > this.#max) this.#forgetOldest();
+  }
+
+  /** `note` for each of `keys`. */
+  noteAll(sequence: number, keys: readonly Key[]): void {
+    if (keys.length < BATCH_KEYS_MIN) {
+      for (const key of keys) this.note(sequence, key);
+      return;
+    }
+    this.#batches.push({ sequence, keys });
+    this.#batchedKeys += keys.length;
+    for (const key of keys) this.onNote?.(sequence, key);
+    while (this.#batchedKeys > this.#max) {
+      const oldest = this.#batches.shift() as Batch;
+      this.#batchedKeys -= oldest.keys.length;
+      this.#floor = Math.max(this.#floor, oldest.sequence);
+    }
+  }
+
+  /** From here on everything read at or before `sequence` counts as changed. */
+  forgetUpTo(sequence: number): void {
+    this.#writes = [];
+    this.#start = 0;
+    this.#last.clear();
+    this.#batches = [];
+    this.#batchedKeys = 0;
+    this.#floor = sequence + 1;
+  }
+
+  /** Whether `key` may have been written by a commit after number `sequence`. */
+  changed(key: Key, sequence: number): boolean {
+    if (sequence < this.#floor || (this.#last.get(key) ?? 0) > sequence) return true;
+    for (let at = this.#batches.length - 1; at >= 0; at--) {
+      const batch = this.#batches[at] as Batch;
+      if (batch.sequence <= sequence) break;
+      batch.set ??= new Set(batch.keys);
+      if (batch.set.has(key)) return true;
+    }
+    return false;
+  }
+
+  /** Whether a key of `range` may have been written by a commit after number `sequence`. */
+  changedWithin(range: ReadRange, sequence: number): boolean {
+    if (sequence < this.#floor) return true;
+    if (
+      this.#batches.some(
+        (batch) => batch.sequence > sequence && batch.keys.some((key) => isWithin(key, range)),
+      )
+    )
+      return true;
+    for (let at = this.#writes.length - 1; at >= this.#start; at--) {
+      const { sequence: written, key } = this.#writes[at] as Written;
+      if (written <= sequence) return false;
+      if (isWithin(key, range)) return true;
+    }
+    return false;
+  }
+
+  #forgetOldest(): void {
+    const { sequence, key } = this.#writes[this.#start] as Written;
+    if (this.#last.get(key) === sequence) this.#last.delete(key);
+    this.#floor = Math.max(this.#floor, sequence);
+    this.#start += 1;
+    if (this.#start > this.#max) {
+      this.#writes = this.#writes.slice(this.#start);
+      this.#start = 0;
+    }
+  }
+}

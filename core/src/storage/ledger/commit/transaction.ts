@@ -1,0 +1,219 @@
+/**
+ * A transaction over the durable state: it remembers what it read and when, and what it will write.
+ *
+ * A read counts from the number of the last durable commit at the moment it began. The engine may already
+ * show a commit that is newer; then the read counts as changed, which costs a needless rerun, never a wrong
+ * answer.
+ */
+import { assert } from '../../../base/assert.ts';
+import { briefUtf8 } from '../../../base/brief.ts';
+import { type Bytes, equalConstantTime, toHex, utf8 } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import {
+  DamagedData,
+  type Entry,
+  isWithin,
+  type Key,
+  keyAfter,
+  prefixEnd,
+  type Range,
+  rangeBehind,
+} from '../../engine/engine.ts';
+import { compareKeys } from '../../engine/key-order.ts';
+import type { Journal } from '../journal.ts';
+import { keyClassOf } from '../layout/rows.ts';
+import { DamagedEntry, type LedgerTransaction } from '../ledger.ts';
+import { find, lookup } from '../merkle/trie.ts';
+import type { ReadRange } from './recent-writes.ts';
+
+/** Reads of one key, while another node writes it again and again, before it counts as damaged. */
+const READS_MAX = 8;
+/** Keys of a listing that are checked in one step. */
+const STEP_KEYS = 64;
+/** UTF-16 units; in UTF-8 at most three times as many bytes, which fits the length field of a record. */
+const KEY_LENGTH_MAX = 16_384;
+
+export class Transaction implements LedgerTransaction {
+  readonly journal: Journal;
+  readonly writes: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
+  /** Sequence number at the first read of each key. */
+  readonly #reads = new Map<Key, number>();
+  readonly #ranges: (ReadRange & { readonly sequence: number })[] = [];
+
+  static of(transaction: LedgerTransaction): Transaction {
+    assert(transaction instanceof Transaction, 'the transaction was not begun here');
+    return transaction;
+  }
+
+  constructor(journal: Journal) {
+    this.journal = journal;
+  }
+
+  async get(key: Key): Promise<Bytes | undefined> {
+    if (this.writes.has(key)) return this.writes.get(key);
+    this.observe(key);
+    for (let attempt = 1; ; attempt++) {
+      const { journal } = this;
+      const { content, sequence } = journal;
+      let value: Bytes | undefined;
+      try {
+        value = await journal.engine.get(content.rows.dataRow(key));
+      } catch (error) {
+        throw error instanceof DamagedData && keyClassOf(key) !== 'own' ? this.#damaged(key) : error;
+      }
+      const isWhole = await this.#isWhole(key, value, sequence).catch((error: unknown) => {
+        if (journal.content.rows === content.rows) throw error;
+      });
+      // Another generation took its place meanwhile, and the rows of this one are being deleted.
+      if (journal.content.rows !== content.rows) continue;
+      if (isWhole) return value;
+      const { catchUp } = journal;
+      if (catchUp === undefined || attempt === READS_MAX) throw this.#damaged(key);
+      await catchUp();
+    }
+  }
+
+  observe(key: Key): void {
+    if (!this.#reads.has(key)) this.#reads.set(key, this.journal.sequence);
+  }
+
+  /** Takes over the reads that a request worker has made, which are valid as of commit number `sequence`. */
+  observeSince(sequence: number, keys: readonly Key[], ranges: readonly ReadRange[]): void {
+    for (const key of keys) this.#reads.set(key, sequence);
+    for (const { from, to } of ranges) this.#ranges.push({ from, to, sequence });
+  }
+
+  unchanged(key: Key): boolean {
+    const sequence = this.#reads.get(key);
+    return sequence !== undefined && !this.journal.recent.changed(key, sequence);
+  }
+
+  async range(range: Range): Promise<readonly Entry[]> {
+    const found: Entry[] = [];
+    let rest: Range | undefined = range;
+    while (rest !== undefined && found.length < range.limit) {
+      const page: { readonly entries: readonly Entry[]; readonly rest: Range | undefined } = await this.#page(
+        { ...rest, limit: range.limit - found.length },
+      );
+      found.push(...page.entries);
+      // A page cut short by its bytes is given out as it is.
+      if (range.bytesMax !== undefined && found.length > 0) break;
+      rest = page.rest;
+    }
+    return found;
+  }
+
+  put(key: Key, value: Bytes): void {
+    assertKey(key);
+    this.writes.set(key, value);
+  }
+
+  delete(key: Key): void {
+    assertKey(key);
+    this.writes.set(key, undefined);
+  }
+
+  get hasRanges(): boolean {
+    return this.#ranges.length > 0;
+  }
+
+  /** Whether anything that was read may have changed since. */
+  conflicts(): boolean {
+    const { recent } = this.journal;
+    for (const [key, sequence] of this.#reads) if (recent.changed(key, sequence)) return true;
+    return this.#ranges.some((range) => recent.changedWithin(range, range.sequence));
+  }
+
+  /** A replicated value that differs from its hash in the index is damaged, unless it was just written (R6). */
+  async #isWhole(key: Key, value: Bytes | undefined, sequence: number): Promise<boolean> {
+    const { content, recent, sha256, reads } = this.journal;
+    const keyClass = keyClassOf(key);
+    if (keyClass === undefined || keyClass === 'own' || recent.changed(key, sequence)) return true;
+    // What another node repairs is in no index that is known here.
+    if (reads && content.repairing) return true;
+    const expected = await find(content[keyClass], sha256(briefUtf8(key)));
+    if (expected === undefined || value === undefined) return expected === value;
+    return equalConstantTime(expected, sha256(value));
+  }
+
+  /** One read of the engine with our own writes merged in, and what is left of the range behind it. */
+  async #page(
+    range: Range,
+  ): Promise<{ readonly entries: readonly Entry[]; readonly rest: Range | undefined }> {
+    const { engine, content } = this.journal;
+    const { rows } = content;
+    const sequence = this.journal.sequence;
+    const own = this.#ownWithin(range.from, range.to);
+    // Entries that this transaction deletes take places of the page: the engine is asked for as many more.
+    const wanted = Math.min(range.limit + own.length, engine.limits.rangeEntriesMax);
+    const page = await engine.range({
+      ...range,
+      from: rows.dataRow(range.from),
+      to: range.to === undefined ? prefixEnd(rows.data) : rows.dataRow(range.to),
+      limit: wanted,
+    });
+    const stored = page.map(({ key, value }) => ({ key: key.slice(rows.data.length), value }));
+    if (range.checksKeys) await this.#checkKeys(stored, sequence);
+    const cut = range.bytesMax !== undefined && bytesOf(page) >= range.bytesMax;
+    const last = page.length === wanted || cut ? stored.at(-1)?.key : undefined;
+    const covered = last === undefined ? { from: range.from, to: range.to } : upTo(range, last);
+    this.#ranges.push({ ...covered, sequence });
+    const entries = this.#merge(stored, own, covered, range.reverse === true).slice(0, range.limit);
+    return { entries, rest: last === undefined ? undefined : rangeBehind(range, last) };
+  }
+
+  /** A stored key that the index lacks is damaged, unless it was written since commit number `sequence`. */
+  async #checkKeys(entries: readonly Entry[], sequence: number): Promise<void> {
+    const { journal } = this;
+    const pace = paceOf(journal.env);
+    const isKnown = (key: Key) => {
+      const { content, recent, reads, sha256 } = journal;
+      const keyClass = keyClassOf(key);
+      if (keyClass === undefined || keyClass === 'own' || (reads && content.repairing)) return true;
+      return lookup(content[keyClass], sha256(briefUtf8(key))) !== undefined || recent.changed(key, sequence);
+    };
+    for (const [at, { key }] of entries.entries()) {
+      if (at % STEP_KEYS === STEP_KEYS - 1) await pace();
+      if (isKnown(key)) continue;
+      await journal.catchUp?.();
+      if (!isKnown(key)) throw this.#damaged(key);
+    }
+  }
+
+  /** On a shared storage only the writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
+  #damaged(key: Key): DamagedEntry {
+    const { integrity, reads, membership, sha256 } = this.journal;
+    const keyHash = toHex(sha256(utf8(key)));
+    if (!reads || membership !== undefined)
+      integrity.report({ keyClass: key.startsWith('shared/') ? 'shared' : 'local', keyHash, key });
+    return new DamagedEntry(keyHash);
+  }
+
+  #ownWithin(from: Key, to: Key | undefined): readonly Key[] {
+    return [...this.writes.keys()].filter((key) => isWithin(key, { from, to }));
+  }
+
+  #merge(stored: readonly Entry[], own: readonly Key[], covered: ReadRange, reverse: boolean): Entry[] {
+    const merged = stored.filter(({ key }) => !this.writes.has(key));
+    for (const key of own) {
+      const value = this.writes.get(key);
+      if (value !== undefined && isWithin(key, covered)) merged.push({ key, value });
+    }
+    const sign = reverse ? -1 : 1;
+    return own.length === 0 ? merged : merged.sort((a, b) => sign * compareKeys(a.key, b.key));
+  }
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { value }) => sum + value.length, 0);
+}
+
+/** The part of `range` that a page which ends with `last` covers. */
+function upTo(range: Range, last: Key): ReadRange {
+  return range.reverse === true ? { from: last, to: range.to } : { from: range.from, to: keyAfter(last) };
+}
+
+function assertKey(key: Key): void {
+  assert(keyClassOf(key) !== undefined, 'a key begins with shared/, local/ or own/');
+  assert(key.length <= KEY_LENGTH_MAX && key.isWellFormed(), 'a key is too long or not well-formed');
+}

@@ -1,0 +1,192 @@
+/**
+ * An open ledger as its owner sees it. It wires the parts, replaces the generation by a staged one, and closes. On its own it is
+ * the only writer of its engine; `shared-ledger.ts` and `replica/member-ledger.ts` extend it for the nodes of a cluster.
+ */
+
+import { assert } from '../../base/assert.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { Fault } from '../../base/refusal.ts';
+import type { Content } from './content.ts';
+import { sweepLog } from './copy/repair.ts';
+import { Journal } from './journal.ts';
+import type { Generations, Loaded } from './layout/generations.ts';
+import type { Upkeep } from './layout/layout.ts';
+import type { Ledger } from './ledger.ts';
+import type { Generation, IndexStore } from './merkle/index-store.ts';
+import { Background } from './parts/background.ts';
+import { committing } from './parts/committing.ts';
+import { following } from './parts/following.ts';
+import { reading } from './parts/reading.ts';
+import { repairing } from './parts/repairing.ts';
+import { StoredLog } from './wal/stored-log.ts';
+
+const SWEEP_FAILED = 'could not delete old rows; the next start retries';
+
+export class EngineLedger<Index extends IndexStore = IndexStore> {
+  /** What its consumers get. */
+  readonly parts: Ledger;
+  readonly #journal: Journal<Index>;
+  readonly #generations: Generations<Index>;
+  readonly #upkeep: Upkeep<Index>;
+  readonly #background: Background;
+  /** Every ledger that it has staged, and those that are neither adopted nor discarded. */
+  readonly #staged = new WeakMap<Ledger, EngineLedger<Index>>();
+  readonly #pending = new Set<Ledger>();
+  readonly #sweeps = new Mutex();
+  /** Whatever reads the stored index waits for it. */
+  #indexRepair: Promise<void> | undefined;
+  /** Its generation is another ledger's now. */
+  #isAdopted = false;
+
+  constructor(journal: Journal<Index>, generations: Generations<Index>, { isFillable = false } = {}) {
+    const log = new StoredLog(journal);
+    const upkeep = generations.layout.upkeepOf(journal, generations);
+    const background = new Background(journal.env.log);
+    const indexRepair = () => this.#indexRepair;
+    this.#journal = journal;
+    this.#generations = generations;
+    this.#upkeep = upkeep;
+    this.#background = background;
+    this.parts = {
+      ...reading({ journal, log, indexRepair, follow: () => this.follow() }),
+      ...committing({ journal, upkeep, compact: () => this.compact() }),
+      ...following({ journal, log, inbox: upkeep.inbox, isFillable, sweep: () => this.sweep() }),
+      ...repairing({ journal, upkeep, background, indexRepair }),
+      stage: () => this.#stage(),
+      fileCopies: () => upkeep.fileCopies((staged) => this.#hold(new EngineLedger(staged, generations))),
+      adopt: (staged) => this.adopt(staged),
+      discard: (staged) => this.#discard(staged),
+      close: (options) => this.close(options),
+    };
+  }
+
+  /** Finishes what the last run has left. */
+  async recover({ staleIndex }: Loaded<Index>): Promise<void> {
+    if (staleIndex) await this.repairStaleIndex();
+    await this.#upkeep.inbox?.recover();
+    this.sweep();
+  }
+
+  /** The only writer has nobody to follow. */
+  async follow(): Promise<void> {}
+
+  /** What a replaced or discarded generation has left is deleted first. */
+  async compact(): Promise<boolean> {
+    await this.#sweepAll();
+    return this.#upkeep.compact();
+  }
+
+  async adopt(staged: Ledger): Promise<void> {
+    const other = this.#ownerOf(staged);
+    await this.#upkeep.inbox?.drain();
+    await other.#upkeep.stop({ checkpoint: false });
+    await this.#journal.exclusive(() =>
+      other.#journal.exclusive(async () => {
+        const { content, index } = other.#journal;
+        assert(!content.repairing, 'adopt: the staged ledger is not settled');
+        await this.replace({ content, index }, () => this.makeCurrent(content));
+        this.#pending.delete(staged);
+        other.#background.close();
+        other.#isAdopted = true;
+        other.#journal.fail(new Fault('the staged ledger has been adopted'));
+      }),
+    );
+  }
+
+  /** Goes on with the generation that `commit` makes the current one, and deletes the old. Only for work that runs in `exclusive`. */
+  async replace(next: Generation<Index>, commit: () => Promise<void>): Promise<void> {
+    // Other nodes may see the swap before this one learns of it, so the ledger is not idle meanwhile.
+    this.#journal.nextSequence();
+    const { content, index } = this.#journal;
+    await commit();
+    this.#journal.replace(next);
+    const deleted = this.#generations.release({ content, index }).then(() => this.#sweepAll());
+    void this.#background.watch(deleted, SWEEP_FAILED);
+  }
+
+  /** Deletes, in the background, rows that nothing refers to any more. */
+  sweep(): void {
+    void this.#background.watch(this.#sweepAll(), SWEEP_FAILED);
+  }
+
+  async close({ checkpoint = true } = {}): Promise<void> {
+    if (this.#isAdopted) return;
+    await this.stop({ checkpoint });
+    await this.#journal.index.close();
+  }
+
+  protected makeCurrent(content: Content): Promise<void> {
+    return this.#journal.commit([this.#generations.pointerTo(content)], 'urgent');
+  }
+
+  protected repairStaleIndex(onRepaired?: () => void): Promise<void> {
+    const repair = this.parts
+      .repairIndex(() => undefined)
+      .then(() => {
+        onRepaired?.();
+        this.#journal.env.log.write('info', 'the stored Merkle tree is repaired');
+      });
+    this.#indexRepair = this.#background.watch(
+      repair,
+      'could not repair the stored Merkle tree; the next start retries',
+    );
+    return this.#indexRepair;
+  }
+
+  /** Ends all work, and leaves the index open. */
+  protected async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
+    this.#background.close();
+    await this.#upkeep.inbox?.close();
+    await this.#background.ended();
+    // A shared store may be out of reach, and its next writer must not wait for that.
+    if (this.#journal.catchUp === undefined) await this.#journal.settled();
+    await this.#upkeep.stop({ checkpoint });
+    this.#journal.fail(new Fault('the ledger is closed'));
+  }
+
+  /** After `stop`, where the process goes on with the same store. */
+  protected async discardAllStaged(): Promise<void> {
+    for (const staged of this.#pending) await this.#discard(staged);
+  }
+
+  protected journalOf(staged: Ledger): Journal<Index> {
+    return this.#ownerOf(staged).#journal;
+  }
+
+  async #stage(): Promise<Ledger> {
+    const { engine, fence, env } = this.#journal;
+    const generation = await this.#journal.exclusive(() => this.#generations.create());
+    const journal = new Journal(engine, fence, env, generation);
+    return this.#hold(new EngineLedger(journal, this.#generations, { isFillable: true }));
+  }
+
+  #hold(staged: EngineLedger<Index>): Ledger {
+    this.#staged.set(staged.parts, staged);
+    this.#pending.add(staged.parts);
+    return staged.parts;
+  }
+
+  async #discard(staged: Ledger): Promise<void> {
+    const other = this.#ownerOf(staged);
+    await other.close({ checkpoint: false });
+    this.#pending.delete(staged);
+    this.#generations.abandon(other.#journal.content.rows.generation);
+    this.sweep();
+  }
+
+  #ownerOf(staged: Ledger): EngineLedger<Index> {
+    const owner = this.#staged.get(staged);
+    assert(owner !== undefined, 'not a ledger that was staged here');
+    return owner;
+  }
+
+  async #sweepAll(): Promise<void> {
+    const journal = this.#journal;
+    for (const step of [
+      () => journal.exclusive(() => sweepLog(journal)),
+      () => this.#sweeps.run(() => this.#upkeep.sweep()),
+    ]) {
+      for (let more = true; more && !this.#background.isClosed; ) more = await step();
+    }
+  }
+}

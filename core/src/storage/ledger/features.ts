@@ -1,0 +1,66 @@
+/**
+ * Features that an older version would misread. One is in use while its entry is stored. The ledger then names it in the
+ * head row, as part of the format, so every version that lacks it refuses the storage. That holds wherever the entry
+ * arrives: by a commit, from a DR primary, or from a snapshot.
+ */
+import type { Key } from '../engine/engine.ts';
+
+export type Feature =
+  | 'group-aliases-local'
+  | 'group-policy-any'
+  | 'lease-count-quotas'
+  | 'local-paused-links'
+  | 'local-quotas'
+  | 'login-mfa'
+  | 'namespaces'
+  | 'performance-replication'
+  | 'rate-limit-scopes';
+
+/** Those that this version supports. */
+export const FEATURES: readonly Feature[] = [
+  'group-aliases-local',
+  'group-policy-any',
+  'lease-count-quotas',
+  'local-paused-links',
+  'local-quotas',
+  'login-mfa',
+  'namespaces',
+  'performance-replication',
+  'rate-limit-scopes',
+];
+
+export const FEATURES_PREFIX: Key = 'shared/core/features/';
+
+const LOCAL_PREFIX: Key = 'local/core/features/';
+
+export const FEATURE_FOLDERS: readonly Key[] = [FEATURES_PREFIX, LOCAL_PREFIX];
+
+/** Sorted names. A newer version may have stored some that are no `Feature`. */
+export type Features = readonly string[];
+
+/** Its data is below `local/`, so a performance secondary starts it by itself, and the other clusters of the set need not know it. */
+export function isLocalFeature(feature: string): boolean {
+  return feature.startsWith('local-');
+}
+
+export function featureKey(feature: string): Key {
+  return (isLocalFeature(feature) ? LOCAL_PREFIX : FEATURES_PREFIX) + feature;
+}
+
+/** The features in use after a write of `key`. It returns `before` itself when nothing changes. */
+export function featuresAfter(before: Features, key: Key, isStored: boolean): Features {
+  if (!key.startsWith(FEATURES_PREFIX) && !key.startsWith(LOCAL_PREFIX)) return before;
+  const name = key.slice(key.lastIndexOf('/') + 1);
+  if (before.includes(name) === isStored) return before;
+  return isStored ? [...before, name].sort() : before.filter((other) => other !== name);
+}
+
+/** Those of `used` that are not among `supported`. */
+export function unsupported(used: Features, supported: Features): Features {
+  return used.filter((name) => !supported.includes(name));
+}
+
+/** The same for a performance secondary. */
+export function unsupportedInSet(used: Features, supported: Features): Features {
+  return unsupported(used, supported).filter((name) => !isLocalFeature(name));
+}

@@ -1,0 +1,243 @@
+/**
+ * Converts an embedded store of format 1 or 2, where every row is in the root. This is the only code that reads such a store.
+ *
+ * The old rows stay as they are until one commit to the root ends the conversion. Before it, the old version opens them as ever,
+ * and an interrupted conversion goes on where it stopped. Damage is converted too: the index still reveals it.
+ */
+import { briefUtf8 } from '../../../base/brief.ts';
+import { type Bytes, toHex } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
+import {
+  type Entry,
+  type FencingToken,
+  type Key,
+  keyAfter,
+  NoRoom,
+  prefixEnd,
+  type StorageEngine,
+  type Write,
+} from '../../engine/engine.ts';
+import type { Volume } from '../../engine/volume.ts';
+import type { HeadDocument } from '../content.ts';
+import { ahead, pagesFrom } from '../copy/copy.ts';
+import { pagesOf, REPLICATED_CLASSES, trieOfIndex } from '../integrity/scan.ts';
+import { isMovedToRaft, readCurrent, readHead } from '../layout/generations.ts';
+import {
+  COPY_ROW,
+  CURRENT_ROW,
+  decodeDocument,
+  encodeDocument,
+  GENERATIONS,
+  RowKeys,
+} from '../layout/rows.ts';
+import { ENTRY_BYTES, HASH_BYTES } from '../merkle/trie.ts';
+import { PagedIndex } from '../pages/paged-index.ts';
+import type { FolderEnv } from './engine.ts';
+import { GenerationStore, pathOf } from './generation-store.ts';
+import { formatMarker, hasFormatMarker, rootRow } from './root-rows.ts';
+
+/** `source` tells whether the old version has written since. */
+type Progress = { readonly source: string; readonly next: Key };
+
+const PROGRESS_ROW = 'conversion';
+const PROGRESS_MS = 5000;
+const PAGE_BYTES_MAX: number = 1024 * 1024;
+
+/** Brings `root` to this format, which takes no work for a new one. Afterwards its rows below `g/` are of no use. */
+export async function convertStore(root: StorageEngine, volume: Volume, env: FolderEnv): Promise<void> {
+  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  if (await hasFormatMarker(root, sha256)) return;
+  const fence = await root.acquire();
+  const isMember = await isMovedToRaft(root, sha256);
+  const generation = isMember ? undefined : await readCurrent(root, sha256);
+  if (generation !== undefined) await new Conversion(root, fence, volume, env, generation).run();
+  else if (!isMember && (await hasOldRows(root)) && (await root.get(COPY_ROW)) === undefined)
+    throw new Fault('the row that names the current generation is missing');
+  const others = [
+    ...(await root.range({ from: COPY_ROW, to: keyAfter(CURRENT_ROW), limit: 2 })),
+    ...(await root.range({ from: prefixEnd(GENERATIONS), limit: root.limits.rangeEntriesMax })),
+  ];
+  // An unfinished copy begins anew, and its row still keeps a server from starting.
+  const restarted = encodeDocument({ format: 1, source: '', next: '' }, sha256);
+  const moved = others.map(({ key, value }) => ({
+    key: rootRow(key),
+    value: key === COPY_ROW ? restarted : value,
+  }));
+  await root.commit([...moved, formatMarker(sha256)], fence, 'urgent');
+}
+
+export async function hasOldRows(root: StorageEngine): Promise<boolean> {
+  const range = { from: GENERATIONS, to: prefixEnd(GENERATIONS), limit: 1, keysOnly: true };
+  return (await root.range(range)).length > 0;
+}
+
+class Conversion {
+  readonly #root: StorageEngine;
+  readonly #fence: FencingToken;
+  readonly #volume: Volume;
+  readonly #env: FolderEnv;
+  readonly #rows: RowKeys;
+  readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
+  #loggedAt: number;
+
+  constructor(root: StorageEngine, fence: FencingToken, volume: Volume, env: FolderEnv, generation: number) {
+    this.#root = root;
+    this.#fence = fence;
+    this.#volume = volume;
+    this.#env = env;
+    this.#rows = new RowKeys(generation);
+    this.#loggedAt = env.clock.monotonic();
+  }
+
+  async run(): Promise<void> {
+    const { log } = this.#env;
+    const document = await readHead(this.#root, this.#rows, this.#sha256);
+    if (document === undefined) throw new Fault('the head row of the current generation is missing');
+    log.write('info', 'converting the storage to format 3; earlier versions cannot open it afterwards');
+    try {
+      await this.#convert(document);
+    } catch (error) {
+      if (!(error instanceof NoRoom)) throw error;
+      await this.#volume.remove(pathOf(this.#rows.generation));
+      throw new Fault(
+        `could not convert the storage to format 3: ${error.why}. The conversion needs as much free space as the ` +
+          'data takes. The data is unchanged, and the earlier version still opens it',
+      );
+    }
+    log.write('info', 'the storage is converted: checksums match', { merkle_root: document.head.root });
+  }
+
+  async #convert(document: HeadDocument): Promise<void> {
+    const { generation, data, head } = this.#rows;
+    const source = `${toHex(this.#sha256((await this.#root.get(head)) as Bytes))}/${await this.#sumOf(this.#root, `${data}own/`)}`;
+    const row = await this.#root.get(PROGRESS_ROW);
+    const before = row && (decodeDocument(PROGRESS_ROW, row, this.#sha256) as Progress);
+    const home = { volume: this.#volume, log: this.#env.log, isMember: false };
+    const resumed = before?.source === source ? await GenerationStore.open(home, generation) : undefined;
+    if (resumed === undefined) await this.#note(undefined);
+    const store = resumed ?? (await GenerationStore.create(home, generation));
+    try {
+      await this.#copyEntries(store, (resumed && before?.next) ?? data, source);
+      const { oldest, head: last } = document;
+      await this.#copyLog(store, oldest, last.index);
+      await store.commit([{ key: head, value: await this.#root.get(head) }], 'ordinary');
+      await store.checkpoint();
+      const copy = { limits: this.#root.limits, get: store.get.bind(store), range: store.range.bind(store) };
+      const [ours, theirs] = await Promise.all([this.#sumOf(copy, data), this.#sumOf(this.#root, data)]);
+      if (ours !== theirs) {
+        await this.#note(undefined);
+        throw new Fault(
+          'the converted storage differs from the data, which is unchanged: start the server again',
+        );
+      }
+      await this.#writeIndex(store, document);
+    } finally {
+      await store.close({ checkpoint: false });
+    }
+  }
+
+  async #copyEntries(store: GenerationStore, from: Key, source: string): Promise<void> {
+    let rows = 0;
+    for await (const page of ahead(
+      pagesFrom(this.#root, from, prefixEnd(this.#rows.data), PAGE_BYTES_MAX),
+      2,
+    )) {
+      await store.commit(page, 'ordinary');
+      rows += page.length;
+      if (this.#tell('copying the entries', rows))
+        await this.#note({ source, next: keyAfter((page.at(-1) as Entry).key) });
+    }
+  }
+
+  /** The embedded store has consecutive records, so the log begins behind one that is missing. */
+  async #copyLog(store: GenerationStore, oldest: number, last: number): Promise<void> {
+    const rows = this.#rows;
+    let copied = 0;
+    for await (const page of pagesFrom(
+      this.#root,
+      rows.logRow(oldest),
+      rows.logRow(last + 1),
+      PAGE_BYTES_MAX,
+    )) {
+      const end = rows.indexOfLogRow((page.at(-1) as Entry).key) - page.length;
+      await store.commit(
+        page.filter(({ key }, at) => rows.indexOfLogRow(key) === end + at + 1),
+        'ordinary',
+      );
+      copied += page.length;
+      this.#tell('copying the WAL', copied);
+    }
+  }
+
+  /** Index rows that do not give the head's roots are left behind: the ledger then builds its index from the data. */
+  async #writeIndex(store: GenerationStore, { head }: HeadDocument): Promise<void> {
+    const index = new PagedIndex(store, this.#env);
+    const pace = paceOf(this.#env);
+    try {
+      const tries = [];
+      for (const keyClass of REPLICATED_CLASSES) {
+        let count = 0;
+        const counted = (rows: number) => {
+          count += rows;
+          this.#tell('reading the Merkle index', count);
+        };
+        const trie = await trieOfIndex(this.#root, this.#rows, keyClass, this.#sha256, counted).catch(
+          unlessFault,
+        );
+        if (trie === undefined || toHex(trie.root) !== head[`${keyClass}Root`]) return;
+        const keys = this.#keysIn(this.#rows.index(keyClass));
+        const paged = await index.build(keyClass, trie, pace, async (entries) => {
+          const found: Bytes[] = [];
+          for (let at = 0; at < entries.length; at += ENTRY_BYTES)
+            found.push((await keys.next()).value as Bytes);
+          return found;
+        });
+        tries.push(paged);
+      }
+      const [shared, local] = tries;
+      if (shared && local) await index.install({ shared, local }, pace);
+    } finally {
+      await index.close();
+    }
+  }
+
+  async *#keysIn(prefix: Key): AsyncGenerator<Bytes> {
+    let count = 0;
+    for await (const page of pagesOf(this.#root, prefix)) {
+      for (const { value } of page) yield value.subarray(HASH_BYTES);
+      count += page.length;
+      this.#tell('writing the Merkle index', count);
+    }
+  }
+
+  async #sumOf(engine: Pick<StorageEngine, 'get' | 'range' | 'limits'>, prefix: Key): Promise<string> {
+    let [count, checksum] = [0, 0];
+    for await (const page of pagesOf(engine, prefix)) {
+      for (const { key, value } of page)
+        checksum = this.#volume.checksum(value, this.#volume.checksum(briefUtf8(key), checksum));
+      count += page.length;
+      this.#tell('verifying the copy', count);
+    }
+    return `${count}/${checksum}`;
+  }
+
+  #note(progress: Progress | undefined): Promise<void> {
+    const write: Write = { key: PROGRESS_ROW, value: progress && encodeDocument(progress, this.#sha256) };
+    return this.#root.commit([write], this.#fence, 'urgent');
+  }
+
+  /** Whether it was time for a line. */
+  #tell(step: string, rows: number): boolean {
+    const { clock, log } = this.#env;
+    if (clock.monotonic() - this.#loggedAt < PROGRESS_MS) return false;
+    this.#loggedAt = clock.monotonic();
+    log.write('info', 'converting the storage', { step, rows });
+    return true;
+  }
+}
+
+function unlessFault(error: unknown): undefined {
+  if (error instanceof Fault) return undefined;
+  throw error;
+}

@@ -1,0 +1,171 @@
+/** The embedded store as a member of a Raft cluster has it. `engine` may be a wrapper of the store's own. */
+import { assert } from '../../../base/assert.ts';
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import { Fault } from '../../../base/refusal.ts';
+import type { EmbeddedEngine, FencingToken, Need, StorageEngine, Write } from '../../engine/engine.ts';
+import { isEmbedded } from '../../engine/engine.ts';
+import type { GenerationFolders } from '../../engine/volume.ts';
+import { bytesOf } from '../copy/file-copy.ts';
+import type { Journal, LedgerEnv } from '../journal.ts';
+import { readCurrent } from '../layout/generations.ts';
+import { CURRENT_ROW, encodeDocument } from '../layout/rows.ts';
+import type { MemberStore, Prepared, StoreCopy } from '../member/store.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
+import { memberTargetsOf } from './checkpoint-files.ts';
+import { exportGeneration } from './export.ts';
+import { FileReceiver, needRoom } from './file-receiver.ts';
+import { pathOf, unlessNoRoom } from './generation-store.ts';
+import { MEMBER_ROW, PREPARED_ROW, readPrepared } from './root-rows.ts';
+
+type StoreEnv = Pick<LedgerEnv, 'crypto' | 'log'>;
+
+const PIECE_BYTES: number = 1024 * 1024;
+
+export async function isMemberStore(engine: Pick<StorageEngine, 'get'>): Promise<boolean> {
+  return (await engine.get(MEMBER_ROW)) !== undefined;
+}
+
+/** One commit, with `rootWrites`. Earlier versions refuse the store afterwards. A ledger's inbox must be empty by then. */
+export function becomeMemberStore(
+  engine: StorageEngine,
+  fence: FencingToken,
+  env: StoreEnv,
+  rootWrites: readonly Write[] = [],
+): Promise<void> {
+  const value = encodeDocument({ format: 1 }, (message) => env.crypto.sha256(message));
+  return engine.commit([...rootWrites, { key: MEMBER_ROW, value }], fence, 'urgent');
+}
+
+/**
+ * Deletes all data, while no ledger is open. The last commit has `rootWrites`, and leaves the empty store of a single node.
+ * A crash before it leaves a member's store, whole or empty.
+ */
+export async function resetMemberStore(
+  engine: StorageEngine,
+  fence: FencingToken,
+  rootWrites: readonly Write[] = [],
+): Promise<void> {
+  const pointers = [CURRENT_ROW, PREPARED_ROW].map((key) => ({ key, value: undefined }));
+  if (await isMemberStore(engine)) await engine.commit(pointers, fence, 'urgent');
+  await embedded(engine).folders.dropAll();
+  await engine.commit([...pointers, ...rootWrites, { key: MEMBER_ROW, value: undefined }], fence, 'urgent');
+}
+
+export async function openMemberStore(
+  engine: StorageEngine,
+  fence: FencingToken,
+  env: StoreEnv,
+): Promise<MemberStore> {
+  assert(await isMemberStore(engine), "the store has become a member's");
+  const folders = embedded(engine).folders;
+  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  const prepared = await readPrepared(engine, sha256);
+  const store = new FolderMemberStore(embedded(engine), fence, env, prepared);
+  if (prepared !== undefined && !folders.isOpen(prepared.generation)) {
+    env.log.write(
+      'warn',
+      'the data that was prepared to replace the current data is damaged, and is discarded',
+    );
+    await store.setPrepared(undefined);
+    if (prepared.generation !== (await readCurrent(engine, sha256))) await folders.drop(prepared.generation);
+  }
+  return store;
+}
+
+class FolderMemberStore implements MemberStore {
+  readonly engine: EmbeddedEngine;
+  readonly fence: FencingToken;
+  readonly #folders: GenerationFolders;
+  readonly #sha256: (message: Bytes) => Bytes;
+  #prepared: Prepared | undefined;
+
+  constructor(engine: EmbeddedEngine, fence: FencingToken, env: StoreEnv, prepared: Prepared | undefined) {
+    this.engine = engine;
+    this.fence = fence;
+    this.#folders = engine.folders;
+    this.#sha256 = (message) => env.crypto.sha256(message);
+    this.#prepared = prepared;
+  }
+
+  /** NoRoom only concerns the sync mark. A failed sync of the WAL is a Fault. */
+  async sync(generation: number): Promise<void> {
+    if (this.#folders.isOpen(generation)) await this.#folders.of(generation).sync().catch(unlessNoRoom);
+  }
+
+  checkRoom(generation: number, bytes: number, need: Need): Promise<void> {
+    return this.#folders.checkRoom(generation, bytes, need);
+  }
+
+  isDamaged(generation: number): boolean {
+    return this.#folders.isOpen(generation) && this.#folders.of(generation).isDamaged;
+  }
+
+  prepared(): Prepared | undefined {
+    return this.#prepared;
+  }
+
+  async setPrepared(prepared: Prepared | undefined): Promise<void> {
+    const value = prepared && encodeDocument(prepared, this.#sha256);
+    await this.engine.commit([{ key: PREPARED_ROW, value }], this.fence, 'urgent');
+    this.#prepared = prepared;
+  }
+
+  async setAside(): Promise<void> {
+    const current = await readCurrent(this.engine, this.#sha256);
+    if (this.#prepared?.generation === current) await this.setPrepared(undefined);
+    await this.#folders.setAside();
+  }
+
+  exportCopy(journal: Journal<IndexPages>): Promise<StoreCopy> {
+    return exportGeneration(journal);
+  }
+
+  async receiveCopy(
+    generation: number,
+    copy: StoreCopy,
+    progress: (bytes: number) => void,
+    signal: Signal,
+  ): Promise<void> {
+    const folders = this.#folders;
+    assert(!folders.isOpen(generation), 'a copy becomes a new generation');
+    const path = pathOf(generation);
+    const receiver = new FileReceiver(folders.volume, path, memberTargetsOf(copy.files));
+    await needRoom(folders, "the other node's", bytesOf(copy));
+    try {
+      await folders.drop(generation);
+      for (const folder of [path, `${path}/data`, `${path}/own`]) await folders.volume.makeFolder(folder);
+      await transfer(copy, receiver, progress, signal);
+      await folders.openCopied(generation);
+    } catch (error) {
+      await receiver.abort();
+      await folders.drop(generation);
+      throw error;
+    }
+  }
+}
+
+async function transfer(
+  copy: StoreCopy,
+  receiver: FileReceiver,
+  progress: (bytes: number) => void,
+  signal: Signal,
+): Promise<void> {
+  let received = 0;
+  for (const { bytes } of copy.files) {
+    for (const end = received + bytes; received < end; progress(received)) {
+      if (signal.aborted) throw signal.reason;
+      const piece = await copy.next(Math.min(PIECE_BYTES, end - received));
+      received += piece.length;
+      if (piece.length === 0 || received > end)
+        throw new Fault('a copied file does not have its announced size');
+      await receiver.append(piece);
+    }
+  }
+  await receiver.finish();
+}
+
+function embedded(engine: StorageEngine): EmbeddedEngine {
+  assert(isEmbedded(engine), 'a member has an embedded store');
+  return engine;
+}

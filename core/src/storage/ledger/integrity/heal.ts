@@ -1,0 +1,112 @@
+/**
+ * Repairs single entries. A value is written only if it has the hash that the Merkle index holds for its key, so its source
+ * needs no trust. The Merkle root does not change, and no WAL entry is written.
+ */
+
+import { type Bytes, equalConstantTime, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import type { Entry, Key, Write } from '../../engine/engine.ts';
+import { readableValue } from '../copy/fetch.ts';
+import type { Journal } from '../journal.ts';
+import { lookup } from '../merkle/trie.ts';
+import { pagesOf, REPLICATED_CLASSES } from './scan.ts';
+
+/** Of one commit. */
+const BATCH_ENTRIES_MAX = 128;
+const BATCH_BYTES_MAX: number = 512 * 1024;
+
+/** Writes those of `candidates` that repair a known finding, and returns how many did. */
+export async function heal(journal: Journal, candidates: readonly Write[]): Promise<number> {
+  const waiting = candidates.filter(({ key }) => journal.integrity.has(key));
+  let healed = 0;
+  while (waiting.length > 0) {
+    await journal.exclusive(async () => {
+      const draft = journal.draft();
+      while (draft.entries.size < BATCH_ENTRIES_MAX && draft.size.bytes < BATCH_BYTES_MAX) {
+        const write = waiting.pop();
+        if (write === undefined) break;
+        if (journal.integrity.has(write.key) && isRight(journal, write)) draft.write(write.key, write.value);
+      }
+      if (draft.entries.size > 0) await journal.write(draft, 'new', journal.locally);
+      healed += draft.entries.size;
+    });
+  }
+  return healed;
+}
+
+/**
+ * Repairs what the storage itself can. A damaged key hides its neighbors from a scan or from a direct read, so both are tried.
+ * Entries that the index lacks are removed: one whose value belongs to a damaged entry repairs that, and `keep` gets the others.
+ */
+export async function salvage(
+  journal: Journal,
+  keep: (strays: readonly Entry[]) => Promise<void>,
+): Promise<number> {
+  const { engine, integrity, sha256 } = journal;
+  const { rows } = journal.content;
+  const pace = paceOf(journal.env);
+  const read: Write[] = [];
+  const owners = new Map<string, Key>();
+  let healed = 0;
+  for (const { keyClass, keyHash, key } of integrity.findings()) {
+    const hash = fromHex(keyHash);
+    const valueHash = hash && lookup(journal.content[keyClass], hash);
+    if (valueHash !== undefined && key !== undefined) {
+      owners.set(toHex(valueHash), key);
+      read.push({ key, value: await readableValue(journal, key) });
+      if (read.length === BATCH_ENTRIES_MAX) healed += await heal(journal, read.splice(0));
+    }
+    await pace();
+  }
+  healed += await heal(journal, read);
+  if (integrity.isUnlocated || integrity.isIndexLost) return healed;
+  for (const keyClass of REPLICATED_CLASSES) {
+    for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
+      const found = page
+        .map(({ key, value }) => ({ key: key.slice(rows.data.length), value }))
+        .filter(({ key }) => integrity.has(key));
+      const strays = found.filter(({ key }) => hashInIndex(journal, key) === undefined);
+      const renamed: Entry[] = [];
+      const others: Entry[] = [];
+      for (const stray of strays) {
+        const key = owners.get(toHex(sha256(stray.value)));
+        if (key === undefined) others.push(stray);
+        else renamed.push({ key, value: stray.value });
+      }
+      await heal(journal, renamed);
+      healed += await heal(journal, found);
+      if (others.length > 0) await keep(others);
+      healed += await heal(
+        journal,
+        strays.map(({ key }) => ({ key, value: undefined })),
+      );
+      await pace();
+    }
+  }
+  return healed;
+}
+
+/** Deletes the damaged values that `isUseless` picks. They stay in the index, as missing entries. */
+export async function discardDamaged(journal: Journal, isUseless: (entry: Entry) => boolean): Promise<void> {
+  for (const { key } of journal.integrity.isIndexLost ? [] : journal.integrity.findings()) {
+    if (key === undefined) continue;
+    await journal.exclusive(async () => {
+      const row = journal.content.rows.dataRow(key);
+      const value = await journal.engine.get(row);
+      if (value !== undefined && !isRight(journal, { key, value }) && isUseless({ key, value }))
+        await journal.commit([{ key: row, value: undefined }]);
+    });
+  }
+}
+
+/** Whether the index has this value for the key, or lacks the key and there is no value. */
+export function isRight(journal: Journal, { key, value }: Write): boolean {
+  if (journal.integrity.isIndexLost) return false;
+  const expected = hashInIndex(journal, key);
+  if (expected === undefined || value === undefined) return expected === value;
+  return equalConstantTime(expected, journal.sha256(value));
+}
+
+function hashInIndex({ content, sha256 }: Journal, key: Key): Bytes | undefined {
+  return lookup(key.startsWith('shared/') ? content.shared : content.local, sha256(utf8(key)));
+}

@@ -1,0 +1,137 @@
+/**
+ * What a ledger knows about damage to its stored data. Reads and checks report here. Whatever must not spread damage asks
+ * here, and the scrubber acts on it. It is in memory: after a start, the first check finds the damage again.
+ */
+import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
+import type { Key } from '../../engine/engine.ts';
+import type { ReplicatedClass } from './scan.ts';
+
+/** An entry that is damaged, missing, or not in the Merkle index. */
+export type Finding = {
+  readonly keyClass: ReplicatedClass;
+  /** Hex. */
+  readonly keyHash: string;
+  readonly key: Key | undefined;
+  /** A scan has missed it, or has found it although the index lacks it. */
+  readonly isMisplaced?: boolean;
+};
+
+/** A check of all data has passed. `adoptedAt` is the WAL index at which an operator last adopted damage; 0 for never. */
+export type Passed = { readonly adoptedAt: number };
+
+/** More damage than this is repaired in several rounds. */
+export const FINDINGS_MAX = 100_000;
+
+type Source = { readonly content: { readonly damaged: boolean }; sha256(message: Bytes): Bytes };
+
+export class Integrity {
+  /** Told of new damage, of its end, and of a requested check. */
+  onChange: (() => void) | undefined;
+  readonly #source: Source;
+  #findings = new Map<string, Finding>();
+  #isUnlocated = false;
+  #isNew = false;
+  /** Checks are numbered from 1. */
+  #begun = 0;
+  #requested = 0;
+  #passed: (Passed & { readonly check: number }) | undefined;
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  /** The data and the Merkle index are known to disagree. */
+  get isDamaged(): boolean {
+    return this.#findings.size > 0 || this.#isUnlocated || this.isIndexLost;
+  }
+
+  /** Index and data were both damaged. The index now describes the damaged data, so no hash can verify an entry. */
+  get isIndexLost(): boolean {
+    return this.#source.content.damaged;
+  }
+
+  /** There is damage that no finding names. */
+  get isUnlocated(): boolean {
+    return this.#isUnlocated;
+  }
+
+  /** Damage was reported since all data was last compared with the index. */
+  get isNew(): boolean {
+    return this.#isNew;
+  }
+
+  get count(): number {
+    return this.#findings.size;
+  }
+
+  findings(): readonly Finding[] {
+    return [...this.#findings.values()];
+  }
+
+  has(key: Key): boolean {
+    return this.#findings.size > 0 && this.#findings.has(this.#hashOf(key));
+  }
+
+  /** Without a finding: a check has failed, and cannot say where. */
+  report(finding?: Finding): void {
+    if (finding === undefined) {
+      if (this.isDamaged) return;
+      this.#isUnlocated = true;
+    } else {
+      if (this.#findings.has(finding.keyHash) || this.#findings.size >= FINDINGS_MAX) return;
+      this.#findings.set(finding.keyHash, finding);
+    }
+    this.requestRepair();
+  }
+
+  requestRepair(): void {
+    this.#isNew = true;
+    this.onChange?.();
+  }
+
+  /** The result of a comparison of all data replaces what was known. */
+  compared(findings: readonly Finding[], isUnlocated: boolean): void {
+    this.#findings = new Map(findings.map((finding) => [finding.keyHash, finding]));
+    this.#isUnlocated = isUnlocated;
+    this.#isNew = false;
+    this.onChange?.();
+  }
+
+  /** Takes over what the last ledger over the same files knew. */
+  inherit(other: Integrity): void {
+    this.compared(other.findings(), other.isUnlocated);
+    if (this.isDamaged) this.requestRepair();
+    if (other.isCheckRequested) this.requestCheck();
+  }
+
+  /** A write makes an entry and its hash agree. */
+  written(keys: Iterable<Key>): void {
+    if (this.#findings.size === 0) return;
+    for (const key of keys) this.#findings.delete(this.#hashOf(key));
+    if (this.#findings.size === 0) this.onChange?.();
+  }
+
+  get isCheckRequested(): boolean {
+    return this.#requested > (this.#passed?.check ?? 0);
+  }
+
+  /** Asks for a check of all data that begins after this call. The returned function tells when one has passed. */
+  requestCheck(): () => Passed | undefined {
+    const check = this.#begun + 1;
+    this.#requested = check;
+    this.onChange?.();
+    return () => ((this.#passed?.check ?? 0) >= check && !this.isDamaged ? this.#passed : undefined);
+  }
+
+  /** Call the returned function if the check passes. */
+  beginCheck(): (passed: Passed) => void {
+    const check = ++this.#begun;
+    return (passed) => {
+      if (check > (this.#passed?.check ?? 0)) this.#passed = { ...passed, check };
+    };
+  }
+
+  #hashOf(key: Key): string {
+    return toHex(this.#source.sha256(utf8(key)));
+  }
+}

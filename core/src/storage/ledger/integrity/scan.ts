@@ -1,0 +1,201 @@
+/** Tries computed from the stored rows, and the comparison of what is stored with what is in memory. */
+
+import { briefUtf8 } from '../../../base/brief.ts';
+import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
+import { inTurns, type Pace } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
+import {
+  DamagedData,
+  type Entry,
+  type Key,
+  keyAfter,
+  prefixEnd,
+  type StorageEngine,
+} from '../../engine/engine.ts';
+import { compareKeys } from '../../engine/key-order.ts';
+import type { Content } from '../content.ts';
+import type { Journal } from '../journal.ts';
+import { keyClassOf, type RowKeys, valueHashOf } from '../layout/rows.ts';
+import { GatheredIndex } from '../merkle/gathered-index.ts';
+import type { Backing } from '../merkle/trie.ts';
+import { EMPTY_TRIE, HASH_BYTES, type Trie, TrieBuilder, TrieEdit } from '../merkle/trie.ts';
+import { TrieSorter } from '../merkle/trie-sorter.ts';
+import type { PagedClass, PagedIndex } from '../pages/paged-index.ts';
+
+type Sha256 = (message: Bytes) => Bytes;
+export type ReplicatedClass = 'shared' | 'local';
+export const REPLICATED_CLASSES: readonly ReplicatedClass[] = ['shared', 'local'];
+export type Tries<B extends Backing = Backing> = Readonly<Record<ReplicatedClass, Trie<B>>>;
+
+export type Readable = Pick<StorageEngine, 'get' | 'range' | 'limits'>;
+
+/** Most bytes of values in one page: requests wait while it is hashed. */
+const PAGE_BYTES_MAX = 128 * 1024;
+const PAGE_ENTRIES_MAX = 512;
+/** With fewer changed keys than this a scan ends while commits wait. */
+const LATE_KEYS_MAX = 256;
+/** Between two lines about the progress of loading the index, ms. */
+const PROGRESS_MS = 5000;
+const KEY_HASH = /^[0-9a-f]{64}$/;
+
+/** All rows below `prefix` from `first` on, page by page. */
+export async function* pagesOf(
+  engine: Readable,
+  prefix: Key,
+  keysOnly = false,
+  first: Key = prefix,
+): AsyncGenerator<readonly Entry[]> {
+  const limit = Math.min(PAGE_ENTRIES_MAX, engine.limits.rangeEntriesMax);
+  let from = first;
+  for (;;) {
+    const page = await engine.range({
+      from,
+      to: prefixEnd(prefix),
+      limit,
+      keysOnly,
+      bytesMax: PAGE_BYTES_MAX,
+    });
+    const last = page.at(-1);
+    if (last === undefined) return;
+    // A damaged key may be out of order, and must not lead the scan in a circle.
+    if (compareKeys(last.key, from) < 0) throw new DamagedData('the stored keys are out of order');
+    yield page;
+    from = keyAfter(last.key);
+  }
+}
+
+/** The trie that the index rows of a class describe, without malformed rows. `progress` hears the size of each page. */
+export async function trieOfIndex(
+  engine: Readable,
+  rows: RowKeys,
+  keyClass: ReplicatedClass,
+  sha256: Sha256,
+  progress: (rows: number) => void = () => undefined,
+): Promise<Trie<'memory'>> {
+  const prefix = rows.index(keyClass);
+  const builder = new TrieBuilder(sha256);
+  for await (const page of pagesOf(engine, prefix)) {
+    for (const { key, value } of page) {
+      const name = key.slice(prefix.length);
+      const keyHash = fromHex(name);
+      if (keyHash !== undefined && KEY_HASH.test(name) && value.length > HASH_BYTES)
+        builder.add(keyHash, valueHashOf(value));
+    }
+    progress(page.length);
+  }
+  return builder.finish();
+}
+
+/** The trie of the values that are stored in a class. */
+export async function trieOfData(
+  engine: Readable,
+  rows: RowKeys,
+  keyClass: ReplicatedClass,
+  sha256: Sha256,
+  pace: Pace,
+  progress: (entries: number) => void = () => undefined,
+): Promise<Trie<'memory'>> {
+  const sorter = new TrieSorter();
+  for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
+    for (const { key, value } of page) {
+      sorter.add(sha256(briefUtf8(key.slice(rows.data.length))), sha256(value));
+    }
+    progress(page.length);
+  }
+  return inTurns(sorter.finish(sha256), pace);
+}
+
+/** The same as pages of `index`, in a new file. `progress` hears the size of each page of entries. */
+export async function pagesOfData(
+  engine: Readable,
+  rows: RowKeys,
+  keyClass: ReplicatedClass,
+  index: PagedIndex,
+  sha256: Sha256,
+  pace: Pace,
+  progress: (entries: number) => void = () => undefined,
+): Promise<PagedClass> {
+  const gathered = new GatheredIndex(sha256);
+  for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
+    for (const { key, value } of page) gathered.add(key.slice(rows.data.length), value);
+    progress(page.length);
+    await pace();
+  }
+  return gathered.pages(index, keyClass, pace);
+}
+
+/** Logs from time to time how many entries it was told of. */
+export function loadProgress({ clock, log }: Journal['env']): (rows: number) => void {
+  let entries = 0;
+  let loggedAt = clock.monotonic();
+  return (rows) => {
+    entries += rows;
+    if (clock.monotonic() - loggedAt < PROGRESS_MS) return;
+    loggedAt = clock.monotonic();
+    log.write('info', 'loading the Merkle tree', { entries });
+  };
+}
+
+/**
+ * Scans both classes with `scan` while writes go on, and gives `conclude` the tries that fit the content that
+ * is durable at its call, which runs while nothing is written. `reread` gives the hash of a key's value as it
+ * is stored now.
+ */
+export async function scanOnline<T, B extends Backing>(
+  journal: Journal,
+  scan: (keyClass: ReplicatedClass) => Promise<Trie<B>>,
+  reread: (key: Key) => Promise<Bytes | undefined>,
+  conclude: (tries: Tries<B | 'memory'>, content: Content) => Promise<T>,
+): Promise<T> {
+  const { sha256 } = journal;
+  const generation = journal.content.rows.generation;
+  const changed = new Set<Key>();
+  const stop = journal.onChange((keys) => {
+    for (const key of keys) changed.add(key);
+  });
+  const edits: Record<ReplicatedClass, TrieEdit<B | 'memory'>> = {
+    shared: new TrieEdit(EMPTY_TRIE, sha256),
+    local: new TrieEdit(EMPTY_TRIE, sha256),
+  };
+  const catchUp = async (): Promise<void> => {
+    for (const key of [...changed]) {
+      changed.delete(key);
+      const keyClass = keyClassOf(key);
+      if (keyClass !== 'shared' && keyClass !== 'local') continue;
+      const keyHash = sha256(utf8(key));
+      const valueHash = await reread(key);
+      if (valueHash === undefined) edits[keyClass].delete(keyHash);
+      else edits[keyClass].set(keyHash, valueHash);
+    }
+  };
+  try {
+    for (const keyClass of REPLICATED_CLASSES) {
+      edits[keyClass] = new TrieEdit(await scan(keyClass), sha256);
+    }
+    for (let round = 0; changed.size > LATE_KEYS_MAX && round < 8; round++) await catchUp();
+    return await journal.exclusive(async () => {
+      await catchUp();
+      if (journal.content.rows.generation !== generation) {
+        throw new Fault('the content of the ledger was replaced while it was scanned');
+      }
+      return conclude({ shared: edits.shared.finish(), local: edits.local.finish() }, journal.content);
+    });
+  } finally {
+    stop();
+  }
+}
+
+/** Hash of the stored value of `key`. */
+export async function storedHash(journal: Journal, key: Key): Promise<Bytes | undefined> {
+  const value = await journal.engine.get(journal.content.rows.dataRow(key));
+  return value === undefined ? undefined : journal.sha256(value);
+}
+
+/** Hash of the value of `key` by its index row. */
+export async function indexedHash(journal: Journal, key: Key): Promise<Bytes | undefined> {
+  const keyClass = keyClassOf(key);
+  if (keyClass !== 'shared' && keyClass !== 'local') return undefined;
+  const keyHash = toHex(journal.sha256(utf8(key)));
+  const row = await journal.engine.get(journal.content.rows.indexRow(keyClass, keyHash));
+  return row === undefined || row.length <= HASH_BYTES ? undefined : valueHashOf(row).slice();
+}

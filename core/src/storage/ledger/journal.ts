@@ -1,0 +1,338 @@
+/**
+ * The one place where a ledger writes: content that is durable, one commit at a time, and everybody who must
+ * hear of it. After a commit that failed nothing is written any more (fail-stop): what is on disk is unknown
+ * until it is read again. A full disk is no such failure: the engine says that nothing was written.
+ */
+
+import type { Bytes } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
+import type { Clock, Entropy, Log, Metrics, Signal, Timers } from '../../base/env.ts';
+import { LOG_TAIL_ALONE_BYTES_MAX, LOG_TAIL_BYTES_MAX } from '../../base/limits.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { inTurns, paceOf } from '../../base/pace.ts';
+import { Fault, NotActive } from '../../base/refusal.ts';
+import type { FencingToken, Key, Need, StorageEngine, Write } from '../engine/engine.ts';
+import { FencedError, NoRoom } from '../engine/engine.ts';
+import { OwnMemory } from './commit/own-memory.ts';
+import { RecentWrites } from './commit/recent-writes.ts';
+import { type Content, Draft } from './content.ts';
+import { Integrity } from './integrity/integrity.ts';
+import type { Tries } from './integrity/scan.ts';
+import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
+import type { IndexChange } from './merkle/index-changes.ts';
+import type { BackingOf, Generation, IndexStore } from './merkle/index-store.ts';
+import { LogTail } from './wal/log-tail.ts';
+
+export type LedgerEnv = {
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+  readonly crypto: Crypto;
+  readonly log: Log;
+  readonly metrics: Metrics;
+  /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
+  readonly timers?: Partial<Timers>;
+  readonly entryBytesMax?: number;
+};
+
+/** Changed entries whose paths in the Merkle index take a few milliseconds. */
+const HASHED_AT_ONCE_MAX = 256;
+
+/** So many of another ledger's WAL entries at once are a batch of a backlog. */
+const BACKLOG_RECORDS_MIN = 128;
+
+type IndexListener = (changes: Iterable<IndexChange>) => void;
+
+type Waiter = {
+  readonly index: number;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+};
+
+/** Makes the rows of a draft durable, which lead to `content`. */
+export type Persist = (writes: readonly Write[], content: Content, need: Need) => Promise<void>;
+
+/** Of the current generation on a member of a Raft cluster, which writes its own store also while it follows. */
+export type Membership = {
+  readonly fence: FencingToken;
+  /** Through the commit log. */
+  readonly commit: Persist;
+  hasIntactPeer(): boolean;
+};
+
+export class Journal<Index extends IndexStore = IndexStore> {
+  readonly membership: Membership | undefined;
+  readonly engine: StorageEngine;
+  readonly env: LedgerEnv;
+  readonly tail: LogTail;
+  readonly recent: RecentWrites = new RecentWrites();
+  readonly integrity: Integrity = new Integrity(this);
+  readonly own: OwnMemory = new OwnMemory();
+  /**
+   * Where nodes share the store: while another one writes, the store may be ahead of what is known here, and this brings
+   * it here. While this one writes the store may have lost what it wrote: then this throws, and ends all writing.
+   */
+  catchUp: (() => Promise<void>) | undefined;
+  readonly #turn = new Mutex();
+  readonly #waiters = new Set<Waiter>();
+  readonly #changeListeners = new Set<ChangeListener>();
+  readonly #indexListeners = new Set<IndexListener>();
+  readonly #replaceListeners = new Set<(head: Head) => void>();
+  /** Undefined while another node writes: then this ledger only reads. */
+  #fence: FencingToken | undefined;
+  #content: Content<BackingOf<Index>>;
+  #index: Index;
+  /** Number of the last commit whose writes are noted, and of the last that is durable. */
+  #noted = 0;
+  #durable = 0;
+  #failure: Error | undefined;
+  /** Told after each write, and when other content takes the place of this. */
+  onWritten: (() => void) | undefined;
+  /** Awaited before each batch of a backlog. */
+  beforeBatch: (() => Promise<void>) | undefined;
+
+  constructor(
+    engine: StorageEngine,
+    fence: FencingToken | undefined,
+    env: LedgerEnv,
+    { content, index }: Generation<Index>,
+    membership?: Membership,
+  ) {
+    this.membership = membership;
+    this.engine = engine;
+    this.#fence = fence;
+    this.env = env;
+    this.tail = new LogTail(
+      fence === undefined && membership === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_ALONE_BYTES_MAX,
+    );
+    this.#content = content;
+    this.#index = index;
+  }
+
+  readonly sha256 = (message: Bytes): Bytes => this.env.crypto.sha256(message);
+
+  /** For what repairs this node's files, and must never reach another member. */
+  readonly locally: Persist = (writes, _content, need) => this.commit(writes, need);
+
+  get content(): Content<BackingOf<Index>> {
+    return this.#content;
+  }
+
+  get index(): Index {
+    return this.#index;
+  }
+
+  get fence(): FencingToken {
+    if (this.#fence === undefined) throw new NotActive();
+    return this.#fence;
+  }
+
+  /** Whether another node writes. */
+  get reads(): boolean {
+    return this.#fence === undefined;
+  }
+
+  /** Number of the last durable commit: what a read sees that begins now, or newer. */
+  get sequence(): number {
+    return this.#durable;
+  }
+
+  /** `sequence`, unless the storage may be ahead of it. */
+  idleSequence(): number | undefined {
+    return this.#noted === this.#durable && this.#failure === undefined ? this.#durable : undefined;
+  }
+
+  get failure(): Error | undefined {
+    return this.#failure;
+  }
+
+  /** A draft on top of what is durable, or of `base`. Only for work that runs in `exclusive`. */
+  draft(base: Content<BackingOf<Index>> = this.#content): Draft<BackingOf<Index>> {
+    return new Draft(base, this.#index, this.sha256);
+  }
+
+  /** A number above all before, for writes that are about to be committed. */
+  nextSequence(): number {
+    this.#noted += 1;
+    return this.#noted;
+  }
+
+  /** Runs `work` when all earlier work has ended. All writers of the ledger pass here. */
+  exclusive<T>(work: () => Promise<T>): Promise<T> {
+    return this.#turn.run(async () => {
+      if (this.#failure !== undefined) throw this.#failure;
+      try {
+        return await work();
+      } finally {
+        // Nothing is under way now: numbers that were noted for work that came to nothing count no longer.
+        if (this.#failure === undefined) this.#durable = this.#noted;
+      }
+    });
+  }
+
+  /** `exclusive`, for work that applies so many WAL entries of another ledger. */
+  applying<T>(records: number, work: () => Promise<T>): Promise<T> {
+    if (records < BACKLOG_RECORDS_MIN || this.beforeBatch === undefined) return this.exclusive(work);
+    return this.beforeBatch().then(() => this.exclusive(work));
+  }
+
+  /** Resolves when the work that is under way now has ended, well or badly. */
+  settled(): Promise<void> {
+    return this.#turn.run(async () => undefined);
+  }
+
+  /** Makes `draft` durable and tells everybody. The writes must not be noted yet unless `noted` says so. */
+  async write(
+    draft: Draft<BackingOf<Index>>,
+    noted: 'noted' | 'new' = 'new',
+    persist: Persist = this.membership?.commit ?? this.locally,
+  ): Promise<void> {
+    if (noted === 'new') this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
+    if (draft.entries.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
+    const { content, writes } = draft.finish();
+    const begun = this.env.clock.monotonic();
+    await persist(writes, content, this.#needOf(draft));
+    this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
+    if (this.catchUp !== undefined) this.own.note(draft.own);
+    this.#index.committed(draft.entries.size);
+    this.#take(draft, content);
+    this.onWritten?.();
+  }
+
+  /** The same index in another form. Only for work that runs in `exclusive`. */
+  rest(tries: Tries<BackingOf<Index>>): void {
+    this.#content = { ...this.#content, ...tries };
+  }
+
+  /** Takes over what another node has made durable: `draft`, and `content` with it. */
+  follow(draft: Draft, content: Content<BackingOf<Index>>): void {
+    this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
+    this.#take(draft, content);
+  }
+
+  /** Another node has dropped records of the log before `oldest`. */
+  trimmed(oldest: number): void {
+    this.#content = { ...this.#content, oldest };
+  }
+
+  #take(draft: Draft, content: Content<BackingOf<Index>>): void {
+    this.#content = content;
+    this.#durable = this.#noted;
+    const keys = [...draft.entries.keys()];
+    this.integrity.written(keys);
+    for (const record of draft.records) this.tail.push(record);
+    for (const listener of this.#indexListeners) this.#call(() => listener(draft.indexChanges));
+    this.#tell(keys, draft.records);
+  }
+
+  /**
+   * From now on this ledger writes, on top of `content`. What others wrote below own/ is in no record: whatever was read
+   * before counts as changed.
+   */
+  begin(fence: FencingToken, { content, index }: Generation<Index> = this): void {
+    this.#index = index;
+    this.#fence = fence;
+    this.#content = content;
+    this.#durable = this.nextSequence();
+    this.recent.forgetUpTo(this.#durable - 1);
+  }
+
+  /** What only this cluster keeps (its role above all), and a promotion, must get through on a disk that is nearly full. */
+  #needOf(draft: Draft): Need {
+    const bulk = draft.records.length > 0 || this.#content.repairing;
+    if (!bulk || draft.isUrgent || draft.epochs.length !== this.#content.epochs.length) return 'urgent';
+    return draft.isDeletion ? 'deletion' : 'ordinary';
+  }
+
+  /** Commits rows that belong to no draft, and that no other member gets. A failure ends all writing. */
+  async commit(writes: readonly Write[], need: Need = 'ordinary'): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure;
+    const { fence } = this.membership ?? this;
+    try {
+      await this.engine.commit(writes, fence, need);
+    } catch (error) {
+      if (error instanceof NoRoom) throw error;
+      throw this.fail(error);
+    }
+  }
+
+  /** Puts another content in the place of this one, after a commit that made it the current one. */
+  replace({ content, index }: Generation<Index>): void {
+    this.#index = index;
+    const hasSameFiles = content === this.#content;
+    this.#content = content;
+    this.#durable = this.nextSequence();
+    this.recent.forgetUpTo(this.#durable - 1);
+    this.tail.clear();
+    this.own.clear();
+    if (!hasSameFiles) this.integrity.compared([], false);
+    for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
+    this.#tell([], []);
+    this.onWritten?.();
+  }
+
+  /** Ends all writing with `error`, and all waiting. */
+  fail(error: unknown): Error {
+    if (this.#failure === undefined) {
+      const known = error instanceof FencedError || error instanceof Fault;
+      this.#failure = known ? error : new Fault('the storage engine failed', error);
+      for (const waiter of this.#waiters) waiter.reject(this.#failure);
+      this.#waiters.clear();
+    }
+    return this.#failure;
+  }
+
+  onChange(listener: ChangeListener): () => void {
+    this.#changeListeners.add(listener);
+    return () => this.#changeListeners.delete(listener);
+  }
+
+  onIndexChange(listener: IndexListener): () => void {
+    this.#indexListeners.add(listener);
+    return () => this.#indexListeners.delete(listener);
+  }
+
+  onReplace(listener: (head: Head) => void): () => void {
+    this.#replaceListeners.add(listener);
+    return () => this.#replaceListeners.delete(listener);
+  }
+
+  /** Resolves when the head index is above `index`. Checked and registered in one step: no wake-up is missed. */
+  advanced(index: number, signal?: Signal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (signal?.aborted) return reject(signal.reason);
+      if (this.#failure !== undefined) return reject(this.#failure);
+      if (this.#content.head.index > index) return resolve();
+      const abort = () => end(() => reject(signal?.reason));
+      const end = (settle: () => void) => {
+        this.#waiters.delete(waiter);
+        signal?.removeEventListener('abort', abort);
+        settle();
+      };
+      const waiter: Waiter = {
+        index,
+        resolve: () => end(resolve),
+        reject: (error) => end(() => reject(error)),
+      };
+      this.#waiters.add(waiter);
+      signal?.addEventListener('abort', abort, { once: true });
+    });
+  }
+
+  #tell(keys: readonly Key[], records: readonly EncodedRecord[]): void {
+    const head = this.#content.head;
+    if (keys.length > 0)
+      for (const listener of this.#changeListeners) this.#call(() => listener(keys, head, records));
+    for (const waiter of this.#waiters) if (head.index > waiter.index) waiter.resolve();
+  }
+
+  /** A listener's bug must not undo a commit that is durable. */
+  #call(listener: () => void): void {
+    try {
+      listener();
+    } catch (error) {
+      this.env.log.write('error', 'internal error: a listener to changes of the ledger failed', {
+        error: String(error),
+      });
+    }
+  }
+}

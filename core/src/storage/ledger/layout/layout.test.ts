@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { testEnv } from '../../../base/testing/env.ts';
+import type { EmbeddedEngine, RowEngine, StorageEngine } from '../../engine/engine.ts';
+import { memoryEngine } from '../../engine/memory.ts';
+import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
+import type { Reader, Seen } from '../apply/reader.ts';
+import type { Content } from '../content.ts';
+import type { FolderEngine } from '../folder/engine.ts';
+import { openFolderEngine } from '../folder/testing/store.ts';
+import type { Journal } from '../journal.ts';
+import type { IndexRows } from '../merkle/index-rows.ts';
+import type { Generation } from '../merkle/index-store.ts';
+import type { storedTrie } from '../merkle/trie.ts';
+import { type followLedger, openLedger } from '../open.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
+import { write } from '../testing/world.ts';
+import { RowKeys } from './rows.ts';
+
+type Fits<Given, Wanted> = [Given] extends [Wanted] ? true : false;
+type Accepted<Result extends true> = Result;
+type Refused<Result extends false> = Result;
+
+type Followed = Parameters<typeof followLedger>[0];
+type Read = ConstructorParameters<typeof Reader>[0];
+type PagedContent = Journal<IndexPages>['content'];
+
+/** The compiler runs this test: neither pages nor a trie that has any reach a store of rows. */
+export type PagesStayInTheirStore = [
+  Accepted<Fits<RowEngine, Followed>>,
+  Refused<Fits<FolderEngine, Followed>>,
+  Refused<Fits<StorageEngine, Followed>>,
+  Refused<Fits<RowEngine, EmbeddedEngine>>,
+  Accepted<Fits<Journal<IndexRows>, Read>>,
+  Refused<Fits<Journal<IndexPages>, Read>>,
+  Refused<Fits<Journal, Read>>,
+  Accepted<Fits<Journal<IndexRows>['content'], Seen['content']>>,
+  Refused<Fits<PagedContent, Seen['content']>>,
+  Refused<Fits<Content, Seen['content']>>,
+  Refused<Fits<ReturnType<typeof storedTrie>, Seen['content']['shared']>>,
+  Refused<Fits<{ content: PagedContent; index: IndexRows }, Generation<IndexRows>>>,
+  Refused<Fits<ReturnType<Journal<IndexPages>['draft']>, Parameters<Journal<IndexRows>['write']>[0]>>,
+];
+
+test('the engine decides between index rows and pages', async () => {
+  const env = testEnv();
+  const found = [];
+  for (const engine of [memoryEngine(), await openFolderEngine(new VolumeDisk(), env)]) {
+    const ledger = await openLedger(engine, await engine.acquire(), env);
+    await write(ledger, { 'local/a': '1' });
+    await ledger.compact();
+    const rows = new RowKeys(1);
+    const indexRows = await engine.range({ from: rows.index('local'), to: rows.index('shared'), limit: 9 });
+    found.push([indexRows.length, ledger.trie('local').backing, ledger.fileCopies() !== undefined]);
+  }
+  assert.deepEqual(found, [
+    [1, 'memory', false],
+    [0, 'pages', true],
+  ]);
+});

@@ -1,0 +1,146 @@
+/**
+ * Where a ledger keeps its rows in the engine, and their forms. docs/formats/ledger-rows.md shows them.
+ *
+ *   current                     which generation is the current one
+ *   copy                        how far a copy into this storage is; no server starts on it
+ *   g/<n>/head                  position, roots and state of generation n
+ *   g/<n>/applied               on a member of a Raft cluster: its place in the commit log
+ *   g/<n>/log/<16 digits>       a log record and its hash
+ *   g/<n>/data/<key>            a value
+ *   g/<n>/index/<class>/<hex>   by SHA-256 of the key: SHA-256 of the value, then the key
+ *
+ * The embedded store has no index rows.
+ */
+import { assert } from '../../../base/assert.ts';
+import { briefConcat } from '../../../base/brief.ts';
+import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../../../base/bytes.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { DamagedData, type Key, type Write } from '../../engine/engine.ts';
+import type { EncodedRecord, KeyClass } from '../ledger.ts';
+
+type Sha256 = (message: Bytes) => Bytes;
+
+const HASH_BYTES = 32;
+const INDEX_DIGITS = 16;
+
+export const CURRENT_ROW: Key = 'current';
+/** There until everything has been copied here from another storage. */
+export const COPY_ROW: Key = 'copy';
+export const GENERATIONS: Key = 'g/';
+
+/** The class of a logical key, or undefined when it begins with none. */
+export function keyClassOf(key: Key): KeyClass | undefined {
+  if (key.startsWith('shared/')) return 'shared';
+  if (key.startsWith('local/')) return 'local';
+  return key.startsWith('own/') ? 'own' : undefined;
+}
+
+/** Row keys of one generation. */
+export class RowKeys {
+  readonly generation: number;
+  readonly prefix: Key;
+  readonly head: Key;
+  readonly applied: Key;
+  readonly log: Key;
+  readonly data: Key;
+  readonly ownData: Key;
+  readonly #index: Readonly<Record<'shared' | 'local', Key>>;
+
+  constructor(generation: number) {
+    this.generation = generation;
+    this.prefix = `${GENERATIONS}${generation}/`;
+    this.head = `${this.prefix}head`;
+    this.applied = `${this.prefix}applied`;
+    this.log = `${this.prefix}log/`;
+    this.data = `${this.prefix}data/`;
+    this.ownData = `${this.data}own/`;
+    this.#index = { shared: `${this.prefix}index/shared/`, local: `${this.prefix}index/local/` };
+  }
+
+  logRow(index: number): Key {
+    return this.log + String(index).padStart(INDEX_DIGITS, '0');
+  }
+
+  indexOfLogRow(row: Key): number {
+    return Number(row.slice(this.log.length));
+  }
+
+  dataRow(key: Key): Key {
+    return this.data + key;
+  }
+
+  /** Prefix of the index rows of a class. */
+  index(keyClass: 'shared' | 'local'): Key {
+    return this.#index[keyClass];
+  }
+
+  indexRow(keyClass: 'shared' | 'local', keyHash: string): Key {
+    return this.#index[keyClass] + keyHash;
+  }
+}
+
+/** Generation of a row below `g/`, or undefined when it is not one. */
+export function generationOf(row: Key): number | undefined {
+  const found = /^g\/(\d+)\//.exec(row);
+  return found === null ? undefined : Number(found[1]);
+}
+
+/** Whether a copy leaves `row` out, because it follows from the data. Format 2 also kept a packed index below `trie/`. */
+export function isOfIndex(row: Key, { prefix }: RowKeys): boolean {
+  return row.startsWith('index/', prefix.length) || row.startsWith('trie/', prefix.length);
+}
+
+/** The index rows that go with these writes, of which only those of replicated entries have one. */
+export function indexRowsOf(writes: readonly Write[], rows: RowKeys, sha256: Sha256): readonly Write[] {
+  return writes.flatMap(({ key: row, value }) => {
+    const key = row.startsWith(rows.data) ? row.slice(rows.data.length) : '';
+    const keyClass = keyClassOf(key);
+    if (keyClass !== 'shared' && keyClass !== 'local') return [];
+    const keyBytes = utf8(key);
+    const indexRow = rows.indexRow(keyClass, toHex(sha256(keyBytes)));
+    return [{ key: indexRow, value: value && encodeIndexRow(keyBytes, sha256(value)) }];
+  });
+}
+
+export function encodeIndexRow(key: Bytes, valueHash: Bytes): Bytes {
+  return briefConcat(valueHash, key);
+}
+
+/** The hash of the value in an index row, as a view. Throws Fault when `row` is none. */
+export function valueHashOf(row: Bytes): Bytes {
+  if (row.length <= HASH_BYTES) throw new Fault('a row of the Merkle tree is damaged');
+  return row.subarray(0, HASH_BYTES);
+}
+
+/** A log row: the record and behind it its hash, so that the row can be checked alone. */
+export function encodeLogRow(bytes: Bytes, hash: Bytes): Bytes {
+  assert(hash.length === HASH_BYTES, 'log row: hash of a wrong length');
+  return briefConcat(bytes, hash);
+}
+
+/** Undefined when the record does not have the hash behind it (R6). */
+export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): EncodedRecord | undefined {
+  const bytes = row.subarray(0, Math.max(0, row.length - HASH_BYTES));
+  const hash = sha256(bytes);
+  return equalConstantTime(hash, row.subarray(bytes.length))
+    ? { index, hash: toHex(hash), bytes }
+    : undefined;
+}
+
+/** Holds the place of a log row whose bytes are lost. It decodes as a damaged one. */
+export const LOST_LOG_ROW: Bytes = Uint8Array.of(0);
+
+/** A JSON document behind its SHA-256. */
+export function encodeDocument(document: unknown, sha256: Sha256): Bytes {
+  const body = utf8(JSON.stringify(document));
+  return briefConcat(sha256(body), body);
+}
+
+/** The document, whose shape is what this program wrote. Throws Fault when the hash differs. */
+export function decodeDocument(name: string, row: Bytes, sha256: Sha256): unknown {
+  const body = row.subarray(HASH_BYTES);
+  if (row.length <= HASH_BYTES || !equalConstantTime(sha256(body), row.subarray(0, HASH_BYTES))) {
+    throw new DamagedData(`the row "${name}" of the ledger is damaged: its hash differs`);
+  }
+  return JSON.parse(text(body));
+}

@@ -1,0 +1,21 @@
+/** What the vault of a Raft member knows of its own store and of the others'. */
+import type { Signal } from '../../../base/env.ts';
+import type { StoreStatus } from './store-status.ts';
+
+export const STALE_STORE = 'the data of this Raft node is not up to date';
+
+export type MemberCheck = 'intact' | 'damaged' | 'incomplete' | 'unknown';
+
+export interface MemberView {
+  status(): StoreStatus | undefined;
+  /** The store does not follow the log now, so what it says of tokens and policies may be outdated. */
+  isStale(): boolean;
+  /** The WAL index of the last commit that any member is known to have. */
+  committedIndex(): number;
+  /** The store is damaged, and a copy from an intact member is going to replace it. */
+  awaitsCopy(): boolean;
+  /** The members that may still have an intact copy of what is damaged here. */
+  untried(): readonly string[];
+  /** Starts a scrub on every member. The returned function waits for the results, by node ID. */
+  checkAll(): (waitMsMax: number, signal: Signal) => Promise<Readonly<Record<string, MemberCheck>>>;
+}

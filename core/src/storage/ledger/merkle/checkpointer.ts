@@ -1,0 +1,239 @@
+/**
+ * Keeps the pages of a ledger's Merkle index: writes checkpoints while commits go on, and rebuilds damaged pages from the data.
+ * A failure here costs memory and start time, never data.
+ */
+import { toHex, utf8 } from '../../../base/bytes.ts';
+import { inTurns, type Pace, paceOf } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { createScope } from '../../../base/scope.ts';
+import { NoRoom } from '../../engine/engine.ts';
+import { pagesOfData, type ReplicatedClass, scanOnline, storedHash, type Tries } from '../integrity/scan.ts';
+import type { Journal } from '../journal.ts';
+import type { IndexPages } from '../pages/index-pages.ts';
+import type { PagedClasses, PagedIndex } from '../pages/paged-index.ts';
+import { mayDefer } from '../pages/schedule.ts';
+import { rebased, storedTrie } from './trie.ts';
+
+/** A start replays fewer changes than this sooner than a close writes them. */
+const CLOSING_CHANGES_MIN = 512;
+/** A close gives a checkpoint up after this long, ms: the process has to end soon. */
+const CLOSING_MS_MAX = 8000;
+/** After a failure, ms. */
+const RETRY_MS = 10_000;
+/** A backlog has ended when no batch has come for this long, ms. */
+const BACKLOG_QUIET_MS = 1000;
+/** Longest wait of one batch for a checkpoint, ms. The heartbeats of a primary may be queued behind it. */
+const THROTTLE_MS_MAX = 250;
+
+export class Checkpointer {
+  readonly #journal: Journal<IndexPages>;
+  readonly #scope = createScope();
+  #isDeferred = false;
+  #running: Promise<void> | undefined;
+  /** Monotonic ms. */
+  #retryAt = 0;
+  #backlogUntil = Number.NEGATIVE_INFINITY;
+  #deadline = Number.POSITIVE_INFINITY;
+  /** The index with a damaged page. It is `hopeless` when the data is damaged too, until that is repaired or adopted. */
+  #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
+
+  constructor(journal: Journal<IndexPages>) {
+    this.#journal = journal;
+  }
+
+  /** After a commit, or a change of the generation. */
+  review(): void {
+    const { index, env, failure } = this.#journal;
+    const { pages } = index;
+    if (failure !== undefined) return;
+    pages.onDamage = () => this.#noteDamage(pages);
+    const rebuilds = this.#damaged?.pages === pages && this.#damaged.kind === 'rebuilding';
+    if (this.#running !== undefined || !(rebuilds || this.#isDue(pages)) || Number.isFinite(this.#deadline))
+      return;
+    if (env.clock.monotonic() < this.#retryAt) return;
+    this.#running = (rebuilds ? this.rebuild('only-if-intact') : this.write())
+      .catch((error: unknown) => this.#failed(pages, error, rebuilds))
+      .then(() => {
+        this.#running = undefined;
+        this.review();
+      });
+  }
+
+  /** Before each batch of a backlog, outside `exclusive`. It slows a backlog that outruns its checkpoints, and so bounds its memory. */
+  async beforeBatch(): Promise<void> {
+    const { index, env } = this.#journal;
+    this.#backlogUntil = env.clock.monotonic() + BACKLOG_QUIET_MS;
+    if (this.#running === undefined || !index.pages.isOutrun) return;
+    const wait = createScope();
+    await Promise.race([this.#running, env.timers?.sleep?.(THROTTLE_MS_MAX, wait.signal) ?? this.#running]);
+    await wait.end();
+  }
+
+  /** Writes a checkpoint of the index as it is now. */
+  async write(): Promise<void> {
+    const { pages } = this.#journal.index;
+    await pages.exclusively(() => this.#write(pages));
+  }
+
+  /**
+   * Makes new pages of the data, while writes go on. Data that lacks the Merkle roots of the head is refused by
+   * 'only-if-intact', marked as damaged by 'despite-damage', and taken for right by 'accept-data'.
+   * `progress` hears the count of each page of entries.
+   */
+  async rebuild(
+    rule: 'only-if-intact' | 'despite-damage' | 'accept-data',
+    progress?: (entries: number) => void,
+  ): Promise<void> {
+    const journal = this.#journal;
+    const [{ pages }, { rows }] = [journal.index, journal.content];
+    await pages.exclusively(async () => {
+      const pace = this.#paceFor(pages);
+      const built: Partial<Record<ReplicatedClass, PagedClasses[ReplicatedClass]>> = {};
+      const scan = async (keyClass: ReplicatedClass) => {
+        const paged = await pagesOfData(
+          journal.engine,
+          rows,
+          keyClass,
+          pages,
+          journal.sha256,
+          pace,
+          progress,
+        );
+        built[keyClass] = paged;
+        return storedTrie(paged.pages);
+      };
+      const reread = async (key: string) => {
+        pages.note(journal.sha256(utf8(key)), utf8(key));
+        return storedHash(journal, key);
+      };
+      await scanOnline(journal, scan, reread, async (tries, content) => {
+        const { shared, local } = built;
+        if (shared === undefined || local === undefined) return;
+        const mustMatch = rule === 'only-if-intact' || journal.membership?.hasIntactPeer() === true;
+        if (mustMatch && !hasSameRoots(tries, content)) {
+          this.#damaged = { pages, kind: 'hopeless' };
+          journal.integrity.report();
+          throw new Fault('the stored data is damaged too: it does not match the latest WAL entry');
+        }
+        const draft = journal.draft({ ...content, ...tries });
+        if (rule === 'accept-data' && !mustMatch) draft.set({ damaged: false });
+        else if (!hasSameRoots(tries, content)) draft.set({ damaged: true });
+        await journal.write(draft, 'new', journal.locally);
+        pages.use({ shared, local }, 'kept');
+      });
+      this.#damaged = undefined;
+      await this.#write(pages);
+    });
+  }
+
+  /** After DamagedPage, for writes that must not wait for an operator. Resolves when the pages are whole. */
+  async repairPages(): Promise<void> {
+    this.review();
+    await this.#running;
+    if (this.#damaged?.pages === this.#journal.index.pages) await this.rebuild('despite-damage');
+  }
+
+  /** Waits for the work in the background, and begins no more. `checkpoint` spares the next start the WAL. */
+  async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
+    const { index, env } = this.#journal;
+    this.#deadline = env.clock.monotonic() + (checkpoint ? CLOSING_MS_MAX : 0);
+    await this.#scope.end();
+    await this.#running;
+    const { pages } = index;
+    if (!checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure) return;
+    await this.write().catch((error: unknown) => this.#failed(pages, error, false));
+  }
+
+  #isDue(pages: PagedIndex): boolean {
+    if (!pages.isDue) return false;
+    const { content, env } = this.#journal;
+    const isBacklog = env.clock.monotonic() < this.#backlogUntil;
+    if (!isBacklog || pages.isOverdue || !mayDefer(pages.changes, content.shared.count + content.local.count))
+      return true;
+    this.#reviewLater();
+    return false;
+  }
+
+  /** No commit need follow the last batch. */
+  #reviewLater(): void {
+    if (this.#isDeferred) return;
+    this.#isDeferred = true;
+    this.#journal.env.timers?.sleep?.(BACKLOG_QUIET_MS, this.#scope.signal).then(
+      () => {
+        this.#isDeferred = false;
+        this.review();
+      },
+      // It has stopped.
+      () => undefined,
+    );
+  }
+
+  async #write(pages: PagedIndex): Promise<void> {
+    await this.writeInTurn(pages, async () => undefined);
+  }
+
+  /** Only within `pages.exclusively`. `work` runs between the same two commits at which the checkpoint is taken. */
+  async writeInTurn<T>(
+    pages: PagedIndex,
+    work: () => Promise<T>,
+  ): Promise<{ atCut: T; classes: PagedClasses }> {
+    const journal = this.#journal;
+    const pace = this.#paceFor(pages);
+    await pace();
+    const [atCut, checkpoint] = await journal.exclusive(
+      async () => [await work(), pages.beginCheckpoint(this.#triesOf(pages))] as const,
+    );
+    const classes = await checkpoint.write(pace);
+    await pages.save(classes, checkpoint.position, pace);
+    await journal.exclusive(async () => {
+      const before = this.#triesOf(pages);
+      const turns = paceOf(journal.env);
+      const shared = await inTurns(rebased(before.shared, classes.shared.pages, journal.sha256), turns);
+      const local = await inTurns(rebased(before.local, classes.local.pages, journal.sha256), turns);
+      journal.rest({ shared, local });
+      pages.use(classes);
+    });
+    await pages.removeOldFiles();
+    return { atCut, classes };
+  }
+
+  #triesOf(pages: PagedIndex): Tries {
+    const { content, index } = this.#journal;
+    if (index.pages !== pages) throw new Fault('the data was replaced during a checkpoint');
+    return content;
+  }
+
+  #paceFor(pages: PagedIndex): Pace {
+    const { env } = this.#journal;
+    const pace = paceOf(env);
+    return async () => {
+      if (pages.isClosed || env.clock.monotonic() >= this.#deadline) throw new Fault('the ledger is closed');
+      await pace();
+    };
+  }
+
+  #noteDamage(pages: PagedIndex): void {
+    if (this.#damaged?.pages !== pages) {
+      this.#damaged = { pages, kind: 'rebuilding' };
+      this.#retryAt = 0;
+      this.#journal.env.log.write('warn', 'the Merkle tree is damaged and is being rebuilt');
+    }
+    // Not within the lookup that has found it.
+    void Promise.resolve().then(() => this.review());
+  }
+
+  #failed(pages: PagedIndex, error: unknown, wasRebuild: boolean): void {
+    const { env, index, failure } = this.#journal;
+    // A checkpoint that has found damage is followed by the rebuild at once.
+    if (wasRebuild || this.#damaged?.kind !== 'rebuilding') this.#retryAt = env.clock.monotonic() + RETRY_MS;
+    if (pages.isClosed || index.pages !== pages || failure !== undefined) return;
+    const isExpected = (error instanceof NoRoom && !wasRebuild) || env.clock.monotonic() >= this.#deadline;
+    env.log.write(isExpected ? 'debug' : 'error', 'could not write the pages of the Merkle tree', {
+      error: String(error),
+    });
+  }
+}
+
+function hasSameRoots(a: Tries, b: Tries): boolean {
+  return toHex(a.shared.root) === toHex(b.shared.root) && toHex(a.local.root) === toHex(b.local.root);
+}

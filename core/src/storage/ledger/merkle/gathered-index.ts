@@ -1,0 +1,66 @@
+/** The entries of one key class, gathered in key order, from which a Merkle index is built. */
+import { briefUtf8 } from '../../../base/brief.ts';
+import type { Bytes } from '../../../base/bytes.ts';
+import { inTurns, type Pace, type Steps } from '../../../base/pace.ts';
+import type { Key } from '../../engine/engine.ts';
+import type { ReplicatedClass } from '../integrity/scan.ts';
+import type { PagedClass, PagedIndex } from '../pages/paged-index.ts';
+import { KeyList } from './key-list.ts';
+import { BUCKETS, ENTRY_BYTES, type Trie, TrieBuilder } from './trie.ts';
+import { type SortedBucket, TrieSorter } from './trie-sorter.ts';
+
+type Sha256 = (message: Bytes) => Bytes;
+
+export type GatheredClasses = Readonly<Record<ReplicatedClass, GatheredIndex>>;
+
+export class GatheredIndex {
+  readonly #sha256: Sha256;
+  readonly #keys = new KeyList();
+  readonly #sorter = new TrieSorter();
+  readonly #builder: TrieBuilder;
+  /** Of each bucket that is in the trie: the numbers of its keys. */
+  readonly #arrivals: Uint32Array[] = [];
+  #trie: Trie<'memory'> | undefined;
+
+  constructor(sha256: Sha256) {
+    this.#sha256 = sha256;
+    this.#builder = new TrieBuilder(sha256);
+  }
+
+  add(key: Key, value: Bytes): void {
+    const keyBytes = briefUtf8(key);
+    this.#keys.push(keyBytes);
+    this.#sorter.add(this.#sha256(keyBytes), this.#sha256(value));
+  }
+
+  /** Buckets enter the trie in their order. Gives the entries of this one. */
+  *move(bucket: number): Steps<SortedBucket | undefined> {
+    const sorted = yield* this.#sorter.move(bucket, this.#builder);
+    if (sorted !== undefined) this.#arrivals.push(sorted.arrivals);
+    return sorted;
+  }
+
+  keyAt(arrival: number): Bytes {
+    return this.#keys.at(arrival);
+  }
+
+  /** Takes no entry afterwards. */
+  async trie(pace: Pace): Promise<Trie<'memory'>> {
+    for (let bucket = 0; this.#trie === undefined && bucket < BUCKETS; bucket++)
+      await inTurns(this.move(bucket), pace);
+    this.#trie ??= this.#builder.finish();
+    return this.#trie;
+  }
+
+  async pages(index: PagedIndex, keyClass: ReplicatedClass, pace: Pace): Promise<PagedClass> {
+    const trie = await this.trie(pace);
+    const keys = this.#keysInHashOrder();
+    return index.build(keyClass, trie, pace, async ({ length }) =>
+      Array.from({ length: length / ENTRY_BYTES }, () => keys.next().value as Bytes),
+    );
+  }
+
+  *#keysInHashOrder(): Generator<Bytes> {
+    for (const arrivals of this.#arrivals) for (const arrival of arrivals) yield this.#keys.at(arrival);
+  }
+}

@@ -1,0 +1,44 @@
+/** The hashes that the writes of one commit took out of the Merkle index and put in. Flat memory costs the garbage collector nothing. */
+
+import { brief } from '../../../base/brief.ts';
+import { type Bytes, EMPTY } from '../../../base/bytes.ts';
+import type { Key } from '../../engine/engine.ts';
+import { ENTRY_BYTES, HASH_BYTES } from './trie.ts';
+
+/** A `sign` of -1 takes the entry out. */
+export type IndexChange = {
+  readonly key: Key;
+  readonly sign: 1 | -1;
+  readonly keyHash: Bytes;
+  readonly valueHash: Bytes;
+};
+
+const ENTRIES_MIN = 4;
+
+export class IndexChanges {
+  readonly #keys: Key[] = [];
+  readonly #signs: (1 | -1)[] = [];
+  #entries: Bytes = EMPTY;
+
+  add(key: Key, sign: 1 | -1, keyHash: Bytes, valueHash: Bytes): void {
+    const at = this.#keys.length * ENTRY_BYTES;
+    if (at === this.#entries.length) {
+      const grown = brief(Math.max(ENTRIES_MIN * ENTRY_BYTES, 2 * at));
+      grown.set(this.#entries);
+      this.#entries = grown;
+    }
+    this.#entries.set(keyHash, at);
+    this.#entries.set(valueHash, at + HASH_BYTES);
+    this.#keys.push(key);
+    this.#signs.push(sign);
+  }
+
+  *[Symbol.iterator](): Generator<IndexChange> {
+    for (const [at, key] of this.#keys.entries()) {
+      const middle = at * ENTRY_BYTES + HASH_BYTES;
+      const keyHash = this.#entries.subarray(middle - HASH_BYTES, middle);
+      const valueHash = this.#entries.subarray(middle, middle + HASH_BYTES);
+      yield { key, sign: this.#signs[at] ?? 1, keyHash, valueHash };
+    }
+  }
+}

@@ -1,0 +1,106 @@
+/** The Merkle index of a generation as one row for each entry, which is in the same commit as the entry. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { EMPTY, equalConstantTime, text, toHex } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import type { Key, RowEngine, Write } from '../../engine/engine.ts';
+import type { Content } from '../content.ts';
+import type { ReplicatedClass, Tries } from '../integrity/scan.ts';
+import { indexedHash, scanOnline, trieOfIndex } from '../integrity/scan.ts';
+import { rowsMatch } from '../integrity/sum-check.ts';
+import { differingPaths } from '../integrity/verify.ts';
+import type { Journal, LedgerEnv } from '../journal.ts';
+import { encodeIndexRow, type RowKeys } from '../layout/rows.ts';
+import type { GatheredClasses } from './gathered-index.ts';
+import type { CountedPace, IndexStore, LoadedIndex } from './index-store.ts';
+import { readTrie } from './read-index.ts';
+import { HASH_BYTES } from './trie.ts';
+
+export class IndexRows implements IndexStore<'memory'> {
+  readonly backing = 'memory';
+  readonly rowsPerEntry = 2;
+  readonly #engine: RowEngine;
+  readonly #rows: RowKeys;
+  readonly #env: LedgerEnv;
+
+  constructor(engine: RowEngine, rows: RowKeys, env: LedgerEnv) {
+    this.#engine = engine;
+    this.#rows = rows;
+    this.#env = env;
+  }
+
+  /** That of another generation in the same engine. */
+  of(rows: RowKeys): IndexRows {
+    return new IndexRows(this.#engine, rows, this.#env);
+  }
+
+  async load(content: Content): Promise<LoadedIndex<'memory'>> {
+    const read = (keyClass: ReplicatedClass) => {
+      const root = content.head[`${keyClass}Root`];
+      return readTrie(this.#engine, content, keyClass, this.#env, async (trie) => toHex(trie.root) === root);
+    };
+    const [shared, local] = [await read('shared'), await read('local')];
+    return {
+      tries: { shared: shared.trie, local: local.trie },
+      isStale: shared.kind !== 'current' || local.kind !== 'current',
+    };
+  }
+
+  note(): void {}
+
+  rowOf(keyClass: ReplicatedClass, key: Bytes, keyHash: Bytes, valueHash: Bytes | undefined): Write {
+    return { key: this.#rowAt(keyClass, keyHash), value: valueHash && encodeIndexRow(key, valueHash) };
+  }
+
+  committed(): void {}
+
+  async keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined> {
+    const key = (await this.#engine.get(this.#rowAt(keyClass, keyHash)))?.subarray(HASH_BYTES);
+    return key !== undefined && equalConstantTime(this.#env.crypto.sha256(key), keyHash)
+      ? text(key)
+      : undefined;
+  }
+
+  shared(): undefined {
+    return undefined;
+  }
+
+  beginFilling(): void {}
+
+  async endFilling(
+    journal: Journal,
+    { shared, local }: GatheredClasses,
+    writeHead: (tries: Tries) => Promise<void>,
+  ): Promise<void> {
+    const pace = paceOf(this.#env);
+    const tries = { shared: await shared.trie(pace), local: await local.trie(pace) };
+    await journal.exclusive(() => writeHead(tries));
+  }
+
+  isIntact(journal: Journal, pace: CountedPace): Promise<boolean> {
+    return rowsMatch(journal, pace, (keyClass) => ({
+      keyClass,
+      prefix: this.#rows.index(keyClass),
+      rowOf: (_, keyHash) => this.#rowAt(keyClass, keyHash),
+      hashesOf: ({ key, value }) => {
+        const keyHash = journal.sha256(value.subarray(HASH_BYTES));
+        return [keyHash, key === this.#rowAt(keyClass, keyHash) ? value : EMPTY];
+      },
+    }));
+  }
+
+  damagedPaths(journal: Journal): Promise<readonly string[]> {
+    return scanOnline(
+      journal,
+      (keyClass) => trieOfIndex(this.#engine, this.#rows, keyClass, journal.sha256),
+      (key) => indexedHash(journal, key),
+      async (tries, content) => differingPaths(tries, content, journal),
+    );
+  }
+
+  async close(): Promise<void> {}
+
+  #rowAt(keyClass: ReplicatedClass, keyHash: Bytes): Key {
+    return this.#rows.indexRow(keyClass, toHex(keyHash));
+  }
+}

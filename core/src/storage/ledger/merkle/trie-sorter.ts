@@ -1,0 +1,99 @@
+/** Builds a trie from entries in any order: sorted bucket by bucket, which is far cheaper than as many edits. */
+import { assert } from '../../../base/assert.ts';
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Steps } from '../../../base/pace.ts';
+import { BUCKETS, compareAt, ENTRY_BYTES, HASH_BYTES, type Trie, TrieBuilder } from './trie.ts';
+
+/** Entries of a bucket stand in chunks of this many, so that a bucket grows without a copy. */
+const CHUNK_ENTRIES = 64;
+/** A number holds 53 bits: three bytes of a hash, and below them a place in the bucket. */
+const PLACES = 2 ** 29;
+const STEP_ENTRIES = 2048;
+
+type Bucket = { readonly chunks: Bytes[]; readonly arrivals: number[] };
+
+export type SortedBucket = {
+  /** In order of key hashes, 64 bytes each. */
+  readonly entries: Bytes;
+  /** For each of them, how many entries the sorter had got before it. */
+  readonly arrivals: Uint32Array;
+};
+
+export class TrieSorter {
+  /** By the first byte of the key hash. */
+  readonly #buckets: (Bucket | undefined)[] = new Array(BUCKETS).fill(undefined);
+  #count = 0;
+
+  /** Adds an entry. A trie takes each key hash once. */
+  add(keyHash: Bytes, valueHash: Bytes): void {
+    const bucket = keyHash[0] as number;
+    this.#buckets[bucket] ??= { chunks: [], arrivals: [] };
+    const { chunks, arrivals } = this.#buckets[bucket];
+    const at = offsetOf(arrivals.length);
+    if (at === 0) chunks.push(new Uint8Array(CHUNK_ENTRIES * ENTRY_BYTES));
+    const chunk = chunks[chunks.length - 1] as Bytes;
+    chunk.set(keyHash, at);
+    chunk.set(valueHash, at + HASH_BYTES);
+    arrivals.push(this.#count++);
+  }
+
+  /** Takes a bucket out; undefined for an empty one. Equal key hashes stay in the order of their arrival. */
+  *take(bucket: number): Steps<SortedBucket | undefined> {
+    const found = this.#buckets[bucket];
+    this.#buckets[bucket] = undefined;
+    return found && (yield* sorted(found));
+  }
+
+  /** Moves a bucket into `builder`, which has those before it. */
+  *move(bucket: number, builder: TrieBuilder): Steps<SortedBucket | undefined> {
+    const moved = yield* this.take(bucket);
+    if (moved === undefined) return undefined;
+    yield;
+    assert(yield* builder.addPacked(moved.entries), 'trie: a key hash came twice');
+    return moved;
+  }
+
+  /** The trie of all entries. The sorter is empty afterwards. */
+  *finish(sha256: (message: Bytes) => Bytes): Steps<Trie<'memory'>> {
+    const builder = new TrieBuilder(sha256);
+    for (let bucket = 0; bucket < BUCKETS; bucket++) yield* this.move(bucket, builder);
+    return builder.finish();
+  }
+}
+
+function* sorted({ chunks, arrivals }: Bucket): Steps<SortedBucket> {
+  const chunkOf = (place: number) => chunks[Math.floor(place / CHUNK_ENTRIES)] as Bytes;
+  const count = arrivals.length;
+  // Plain numbers sort without a call for each pair. The first byte is equal, and the next three tell nearly all apart.
+  const numbers = new Float64Array(count);
+  for (let place = 0; place < count; place++) {
+    const chunk = chunkOf(place);
+    const at = offsetOf(place);
+    const bits =
+      ((chunk[at + 1] as number) << 16) | ((chunk[at + 2] as number) << 8) | (chunk[at + 3] as number);
+    numbers[place] = bits * PLACES + place;
+  }
+  yield;
+  numbers.sort();
+  const bitsAt = (i: number) => Math.floor((numbers[i] as number) / PLACES);
+  const placeOf = (number: number) => number - Math.floor(number / PLACES) * PLACES;
+  const byHash = (a: number, b: number) =>
+    compareAt(chunkOf(placeOf(a)), offsetOf(placeOf(a)), chunkOf(placeOf(b)), offsetOf(placeOf(b))) || a - b;
+  const entries = new Uint8Array(count * ENTRY_BYTES);
+  const inOrder = new Uint32Array(count);
+  for (let i = 0, alikeEnd = 0; i < count; i++) {
+    if (i % STEP_ENTRIES === 0) yield;
+    if (i === alikeEnd) {
+      while (alikeEnd < count && bitsAt(alikeEnd) === bitsAt(i)) alikeEnd += 1;
+      if (alikeEnd > i + 1) numbers.subarray(i, alikeEnd).sort(byHash);
+    }
+    const place = placeOf(numbers[i] as number);
+    entries.set(chunkOf(place).subarray(offsetOf(place), offsetOf(place) + ENTRY_BYTES), i * ENTRY_BYTES);
+    inOrder[i] = arrivals[place] as number;
+  }
+  return { entries, arrivals: inOrder };
+}
+
+function offsetOf(place: number): number {
+  return (place % CHUNK_ENTRIES) * ENTRY_BYTES;
+}

@@ -1,0 +1,45 @@
+/** Opens the ledger of a storage engine: as its only writer, or as one of the nodes that share it. */
+
+import type { FencingToken, RowEngine, StorageEngine } from '../engine/engine.ts';
+import type { Seen } from './apply/reader.ts';
+import { emptyContent } from './content.ts';
+import { EngineLedger } from './engine-ledger.ts';
+import type { LedgerEnv } from './journal.ts';
+import { Journal } from './journal.ts';
+import { Generations } from './layout/generations.ts';
+import { layoutOf } from './layout/layout-of.ts';
+import { RowLayout } from './layout/row-layout.ts';
+import type { FollowingLedger, Ledger } from './ledger.ts';
+import { SharedLedger } from './shared-ledger.ts';
+
+/**
+ * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
+ * `acquire`. Throws Fault when what is stored cannot be trusted: a row that names the rest is damaged or of an
+ * unknown format. Damaged data alone does not stop it: the log says so, reads of damaged entries fail, and
+ * `verify` names them. What waits in the inbox is applied first.
+ */
+export async function openLedger(
+  engine: StorageEngine,
+  fence: FencingToken,
+  env: LedgerEnv,
+): Promise<Ledger> {
+  const generations = new Generations(layoutOf(engine), fence, env);
+  const current = await generations.open();
+  const ledger = new EngineLedger(new Journal(engine, fence, env, current), generations);
+  await ledger.recover(current);
+  return ledger.parts;
+}
+
+/**
+ * Opens what `engine` holds while another node may be writing it. `seen` is what this node knew when it closed its last
+ * ledger over the same store: it spares reading the whole index, and what the store has lost since is put back.
+ */
+export async function followLedger(engine: RowEngine, env: LedgerEnv, seen?: Seen): Promise<FollowingLedger> {
+  const content = seen?.content ?? emptyContent(0, (message) => env.crypto.sha256(message));
+  const layout = new RowLayout(engine);
+  const journal = new Journal(engine, undefined, env, { content, index: layout.indexOf(content.rows, env) });
+  for (const record of seen?.tail.all() ?? []) journal.tail.push(record);
+  const ledger = new SharedLedger(journal, new Generations(layout, undefined, env), seen);
+  await ledger.follow();
+  return ledger.forVault();
+}

@@ -1,0 +1,94 @@
+/** The Merkle index of a generation in pages. The WAL has its changes, so a commit needs no row for it. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import type { EmbeddedEngine, Key } from '../../engine/engine.ts';
+import type { GenerationFolders } from '../../engine/volume.ts';
+import type { Content } from '../content.ts';
+import type { ReplicatedClass, Tries } from '../integrity/scan.ts';
+import { readEach } from '../integrity/verify.ts';
+import type { Journal, LedgerEnv } from '../journal.ts';
+import type { RowKeys } from '../layout/rows.ts';
+import type { GatheredClasses } from '../merkle/gathered-index.ts';
+import type { CountedPace, IndexStore, LoadedIndex } from '../merkle/index-store.ts';
+import { readPages } from '../merkle/read-index.ts';
+import type { Backing } from '../merkle/trie.ts';
+import { PagedIndex, triesOf } from './paged-index.ts';
+import type { SharedIndex } from './shared-index.ts';
+
+export class IndexPages implements IndexStore<'pages'> {
+  readonly backing = 'pages';
+  readonly rowsPerEntry = 1;
+  readonly folders: GenerationFolders;
+  readonly pages: PagedIndex;
+  readonly #engine: EmbeddedEngine;
+  readonly #env: LedgerEnv;
+
+  constructor(engine: EmbeddedEngine, { generation }: RowKeys, env: LedgerEnv) {
+    this.folders = engine.folders;
+    this.pages = new PagedIndex(engine.folders.of(generation), env);
+    this.#engine = engine;
+    this.#env = env;
+  }
+
+  async load(content: Content): Promise<LoadedIndex<Backing>> {
+    return { tries: await readPages(this.#engine, content, this.pages, this.#env), isStale: false };
+  }
+
+  note(keyHash: Bytes, newKey: Bytes | undefined): void {
+    this.pages.note(keyHash, newKey);
+  }
+
+  rowOf(): undefined {
+    return undefined;
+  }
+
+  committed(count: number): void {
+    this.pages.noteChanges(count);
+  }
+
+  keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined> {
+    return this.pages.keyOf(keyClass, keyHash);
+  }
+
+  shared(): SharedIndex | undefined {
+    return this.pages.shared();
+  }
+
+  beginFilling(): void {
+    this.pages.releaseWal();
+  }
+
+  endFilling(
+    journal: Journal,
+    { shared, local }: GatheredClasses,
+    writeHead: (tries: Tries) => Promise<void>,
+  ): Promise<void> {
+    const { pages } = this;
+    const pace = paceOf(this.#env);
+    return pages.exclusively(async () => {
+      const classes = {
+        shared: await shared.pages(pages, 'shared', pace),
+        local: await local.pages(pages, 'local', pace),
+      };
+      await journal.exclusive(async () => {
+        await pages.install(classes, pace);
+        await writeHead(triesOf(classes));
+      });
+    });
+  }
+
+  async isIntact(_: Journal, pace: CountedPace): Promise<boolean> {
+    return (await this.pages.damagedPaths(pace)).length === 0;
+  }
+
+  async damagedPaths(journal: Journal): Promise<readonly string[]> {
+    const { integrity } = journal;
+    if (integrity.isUnlocated || integrity.findings().some((one) => one.isMisplaced)) await readEach(journal);
+    return this.pages.damagedPaths(paceOf(this.#env));
+  }
+
+  close(): Promise<void> {
+    return this.pages.close();
+  }
+}

@@ -1,0 +1,379 @@
+/**
+ * The Merkle index of a generation in the embedded store. A checkpoint appends the changed pages to the file of each key class,
+ * and then replaces the file `index`, which has the directories and the WAL position that they describe. Pages that a crash has
+ * torn are therefore in no directory. Changes since the checkpoint are in the trie's memory, and in the WAL.
+ */
+import { briefUtf8 } from '../../../base/brief.ts';
+import { type Bytes, text, toHex } from '../../../base/bytes.ts';
+import { Mutex } from '../../../base/mutex.ts';
+import { type Pace, paceOf } from '../../../base/pace.ts';
+import { type Key, NoRoom } from '../../engine/engine.ts';
+import type { GenerationFolder, WalPosition } from '../../engine/volume.ts';
+import { readChecked, writeChecked } from '../folder/checked-file.ts';
+import { WAL_START } from '../folder/segments.ts';
+import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from '../integrity/scan.ts';
+import type { LedgerEnv } from '../journal.ts';
+import { EMPTY_TRIE, storedTrie, type Trie, TrieEdit } from '../merkle/trie.ts';
+import { DEPTH_MAX, Directory } from './directory.ts';
+import { NewKeys } from './new-keys.ts';
+import type { KeySource, PageKeys } from './page-keys.ts';
+import { keptKeys, listedKeys } from './page-keys.ts';
+import { type PageFile, type PageWork, PageWriter } from './page-writer.ts';
+import { DamagedPage, Pages } from './pages.ts';
+import { CHANGES_MAX } from './schedule.ts';
+import { Marks, type SharedIndex, sharedClass } from './shared-index.ts';
+
+export type PagedClass = { readonly pages: Pages; readonly file: PageFile };
+export type PagedClasses = Readonly<Record<ReplicatedClass, PagedClass>>;
+
+type IndexDocument = { readonly position: WalPosition } & Readonly<
+  Record<ReplicatedClass, { readonly file: string; readonly size: number; readonly depth: number }>
+>;
+
+const SEGMENTS_MAX = 4;
+/** A file is rewritten when more than this, and more than half of it, is of no page. */
+const GARBAGE_BYTES_MIN: number = 16 * 1024 * 1024;
+/** An entry with its key, about. */
+const PAGED_ENTRY_BYTES = 160;
+const PAGE_FILE = /^pages-[a-z]+-(\d+)$/;
+
+export class PagedIndex {
+  /** Told when a page turns out to be damaged. */
+  onDamage: (() => void) | undefined;
+  readonly #turns = new Mutex();
+  readonly #folder: GenerationFolder;
+  readonly #env: Pick<LedgerEnv, 'crypto' | 'clock' | 'timers'>;
+  readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
+  readonly #checksum = (bytes: Bytes): number => this.#folder.volume.checksum(bytes);
+  /** Undefined before the first checkpoint. */
+  #stored: PagedClasses | undefined;
+  #position = WAL_START;
+  /** The keys that no page has. A checkpoint that begins adds a table, and one that ends drops those before. */
+  #newKeys: NewKeys[] = [new NewKeys()];
+  /** Of the pages in use, where other threads may read them, and of those that are being written. */
+  #marks: Marks | undefined = new Marks();
+  #nextMarks: Marks | undefined;
+  #changes = 0;
+  /** Those of `#changes` that came before the last checkpoint began. */
+  #changesBefore = 0;
+  #mustRewrite = false;
+  /** New files that no checkpoint has yet. */
+  readonly #unused = new Set<PageFile>();
+  #lastFile = 0;
+  #isClosed = false;
+
+  constructor(folder: GenerationFolder, env: Pick<LedgerEnv, 'crypto' | 'clock' | 'timers'>) {
+    this.#folder = folder;
+    this.#env = env;
+    folder.retain(WAL_START);
+  }
+
+  get stored(): PagedClasses | undefined {
+    return this.#stored;
+  }
+
+  /** Entries written since the last checkpoint. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  get isDue(): boolean {
+    return this.#changes >= CHANGES_MAX || this.isOverdue;
+  }
+
+  /** A start after a crash would read a long WAL. */
+  get isOverdue(): boolean {
+    return this.#folder.position().segment - this.#position.segment >= SEGMENTS_MAX;
+  }
+
+  /** The checkpoint under way has not ended, and the next is due already. */
+  get isOutrun(): boolean {
+    return this.#nextMarks !== undefined && this.#changes - this.#changesBefore >= CHANGES_MAX;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** One checkpoint, rebuild or export at a time. The files of one that fails are removed. */
+  exclusively<T>(work: () => Promise<T>): Promise<T> {
+    return this.#turns.run(() => work().finally(() => this.#removeUnused()));
+  }
+
+  /** The tries behind the last commit. Undefined when the WAL does not lead there; Fault when a file is damaged. */
+  async load(): Promise<Tries | undefined> {
+    const names = await this.#folder.volume.list(this.#folder.path);
+    this.#lastFile = Math.max(0, ...names.map((name) => Number(PAGE_FILE.exec(name)?.[1] ?? 0)));
+    await this.#loadCheckpoint();
+    const changes = this.#folder.changesSince(this.#position);
+    if (changes === undefined) return undefined;
+    const { shared, local } = triesOf(this.#stored);
+    const edits = { shared: new TrieEdit(shared, this.#sha256), local: new TrieEdit(local, this.#sha256) };
+    const pace = paceOf(this.#env);
+    for await (const writes of changes) {
+      for (const { key, value } of writes) {
+        const edit = edits[key.startsWith('shared/') ? 'shared' : 'local'];
+        const keyBytes = briefUtf8(key);
+        const keyHash = this.#sha256(keyBytes);
+        const was = value === undefined ? edit.delete(keyHash) : edit.set(keyHash, this.#sha256(value));
+        this.note(keyHash, value !== undefined && was === undefined ? keyBytes : undefined);
+      }
+      this.noteChanges(writes.length);
+      await pace();
+    }
+    await this.removeOldFiles();
+    return { shared: edits.shared.finish(), local: edits.local.finish() };
+  }
+
+  /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */
+  note(keyHash: Bytes, newKey: Bytes | undefined): void {
+    this.#marks?.mark(keyHash);
+    this.#nextMarks?.mark(keyHash);
+    if (newKey !== undefined) this.#newKeys.at(-1)?.add(keyHash, newKey);
+  }
+
+  shared(): SharedIndex | undefined {
+    const [stored, marks] = [this.#stored, this.#marks];
+    return (
+      stored &&
+      marks && { marks: marks.bytes, shared: sharedClass(stored.shared), local: sharedClass(stored.local) }
+    );
+  }
+
+  noteChanges(count: number): void {
+    this.#changes += count;
+  }
+
+  /** Undefined only for a key that is not in the index. */
+  async keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined> {
+    const known = this.#newKey(keyHash, 0);
+    if (known !== undefined && text(known).startsWith(keyClass)) return text(known);
+    const key = await this.#stored?.[keyClass].pages.keyOf(keyHash);
+    return key && text(key);
+  }
+
+  /** Between two commits. The function that it gives writes `tries`, the index of that moment, as pages. */
+  beginCheckpoint(tries: Tries): { position: WalPosition; write(pace: Pace): Promise<PagedClasses> } {
+    const changes = this.#mustRewrite ? 'all' : this.#changes;
+    this.#mustRewrite = false;
+    this.#beginPeriod();
+    return {
+      position: this.#folder.position(),
+      write: async (pace) => ({
+        shared: await this.#writeChanges('shared', tries.shared, changes, pace),
+        local: await this.#writeChanges('local', tries.local, changes, pace),
+      }),
+    };
+  }
+
+  /** The pages of `directory`, in the first `size` bytes of the file `name`. */
+  async open(name: string, size: number, directory: Directory): Promise<PagedClass> {
+    const file = PAGE_FILE.test(name) ? await this.#folder.volume.open(this.#pathOf(name)) : undefined;
+    if (file === undefined || (await file.size()) < size) throw new DamagedPage();
+    return this.#over({ name, file, size }, directory);
+  }
+
+  /** Writes a trie into a new file. */
+  build(keyClass: ReplicatedClass, trie: Trie<'memory'>, pace: Pace, keysOf: KeySource): Promise<PagedClass> {
+    return this.#build(keyClass, trie, pace, listedKeys(keysOf));
+  }
+
+  async #build(keyClass: ReplicatedClass, trie: Trie, pace: Pace, keys: PageKeys): Promise<PagedClass> {
+    const depth = Directory.depthFor(trie.count);
+    await this.#needRoom(trie.count * PAGED_ENTRY_BYTES);
+    return this.#write({
+      trie,
+      depth,
+      target: await this.#newFile(keyClass),
+      before: undefined,
+      keys,
+      pace,
+    });
+  }
+
+  /** Makes `classes` the checkpoint of the next start. They are the index at `position`. */
+  async save(classes: PagedClasses, position: WalPosition, pace: Pace): Promise<void> {
+    const described = ({ file, pages }: PagedClass) => ({
+      file: file.name,
+      size: file.size,
+      depth: pages.depth,
+    });
+    const document: IndexDocument = {
+      position,
+      shared: described(classes.shared),
+      local: described(classes.local),
+    };
+    const parts = REPLICATED_CLASSES.map((keyClass) => classes[keyClass].pages.directory.bytes);
+    await this.#folder.sync();
+    await writeChecked(this.#folder.volume, this.#pathOf('index'), document, parts, pace);
+    for (const keyClass of REPLICATED_CLASSES) this.#unused.delete(classes[keyClass].file);
+    this.#changes -= this.#changesBefore;
+    this.#changesBefore = 0;
+    this.#position = position;
+    this.#folder.retain(position);
+  }
+
+  /** From now on the ledger's tries are of `classes`, which have every key that was noted before their checkpoint began. */
+  use(classes: PagedClasses, newKeys: 'written' | 'kept' = 'written'): void {
+    this.#stored = classes;
+    for (const keyClass of REPLICATED_CLASSES) this.#unused.delete(classes[keyClass].file);
+    this.#marks?.supersede();
+    this.#marks = newKeys === 'written' ? this.#nextMarks : undefined;
+    this.#nextMarks = undefined;
+    if (newKeys === 'written') this.#newKeys = this.#newKeys.slice(-1);
+  }
+
+  /** `save` and `use` for pages that are the index of this moment. Nobody may commit meanwhile. */
+  async install(classes: PagedClasses, pace: Pace): Promise<void> {
+    this.#beginPeriod();
+    this.use(classes);
+    await this.save(classes, this.#folder.position(), pace);
+    await this.removeOldFiles();
+  }
+
+  /** At a start: the stored index is of no use, and its files make room for a new one. */
+  async discard(): Promise<void> {
+    await this.#closeFiles();
+    this.#stored = undefined;
+    await this.#folder.volume.remove(this.#pathOf('index'));
+    await this.removeOldFiles();
+  }
+
+  /** The index is about to be built anew, and needs nothing of the WAL so far. */
+  releaseWal(): void {
+    this.#folder.retain({ segment: Number.POSITIVE_INFINITY, offset: 0 });
+  }
+
+  /** After the next checkpoint, neither the pages nor the WAL that they need hold the key of an entry that is deleted by now. */
+  async rewriteNext(): Promise<void> {
+    await this.#folder.rotate();
+    this.#mustRewrite = true;
+  }
+
+  /** Tries that still refer to them go on reading them. */
+  async removeOldFiles(): Promise<void> {
+    const { volume, path } = this.#folder;
+    const used = REPLICATED_CLASSES.map((keyClass) => this.#stored?.[keyClass].file.name);
+    for (const name of await volume.list(path)) {
+      if (PAGE_FILE.test(name) && !used.includes(name)) await volume.remove(this.#pathOf(name));
+    }
+  }
+
+  /** The paths of the pages that differ from their checksums, or whose keys are not those of their entries. */
+  async damagedPaths(pace: Pace): Promise<readonly string[]> {
+    const paths: string[] = [];
+    for (const keyClass of REPLICATED_CLASSES) {
+      const pages = this.#stored?.[keyClass].pages;
+      if (pages === undefined) continue;
+      for (const slot of await pages.damagedSlots(this.#sha256, pace))
+        paths.push(`${keyClass}/${pages.depth === 0 ? '' : slot.toString(16).padStart(pages.depth, '0')}`);
+    }
+    return paths;
+  }
+
+  /** Ends a checkpoint at its next step. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#marks?.supersede();
+    await this.#turns.idle();
+    await this.#closeFiles();
+  }
+
+  async #closeFiles(): Promise<void> {
+    for (const keyClass of REPLICATED_CLASSES) await this.#stored?.[keyClass].file.file.close();
+  }
+
+  async #removeUnused(): Promise<void> {
+    for (const unused of this.#unused) {
+      this.#unused.delete(unused);
+      await unused.file.close();
+      await this.#folder.volume.remove(this.#pathOf(unused.name));
+    }
+  }
+
+  async #needRoom(bytes: number): Promise<void> {
+    if (bytes > 0 && !(await this.#folder.hasRoom(bytes))) throw new NoRoom('no space left on device');
+  }
+
+  #beginPeriod(): void {
+    this.#changesBefore = this.#changes;
+    this.#newKeys.push(new NewKeys());
+    this.#nextMarks = new Marks();
+  }
+
+  async #loadCheckpoint(): Promise<void> {
+    const { volume } = this.#folder;
+    const directories: Directory[] = [];
+    const document = await readChecked<IndexDocument>(volume, this.#pathOf('index'), (read) => {
+      for (const keyClass of REPLICATED_CLASSES)
+        directories.push(new Directory(Math.min(read[keyClass].depth, DEPTH_MAX)));
+      return directories.map(({ bytes }) => bytes);
+    });
+    const [shared, local] = directories;
+    if (document === undefined || shared === undefined || local === undefined) return;
+    const opened = (keyClass: ReplicatedClass, directory: Directory) =>
+      this.open(document[keyClass].file, document[keyClass].size, directory);
+    this.#stored = { shared: await opened('shared', shared), local: await opened('local', local) };
+    this.#position = document.position;
+    this.#folder.retain(document.position);
+  }
+
+  async #writeChanges(
+    keyClass: ReplicatedClass,
+    trie: Trie,
+    changes: number | 'all',
+    pace: Pace,
+  ): Promise<PagedClass> {
+    const before = this.#stored?.[keyClass];
+    const keys = keptKeys(before?.pages, (hashes, offset) => this.#newKey(hashes, offset));
+    if (before === undefined) return this.#build(keyClass, trie, pace, keys);
+    const { pages, file } = before;
+    if (changes !== 'all' && toHex(trie.root) === toHex(pages.hashes(0, 0))) return before;
+    const { lengths, slots } = pages.directory;
+    let liveBytes = 0;
+    for (let slot = 0; slot < slots; slot++) liveBytes += lengths[slot] as number;
+    const wanted = Directory.depthFor(trie.count, pages.depth);
+    const isWorthIt =
+      wanted !== pages.depth || file.size - liveBytes > Math.max(liveBytes, GARBAGE_BYTES_MIN);
+    const rewrites = changes === 'all' || (isWorthIt && (await this.#folder.hasRoom(liveBytes)));
+    if (changes === 'all') await this.#needRoom(liveBytes);
+    else if (!rewrites) await this.#needRoom(liveBytes * Math.min(1, changes / slots));
+    const target = rewrites ? await this.#newFile(keyClass) : file;
+    const depth = rewrites ? wanted : pages.depth;
+    return this.#write({ trie, depth, target, before: { pages, isInTarget: !rewrites }, keys, pace });
+  }
+
+  async #write(work: Omit<PageWork, 'sha256' | 'checksum'>): Promise<PagedClass> {
+    const writer = new PageWriter({ ...work, sha256: this.#sha256, checksum: this.#checksum });
+    return this.#over(work.target, await writer.write());
+  }
+
+  #newKey(hashes: Bytes, offset: number): Bytes | undefined {
+    for (const keys of this.#newKeys) {
+      const key = keys.get(hashes, offset);
+      if (key !== undefined) return key;
+    }
+    return undefined;
+  }
+
+  #over(file: PageFile, directory: Directory): PagedClass {
+    const onDamage = () => this.#isClosed || this.onDamage?.();
+    return { file, pages: new Pages({ directory, file: file.file, checksum: this.#checksum, onDamage }) };
+  }
+
+  async #newFile(keyClass: ReplicatedClass): Promise<PageFile> {
+    const name = `pages-${keyClass}-${++this.#lastFile}`;
+    const created = { name, file: await this.#folder.volume.create(this.#pathOf(name)), size: 0 };
+    this.#unused.add(created);
+    return created;
+  }
+
+  #pathOf(name: string): string {
+    return `${this.#folder.path}/${name}`;
+  }
+}
+
+export function triesOf(classes: PagedClasses | undefined): Tries {
+  if (classes === undefined) return { shared: EMPTY_TRIE, local: EMPTY_TRIE };
+  return { shared: storedTrie(classes.shared.pages), local: storedTrie(classes.local.pages) };
+}

@@ -1,0 +1,124 @@
+/** A ledger in the embedded store: a folder for each generation, with the pages of its Merkle index and its inbox. */
+
+import type { EmbeddedEngine, Write } from '../../engine/engine.ts';
+import type { HeadDocument } from '../content.ts';
+import type { FileCopies } from '../copy/file-copy.ts';
+import { sweepLog, truncate } from '../copy/repair.ts';
+import { STORE_FORMAT } from '../folder/checked-file.ts';
+import { awaitExports, exportFiles } from '../folder/export.ts';
+import { importFiles } from '../folder/import.ts';
+import { FileInbox } from '../inbox/file-inbox.ts';
+import { InboxFiles } from '../inbox/files.ts';
+import type { Journal, LedgerEnv } from '../journal.ts';
+import type { Generations } from '../layout/generations.ts';
+import type { Layout, Upkeep } from '../layout/layout.ts';
+import type { RowKeys } from '../layout/rows.ts';
+import type { Ledger, Progress } from '../ledger.ts';
+import { Checkpointer } from '../merkle/checkpointer.ts';
+import { IndexPages } from './index-pages.ts';
+
+export class PagedLayout implements Layout<IndexPages> {
+  readonly engine: EmbeddedEngine;
+
+  constructor(engine: EmbeddedEngine) {
+    this.engine = engine;
+  }
+
+  indexOf(rows: RowKeys, env: LedgerEnv): IndexPages {
+    return new IndexPages(this.engine, rows, env);
+  }
+
+  upkeepOf(journal: Journal<IndexPages>, generations: Generations<IndexPages>): Upkeep<IndexPages> {
+    return new PagedUpkeep(journal, generations);
+  }
+
+  /** The oldest WAL entries are gone when somebody has deleted their segments. */
+  async oldestOf(rows: RowKeys, { head, oldest }: HeadDocument): Promise<number> {
+    if (oldest > head.index) return oldest;
+    const range = { from: rows.logRow(oldest), to: rows.logRow(head.index + 1), limit: 1, keysOnly: true };
+    const [first] = await this.engine.range(range);
+    return first === undefined ? head.index + 1 : rows.indexOfLogRow(first.key);
+  }
+
+  async hasUnapplied({ generation }: RowKeys): Promise<boolean> {
+    return (await new InboxFiles(() => this.engine.folders.of(generation)).stored()).length > 0;
+  }
+
+  indexRowsOf(): readonly Write[] {
+    return [];
+  }
+
+  drop({ generation }: RowKeys): Promise<void> {
+    return this.engine.folders.drop(generation);
+  }
+}
+
+class PagedUpkeep implements Upkeep<IndexPages> {
+  readonly inbox: FileInbox | undefined;
+  readonly #journal: Journal<IndexPages>;
+  readonly #generations: Generations<IndexPages>;
+  readonly #checkpointer: Checkpointer;
+
+  constructor(journal: Journal<IndexPages>, generations: Generations<IndexPages>) {
+    this.#journal = journal;
+    this.#generations = generations;
+    // An inbox would let a Raft cluster acknowledge WAL entries from one disk.
+    if (journal.membership === undefined)
+      this.inbox = new FileInbox(journal, journal.index.folders, () => this.#checkpointer.repairPages());
+    this.#checkpointer = new Checkpointer(journal);
+    journal.beforeBatch = () => this.#checkpointer.beforeBatch();
+    journal.onWritten = () => this.#checkpointer.review();
+    this.#checkpointer.review();
+  }
+
+  async repairIndex(progress: Progress): Promise<void> {
+    if (!this.#journal.integrity.isDamaged) await this.#rebuild('only-if-intact', progress);
+  }
+
+  reindex(progress: Progress): Promise<void> {
+    return this.#rebuild('accept-data', progress);
+  }
+
+  /** The store deletes log rows only from either end, so what a repair has left behind goes first. */
+  truncate(index: number): Promise<boolean> {
+    const journal = this.#journal;
+    return journal.exclusive(async () => !(await sweepLog(journal)) && truncate(journal, index));
+  }
+
+  /** Commits need not wait while a folder is deleted. */
+  sweep(): Promise<boolean> {
+    return this.#generations.sweep();
+  }
+
+  async compact(): Promise<boolean> {
+    await this.#journal.index.pages.rewriteNext();
+    await this.#checkpointer.write();
+    const isErased = (await this.#journal.engine.compact?.()) ?? false;
+    await awaitExports(this.#journal);
+    return isErased;
+  }
+
+  fileCopies(ledgerOver: (staged: Journal<IndexPages>) => Ledger): FileCopies {
+    const [journal, generations] = [this.#journal, this.#generations];
+    return {
+      format: STORE_FORMAT,
+      export: () => exportFiles(journal, this.#checkpointer),
+      import: (checkpoint) => importFiles({ journal, generations, ledgerOver }, checkpoint),
+    };
+  }
+
+  stop(options: { readonly checkpoint: boolean }): Promise<void> {
+    return this.#checkpointer.stop(options);
+  }
+
+  async #rebuild(rule: 'only-if-intact' | 'accept-data', progress: Progress): Promise<void> {
+    const { shared, local } = this.#journal.content;
+    const total = shared.count + local.count;
+    let done = 0;
+    await this.#checkpointer.rebuild(rule, (entries) => {
+      done += entries;
+      progress(Math.min(done, total), total);
+    });
+    progress(total, total);
+  }
+}

@@ -1,0 +1,23 @@
+/** When the pages of a Merkle index get their next checkpoint (docs/decisions/0105-applying-a-backlog.md). */
+
+import { ENTRY_BYTES } from '../merkle/trie.ts';
+import { Directory } from './directory.ts';
+
+/** Each takes up to 3 kB of memory until the checkpoint, and some 20 µs of a start after a crash. */
+export const CHANGES_MAX = 16_384;
+
+/** A backlog changes the same pages again and again, so its checkpoint waits for either of these bounds. */
+const BACKLOG_CHANGES_MAX: number = 8 * CHANGES_MAX;
+const BACKLOG_BYTES_MAX: number = 48 * 1024 * 1024;
+/** In memory: a new key, an array besides its content, and the node above 16 pages. */
+const KEY_BYTES = 200;
+const ARRAY_BYTES = 200;
+const PARENT_BYTES = 1500;
+
+/** Whether a backlog may go on without a checkpoint, after so many changes to an index that now has `entries`. */
+export function mayDefer(changes: number, entries: number): boolean {
+  const slots = 16 ** Directory.depthFor(entries);
+  const pages = Math.min(changes, slots) * (ARRAY_BYTES + (entries / slots) * ENTRY_BYTES);
+  const parents = Math.min(changes, slots / 16) * PARENT_BYTES;
+  return changes < BACKLOG_CHANGES_MAX && pages + parents + changes * KEY_BYTES < BACKLOG_BYTES_MAX;
+}

@@ -1,0 +1,42 @@
+/** The `Repairing` part of a ledger. */
+
+import { Fault } from '../../../base/refusal.ts';
+import { discardDamaged, heal, salvage } from '../integrity/heal.ts';
+import { isIntact } from '../integrity/sum-check.ts';
+import { verify } from '../integrity/verify.ts';
+import type { Upkeep } from '../layout/layout.ts';
+import type { Progress, Repairing } from '../ledger.ts';
+import type { Background } from './background.ts';
+import type { ReadingDeps } from './reading.ts';
+
+export type RepairingDeps = Pick<ReadingDeps, 'journal' | 'indexRepair'> & {
+  readonly upkeep: Pick<Upkeep, 'repairIndex' | 'reindex'>;
+  readonly background: Background;
+};
+
+export function repairing({ journal, upkeep, background, indexRepair }: RepairingDeps): Repairing {
+  function untilClosed(progress: Progress): Progress {
+    return (done, total) => {
+      if (background.isClosed) throw new Fault('the ledger is closed');
+      progress(done, total);
+    };
+  }
+  return {
+    async verify() {
+      await indexRepair();
+      return verify(journal);
+    },
+    async isIntact(step) {
+      await indexRepair();
+      return isIntact(journal, step);
+    },
+    heal: (candidates) => heal(journal, candidates),
+    salvage: (keep) => salvage(journal, keep),
+    repairIndex: (progress) => upkeep.repairIndex(untilClosed(progress)),
+    async reindex(progress, isUseless) {
+      if (isUseless !== undefined) await discardDamaged(journal, isUseless);
+      await upkeep.reindex(untilClosed(progress));
+      journal.integrity.compared([], false);
+    },
+  };
+}

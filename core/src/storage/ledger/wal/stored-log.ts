@@ -1,0 +1,74 @@
+/**
+ * Reads the retained WAL. The data does not depend on it, so a damaged entry is only a hole: whoever needs an unbroken WAL
+ * treats it as truncated there. The entries before a hole stay until retention removes them, because they may be stranded writes.
+ */
+import type { Journal } from '../journal.ts';
+import { decodeLogRow } from '../layout/rows.ts';
+import type { EncodedRecord } from '../ledger.ts';
+
+/** Most log rows read from the engine in one go. */
+const READ_ROWS_MAX = 1024;
+
+export class StoredLog {
+  readonly #journal: Journal;
+  /** The last damaged entry that a read has met. Each log has an object of its own, so a late read cannot mark the next log. */
+  #hole = { index: 0 };
+
+  constructor(journal: Journal) {
+    this.#journal = journal;
+    journal.onReplace(() => this.beginAnew());
+  }
+
+  beginAnew(): void {
+    this.#hole = { index: 0 };
+  }
+
+  /** As `Ledger.unbrokenFrom`. */
+  unbrokenFrom(): number {
+    return Math.max(this.#journal.content.oldest, this.#hole.index + 1);
+  }
+
+  /** As `Ledger.read`. */
+  async read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]> {
+    const { engine, content, tail, sha256 } = this.#journal;
+    const { rows, head, oldest } = content;
+    if (index < oldest || index > head.index) return [];
+    const newest = tail.from(index, bytesMax);
+    if (newest !== undefined) return newest;
+    const hole = this.#hole;
+    const found = await engine.range({
+      from: rows.logRow(index),
+      to: rows.logRow(head.index + 1),
+      limit: Math.min(READ_ROWS_MAX, engine.limits.rangeEntriesMax),
+      bytesMax,
+    });
+    const decoded = found.map(({ key, value }) => decodeLogRow(rows.indexOfLogRow(key), value, sha256));
+    const records: EncodedRecord[] = [];
+    for (const record of decoded) {
+      if (record?.index !== index + records.length) break;
+      records.push(record);
+    }
+    if (hole === this.#hole && records.length < Math.max(1, found.length)) {
+      const first = index + records.length;
+      const next = decoded.slice(records.length).find((record) => record !== undefined);
+      this.#noteHole(first, Math.max(first, (next?.index || index + found.length) - 1));
+    }
+    return records;
+  }
+
+  #noteHole(first: number, last: number): void {
+    if (last < this.unbrokenFrom()) return;
+    const hole = this.#hole;
+    const journal = this.#journal;
+    hole.index = last;
+    // Rows also vanish while the WAL is truncated, and the new oldest index is known only after that commit.
+    void journal.settled().then(() => {
+      if (hole !== this.#hole || last < journal.content.oldest || journal.reads) return;
+      journal.env.log.write(
+        'warn',
+        'an old WAL entry is damaged; a Merkle sync or a full backup replaces it where it is needed. Check the disk',
+        { from_index: first, to_index: last },
+      );
+    });
+  }
+}

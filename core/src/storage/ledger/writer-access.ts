@@ -1,0 +1,48 @@
+/** What the ledger offers to request workers, whose transactions run on other threads and commit here (`workers/`). */
+import type { Bytes } from '../../base/bytes.ts';
+import type { Key } from '../engine/engine.ts';
+import type { Committer } from './commit/committer.ts';
+import type { ReadRange } from './commit/recent-writes.ts';
+import { Transaction } from './commit/transaction.ts';
+import type { Journal } from './journal.ts';
+import type { LedgerTransaction } from './ledger.ts';
+import type { SharedIndex } from './pages/shared-index.ts';
+
+export type WriteWatcher = {
+  /** Commit number `sequence` is about to write `key`. No read of the storage shows that yet. */
+  writing(sequence: number, key: Key): void;
+  frozen(): void;
+};
+
+export interface WriterAccess {
+  /** Number of the last durable commit. */
+  sequence(): number;
+  /** Resolves when the commit that is in progress has ended. */
+  settled(): Promise<void>;
+  /** A transaction that has read `keys` and `ranges` as they were after commit number `sequence`. */
+  resume(sequence: number, keys: readonly Key[], ranges: readonly ReadRange[]): LedgerTransaction;
+  /** Undefined where the index is not in pages. */
+  sharedIndex(): SharedIndex | undefined;
+  /** For a reader that checks the value against `sharedIndex`. */
+  getUnchecked(key: Key): Promise<Bytes | undefined>;
+  /** There is one watcher. Undefined removes it. */
+  watch(watcher: WriteWatcher | undefined): void;
+}
+
+export function writerAccess(journal: Journal, committer: Committer): WriterAccess {
+  return {
+    sequence: () => journal.sequence,
+    settled: () => journal.settled(),
+    resume(sequence, keys, ranges) {
+      const transaction = new Transaction(journal);
+      transaction.observeSince(sequence, keys, ranges);
+      return transaction;
+    },
+    sharedIndex: () => journal.index.shared(),
+    getUnchecked: (key) => journal.engine.get(journal.content.rows.dataRow(key)),
+    watch(watcher) {
+      journal.recent.onNote = watcher?.writing;
+      committer.onFreeze = watcher?.frozen;
+    },
+  };
+}

@@ -1,0 +1,172 @@
+/**
+ * The background work of an auto seal: it unseals the node, checks each seal regularly, and rewraps the root key on the
+ * active node. It never holds the seal's mutex while it waits for a key service.
+ */
+import { messageOf } from '@holdfast/api/values';
+import { type Bytes, wipe } from '../../base/bytes.ts';
+import type { Log, Signal } from '../../base/env.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
+import { Rewrapper, type RewrapperDeps } from './rewrapper.ts';
+import { checkSeal } from './seal-calls.ts';
+import { SEAL_RETRY_MS } from './seal-checks.ts';
+import type { SealEntries } from './seal-entries.ts';
+import type { SealPlan, SealSlot } from './seal-plan.ts';
+import { SEAL_TEXT } from './texts.ts';
+
+export type AutoSealDeps = RewrapperDeps & {
+  isSealed(): boolean;
+  /** Unseals, unless an operator has sealed the node meanwhile. */
+  open(rootKey: Bytes): Promise<void>;
+};
+
+/** How long a status request waits for the first check of a seal, ms. */
+const FIRST_CHECK_WAIT_MS = 1000;
+
+export class AutoSeal {
+  readonly #deps: AutoSealDeps;
+  readonly #log: Log;
+  readonly #rewrapper: Rewrapper;
+  /** Ends to cut the pause between two rounds short. */
+  #pause: Scope = createScope();
+  /** When the node may next unseal by itself, on the monotonic clock. */
+  #notBefore = Number.NEGATIVE_INFINITY;
+  /** The problem that the log named last. */
+  #logged = '';
+  /** The round that status requests share. They need no token, so they must not multiply the calls to a key service. */
+  #requested: Promise<unknown> | undefined;
+
+  constructor(deps: AutoSealDeps) {
+    this.#deps = deps;
+    this.#rewrapper = new Rewrapper(deps);
+    this.#log = deps.env.log.named('core');
+  }
+
+  /** Runs until the signal is aborted. Under a Shamir seal it only waits for `wake`. */
+  async run(): Promise<void> {
+    const { env, signal } = this.#deps;
+    while (!signal.aborted) {
+      const pause = createScope(signal);
+      this.#pause = pause;
+      const isIdle = (await this.round(false)) === 'shamir';
+      const delay = this.#notBefore - env.clock.monotonic();
+      if (isIdle) await aborted(pause.signal);
+      else await env.timers.sleep(delay > 0 ? delay : SEAL_RETRY_MS, pause.signal).catch(() => undefined);
+      await pause.end();
+    }
+  }
+
+  wake(): void {
+    void this.#pause.end();
+  }
+
+  /** The node stays sealed for one retry interval, so that a failing start does not spin. */
+  noteSealed(): void {
+    this.#rewrapper.interrupt();
+    this.#notBefore = this.#deps.env.clock.monotonic() + SEAL_RETRY_MS;
+    this.wake();
+  }
+
+  /** Does what is due, or with `now` everything. It logs a failure, which the next round retries. */
+  async round(now: boolean): Promise<SealPlan['kind'] | undefined> {
+    const { opener, signal } = this.#deps;
+    try {
+      const entries = await this.#deps.readEntries();
+      if (opener.plan(entries).kind === 'shamir') {
+        this.#report(entries);
+        return 'shamir';
+      }
+      const tried = entries !== undefined && (await this.#unseal(entries, now));
+      if (!tried || !this.#deps.isSealed()) await this.#check(opener.plan(entries).slots, now);
+      const failure = await this.#rewrapper.reconcile().catch(messageOf);
+      if (signal.aborted) return undefined;
+      const stored = await this.#deps.readEntries();
+      this.#report(stored);
+      this.#logProblem(failure || this.#problem(stored));
+      return opener.plan(entries).kind;
+    } catch (error) {
+      if (!signal.aborted) this.#logProblem(messageOf(error));
+      return undefined;
+    }
+  }
+
+  /** Right after a start, an init or a reload, the state of a seal would be unknown. */
+  async awaitFirstChecks(entries: SealEntries | undefined): Promise<void> {
+    const { env, opener, memory, signal } = this.#deps;
+    if (opener.plan(entries).slots.every((slot) => memory.checks.isComplete(slot))) return;
+    this.#requested ??= this.round(false).finally(() => {
+      this.#requested = undefined;
+    });
+    const wait = createScope(signal);
+    await Promise.race([
+      this.#requested,
+      env.timers.sleep(FIRST_CHECK_WAIT_MS, wait.signal).catch(() => undefined),
+    ]);
+    await wait.end();
+  }
+
+  /** The next round brings the metrics up to date. */
+  rewrapAll(): Promise<void> {
+    return this.#rewrapper.rewrapAll().finally(() => this.wake());
+  }
+
+  /** Whether it asked the seals for the root key. */
+  async #unseal(entries: SealEntries, now: boolean): Promise<boolean> {
+    const { env, opener, memory, signal } = this.#deps;
+    const isDue = now || env.clock.monotonic() >= this.#notBefore;
+    if (!isDue || !this.#deps.isSealed() || memory.sealedByOperator || !opener.opensByItself(entries))
+      return false;
+    const rootKey = await opener.unwrap(entries, signal).catch((error: unknown) => {
+      // The checks keep the reason.
+      if (!(error instanceof Refusal)) throw error;
+    });
+    if (rootKey) await this.#deps.open(rootKey).finally(() => wipe(rootKey));
+    return true;
+  }
+
+  async #check(slots: readonly SealSlot[], now: boolean): Promise<void> {
+    const { env, barrier, memory, signal } = this.#deps;
+    const isDue = (slot: SealSlot) =>
+      now || env.clock.monotonic() >= (memory.checks.of(slot)?.dueAt ?? Number.NEGATIVE_INFINITY);
+    const verify = (key: Bytes) => barrier.verifyRootKey(key);
+    await Promise.all(
+      slots.filter(isDue).map(async (slot) => {
+        const recentWrap = now ? undefined : memory.checks.recentWrap(env, slot);
+        memory.checks.note(env, slot, await checkSeal(env, slot, verify, signal, recentWrap));
+      }),
+    );
+  }
+
+  /** A recovery and an approval end when the configured seal opens the storage, whichever node brought that about. */
+  #report(entries: SealEntries | undefined): void {
+    const { env, opener, memory } = this.#deps;
+    const health = opener.health(entries);
+    if (health.kind === 'shamir' || health.canUnseal) {
+      memory.recovered = false;
+      memory.approval = undefined;
+    }
+    memory.gauges.report(env, opener.health(entries));
+  }
+
+  #problem(entries: SealEntries | undefined): string {
+    const { opener, memory } = this.#deps;
+    const plan = opener.plan(entries);
+    const why = opener.status(entries, this.#deps.isSealed()).auto?.why?.reason;
+    if (why !== undefined) return why === SEAL_TEXT.unsealing ? '' : why;
+    if (memory.recovered) return SEAL_TEXT.recovered;
+    if (plan.kind === 'refused') return plan.reason;
+    return entries && opener.settings().strictRecovery && !entries.config.strict ? SEAL_TEXT.notStrict : '';
+  }
+
+  #logProblem(reason: string): void {
+    if (reason !== '' && reason !== this.#logged) {
+      const message = this.#deps.isSealed() ? 'this node stays sealed' : 'the seal needs attention';
+      this.#log.write('warn', message, { reason });
+    }
+    this.#logged = reason;
+  }
+}
+
+function aborted(signal: Signal): Promise<void> {
+  return new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener('abort', resolve)));
+}

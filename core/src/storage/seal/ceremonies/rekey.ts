@@ -1,0 +1,351 @@
+/**
+ * Rekey: a threshold of key holders replaces all key shares, as Vault's sys/rekey does.
+ *
+ * The root key stays: only what it is sealed with changes. So nodes that follow this cluster keep running, and
+ * take the new shares at their next unseal. Data written with a key that may be known is another matter:
+ * sys/rotate.
+ *
+ * Under an auto seal the shares are recovery keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no
+ * shares, and has the key services wrap the root key again.
+ */
+
+import { messageOf } from '@holdfast/api/values';
+import { type Bytes, wipe } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import { Mutex } from '../../../base/mutex.ts';
+import { badRequest, type Refusal } from '../../../base/refusal.ts';
+import type { Reading } from '../../ledger/ledger.ts';
+import {
+  type Caller,
+  ENDED_BY_NODE,
+  type EndedAttempt,
+  type RekeyCeremony,
+  type RekeyGuard,
+  type RekeyOptions,
+  type RekeyResult,
+  type RekeyStatus,
+  type RekeyVerification,
+  type RekeyVerified,
+} from '../ceremonies.ts';
+import type { NewShares, SealControl } from '../control.ts';
+import { checkShareNumbers, type SealConfig } from '../seal-config.ts';
+import { createShareCollection } from '../share-collection.ts';
+import { checkShareLength } from '../share-text.ts';
+import { cancelLimit, startLimit, wrongShareLimit } from './address-limit.ts';
+import { hasRecoveryKeys, openConfig } from './open-config.ts';
+import { putRekeyBackup } from './rekey-backup.ts';
+
+export type RekeyDeps = {
+  readonly env: Env;
+  readonly ledger: Reading;
+  readonly seal: SealControl;
+  sealed(): boolean;
+  readonly rekeyGuard?: RekeyGuard;
+};
+
+/** As `operator rekey -target` names them. */
+export type RekeyTarget = 'barrier' | 'recovery';
+
+type Attempt = {
+  readonly options: RekeyOptions;
+  /** sys/rekey under an auto seal. */
+  readonly onlyRewraps: boolean;
+  readonly nonce: string;
+  readonly pgpFingerprints: readonly string[] | null;
+  /** Of the last look at the secondaries. */
+  warnings: readonly string[];
+  /** The new shares, while they wait to be verified, with the nonce of that. */
+  pending: { readonly made: NewShares; nonce: string } | undefined;
+};
+
+const UNKNOWN_REACH =
+  'It is not known whether the DR secondaries have this rekey: keep the old shares until they have.';
+const INVALID = {
+  barrier: 'invalid rekey seal configuration: ',
+  recovery: 'invalid recovery configuration: ',
+};
+const ONLY_REWRAPS =
+  'This cluster has an auto seal, so this rekey only wraps the root key again. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key). To rotate the encryption key, use sys/rotate.';
+
+export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony {
+  const { env } = deps;
+  const log = env.log.named('core');
+  const alone = new Mutex();
+  const limit = wrongShareLimit(env.clock);
+  const limitStart = startLimit(env.clock);
+  const limitCancel = cancelLimit(env.clock);
+  const present = createShareCollection(env.crypto, env.clock);
+  const verified = createShareCollection(env.crypto, env.clock);
+  let attempt: Attempt | undefined;
+  /** The last attempt, when the node itself ended it. */
+  let ended: EndedAttempt | undefined;
+
+  async function open(): Promise<SealConfig> {
+    const config = await openConfig(deps);
+    if (target === 'recovery' && !(await hasRecoveryKeys(deps)))
+      throw badRequest('recovery rekeying not supported');
+    return config;
+  }
+
+  function cancel(): void {
+    attempt?.pending?.made.shares.forEach(wipe);
+    attempt = undefined;
+    present.clear();
+    verified.clear();
+  }
+
+  /** A stranger must not throw away what key holders hand in as fast as they do it. */
+  function checkCancel({ nonce, remoteAddress }: Caller): void {
+    if (attempt === undefined) return;
+    if (nonce === '') limitCancel(remoteAddress);
+    else if (nonce !== attempt.nonce) throw wrongNonce(attempt);
+    log.write('warn', 'rekey cancelled', { nonce: attempt.nonce, remote_address: remoteAddress });
+  }
+
+  async function status(): Promise<RekeyStatus> {
+    const { threshold } = await open();
+    const isRecovery = await hasRecoveryKeys(deps);
+    return {
+      nonce: attempt?.nonce ?? '',
+      started: attempt !== undefined,
+      t: attempt?.options.threshold ?? 0,
+      n: attempt?.options.shares ?? 0,
+      progress: present.progress(),
+      required: threshold,
+      pgp_fingerprints: attempt?.pgpFingerprints ?? null,
+      backup: attempt?.options.backup ?? false,
+      verification_required: attempt?.options.verification ?? false,
+      ...(attempt?.pending && { verification_nonce: attempt.pending.nonce }),
+      ...(isRecovery && { recovery_seal: true }),
+      ...warned(attempt?.warnings ?? []),
+      ...(attempt === undefined && ended !== undefined && { last_attempt: ended }),
+    };
+  }
+
+  async function start(asked: RekeyOptions, address: string): Promise<RekeyStatus> {
+    deps.rekeyGuard?.mustAllow?.();
+    const onlyRewraps = target === 'barrier' && (await hasRecoveryKeys(deps));
+    const options = onlyRewraps ? withoutShares(asked) : asked;
+    if (options.backup && options.pgpKeys.length === 0) {
+      throw badRequest('cannot request a backup of the new keys without providing PGP keys for encryption');
+    }
+    if (options.pgpKeys.length > 0 && options.pgpKeys.length !== options.shares) {
+      throw badRequest('incorrect number of PGP keys for rekey');
+    }
+    checkShareNumbers(options, INVALID[target]);
+    const fingerprints = await fingerprintsOf(env, options.pgpKeys, INVALID[target]);
+    await open();
+    if (attempt !== undefined) throw badRequest('rekey already in progress');
+    limitStart(address);
+    const warnings = onlyRewraps ? [ONLY_REWRAPS] : ((await deps.rekeyGuard?.admit(true)) ?? []);
+    cancel();
+    attempt = {
+      options,
+      onlyRewraps,
+      nonce: uuid(env.entropy),
+      pgpFingerprints: fingerprints,
+      warnings,
+      pending: undefined,
+    };
+    log.write('info', 'rekey initialized', {
+      nonce: attempt.nonce,
+      shares: options.shares,
+      threshold: options.threshold,
+      verification_required: options.verification,
+    });
+    return status();
+  }
+
+  async function update(share: Bytes, nonce: string, address: string): Promise<RekeyStatus | RekeyResult> {
+    checkShareLength(share, '');
+    const config = await open();
+    if (attempt === undefined) throw badRequest(`no ${target} rekey in progress`);
+    if (attempt.pending !== undefined) {
+      throw badRequest(
+        `rekey operation already finished; verification must be performed; nonce for the verification operation is "${attempt.pending.nonce}"`,
+      );
+    }
+    if (nonce !== attempt.nonce) {
+      throw wrongNonce(attempt);
+    }
+    if (present.recognises(share, config)) await admit(attempt);
+    else limit(address);
+    const offer = present.offer(share, config);
+    switch (offer.kind) {
+      case 'duplicate':
+        throw badRequest('given key has already been provided during this generation operation');
+      case 'failed':
+        throw failed(attempt.nonce, address);
+      case 'collected':
+        return status();
+      case 'complete':
+        return complete(attempt, offer.shares, address);
+    }
+  }
+
+  /** Before a share counts, so that a refusal leaves the progress as it is. */
+  async function admit(current: Attempt): Promise<void> {
+    if (current.onlyRewraps) return;
+    current.warnings = (await deps.rekeyGuard?.admit(current.warnings.length > 0)) ?? [];
+    if (attempt !== current) throw badRequest(`no ${target} rekey in progress`);
+  }
+
+  function failed(nonce: string, address: string): Refusal {
+    log.write('warn', 'rekey failed: wrong key shares', { nonce, remote_address: address });
+    return target === 'recovery'
+      ? badRequest(
+          'recovery key verification failed: at least one of the keys is wrong; the valid ones are kept',
+        )
+      : badRequest('failed to read root key: at least one of the keys is wrong; the valid ones are kept');
+  }
+
+  async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
+    const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
+    if (!isQuorum) throw failed(current.nonce, address);
+    if (current.onlyRewraps) return rewrap(current);
+    const { options, nonce, pgpFingerprints } = current;
+    const made = await deps.seal.newShares(options);
+    // Copies: the originals may still have to be written to the backup, and are wiped after that.
+    const given = made.shares.map((one) => one.slice());
+    let verificationNonce = '';
+    let { warnings } = current;
+    if (options.verification) {
+      verificationNonce = uuid(env.entropy);
+      current.pending = { made, nonce: verificationNonce };
+    } else {
+      warnings = await install(current, made);
+    }
+    return {
+      nonce,
+      shares: given,
+      pgpFingerprints,
+      backup: options.backup,
+      verificationRequired: options.verification,
+      verificationNonce,
+      warnings,
+    };
+  }
+
+  async function rewrap({ nonce, warnings }: Attempt): Promise<RekeyResult> {
+    await deps.seal.rewrap();
+    cancel();
+    return {
+      nonce,
+      shares: [],
+      pgpFingerprints: null,
+      backup: false,
+      verificationRequired: false,
+      verificationNonce: '',
+      warnings,
+    };
+  }
+
+  async function install(
+    { options, nonce, pgpFingerprints }: Attempt,
+    made: NewShares,
+  ): Promise<readonly string[]> {
+    await made.install((tx) => {
+      if (options.backup) putRekeyBackup(tx, nonce, made.shares, pgpFingerprints ?? []);
+    }, options.verification);
+    made.shares.forEach(wipe);
+    cancel();
+    // The shares count now, and their holders must get them whatever fails here.
+    return (await deps.rekeyGuard?.confirm().catch(() => [UNKNOWN_REACH])) ?? [];
+  }
+
+  async function verification(): Promise<RekeyVerification> {
+    await open();
+    if (attempt === undefined) throw badRequest('no rekey configuration found');
+    const { pending, options } = attempt;
+    return {
+      nonce: pending?.nonce ?? '',
+      started: pending !== undefined,
+      t: options.threshold,
+      n: options.shares,
+      progress: verified.progress(),
+    };
+  }
+
+  async function verify(
+    share: Bytes,
+    nonce: string,
+    address: string,
+  ): Promise<RekeyVerification | RekeyVerified> {
+    checkShareLength(share, '');
+    await open();
+    if (attempt === undefined) throw badRequest('no rekey in progress');
+    const { pending } = attempt;
+    if (pending === undefined) throw badRequest('no rekey verification in progress');
+    if (nonce !== pending.nonce) {
+      throw badRequest(`incorrect nonce supplied; nonce for this verify operation is "${pending.nonce}"`);
+    }
+    const { config } = pending.made;
+    if (verified.recognises(share, config)) await admit(attempt);
+    else limit(address);
+    const offer = verified.offer(share, config);
+    switch (offer.kind) {
+      case 'duplicate':
+        throw badRequest('given key has already been provided during this verify operation');
+      case 'failed':
+        pending.nonce = uuid(env.entropy);
+        log.write('warn', 'rekey verification failed', { nonce: attempt.nonce, remote_address: address });
+        throw badRequest('rekey verification failed; incorrect key shares supplied');
+      case 'collected':
+        return verification();
+      case 'complete':
+        offer.shares.forEach(wipe);
+        return { nonce, complete: true, ...warned(await install(attempt, pending.made)) };
+    }
+  }
+
+  return {
+    status,
+    verification,
+    cancel(caller) {
+      if (caller !== undefined) checkCancel(caller);
+      else if (attempt !== undefined) ended = { nonce: attempt.nonce, ...ENDED_BY_NODE };
+      cancel();
+    },
+    start: (options, address) => alone.run(() => start(options, address)),
+    update: (share, nonce, address) => alone.run(() => update(share, nonce, address)),
+    verify: (share, nonce, address) => alone.run(() => verify(share, nonce, address)),
+    restartVerification: () =>
+      alone.run(async () => {
+        verified.clear();
+        if (attempt?.pending) attempt.pending.nonce = uuid(env.entropy);
+        return verification();
+      }),
+  };
+}
+
+/** Vault's checks of a rekey that returns no shares. It ignores the numbers, for which clients send their defaults. */
+function withoutShares(options: RekeyOptions): RekeyOptions {
+  if (options.pgpKeys.length > 0) throw badRequest('PGP key encryption not supported when using stored keys');
+  if (options.verification)
+    throw badRequest('requiring verification not supported when rekeying the barrier key with recovery keys');
+  return { ...options, shares: 1, threshold: 1 };
+}
+
+/** Fingerprints of the keys, or null without keys. Refusal 400 for a key that cannot encrypt. */
+async function fingerprintsOf(
+  env: Env,
+  pgpKeys: readonly string[],
+  invalid: string,
+): Promise<readonly string[] | null> {
+  if (pgpKeys.length === 0) return null;
+  try {
+    await Promise.all(pgpKeys.map((key) => env.crypto.pgpEncrypt(key, new Uint8Array())));
+    return await Promise.all(pgpKeys.map((key) => env.crypto.pgpFingerprint(key)));
+  } catch (error) {
+    throw badRequest(`${invalid}error parsing given PGP key: ${messageOf(error)}`);
+  }
+}
+
+function warned(warnings: readonly string[]): { readonly warnings?: readonly string[] } {
+  return warnings.length === 0 ? {} : { warnings };
+}
+
+function wrongNonce({ nonce }: Attempt): Refusal {
+  return badRequest(`incorrect nonce supplied; nonce for this rekey operation is "${nonce}"`);
+}

@@ -1,0 +1,122 @@
+/**
+ * Brings the stored copies of the root key in line with the configured seals: a migration, an added or removed seal, or
+ * a rotated service key.
+ *
+ * Invariants
+ *   - Each change is one commit, so a crash leaves the old entries or the new ones.
+ *   - A copy is stored only after its seal has unwrapped it, and a seal's copy is dropped only while another one works.
+ *   - The commit fails if the entries or the root key changed while the key services were being called.
+ */
+
+import { type Bytes, EMPTY, equalConstantTime, wipe } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { Refusal } from '../../base/refusal.ts';
+import {
+  type BarrierControl,
+  SEAL_CONFIG_KEY,
+  SEALED_ROOT_KEY,
+  WRAPPED_ROOT_KEY,
+} from '../barrier/barrier.ts';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { Tx } from '../barrier/store.ts';
+import { asSealError, problemOf, wrapVerified } from './seal-calls.ts';
+import type { SealConfig } from './seal-config.ts';
+import type { SealEntries } from './seal-entries.ts';
+import type { Approval, SealMemory } from './seal-memory.ts';
+import type { SealPlan, SealSlot } from './seal-plan.ts';
+import { SEAL_TEXT } from './texts.ts';
+import { encodeCopies, type WrappedCopy } from './wrapped-root-key.ts';
+
+export type RewrapDeps = {
+  readonly env: Env;
+  readonly barrier: BarrierControl;
+  readonly memory: SealMemory;
+  readonly signal: Signal;
+};
+
+export type Wrapped = {
+  readonly copies: readonly WrappedCopy[];
+  /** One for each seal that failed. */
+  readonly problems: readonly string[];
+};
+
+/** New copies of `rootKey` from those of `slots` that work. */
+export async function wrapWith(
+  env: Env,
+  slots: readonly SealSlot[],
+  rootKey: Bytes,
+  signal: Signal,
+): Promise<Wrapped> {
+  const results = await Promise.all(
+    slots.map(({ wrapper }) =>
+      wrapVerified(env, wrapper, rootKey, signal).catch((error: unknown) =>
+        problemOf(wrapper, asSealError(error)),
+      ),
+    ),
+  );
+  return {
+    copies: results.filter((result) => typeof result !== 'string'),
+    problems: results.filter((result) => typeof result === 'string'),
+  };
+}
+
+/** Gives the `stale` seals of `plan` new copies, and drops the copies of seals that are not enabled. */
+export async function rewrap(
+  { env, barrier, memory: { checks }, signal }: RewrapDeps,
+  entries: SealEntries,
+  plan: SealPlan,
+  stale: readonly SealSlot[],
+): Promise<Wrapped & { readonly stored: boolean }> {
+  const rootKey = barrier.rootKey();
+  try {
+    const wrapped = await wrapWith(env, stale, rootKey, signal);
+    const freshFor = ({ wrapper }: SealSlot) => wrapped.copies.find(({ name }) => name === wrapper.name);
+    const next = encodeCopies(
+      plan.slots.flatMap(
+        (slot) => freshFor(slot) ?? (slot.copy ? { ...slot.copy, name: slot.wrapper.name } : []),
+      ),
+    );
+    const oneWorks = wrapped.copies.length > 0 || plan.slots.some((slot) => checks.of(slot)?.opens);
+    if (!oneWorks || equalConstantTime(next, entries.wrappedRootKey ?? EMPTY))
+      return { ...wrapped, stored: false };
+    await barrier.transact(async (tx) => {
+      await mustBeUnchanged(tx, entries);
+      if (!(await barrier.verifyRootKey(rootKey))) throw changedMeanwhile();
+      tx.put(WRAPPED_ROOT_KEY, next);
+    });
+    for (const slot of stale) {
+      const copy = freshFor(slot);
+      if (copy) checks.note(env, { ...slot, copy }, { error: undefined, opens: true, keyId: copy.keyId });
+    }
+    return { ...wrapped, stored: true };
+  } finally {
+    wipe(rootKey);
+  }
+}
+
+/** The recovery keys become unseal keys. Strict ones get the root key back in the same commit. */
+export function migrateToShamir(
+  barrier: BarrierControl,
+  entries: SealEntries,
+  { unsealing }: Approval,
+): Promise<void> {
+  return barrier.transact(async (tx) => {
+    await mustBeUnchanged(tx, entries);
+    const stored = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
+    if (stored?.strict) {
+      if (unsealing?.nonce !== stored.nonce) throw new Refusal(400, SEAL_TEXT.rekeyedSinceApproval);
+      const { strict: _, ...config } = stored;
+      putJson(tx, SEAL_CONFIG_KEY, config);
+      tx.put(SEALED_ROOT_KEY, unsealing.sealedRootKey);
+    }
+    tx.delete(WRAPPED_ROOT_KEY);
+  });
+}
+
+async function mustBeUnchanged(tx: Tx, { wrappedRootKey = EMPTY }: SealEntries): Promise<void> {
+  if (!equalConstantTime((await tx.get(WRAPPED_ROOT_KEY)) ?? EMPTY, wrappedRootKey)) throw changedMeanwhile();
+}
+
+function changedMeanwhile(): Refusal {
+  return new Refusal(503, 'the wrapped root key changed during the rewrap; try again');
+}

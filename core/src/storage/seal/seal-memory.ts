@@ -1,0 +1,24 @@
+/** What a process knows about its seal. It outlives the vaults of a cluster node, which are replaced at each step-down. */
+import type { Bytes } from '../../base/bytes.ts';
+import { SealChecks } from './seal-checks.ts';
+import { SealGauges } from './seal-gauges.ts';
+
+/** A quorum's consent to store the root key under other seals. A restart forgets it, and the storage is then unchanged. */
+export type Approval = {
+  /** The seals that were enabled when it was given, as `targetOf` names them. */
+  readonly target: string;
+  /** From strict recovery keys to Shamir: the root key under the shares with this nonce. */
+  readonly unsealing?: { readonly nonce: string; readonly sealedRootKey: Bytes };
+};
+
+export class SealMemory {
+  readonly checks: SealChecks = new SealChecks();
+  readonly gauges: SealGauges = new SealGauges();
+  /** The node then does not unseal by itself. */
+  sealedByOperator = false;
+  /** Recovery keys decrypted the root key, and no seal has done so since. */
+  recovered = false;
+  approval: Approval | undefined;
+  /** When this process committed a migration, ms since 1970. */
+  migratedAt: number | undefined;
+}

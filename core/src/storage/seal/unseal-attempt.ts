@@ -1,0 +1,56 @@
+/** The shares submitted to unseal this node, and the nonce that identifies the attempt. */
+import type { Bytes } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { uuid } from '../../base/ids.ts';
+import type { SealStatus, UnsealOptions } from './control.ts';
+import type { SealEntries } from './seal-entries.ts';
+import { createShareCollection, type Offer, type ShareCollection, wrongShare } from './share-collection.ts';
+
+export class UnsealAttempt {
+  readonly #env: Env;
+  readonly #collection: ShareCollection;
+  /** '' exactly while no share counts. */
+  #nonce = '';
+  /** The options of the shares that count. Each key holder consents to one purpose. */
+  #purpose = '';
+
+  constructor(env: Env) {
+    this.#env = env;
+    this.#collection = createShareCollection(env.crypto, env.clock);
+  }
+
+  submit(
+    share: Bytes,
+    { config, wrappedRootKey }: SealEntries,
+    { rejectsWrong, migrate, recover }: UnsealOptions,
+  ): Offer {
+    if (rejectsWrong && !this.#collection.recognises(share, config))
+      throw wrongShare(wrappedRootKey !== undefined);
+    const purpose = `${migrate ? 'migrate' : ''}${recover ? 'recover' : ''}`;
+    if (purpose !== this.#purpose) {
+      // Only a key holder may discard what was submitted for another purpose.
+      if (this.#nonce !== '' && !this.#collection.recognises(share, config))
+        throw wrongShare(wrappedRootKey !== undefined);
+      this.reset();
+      this.#purpose = purpose;
+    }
+    if (this.#nonce === '') this.#nonce = uuid(this.#env.entropy);
+    const offer = this.#collection.offer(share, config);
+    if (this.#collection.progress() === 0) this.#nonce = '';
+    return offer;
+  }
+
+  reset(): void {
+    this.#collection.clear();
+    this.#nonce = '';
+  }
+
+  status(): Pick<SealStatus, 'progress' | 'nonce' | 'failedRounds'> {
+    const failedRounds = this.#collection.failedRounds();
+    return {
+      progress: this.#collection.progress(),
+      nonce: this.#nonce,
+      ...(failedRounds > 0 && { failedRounds }),
+    };
+  }
+}

@@ -1,0 +1,52 @@
+/** A vault with one mount that manages accounts elsewhere, and its successors after a crash or a failover. */
+import assert from 'node:assert/strict';
+import type { OperationName } from '@holdfast/api';
+import type { Outside } from '../../base/outside.ts';
+import { nobodyOutside } from '../../base/testing/outside.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { MemoryDisk } from '../../storage/engine/memory.ts';
+import { type Staged, stage } from '../stage.ts';
+
+/** `write`, `read` and `refusal` count paths from `mount`. */
+export async function clusterWith(mount: string, outside: Partial<Outside>, options: Staged) {
+  const staged = await stage({ ...options, outside: { ...nobodyOutside, ...outside } });
+  const must = async (operation: OperationName, path: string, body?: Json) => {
+    const { status, json } = await staged.call(operation, path, body);
+    assert.ok(status < 300, `${path}: ${JSON.stringify(json)}`);
+    return json;
+  };
+  return {
+    ...staged,
+    must,
+    write: (path: string, body?: Json) => must('update', `${mount}/${path}`, body),
+    read: async (path: string) => (await must('read', `${mount}/${path}`))['data'] as Json,
+    /** The status and the errors of an answer. */
+    async refusal(operation: OperationName, path: string, body?: Json) {
+      const { status, json } = await staged.call(operation, `${mount}/${path}`, body);
+      return `${status} ${json['errors']}`;
+    },
+    /** Jumps over most of the time, and lets the jobs run through its last seconds. */
+    async pass(seconds: number) {
+      const lived = Math.min(seconds, 6);
+      staged.env.clock.setNow(staged.env.clock.now() + (seconds - lived) * 1000);
+      await staged.env.clock.advance(lived * 1000);
+    },
+  };
+}
+
+export async function worldWith(mount: string, outside: Partial<Outside>) {
+  const disk = new MemoryDisk();
+  const first = await clusterWith(mount, outside, { disk });
+  async function restart(copy: MemoryDisk) {
+    const next = await clusterWith(mount, outside, { disk: copy, known: first.known });
+    next.env.clock.setNow(first.env.clock.now());
+    return next;
+  }
+  /** A cluster that has only what `copy` holds begins a new epoch. */
+  async function promote(copy: MemoryDisk) {
+    const next = await restart(copy);
+    await next.vault.core.barrier.openEpoch('standby', async () => undefined);
+    return next;
+  }
+  return { ...first, disk, restart, promote };
+}

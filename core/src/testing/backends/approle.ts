@@ -1,0 +1,60 @@
+/** A whole node with AppRole at `auth/approle`, for tests that log machines in. */
+import assert from 'node:assert/strict';
+import type { OperationName } from '@holdfast/api';
+import { approleRoutes } from '../../backends/auth/approle/routes.ts';
+import { tokenRoutes } from '../../backends/auth/token/routes.ts';
+import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
+
+export type Answer = {
+  readonly status: number;
+  readonly data: Readonly<Record<string, unknown>>;
+  readonly auth: Readonly<Record<string, unknown>>;
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[] | null;
+  readonly wrap_info: Readonly<Record<string, unknown>>;
+};
+
+export type Credentials = { readonly role_id: string; readonly secret_id: string };
+
+export async function approleWorld() {
+  const node = await systemNode({}, [...tokenRoutes, ...approleRoutes]);
+  const { rootToken } = await node.open();
+
+  /** Asks with the root token unless told otherwise. */
+  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
+    return { ...(body === '' ? {} : (body as object)), status } as Answer;
+  }
+  const at = (path: string) => `auth/approle/${path}`;
+  const write = (path: string, body: Asked['body'] = {}, asked: Asked = {}) =>
+    ask('update', at(path), { body, ...asked });
+  const read = (path: string) => ask('read', at(path));
+
+  /** Makes the role `name`, unless it is there, and a secret id for it. */
+  async function credentials(name: string, role: Asked['body'] = {}, made: Asked['body'] = {}) {
+    const { status } = await write(`role/${name}`, role);
+    assert.ok(status === 204 || status === 200, `role ${name}`);
+    const { role_id: roleId } = (await read(`role/${name}/role-id`)).data;
+    const { data } = await write(`role/${name}/secret-id`, made);
+    return {
+      login: { role_id: String(roleId), secret_id: String(data['secret_id']) } satisfies Credentials,
+      accessor: String(data['secret_id_accessor']),
+    };
+  }
+
+  const login = (body: Partial<Credentials>, remoteAddress = '192.0.2.1') =>
+    node
+      .ask('update', at('login'), { body, remoteAddress })
+      .then(({ status, body: answered }) => ({ ...(answered as object), status }) as Answer);
+
+  /** Keys of everything that the mount has stored. */
+  async function rows(): Promise<readonly string[]> {
+    return node.barrier.read(async (tx) => [
+      ...(await tx.scan('shared/auth/', 10_000)),
+      ...(await tx.scan('local/auth/', 10_000)),
+    ]);
+  }
+
+  assert.equal((await ask('update', 'sys/auth/approle', { body: { type: 'approle' } })).status, 204);
+  return { ...node, rootToken, ask, write, read, credentials, login, rows };
+}

@@ -1,0 +1,14 @@
+/** A vault beside a directory in memory. */
+
+import { CONFIG, MemoryDirectory } from '../../backends/directory/testing/memory-directory.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { worldWith } from './accounts.ts';
+
+/** With a configured mount. The people are Ann, bob and svc1 to svc3. */
+export async function ldapWorld(mount: 'ldap' | 'auth/ldap', config: Json = {}) {
+  const directory = new MemoryDirectory('Ann', 'bob', 'svc1', 'svc2', 'svc3');
+  const first = await worldWith(mount, { directories: directory });
+  await first.must('update', mount === 'ldap' ? 'sys/mounts/ldap' : 'sys/auth/ldap', { type: 'ldap' });
+  await first.write('config', { ...CONFIG, ...config });
+  return { ...first, directory };
+}

@@ -1,0 +1,61 @@
+/** A whole node with the jwt auth method at `auth/jwt` and `auth/oidc`, and an issuer that it can ask. */
+import assert from 'node:assert/strict';
+import type { OperationName } from '@holdfast/api';
+import { signer, testIssuer } from '../../backends/auth/jose/testing/issuer.ts';
+import { jwtRoutes } from '../../backends/auth/jwt/routes.ts';
+import { tokenRoutes } from '../../backends/auth/token/routes.ts';
+import { identityRoutes } from '../../backends/engines/identity/routes.ts';
+import type { HttpQuestion, HttpReply } from '../../base/outside.ts';
+import { createScope } from '../../base/scope.ts';
+import { nobodyOutside } from '../../base/testing/outside.ts';
+import { testMounts } from '../../requests/kernel/testing/mounts.ts';
+import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
+
+export type Answer = {
+  readonly status: number;
+  readonly data: Readonly<Record<string, unknown>>;
+  readonly auth: Readonly<Record<string, unknown>>;
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[] | null;
+};
+
+export async function jwtWorld() {
+  const node = await systemNode({}, [...tokenRoutes, ...identityRoutes, ...jwtRoutes]);
+  const { rootToken } = await node.open();
+  const { env, barrier } = node;
+  const issuer = await testIssuer(env.crypto, 'https://issuer.test', env.clock.now);
+  /** Answers instead of the issuer while it is there. */
+  const other: { answer?: (question: HttpQuestion) => Promise<HttpReply> } = {};
+  const outside = {
+    ...nobodyOutside,
+    http: (question: HttpQuestion) => (other.answer ?? issuer.answer)(question),
+  };
+  const scope = createScope();
+  const mounts = testMounts({ env, store: barrier, outside, role: scope.signal });
+  // The node of the tests knows nobody outside.
+  Object.assign(node.core, { mounts });
+
+  /** Asks with the root token unless told otherwise. */
+  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
+    return {
+      ...(body === '' ? {} : typeof body === 'string' ? { body } : (body as object)),
+      status,
+    } as Answer;
+  }
+  const write = (path: string, body: Asked['body'] = {}) => ask('update', `auth/${path}`, { body });
+  const login = (body: Asked['body'], remoteAddress = '192.0.2.1') =>
+    ask('update', 'auth/jwt/login', { token: '', body: { ...body }, remoteAddress });
+
+  for (const type of ['jwt', 'oidc']) {
+    assert.equal((await ask('update', `sys/auth/${type}`, { body: { type } })).status, 204);
+  }
+  const key = await signer(env.crypto, 'RS256');
+  return { ...node, rootToken, issuer, other, key, ask, write, login };
+}
+
+/** What a token has to claim at least, and may claim besides. */
+export function claimsAt(now: number, more: Readonly<Record<string, unknown>> = {}) {
+  const seconds = Math.trunc(now / 1000);
+  return { iss: 'me', aud: 'app', sub: 'ann', iat: seconds, exp: seconds + 300, ...more };
+}
