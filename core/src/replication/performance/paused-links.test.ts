@@ -267,7 +267,23 @@ test('a filter write succeeds while either its secondary or the DR secondary is 
   await regions.inStep(a, b);
   await regions.part(a, spare);
   await write('b');
-  await write('new');
-  await regions.activationToken(a, 'new');
-  await write('new');
 });
+
+for (const by of ['failover', 'promotion'] as const) {
+  test(`the filter of a future secondary is acknowledged only when a ${by} keeps it`, async () => {
+    const { regions, a, b } = await withFilter();
+    const next = by === 'failover' ? await addDrSecondary(regions, a, 'spare') : b;
+    const write = async (id: string) =>
+      (await regions.settle(a.send('update', `${FILTER}/${id}`, DENY_EU))).status;
+    assert.equal(await write('added'), 204);
+    regions.network.cut(a.address, next.address);
+    assert.equal(await write('new'), 504);
+    await regions.activationToken(a, 'new');
+    assert.equal(await write('new'), 504);
+    await regions.settle(a.vault.close());
+    await regions.settle(
+      by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
+    );
+    assert.deepEqual((await next.read(`${FILTER}/added`)).at('data.paths'), DENY_EU.paths);
+  });
+}

@@ -3,6 +3,8 @@
  *
  *   its own secondary has it, and will report it to the next primary (`../lost-filters.ts`) or be paused, or
  *   every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`)
+ *
+ * Only the second can hold for an ID that is not activated yet.
  */
 import { Refusal } from '../../../base/refusal.ts';
 import { isOpen } from '../../../model/mounts/merged-filters.ts';
@@ -24,7 +26,7 @@ export async function awaitFilterCover(deps: PerformanceDeps, role: PrimaryRole,
   const filter = await barrier.read((tx) => findFilter(tx, id));
   const enrolled = await barrier.read((tx) => SECONDARIES.list(tx));
   const activated = enrolled.filter(({ usedBy }) => usedBy !== undefined).map((one) => one.id);
-  if (filter === undefined || isOpen(filter) || !activated.includes(id)) return;
+  if (filter === undefined || isOpen(filter)) return;
   const drSecondaries = (await dr.keys.members()).filter(({ isSecondary }) => isSecondary);
   const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
   const isCovered = () => {
