@@ -83,7 +83,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'operations-counted-as-records',
-    file: 'replication/dr/stranded/stranded.ts',
+    file: 'replication/skeleton/stranded/set.ts',
     find: 'operations += record.ops.length;',
     replace: 'operations += 1;',
     breaks: 'a stranded set undercounts its changes',
@@ -91,7 +91,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stranded-without-a-keyring',
-    file: 'replication/dr/stranded/stranded.ts',
+    file: 'replication/skeleton/stranded/set.ts',
     find: 'const keyring = before === undefined ? await keyringOf(store, tx) : undefined;',
     replace: 'const keyring = undefined as Bytes | undefined;\n    void keyringOf;',
     breaks: 'a stranded set cannot be decrypted',
@@ -139,14 +139,14 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-part-is-called-complete',
-    file: 'replication/dr/stranded/stranded.ts',
+    file: 'replication/skeleton/stranded/set.ts',
     find: 'complete: facts.fork !== undefined && from === wanted &&',
     replace: 'complete: facts.fork !== undefined &&',
     breaks: 'a stranded set without its first WAL entries is marked complete',
   },
   {
     name: 'stranded-under-the-new-keyring',
-    file: 'replication/dr/stranded/stranded.ts',
+    file: 'replication/skeleton/stranded/set.ts',
     find: 'const keyring = before === undefined ? await keyringOf(store, tx) : undefined;',
     replace: 'const keyring = await keyringOf(store, tx);',
     breaks: 'extending a stranded set makes the writes of its own epoch unreadable',

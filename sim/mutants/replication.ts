@@ -123,7 +123,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stranded-but-for-the-first',
-    file: 'replication/dr/stranded/stranded.ts',
+    file: 'replication/skeleton/stranded/set.ts',
     find: 'const wanted = (facts.fork ?? facts.assumed ?? ledger.oldest() - 1) + 1;',
     replace: 'const wanted = (facts.fork ?? facts.assumed ?? ledger.oldest() - 1) + 2;',
     breaks: 'a stranded set lacks its first WAL entry',

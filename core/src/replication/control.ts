@@ -16,7 +16,6 @@ import type { KeyGuard } from './dr/keys/key-guard.ts';
 import type { LostRekeyControl } from './dr/keys/settle-rekey.ts';
 import type { Mode } from './dr/role.ts';
 import type { WriteGuard } from './dr/safety/write-guard.ts';
-import type { StrandedChange, StrandedRecord, StrandedSet } from './dr/stranded/stranded.ts';
 import type { ConnectOptions } from './link/enroll/unwrap.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
 import type { ReplicationMode } from './operations/doctor/modes.ts';
@@ -25,6 +24,7 @@ import type { PerformanceMonitor } from './operations/performance/monitor.ts';
 import type { StrandedSurvey } from './operations/stranded-survey.ts';
 import type { Workflows } from './operations/workflows/workflows.ts';
 import type { Performance } from './performance/performance.ts';
+import type { StrandedChange, StrandedRecord, StrandedSet } from './skeleton/stranded/set.ts';
 import type { VersionGate } from './version-gate.ts';
 
 export type DrMode = Mode;

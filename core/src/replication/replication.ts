@@ -22,7 +22,6 @@ import { mustAllow } from './dr/role.ts';
 import { fenceIn, PUBLIC_KEY_KEY } from './dr/rows.ts';
 import { stopsReads } from './dr/safety/stop-reads.ts';
 import { ownEntries } from './dr/snapshot.ts';
-import { dropStranded, exportStranded, listStranded, readStranded } from './dr/stranded/stranded.ts';
 import { WARNING } from './dr/texts.ts';
 import { generateKeyPair } from './link/enroll/public-key.ts';
 import type { OperationsDeps } from './operations/deps.ts';
@@ -39,6 +38,7 @@ import { Performance } from './performance/performance.ts';
 import { guardRekey } from './performance/rekey-guard.ts';
 import { restoreHooks } from './performance/restore.ts';
 import { purgeStrandedSets } from './performance/stranded/apply-filter.ts';
+import { dropStranded, exportStranded, listStranded, readStranded } from './skeleton/stranded/set.ts';
 import { VersionGate, type VersionGateDeps } from './version-gate.ts';
 
 export type ReplicationDeps = DrDeps & OperationsDeps & NodeDeps & Partial<Pick<VersionGateDeps, 'raft'>>;

@@ -1,4 +1,4 @@
-import type { StrandedSet } from '@holdfast/core/replication/dr/stranded/stranded';
+import type { StrandedSet } from '@holdfast/core/replication/skeleton/stranded/set';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

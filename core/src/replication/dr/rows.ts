@@ -12,7 +12,6 @@ export const ROLE_KEY = 'own/replication/dr/role';
 export const PUBLIC_KEY_KEY = 'own/replication/dr/public-key';
 export const PROMOTION_KEY = 'own/replication/dr/last-promotion';
 export const CONTACT_KEY = 'own/replication/dr/contact';
-export const STRANDED_PREFIX = 'own/replication/dr/stranded/';
 export const CHECK_KEY = 'own/replication/dr/last-check';
 export const UNVERIFIED_KEY = 'own/replication/dr/unverified-copy';
 export const OPERATION_TOKEN_KEY = 'own/core/dr-operation-token';

@@ -3,11 +3,11 @@
 import { Fault } from '../../base/refusal.ts';
 import type { Dr } from '../dr/dr.ts';
 import { listSecondaries } from '../dr/known-secondaries.ts';
-import type { StrandedSet } from '../dr/stranded/stranded.ts';
-import { ownStrandedRows, type StrandedRows, setsIn } from '../dr/stranded/stranded-rows.ts';
 import { awaitsFormerPrimary, loadPromotion } from '../performance/fencing/promotion.ts';
 import type { Performance } from '../performance/performance.ts';
 import { SECONDARIES } from '../performance/rows.ts';
+import { ownStrandedRows, type StrandedRows, setsIn } from '../skeleton/stranded/rows.ts';
+import type { StrandedSet } from '../skeleton/stranded/set.ts';
 import { recordStrandedCount } from './facts/former-primary.ts';
 
 export type KeptSet = {

@@ -9,6 +9,10 @@ import { type MountSet, mountSet } from '../../model/mounts/mount-set.ts';
 import { FILTERS_MAX, type FilterRule, type PathsFilter } from '../../model/mounts/paths-filter.ts';
 import type { StoredWrite } from '../../storage/barrier/barrier.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
+import { readNames, writeNames } from '../link/frames/abilities.ts';
+import type { FrameChannel } from '../link/frames/channel.ts';
+import { FrameCodec } from '../link/frames/codec.ts';
+import type { FrameReader, FrameWriter } from '../link/frames/wire.ts';
 import {
   readStrandedAnswer,
   readStrandedRequest,
@@ -16,11 +20,7 @@ import {
   type StrandedRequest,
   writeStrandedAnswer,
   writeStrandedRequest,
-} from '../dr/protocol/stranded.ts';
-import { readNames, writeNames } from '../link/frames/abilities.ts';
-import type { FrameChannel } from '../link/frames/channel.ts';
-import { FrameCodec } from '../link/frames/codec.ts';
-import type { FrameReader, FrameWriter } from '../link/frames/wire.ts';
+} from '../skeleton/stranded/frames.ts';
 import { SYNC_FRAMES, type TrieRequest, type TrieResponse } from '../sync/frames.ts';
 import { readVerified, readVerifyRequest, type Verified, writeVerified } from '../sync/verification.ts';
 import type { Claim } from './fencing/claim.ts';

@@ -6,7 +6,7 @@ import { storedEntry } from '../../testing/damage.ts';
 import { performanceStatus, Regions } from '../../testing/regions.ts';
 import { DR, type Site, Sites } from '../../testing/sites.ts';
 import { LAYOUTS, type Layout } from '../../testing/stores.ts';
-import { listQuarantined } from '../dr/stranded/stranded.ts';
+import { listQuarantined } from '../skeleton/stranded/set.ts';
 
 const REINDEX = 'sys/replication/reindex';
 

@@ -24,6 +24,7 @@ import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
+import { dropStranded, isEmpty, keepStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
 import { unwrapArchived } from '../archived-seal.ts';
@@ -38,7 +39,6 @@ import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { CLUSTER_KEY, putOwn, sealOfSums } from '../snapshot.ts';
 import { keepDifferences } from '../stranded/own-writes.ts';
-import { dropStranded, isEmpty, keepStranded } from '../stranded/stranded.ts';
 
 export type RestoreOptions = {
   /** One snapshot, or a function that fills the staged ledger from several files. */

@@ -17,6 +17,8 @@ import { DamagedEntry, type Head, type Ledger } from '../../../storage/ledger/le
 import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
+import { StrandedRequests } from '../../skeleton/stranded/requests.ts';
+import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { SyncRequests } from '../../sync/client.ts';
 import type { CheckpointRequest } from '../../sync/file-frames.ts';
 import { FileServer } from '../../sync/file-server.ts';
@@ -38,8 +40,6 @@ import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow } from '../protocol/stream.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
 import { Waiters } from '../safety/waiters.ts';
-import { StrandedRequests } from '../stranded/stranded-requests.ts';
-import type { StrandedRows } from '../stranded/stranded-rows.ts';
 import { TEXT } from '../texts.ts';
 import { LeaseRequests } from './lease-requests.ts';
 import type { Heartbeat, Moment, SessionView } from './session-view.ts';

@@ -4,12 +4,12 @@ import * as bootstrap from '../../link/frames/bootstrap.ts';
 import { type ChannelEnv, FrameChannel } from '../../link/frames/channel.ts';
 import { FrameCodec } from '../../link/frames/codec.ts';
 import type { Connection } from '../../link/network.ts';
+import * as stranded from '../../skeleton/stranded/frames.ts';
 import { FILE_FRAMES, type FileFrame } from '../../sync/file-frames.ts';
 import { SYNC_FRAMES, type SyncFrame } from '../../sync/frames.ts';
 import * as heartbeat from './heartbeat.ts';
 import { type Hello, readHello, writeHello } from './hello.ts';
 import { type RpcFrame, readRpc, writeRpc } from './rpc.ts';
-import * as stranded from './stranded.ts';
 import * as stream from './stream.ts';
 import { type Refuse, readRefuse, readWelcome, type Welcome, writeRefuse, writeWelcome } from './welcome.ts';
 

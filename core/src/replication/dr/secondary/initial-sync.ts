@@ -3,10 +3,10 @@
 import type { Signal } from '../../../base/env.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { logStranded } from '../../skeleton/stranded/set.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import { helloOf, NO_HEAD } from '../protocol/greeting.ts';
 import { keepOwnWrites } from '../stranded/own-writes.ts';
-import { logStranded } from '../stranded/stranded.ts';
 import type { FollowerDeps } from './follower-context.ts';
 import { type FrameHandler, PrimaryConnection } from './primary-connection.ts';
 import type { StagedData } from './staged-data.ts';

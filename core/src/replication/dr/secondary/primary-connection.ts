@@ -11,6 +11,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { type SyncClient, SyncRequests } from '../../sync/client.ts';
 import type { FileRequest } from '../../sync/file-frames.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
@@ -19,7 +20,6 @@ import { RefusedByPrimary } from '../protocol/dial.ts';
 import type { Channel, Frame, FrameOf } from '../protocol/frames.ts';
 import type { Ping, Pong } from '../protocol/heartbeat.ts';
 import type { FollowAnswer, Records } from '../protocol/stream.ts';
-import type { StrandedRows } from '../stranded/stranded-rows.ts';
 import { RecordBatch } from './record-batch.ts';
 
 /** How many unanswered pings are remembered: more than are sent before a silent connection is closed. */

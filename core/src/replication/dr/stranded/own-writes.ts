@@ -6,11 +6,11 @@
 import { FETCH_KEYS_MAX } from '../../../base/limits.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
+import { isEmpty, type Kept, keepReplaced, keepStranded } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
-import { isEmpty, type Kept, keepReplaced, keepStranded } from './stranded.ts';
 
 /** Undefined when the primary has all of it, and when the two have no common history. */
 export async function keepOwnWrites(options: {

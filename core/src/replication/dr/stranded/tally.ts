@@ -1,6 +1,6 @@
 /** How many stranded sets and records of DR this cluster keeps. Status and heartbeats read it without touching storage. */
 import type { Store } from '../../../storage/barrier/store.ts';
-import { listStranded, type StrandedSet } from './stranded.ts';
+import { listStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
 
 export class StrandedTally {
   readonly #store: Store;

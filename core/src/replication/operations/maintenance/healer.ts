@@ -5,9 +5,9 @@ import { paceOf } from '../../../base/pace.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import { entriesOf } from '../../../storage/ledger/wal/record.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { setOfEntries } from '../../dr/stranded/quarantine.ts';
-import { keepReplaced, keyringOf, putStrandedSet, type StrandedSet } from '../../dr/stranded/stranded.ts';
 import type { Performance } from '../../performance/performance.ts';
+import { setOfEntries } from '../../skeleton/stranded/quarantine.ts';
+import { keepReplaced, keyringOf, putStrandedSet, type StrandedSet } from '../../skeleton/stranded/set.ts';
 import { healFrom, reportHealed } from '../../sync/intact-copies.ts';
 import type { OperationsDeps } from '../deps.ts';
 

@@ -11,9 +11,9 @@ import { accepted } from '../../dr/commands/answer.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { mustAllow } from '../../dr/role.ts';
 import { Waiters } from '../../dr/safety/waiters.ts';
-import { keyringOf } from '../../dr/stranded/stranded.ts';
 import { TEXT, WARNING } from '../../dr/texts.ts';
 import type { Performance } from '../../performance/performance.ts';
+import { keyringOf } from '../../skeleton/stranded/set.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 

@@ -14,7 +14,7 @@ import type { Dr } from '../../dr/dr.ts';
 import { canCarryOver, haveSameShares } from '../../dr/keys/lost-rekey.ts';
 import { KEY_TEXT } from '../../dr/keys/texts.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
-import { recordsIn, type StrandedRows, setsIn } from '../../dr/stranded/stranded-rows.ts';
+import { recordsIn, type StrandedRows, setsIn } from '../../skeleton/stranded/rows.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { Tasks } from '../tasks.ts';
 import { warn } from './check.ts';

@@ -10,7 +10,7 @@ import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Hello } from '../../dr/protocol/hello.ts';
 import { type Peer, PROMOTION_KEY, type Promotion } from '../../dr/rows.ts';
-import type { StrandedSet } from '../../dr/stranded/stranded.ts';
+import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { primaryIn, selfOf } from '../facts/peers.ts';
 

@@ -6,7 +6,8 @@ import { ALL_MOUNTS, type MountSet, sameMounts } from '../../../model/mounts/mou
 import { MOUNT_TABLES, sharedMountsIn } from '../../../model/mounts/part-search.ts';
 import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import { encodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { Batch } from '../../dr/stranded/batch.ts';
+import { Batch } from '../../skeleton/stranded/batch.ts';
+import { ownStrandedRows, recordsIn, replacedIn } from '../../skeleton/stranded/rows.ts';
 import {
   deleteReplaced,
   deleteStrandedRecord,
@@ -16,8 +17,7 @@ import {
   putStrandedRecord,
   putStrandedSet,
   type StrandedSet,
-} from '../../dr/stranded/stranded.ts';
-import { ownStrandedRows, recordsIn, replacedIn } from '../../dr/stranded/stranded-rows.ts';
+} from '../../skeleton/stranded/set.ts';
 import { awaitsRevocation, findDeparture } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { selectionOf } from '../selection.ts';

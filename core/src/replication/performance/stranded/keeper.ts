@@ -17,9 +17,10 @@ import { joinKept } from '../../../storage/barrier/kept-keyrings.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import { encodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { STRANDED_ROWS_MAX, type StrandedRequest } from '../../dr/protocol/stranded.ts';
-import { Batch } from '../../dr/stranded/batch.ts';
-import { Quarantine } from '../../dr/stranded/quarantine.ts';
+import { Batch } from '../../skeleton/stranded/batch.ts';
+import { STRANDED_ROWS_MAX, type StrandedRequest } from '../../skeleton/stranded/frames.ts';
+import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
+import { keyringIn, ownStrandedRows } from '../../skeleton/stranded/rows.ts';
 import {
   findStranded,
   incompleteText,
@@ -30,8 +31,7 @@ import {
   putStrandedSet,
   STRANDED_VERSION,
   type StrandedSet,
-} from '../../dr/stranded/stranded.ts';
-import { keyringIn, ownStrandedRows } from '../../dr/stranded/stranded-rows.ts';
+} from '../../skeleton/stranded/set.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { EPOCHS_KEY, loadEpochs, loadProgress, loadRole } from '../rows.ts';
 import { selectionOf } from '../selection.ts';

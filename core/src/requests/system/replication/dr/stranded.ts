@@ -5,7 +5,7 @@ import {
 import { badRequest, notFound } from '../../../../base/refusal.ts';
 import { rfc3339 } from '../../../../base/time.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
-import { listQuarantined, type StrandedSet } from '../../../../replication/dr/stranded/stranded.ts';
+import { listQuarantined, type StrandedSet } from '../../../../replication/skeleton/stranded/set.ts';
 import { type Core, systemRoute } from '../../../kernel/core.ts';
 import { namesOf } from './stranded/names.ts';
 import { storedPlaces } from './stranded/stored-places.ts';

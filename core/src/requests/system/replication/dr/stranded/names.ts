@@ -3,7 +3,7 @@
 import type { Slot } from '../../../../../base/memory.ts';
 import { Refusal } from '../../../../../base/refusal.ts';
 import { BOOKKEEPING } from '../../../../../model/logical/lost-writes.ts';
-import { ownStrandedRows } from '../../../../../replication/dr/stranded/stranded-rows.ts';
+import { ownStrandedRows } from '../../../../../replication/skeleton/stranded/rows.ts';
 import type { Core } from '../../../../kernel/core.ts';
 import { lostWrites } from '../put-back/lost-writes.ts';
 import { keyOfOwner } from './lost-changes.ts';

@@ -23,7 +23,7 @@ import {
   releaseQuarantined,
   STRANDED_VERSION,
   type StrandedSet,
-} from './stranded.ts';
+} from './set.ts';
 
 export type QuarantineDeps = {
   readonly env: Env;

@@ -3,7 +3,7 @@ import { mock, test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { damageRecord } from '../../../storage/ledger/testing/world.ts';
 import { World } from '../../testing/world.ts';
-import { STRANDED_PREFIX } from '../rows.ts';
+import { ownStrandedRows, recordsIn, setsIn } from './rows.ts';
 import {
   dropStranded,
   exportStranded,
@@ -11,8 +11,8 @@ import {
   keepStranded,
   listStranded,
   readStranded,
-} from './stranded.ts';
-import { ownStrandedRows, recordsIn, setsIn } from './stranded-rows.ts';
+  STRANDED_PREFIX,
+} from './set.ts';
 
 async function tenRecords() {
   const world = new World();

@@ -23,7 +23,6 @@ import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import type { EncodedRecord, Epoch, LogRecord, Position, Reading } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { STRANDED_PREFIX } from '../rows.ts';
 import { Batch } from './batch.ts';
 
 export type StrandedSet = {
@@ -65,6 +64,7 @@ export type StrandedChange = {
   readonly action: 'put' | 'delete';
 };
 
+export const STRANDED_PREFIX = 'own/replication/dr/stranded/';
 export const STRANDED_VERSION = 2;
 
 const PIECE_BYTES = 512 * 1024;

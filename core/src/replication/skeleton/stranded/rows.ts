@@ -8,9 +8,8 @@ import type { Entry } from '../../../storage/engine/engine.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { STRANDED_ROWS_MAX } from '../protocol/stranded.ts';
-import { STRANDED_PREFIX } from '../rows.ts';
-import { STRANDED_VERSION, type StrandedSet } from './stranded.ts';
+import { STRANDED_ROWS_MAX } from './frames.ts';
+import { STRANDED_PREFIX, STRANDED_VERSION, type StrandedSet } from './set.ts';
 
 /** Serves a `StrandedRequest`. Fault when the cluster that keeps the sets cannot. */
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;

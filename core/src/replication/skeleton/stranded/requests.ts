@@ -5,7 +5,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import type { StrandedRequest } from '../protocol/stranded.ts';
+import type { StrandedRequest } from './frames.ts';
 
 export class StrandedRequests {
   readonly #send: (frame: StrandedRequest) => Promise<void>;
