@@ -107,7 +107,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'one-word-is-enough',
-    file: 'replication/dr/fencing/startup-check.ts',
+    file: 'replication/skeleton/startup-check.ts',
     find: 'if (this.#missing.delete(id)) this.#endIfComplete();',
     replace: 'if (this.#missing.delete(id)) this.end();',
     breaks: 'a restarted primary waits only for the first secondary that responds',

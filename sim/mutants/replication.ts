@@ -51,7 +51,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'wakes-up-without-asking',
-    file: 'replication/dr/fencing/process-pause.ts',
+    file: 'replication/skeleton/process-pause.ts',
     find: 'this.#paused ||= passed > PROCESS_PAUSE_MS;',
     replace: 'this.#paused ||= passed > 100 * PROCESS_PAUSE_MS;',
     breaks: 'a paused primary resumes writing without checking for a newer epoch',
@@ -67,7 +67,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'waits-for-the-dead',
-    file: 'replication/dr/fencing/startup-check.ts',
+    file: 'replication/skeleton/startup-check.ts',
     find: 'after(STARTUP_CHECK_MS_MAX,',
     replace: 'after(20 * STARTUP_CHECK_MS_MAX,',
     breaks: 'a dead secondary delays the startup of its primary',

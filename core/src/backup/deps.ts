@@ -5,7 +5,7 @@ import type { Env, Signal } from '../base/env.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
 import type { Request } from '../model/logical/request.ts';
 import type { ReplicationControl } from '../replication/control.ts';
-import type { OwnSeal } from '../replication/dr/own-seal.ts';
+import type { OwnSeal } from '../replication/skeleton/own-seal.ts';
 import type { Archive, ArchiveFile } from '../storage/archive/archive.ts';
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
 import type { StorageEngine } from '../storage/engine/engine.ts';

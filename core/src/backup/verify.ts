@@ -6,7 +6,7 @@ import type { Signal } from '../base/env.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import { unwrapArchived } from '../replication/dr/archived-seal.ts';
-import { canWrap, isStrict } from '../replication/dr/own-seal.ts';
+import { canWrap, isStrict } from '../replication/skeleton/own-seal.ts';
 import type { StateRead } from '../storage/archive/read.ts';
 import { throttleOf } from '../storage/archive/throttle.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';

@@ -2,7 +2,6 @@
 
 import type { DrMode, ReplicationControl, ReplicationLifecycle } from './control.ts';
 import { authorizeDrRequest } from './dr/authorize.ts';
-import { accepted } from './dr/commands/answer.ts';
 import { demote } from './dr/commands/demote.ts';
 import { disable } from './dr/commands/disable.ts';
 import { enablePrimary } from './dr/commands/enable-primary.ts';
@@ -18,11 +17,11 @@ import { fencedText } from './dr/fencing/fence.ts';
 import { createRekeyGuard } from './dr/keys/rekey-guard.ts';
 import { createLostRekey } from './dr/keys/settle-rekey.ts';
 import { deleteOperationToken, storeOperationToken } from './dr/operation-token.ts';
+import { protectionBy } from './dr/protection.ts';
 import { mustAllow } from './dr/role.ts';
 import { fenceIn, PUBLIC_KEY_KEY } from './dr/rows.ts';
 import { stopsReads } from './dr/safety/stop-reads.ts';
 import { ownEntries } from './dr/snapshot.ts';
-import { WARNING } from './dr/texts.ts';
 import { generateKeyPair } from './link/enroll/public-key.ts';
 import type { OperationsDeps } from './operations/deps.ts';
 import { doctor } from './operations/doctor/doctor.ts';
@@ -38,7 +37,9 @@ import { Performance } from './performance/performance.ts';
 import { guardRekey } from './performance/rekey-guard.ts';
 import { restoreHooks } from './performance/restore.ts';
 import { purgeStrandedSets } from './performance/stranded/apply-filter.ts';
+import { accepted } from './skeleton/accepted.ts';
 import { dropStranded, exportStranded, listStranded, readStranded } from './skeleton/stranded/set.ts';
+import { WARNING } from './skeleton/texts.ts';
 import { VersionGate, type VersionGateDeps } from './version-gate.ts';
 
 export type ReplicationDeps = DrDeps & OperationsDeps & NodeDeps & Partial<Pick<VersionGateDeps, 'raft'>>;
@@ -58,8 +59,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   const performance: Performance = new Performance({
     ...deps,
     identity: (setId) => dr.self.identity(setId),
-    drMode: () => dr.state.row().mode,
-    dr,
+    dr: protectionBy(dr),
     versionGate,
     drSecondaries: () => drSecondariesOf(snapshotOf(dr)),
     recordEvent: (...event) => operations.monitor.history.record(...event),

@@ -7,7 +7,7 @@ import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { goDuration, rfc3339 } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
-import { putOwn } from '../../replication/dr/snapshot.ts';
+import { putOwn } from '../../replication/skeleton/rows.ts';
 import { readState } from '../../storage/archive/read.ts';
 import { throttleOf } from '../../storage/archive/throttle.ts';
 import { entriesIn, writeState } from '../../storage/archive/write.ts';

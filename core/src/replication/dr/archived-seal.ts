@@ -7,8 +7,8 @@ import type { ArchiveSeal } from '../../storage/archive/archive.ts';
 import { WRAPPED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { readSealEntries } from '../../storage/seal/seal-entries.ts';
-import type { OwnSeal } from './own-seal.ts';
-import { putOwn } from './snapshot.ts';
+import type { OwnSeal } from '../skeleton/own-seal.ts';
+import { putOwn } from '../skeleton/rows.ts';
 
 export type Unwrapped =
   /** Wipe `rootKey` after use. */

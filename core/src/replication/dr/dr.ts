@@ -1,7 +1,7 @@
 /** Wires the DR layer. Commands take the result; code that only reads takes its `DrContext`. */
 
+import { PauseDetector } from '../skeleton/process-pause.ts';
 import type { ReplicationDeps } from './deps.ts';
-import { PauseDetector } from './fencing/process-pause.ts';
 import { Forwarding } from './forwarding.ts';
 import { KeyGuard } from './keys/key-guard.ts';
 import { LocalCluster } from './local-cluster.ts';

@@ -1,6 +1,7 @@
 /** The parts of DR replication that outlast a role, and that the running role works with. */
+
+import type { PauseDetector } from '../skeleton/process-pause.ts';
 import type { DrContext } from './context.ts';
-import type { PauseDetector } from './fencing/process-pause.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { KeyGuard } from './keys/key-guard.ts';
 import type { RoleStore } from './role-store.ts';

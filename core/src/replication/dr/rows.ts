@@ -2,7 +2,6 @@
  * The rows that DR replication stores. All are under `own/`, so they are in no WAL entry and never leave this cluster.
  * Only role-store.ts writes the role row.
  */
-import type { Tx } from '../../storage/barrier/store.ts';
 import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
@@ -204,13 +203,4 @@ export type Promotion = {
 /** How many announced WAL entries a promotion lost. Undefined when that is unknown. */
 export function knownLost(promotion: Promotion): number | undefined {
   return promotion.announcedIndex === undefined || promotion.forced ? undefined : promotion.knownLost;
-}
-
-/** Deletes everything below `prefix`, a page at a time within one transaction. */
-export async function deleteAll(tx: Tx, prefix: string): Promise<void> {
-  for (;;) {
-    const keys = await tx.scan(prefix, 500);
-    for (const key of keys) tx.delete(key);
-    if (keys.length < 500) return;
-  }
 }

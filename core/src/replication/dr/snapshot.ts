@@ -7,7 +7,6 @@ import { type Bytes, concat, utf8 } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { type Entry, prefixEnd } from '../../storage/engine/engine.ts';
-import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { dialAddress } from '../link/enroll/address.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
@@ -23,12 +22,6 @@ export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
   await dr.deps.barrier.ledger.inbox?.drain();
   const identity = await dr.deps.barrier.ledger.begin().get(CLUSTER_KEY);
   return [...(identity === undefined ? [] : [{ key: CLUSTER_KEY, value: identity }]), ...(await roleOf(dr))];
-}
-
-export async function putOwn(to: Ledger, entries: readonly Entry[]): Promise<void> {
-  const transaction = to.begin();
-  for (const { key, value } of entries) transaction.put(key, value);
-  await to.commit(transaction);
 }
 
 async function roleOf(dr: DrParts): Promise<readonly Entry[]> {

@@ -8,10 +8,9 @@ import type { MountSet } from '../../model/mounts/mount-set.ts';
 import type { MountOwner } from '../../model/tokens/owner.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
-import type { ReplicationDeps as DrDeps } from '../dr/deps.ts';
-import type { DrParts } from '../dr/parts.ts';
-import type { Mode } from '../dr/role.ts';
+import type { DrProtection } from '../dr/protection.ts';
 import type { Identity } from '../link/identity.ts';
+import type { SkeletonDeps } from '../skeleton/deps.ts';
 
 /** Work that a secondary asks of its primary. */
 export type PeerCall = {
@@ -37,10 +36,7 @@ export type PerformanceHooks = {
 /** Runs a role change under the command lock, unless `isDue` is false by then. */
 export type ChangeRole = (reason: string, isDue: () => boolean, commit: () => Promise<void>) => Promise<void>;
 
-export type NodeDeps = Pick<
-  DrDeps,
-  'env' | 'barrier' | 'network' | 'unwrapAtPrimary' | 'config' | 'seal' | 'changeRole'
-> & {
+export type NodeDeps = SkeletonDeps & {
   readonly performanceHooks?: PerformanceHooks;
   readonly raft?: Pick<RaftCluster, 'lastForcedRecovery'> | undefined;
 };
@@ -57,8 +53,7 @@ export type LinkedCluster = {
 export type PerformanceDeps = NodeDeps & {
   /** This cluster's names and the cluster addresses of its nodes. */
   identity(setId: string): Identity;
-  drMode(): Mode;
-  readonly dr: Pick<DrParts, 'guard' | 'keys' | 'state'>;
+  readonly dr: DrProtection;
   /** Both refuse while a node or DR secondary is too old (`../version-gate.ts`). */
   readonly versionGate: {
     check(tx: ReadTx, feature: string): Promise<void>;

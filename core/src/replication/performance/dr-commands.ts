@@ -2,8 +2,6 @@
 
 import { badRequest } from '../../base/refusal.ts';
 import type { Response } from '../../model/logical/request.ts';
-import { getJson } from '../../storage/barrier/json-entry.ts';
-import { PROMOTION_KEY, type Promotion } from '../dr/rows.ts';
 import type { RoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
@@ -34,7 +32,7 @@ export async function promotingDr(roles: RoleMachine, promote: () => Promise<Res
   const response = await promote();
   const { mode } = roles.row();
   if (mode === 'disabled') return response;
-  const promotion = await roles.deps.barrier.read((tx) => getJson<Promotion>(tx, PROMOTION_KEY));
+  const promotion = await roles.deps.barrier.read(roles.deps.dr.lastPromotion);
   return promotion?.planned ? response : warned(response, failoverWarning(mode));
 }
 

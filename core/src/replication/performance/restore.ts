@@ -21,10 +21,9 @@ import { type BarrierControl, SET_KEYRING_KEY } from '../../storage/barrier/barr
 import { isInSet, isSetReadOnly, READ_ONLY_KEY } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { FEATURES_PREFIX } from '../../storage/ledger/features.ts';
-import type { RestoreHooks } from '../dr/commands/restore.ts';
-import { keepPresentShares } from '../dr/keys/restored-shares.ts';
-import { takeCopyNote } from '../dr/restores.ts';
-import { deleteAll } from '../dr/rows.ts';
+import type { RestoreHooks } from '../dr/protection.ts';
+import { keepPresentShares } from '../skeleton/own-seal.ts';
+import { deleteAll } from '../skeleton/rows.ts';
 import { PURGE_KEY } from '../sync/purge.ts';
 import { departuresBy } from './departures/detect.ts';
 import { addDeparture } from './departures/rows.ts';
@@ -66,10 +65,10 @@ export function restoreHooks(deps: PerformanceDeps): RestoreHooks {
 }
 
 /** Before the role starts on a cluster that is a second copy of a member. */
-export async function detachCopy({ barrier, env }: PerformanceDeps): Promise<void> {
+export async function detachCopy({ barrier, env, dr }: PerformanceDeps): Promise<void> {
   if (barrier.ledger.features().length === 0) return;
   await barrier.transact(async (tx) => {
-    if (!(await takeCopyNote(tx))) return;
+    if (!(await dr.takeCopyNote(tx))) return;
     const row = await loadRole(tx);
     if (row.mode !== 'primary' && row.mode !== 'secondary') return;
     barrier.followSet(tx);

@@ -78,10 +78,10 @@ export class RoleMachine {
 
   /** Reads the stored role, and starts nothing. A DR secondary holds its primary's role, and has none until it is promoted. */
   async load(): Promise<void> {
-    const { barrier, drMode } = this.deps;
-    const isDormant = drMode() === 'secondary' || drMode() === 'bootstrapping';
+    const { barrier, dr } = this.deps;
+    const isDormant = dr.mode() === 'secondary' || dr.mode() === 'bootstrapping';
     this.#row = isDormant ? DISABLED : await barrier.read(loadRole);
-    if (this.#row.mode === 'disabled' || this.deps.dr.state.role() === 'fenced') this.#stopped = undefined;
+    if (this.#row.mode === 'disabled' || dr.service() === 'fenced') this.#stopped = undefined;
     if (this.#row.mode !== 'disabled') await this.#fencer.load();
   }
 

@@ -1,4 +1,4 @@
-/** The messages of performance replication that clients see. Those that DR has too are in `../dr/texts.ts`. */
+/** The messages of performance replication that clients see. Those that DR has too are in `../skeleton/texts.ts`. */
 
 export const PERFORMANCE_TEXT = {
   alreadySecondary:

@@ -3,6 +3,9 @@ import { assert } from '../../../base/assert.ts';
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { deleteAll } from '../../skeleton/rows.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
 import {
   findSecondary,
@@ -11,9 +14,8 @@ import {
   SECONDARIES_PREFIX,
 } from '../known-secondaries.ts';
 import { mustAllow } from '../role.ts';
-import { deleteAll, type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '../rows.ts';
-import { TEXT, WARNING } from '../texts.ts';
-import { accepted } from './answer.ts';
+import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '../rows.ts';
+import { TEXT } from '../texts.ts';
 
 /** A demotion that follows `link` from the same commit on. Without a `target` the cluster must be fenced. */
 export type Onward = {

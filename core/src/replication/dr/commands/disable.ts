@@ -2,22 +2,17 @@
 
 import type { Response } from '../../../model/logical/request.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { deleteAll } from '../../skeleton/rows.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
 import { labelOf, servingFacts, servingOf } from '../facts/serving.ts';
 import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
 import { COPY_NOTE } from '../restores.ts';
 import { mustAllow } from '../role.ts';
-import {
-  CONTACT_KEY,
-  DISABLED,
-  deleteAll,
-  OPERATION_TOKEN_KEY,
-  PROMOTION_KEY,
-  PUBLIC_KEY_KEY,
-} from '../rows.ts';
-import { TEXT, WARNING } from '../texts.ts';
-import { accepted } from './answer.ts';
+import { CONTACT_KEY, DISABLED, OPERATION_TOKEN_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY } from '../rows.ts';
+import { TEXT } from '../texts.ts';
 
 export function disable(dr: Dr, options: { readonly force: boolean } = { force: false }): Promise<Response> {
   const { barrier } = dr.deps;

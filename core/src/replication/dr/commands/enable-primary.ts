@@ -1,22 +1,15 @@
 /** enable as primary: creates a replication set, with this cluster as its first member. */
 
-import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
-import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { dialAddress } from '../../link/enroll/address.ts';
-import { createSetCa } from '../../link/enroll/ca.ts';
-import { storeCertificate } from '../../link/enroll/credentials.ts';
-import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { type Certificates, checkClusterAddr, createCertificates } from '../../skeleton/primary-commands.ts';
+import { deleteAll } from '../../skeleton/rows.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
 import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
 import { mustAllow } from '../role.ts';
-import { deleteAll, PROMOTION_KEY, type PrimaryRow } from '../rows.ts';
-import { WARNING } from '../texts.ts';
-import { accepted } from './answer.ts';
-
-/** The CA of a primary, and the certificate of its cluster port. */
-export type Certificates = Pick<PrimaryRow, 'authority' | 'server'>;
+import { PROMOTION_KEY, type PrimaryRow } from '../rows.ts';
 
 export function enablePrimary(dr: Dr, options: { readonly primaryClusterAddr: string }): Promise<Response> {
   const { env, barrier } = dr.deps;
@@ -38,16 +31,6 @@ export function enablePrimary(dr: Dr, options: { readonly primaryClusterAddr: st
     dr.log.write('info', 'this cluster is now a primary', { set: setId });
     return accepted(WARNING.enablePrimary);
   });
-}
-
-/** Refusal 400 for an address that cannot be dialled. */
-export function checkClusterAddr(address: string): void {
-  if (address !== '' && dialAddress(address) === undefined) throw badRequest(ENROLL_TEXT.badClusterAddr);
-}
-
-export async function createCertificates(env: Env, setId: string): Promise<Certificates> {
-  const { authority, server } = await createSetCa(env, setId);
-  return { authority: storeCertificate(authority), server: storeCertificate(server) };
 }
 
 export function primaryRow(

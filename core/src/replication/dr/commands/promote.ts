@@ -8,6 +8,10 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Epoch, Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { versionOf } from '../../link/program.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { type Certificates, checkClusterAddr, createCertificates } from '../../skeleton/primary-commands.ts';
+import { deleteAll } from '../../skeleton/rows.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import { carryAdoption } from '../adopted-damage.ts';
 import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
@@ -21,7 +25,6 @@ import { mustAllow } from '../role.ts';
 import {
   CONTACT_KEY,
   type Contact,
-  deleteAll,
   fenceIn,
   knownLost,
   OPERATION_TOKEN_KEY,
@@ -32,9 +35,8 @@ import {
 } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
 import { AGREEMENT_KEY, loadAgreement } from '../switchover-agreement.ts';
-import { TEXT, WARNING } from '../texts.ts';
-import { accepted } from './answer.ts';
-import { type Certificates, checkClusterAddr, createCertificates, primaryRow } from './enable-primary.ts';
+import { TEXT } from '../texts.ts';
+import { primaryRow } from './enable-primary.ts';
 
 export type Preflight = {
   /** For the response. */

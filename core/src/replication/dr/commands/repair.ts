@@ -4,9 +4,9 @@ import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
-import { WARNING } from '../texts.ts';
-import { accepted } from './answer.ts';
 
 /** Closes every connection, clears errors and starts the role again. */
 export async function recover(dr: Dr): Promise<Response> {

@@ -24,20 +24,22 @@ import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
+import { hasAutoSeal, keepPresentShares, sealRowsFor } from '../../skeleton/own-seal.ts';
+import { putOwn } from '../../skeleton/rows.ts';
 import { dropStranded, isEmpty, keepStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
 import { unwrapArchived } from '../archived-seal.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS } from '../keys/notes.ts';
-import { hasLeftStrictMode, keepPresentShares, noteRestoredShares } from '../keys/restored-shares.ts';
+import { hasLeftStrictMode, noteRestoredShares } from '../keys/restored-shares.ts';
 import { KEY_TEXT } from '../keys/texts.ts';
-import { hasAutoSeal, sealRowsFor } from '../own-seal.ts';
 import type { ChangeRole } from '../plan.ts';
+import type { RestoreHooks } from '../protection.ts';
 import { COPY_NOTE, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
-import { CLUSTER_KEY, putOwn, sealOfSums } from '../snapshot.ts';
+import { CLUSTER_KEY, sealOfSums } from '../snapshot.ts';
 import { keepDifferences } from '../stranded/own-writes.ts';
 
 export type RestoreOptions = {
@@ -47,14 +49,6 @@ export type RestoreOptions = {
   readonly force: boolean;
   /** Seals the node and runs `behind` before it can be unsealed again. */
   readonly seal: (behind: () => Promise<void>) => Promise<void>;
-};
-
-/** The part of performance replication in a restore of this lineage. `restored` is the staged data, unsealed. */
-export type RestoreHooks = {
-  /** May refuse, before anything changes. */
-  check(restored: BarrierControl, force: boolean): Promise<void>;
-  /** Writes what must outlast the restore. No role runs meanwhile. */
-  carry(restored: BarrierControl): Promise<void>;
 };
 
 type Restore = RestoreOptions & { readonly hooks: RestoreHooks };

@@ -7,10 +7,12 @@ import { dialAddress } from '../../link/enroll/address.ts';
 import { connectRefusal } from '../../link/enroll/resolve.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { mustBeAbleToWrap } from '../../skeleton/own-seal.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import type { DrContext } from '../context.ts';
 import type { Dr } from '../dr.ts';
 import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
-import { mustBeAbleToWrap } from '../own-seal.ts';
 import type { Plan } from '../plan.ts';
 import { dialPrimary, RefusedByPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
@@ -26,8 +28,7 @@ import {
   untoldBy,
 } from '../rows.ts';
 import { decideCatchUp } from '../secondary/decide-catch-up.ts';
-import { TEXT, WARNING } from '../texts.ts';
-import { accepted } from './answer.ts';
+import { TEXT } from '../texts.ts';
 import { beginBootstrap } from './enable-secondary.ts';
 import { resolveToken } from './resolve-token.ts';
 

@@ -2,10 +2,10 @@
 
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
+import { durationText, utc, walEntries } from '../../skeleton/words.ts';
 import { decide, isAllowed, type Refused, type Role } from '../role.ts';
 import type { SecondaryView } from '../secondary/view.ts';
 import { hearsPrimary, labelOf, type Serving } from './serving.ts';
-import { durationText, utc, walEntries } from './words.ts';
 
 export type Outlook = {
   readonly possible: 'yes' | 'force' | 'no';

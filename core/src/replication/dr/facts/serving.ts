@@ -4,11 +4,11 @@ import { HEARTBEAT_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import type { Epoch, Ledger } from '../../../storage/ledger/ledger.ts';
 import { shownAddress } from '../../link/enroll/address.ts';
 import { primaryAddresses } from '../../link/primary-link.ts';
+import { durationText, utc } from '../../skeleton/words.ts';
 import type { DrContext } from '../context.ts';
 import { isPast } from '../fencing/threat.ts';
 import type { Link, Peer, RoleRow, Successor } from '../rows.ts';
 import type { SecondaryView } from '../secondary/view.ts';
-import { durationText, utc } from './words.ts';
 
 export type Serving = Peer & {
   readonly thisCluster: boolean;

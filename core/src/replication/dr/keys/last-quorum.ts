@@ -7,7 +7,7 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { KeyProof } from '../../../storage/seal/key-proofs.ts';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { ReplicationDeps } from '../deps.ts';
-import { sealReportOf } from '../own-seal.ts';
+import { sealReportOf } from '../protocol/seal-report.ts';
 
 const LAST_QUORUM_KEY = 'own/replication/dr/last-quorum';
 

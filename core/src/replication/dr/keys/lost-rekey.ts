@@ -14,9 +14,9 @@ import { getJson, parseJsonEntry, putJson } from '../../../storage/barrier/json-
 import type { Entry } from '../../../storage/engine/engine.ts';
 import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
+import { mayBecomeStrict } from '../../skeleton/own-seal.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { DrContext } from '../context.ts';
-import { mayBecomeStrict } from '../own-seal.ts';
 import { askOver } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import type { Hello } from '../protocol/hello.ts';

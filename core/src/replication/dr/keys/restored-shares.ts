@@ -26,12 +26,3 @@ export async function hasLeftStrictMode(present: Reading, restored: Reading): Pr
   const [now, then] = await Promise.all([present, restored].map(readSealConfig));
   return then?.strict === true && now?.strict !== true;
 }
-
-/** Both have one root key, so the present shares open the restored data. */
-export async function keepPresentShares(present: Store, restored: Store): Promise<void> {
-  const keys = [SEAL_CONFIG_KEY, SEALED_ROOT_KEY];
-  const values = await present.read((tx) => Promise.all(keys.map((key) => tx.get(key))));
-  await restored.transact(async (tx) => {
-    for (const [n, key] of keys.entries()) if (values[n] !== undefined) tx.put(key, values[n]);
-  });
-}

@@ -8,7 +8,7 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { wrongShareLimit } from '../../../storage/seal/ceremonies/address-limit.ts';
 import { createShareCollection } from '../../../storage/seal/share-collection.ts';
 import { checkShareLength } from '../../../storage/seal/share-text.ts';
-import { reasonOf, timeOrNull } from '../facts/words.ts';
+import { reasonOf, timeOrNull } from '../../skeleton/words.ts';
 import type { DrParts } from '../parts.ts';
 import { askOver, type CarriedRekey, Declined } from '../peer-rpc.ts';
 import { packRekey, takeRekey } from './carry-over.ts';

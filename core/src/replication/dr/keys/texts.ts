@@ -1,5 +1,5 @@
 /** Messages about key material that the secondaries lack. */
-import { utc } from '../facts/words.ts';
+import { utc } from '../../skeleton/words.ts';
 import type { ShareConflict } from './share-conflict.ts';
 
 const LOST_REKEY = 'holdfast operator dr lost-rekey';

@@ -2,7 +2,9 @@
  * The last field of a heartbeat: the health of the sender's auto seal. A cluster with a Shamir seal and an earlier release send
  * none. It holds no message of the key service, because readiness shows it without a token.
  */
+import type { AutoSealHealth } from '../../../storage/seal/seal-health.ts';
 import type { FrameReader, FrameWriter } from '../../link/frames/wire.ts';
+import type { OwnSeal } from '../../skeleton/own-seal.ts';
 
 /**
  *   unknown        the seal was not checked yet
@@ -42,4 +44,20 @@ export function readSealReport(from: FrameReader): { readonly seal?: SealReport 
   const sent = from.text(TEXT_BYTES_MAX);
   const condition = SEAL_CONDITIONS.find((known) => known === sent) ?? 'unknown';
   return { seal: { type: type.replace(/\p{C}/gu, ''), condition } };
+}
+
+/** Undefined under a Shamir seal. */
+export function sealReportOf(seal: OwnSeal | undefined): SealReport | undefined {
+  const health = seal?.health();
+  return health?.kind === 'auto' ? { type: health.type, condition: conditionOf(health) } : undefined;
+}
+
+function conditionOf(health: AutoSealHealth): SealCondition {
+  const failure = health.backends.find(({ error }) => error !== undefined)?.error?.kind;
+  if (health.recovered) return 'recovery-keys';
+  if (health.migrationPending || health.misconfiguration !== undefined) return 'misconfigured';
+  if (health.canUnseal === undefined) return 'unknown';
+  if (!health.canUnseal) return failure ?? 'wrong-key';
+  if (failure !== undefined) return 'degraded';
+  return health.fullyWrapped ? 'healthy' : 'not-wrapped';
 }

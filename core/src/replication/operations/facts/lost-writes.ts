@@ -1,7 +1,7 @@
 /** The acknowledged writes that this primary is known to lack. The result needs no token, so it names no path. Pure. */
 import type { LostWrites } from '@holdfast/api/failover';
-import { utc, walEntries } from '../../dr/facts/words.ts';
 import type { Promotion } from '../../dr/rows.ts';
+import { utc, walEntries } from '../../skeleton/words.ts';
 import { reportedStranded, strandedKept } from './former-primary.ts';
 import type { Snapshot } from './snapshot.ts';
 

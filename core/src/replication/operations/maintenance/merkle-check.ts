@@ -9,7 +9,7 @@ import type { Dr } from '../../dr/dr.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { mustAllow } from '../../dr/role.ts';
 import { CHECK_KEY } from '../../dr/rows.ts';
-import { WARNING } from '../../dr/texts.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import type { Healer } from './healer.ts';
 import { isCorrupted, merkleReport } from './merkle-report.ts';
 

@@ -7,13 +7,14 @@ import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { noteAdoption } from '../../dr/adopted-damage.ts';
-import { accepted } from '../../dr/commands/answer.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { mustAllow } from '../../dr/role.ts';
 import { Waiters } from '../../dr/safety/waiters.ts';
-import { TEXT, WARNING } from '../../dr/texts.ts';
+import { TEXT } from '../../dr/texts.ts';
 import type { Performance } from '../../performance/performance.ts';
+import { accepted } from '../../skeleton/accepted.ts';
 import { keyringOf } from '../../skeleton/stranded/set.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 

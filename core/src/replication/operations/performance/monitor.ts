@@ -53,7 +53,7 @@ export class PerformanceMonitor {
         const status = await this.#performance.status();
         const readiness = status.mode === 'disabled' ? undefined : await this.#readinessOf(status);
         publishGauges(roles.deps.env.metrics, status, readiness);
-        if (roles.isStarted() && roles.deps.drMode() === 'primary')
+        if (roles.isStarted() && roles.deps.dr.mode() === 'primary')
           await storeMembers(roles.deps.barrier, await membersOf(roles));
       },
     });
@@ -83,7 +83,7 @@ export class PerformanceMonitor {
   async topology(): Promise<ReplicationTopology> {
     const { roles } = this.#performance;
     const own = await this.#locator.topology();
-    return topologyOf(await membersOf(roles), own, roles.deps.drMode() !== 'disabled');
+    return topologyOf(await membersOf(roles), own, roles.deps.dr.mode() !== 'disabled');
   }
 
   async #readinessOf(status: PerformanceStatus): Promise<PerformanceReadiness> {

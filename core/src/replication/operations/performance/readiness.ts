@@ -12,9 +12,9 @@ import {
   RETAINED_TEXT,
 } from '@holdfast/api/performance-status';
 import type { DeviceState } from '../../../model/audit/broker.ts';
-import { durationText, timeOrNull } from '../../dr/facts/words.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
+import { durationText, timeOrNull } from '../../skeleton/words.ts';
 import { counted } from '../facts/words.ts';
 import { DAMAGE_REMEDY, go, stop, warn, worstOf } from '../readiness/check.ts';
 

@@ -36,7 +36,7 @@ export async function membersOf(roles: RoleMachine): Promise<readonly Member[]> 
   const { deps } = roles;
   const role = roles.running();
   const stored =
-    deps.drMode() === 'secondary'
+    deps.dr.mode() === 'secondary'
       ? await deps.barrier.read((tx) => getJson<Member[]>(tx, MEMBERS_KEY))
       : undefined;
   if (role?.kind === 'secondary') return aroundSecondary(roles, role);

@@ -8,7 +8,7 @@ import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
-import { sealReportOf } from '../../dr/own-seal.ts';
+import { sealReportOf } from '../../dr/protocol/seal-report.ts';
 import { OPERATION_TOKEN_KEY } from '../../dr/rows.ts';
 import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import type { OperationsDeps } from '../deps.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { Check } from '@holdfast/api/failover';
-import { durationText, utc } from '../../dr/facts/words.ts';
+import { durationText, utc } from '../../skeleton/words.ts';
 import type { HostFacts } from '../deps.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import { go } from './check.ts';

@@ -4,9 +4,9 @@ import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover'
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { lagRecords, lagUnknownSince, missingRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
-import { durationText, timeOrNull, utc, walEntries } from '../../dr/facts/words.ts';
 import type { SealReport } from '../../dr/protocol/seal-report.ts';
 import type { Promotion } from '../../dr/rows.ts';
+import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import type { LastDrill } from '../facts/last-drill.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { type Protection, protectionOf, protectionText } from '../facts/protection.ts';

@@ -2,7 +2,7 @@
 import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
 import { hearsPrimary, servingOf, silentMs } from '../../dr/facts/serving.ts';
-import { durationText, utc, walEntries } from '../../dr/facts/words.ts';
+import { durationText, utc, walEntries } from '../../skeleton/words.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import { nameAndAddressOf, nameOf } from '../facts/words.ts';
 import { go, stop, warn } from './check.ts';

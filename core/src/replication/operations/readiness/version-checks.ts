@@ -10,8 +10,8 @@ import { type MountTable, mountByUuid } from '../../../model/mounts/table.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { hearsPrimary, SILENT_MS_MAX, servingFacts } from '../../dr/facts/serving.ts';
-import { utc } from '../../dr/facts/words.ts';
 import { ABILITIES, type Abilities, buildOf } from '../../link/program.ts';
+import { utc } from '../../skeleton/words.ts';
 import { go, stop, warn } from './check.ts';
 import { CENSUS_FORMAT, type FormatCensus } from './format-census.ts';
 

@@ -36,7 +36,6 @@ import {
   unappliedRecords,
 } from '../../dr/facts/outlook.ts';
 import { labelOf, type Serving, SILENT_MS_MAX, servingOf, silentMs } from '../../dr/facts/serving.ts';
-import { timeOrNull } from '../../dr/facts/words.ts';
 import { fencedText } from '../../dr/fencing/fence.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { PROTOCOL_VERSION } from '../../dr/protocol/frames.ts';
@@ -55,6 +54,7 @@ import { TEXT } from '../../dr/texts.ts';
 import { shownAddress } from '../../link/enroll/address.ts';
 import { primaryAddresses } from '../../link/primary-link.ts';
 import { versionOf } from '../../link/program.ts';
+import { timeOrNull } from '../../skeleton/words.ts';
 import { rateOf } from '../../sync/progress.ts';
 import { shownRoot } from '../../sync/shown-root.ts';
 import { strandedKept } from '../facts/former-primary.ts';

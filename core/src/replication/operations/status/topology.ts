@@ -3,10 +3,10 @@
 import type { Sighting } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
 import { servingOf } from '../../dr/facts/serving.ts';
-import { timeOrNull } from '../../dr/facts/words.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { shownAddress } from '../../link/enroll/address.ts';
 import type { LinkedCluster } from '../../performance/deps.ts';
+import { timeOrNull } from '../../skeleton/words.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import type { LagPoint } from '../history/lag.ts';
 import { observationOf } from '../history/observation.ts';

@@ -1,8 +1,8 @@
 /** Renders a run as a report: when it happened, which clusters took part, what is missing, and what to do next. Pure. */
 import type { Missing, Report, Step } from '@holdfast/api/failover';
 import { rfc3339 } from '../../../base/time.ts';
-import { durationText, timeOrNull, utc, walEntries } from '../../dr/facts/words.ts';
 import type { Peer, Promotion } from '../../dr/rows.ts';
+import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import { clusterView } from '../facts/peers.ts';
 import { nameAndAddressOf, nameOf } from '../facts/words.ts';
 import type { Run } from './journal.ts';

@@ -10,7 +10,6 @@ import { orAborted } from '../../../base/scope.ts';
 import { demote } from '../../dr/commands/demote.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { reasonOf } from '../../dr/facts/words.ts';
 import { noteLostRekey } from '../../dr/keys/carry-over.ts';
 import { findSecondary, listSecondaries } from '../../dr/known-secondaries.ts';
 import {
@@ -27,6 +26,7 @@ import { linkOfPayload } from '../../link/enroll/activation.ts';
 import { parsePublicKey } from '../../link/enroll/public-key.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { Connection } from '../../link/network.ts';
+import { reasonOf } from '../../skeleton/words.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
 import { nameOf } from '../facts/words.ts';
 import type { WorkflowParts } from './parts.ts';

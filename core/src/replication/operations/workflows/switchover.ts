@@ -19,7 +19,6 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { reasonOf } from '../../dr/facts/words.ts';
 import { askOver, Declined, reply } from '../../dr/peer-rpc.ts';
 import { ALPN_DR, channelOver } from '../../dr/protocol/frames.ts';
 import type { Hello } from '../../dr/protocol/hello.ts';
@@ -35,6 +34,7 @@ import { loadCertificate, storeCertificate } from '../../link/enroll/credentials
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Connection } from '../../link/network.ts';
+import { reasonOf } from '../../skeleton/words.ts';
 import { primaryIn, selfOf } from '../facts/peers.ts';
 import { idFor, nameOf } from '../facts/words.ts';
 

@@ -4,9 +4,9 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { holdNewMounts } from '../../../model/mounts/hidden.ts';
-import { accepted } from '../../dr/commands/answer.ts';
-import { deleteAll } from '../../dr/rows.ts';
-import { TEXT, WARNING } from '../../dr/texts.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { deleteAll } from '../../skeleton/rows.ts';
+import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import { storeNewerPrimary } from '../fencing/newer-primary.ts';
 import { storePromotion } from '../fencing/promotion.ts';
 import type { RoleMachine } from '../role-machine.ts';
@@ -25,9 +25,9 @@ export function disable(roles: RoleMachine, as: 'primary' | 'secondary'): Promis
   const { barrier } = roles.deps;
   return roles.command(async () => {
     const row = roles.row();
-    if (row.mode === 'disabled') throw badRequest(TEXT.notEnabled);
+    if (row.mode === 'disabled') throw badRequest(REPLICATION_TEXT.notEnabled);
     if ((row.mode === 'primary') !== (as === 'primary') && !roles.isFenced())
-      throw badRequest(as === 'primary' ? TEXT.notPrimary : PERFORMANCE_TEXT.notSecondary);
+      throw badRequest(as === 'primary' ? REPLICATION_TEXT.notPrimary : PERFORMANCE_TEXT.notSecondary);
     const { partial } = await barrier.read(loadProgress);
     await roles.change('performance replication was disabled', async (tx) => {
       if ((await loadRole(tx)).mode === 'secondary') await barrier.writeSet(tx);

@@ -6,11 +6,11 @@ import type { Response } from '../../../model/logical/request.ts';
 import { beginMigration } from '../../../model/mounts/layout.ts';
 import { allFilters, findFilter } from '../../../model/mounts/paths-filter.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import { accepted } from '../../dr/commands/answer.ts';
-import { checkClusterAddr, createCertificates } from '../../dr/commands/enable-primary.ts';
-import { TEXT, WARNING } from '../../dr/texts.ts';
 import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/issue.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { checkClusterAddr, createCertificates } from '../../skeleton/primary-commands.ts';
+import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
 import { addMember } from '../gap.ts';
@@ -34,7 +34,8 @@ export async function enablePrimary(roles: RoleMachine, primaryClusterAddr: stri
   const { env, barrier, versionGate } = roles.deps;
   await roles.command(async () => {
     const { mode } = roles.row();
-    if (mode !== 'disabled') throw badRequest(mode === 'primary' ? TEXT.alreadyPrimary : TEXT.usePromote);
+    if (mode !== 'disabled')
+      throw badRequest(mode === 'primary' ? REPLICATION_TEXT.alreadyPrimary : REPLICATION_TEXT.usePromote);
     await barrier.read((tx) => versionGate.check(tx, FEATURE));
     const ids = { setId: uuid(env.entropy), memberId: uuid(env.entropy) };
     const row = await primaryRow(roles.deps, ids, primaryClusterAddr);
@@ -131,5 +132,5 @@ export async function primaryRow(
 export function primaryOf(roles: RoleMachine): PrimaryRole {
   const role = roles.running();
   if (role?.kind === 'primary') return role;
-  throw badRequest((role?.kind === 'secondary' && role.replacedText()) || TEXT.notPrimary);
+  throw badRequest((role?.kind === 'secondary' && role.replacedText()) || REPLICATION_TEXT.notPrimary);
 }

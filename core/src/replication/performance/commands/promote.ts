@@ -5,8 +5,8 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { holdNewMounts } from '../../../model/mounts/hidden.ts';
 import { ALL_MOUNTS, heldMounts, sameMounts } from '../../../model/mounts/mount-set.ts';
-import { accepted } from '../../dr/commands/answer.ts';
-import { TEXT, WARNING } from '../../dr/texts.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import {
   followedEpoch,
   loadNewerPrimary,
@@ -39,7 +39,7 @@ export function promote(
       const newer = await loadNewerPrimary(tx);
       if (newer !== undefined && !force)
         throw badRequest(PERFORMANCE_TEXT.promoteReplaced(promotedText(newer)));
-      if (partial && !force) throw new Refusal(503, TEXT.catchingUp);
+      if (partial && !force) throw new Refusal(503, REPLICATION_TEXT.catchingUp);
       await holdNewMounts(tx, paceOf(env));
       if (!force && !sameMounts(await heldMounts(tx), ALL_MOUNTS))
         throw badRequest(PERFORMANCE_TEXT.promoteFiltered);

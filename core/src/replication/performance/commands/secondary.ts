@@ -1,18 +1,19 @@
 /** The commands that make a cluster a performance secondary, and that point it at a primary. */
+
 import { wipe } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { accepted } from '../../dr/commands/answer.ts';
-import { hasAutoSeal, mustBeAbleToWrap } from '../../dr/own-seal.ts';
-import { deleteAll } from '../../dr/rows.ts';
-import { TEXT, WARNING } from '../../dr/texts.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { generateKeyPair } from '../../link/enroll/public-key.ts';
 import { connectRefusal, resolveActivation } from '../../link/enroll/resolve.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
+import { accepted } from '../../skeleton/accepted.ts';
+import { hasAutoSeal, mustBeAbleToWrap } from '../../skeleton/own-seal.ts';
+import { deleteAll } from '../../skeleton/rows.ts';
+import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import type { RoleMachine } from '../role-machine.ts';
 import {
   breakTimeline,
@@ -35,7 +36,7 @@ export type UpdatePrimaryOptions = ConnectOptions & { readonly addresses: readon
 
 export async function generatePublicKey(roles: RoleMachine): Promise<Response> {
   const { barrier, env } = roles.deps;
-  if (roles.row().mode === 'primary') throw badRequest(TEXT.publicKeyOnPrimary);
+  if (roles.row().mode === 'primary') throw badRequest(REPLICATION_TEXT.publicKeyOnPrimary);
   return { data: { secondary_public_key: await generateKeyPair(barrier, ENROLMENT.keyPairKey, env.crypto) } };
 }
 
@@ -44,10 +45,10 @@ export async function enableSecondary(roles: RoleMachine, options: ConnectOption
   const { deps } = roles;
   await roles.command(async () => {
     const { mode } = roles.row();
-    if (mode === 'primary') throw badRequest(TEXT.demoteFirst);
+    if (mode === 'primary') throw badRequest(REPLICATION_TEXT.demoteFirst);
     if (mode === 'secondary') throw badRequest(PERFORMANCE_TEXT.alreadySecondary);
-    if (mode === 'bootstrapping') throw badRequest(TEXT.bootstrapping);
-    if (deps.drMode() !== 'disabled') throw badRequest(PERFORMANCE_TEXT.drEnabled);
+    if (mode === 'bootstrapping') throw badRequest(REPLICATION_TEXT.bootstrapping);
+    if (deps.dr.mode() !== 'disabled') throw badRequest(PERFORMANCE_TEXT.drEnabled);
     const token = options.token?.trim() ?? '';
     if (token === '') throw badRequest(ENROLL_TEXT.missingToken);
     await deps.barrier.read((tx) => deps.versionGate.check(tx, FEATURE));
@@ -74,7 +75,7 @@ export async function enableSecondary(roles: RoleMachine, options: ConnectOption
   const follower = sync?.kind === 'bootstrapping' ? sync.follower : undefined;
   return accepted(
     WARNING.enableSecondary,
-    hasAutoSeal(deps.seal) ? TEXT.recoveryKeysReplaced : undefined,
+    hasAutoSeal(deps.seal) ? REPLICATION_TEXT.recoveryKeysReplaced : undefined,
     follower?.session?.isPaused ? PERFORMANCE_TEXT.linkPaused(follower.link.secondaryId) : undefined,
   );
 }
@@ -103,7 +104,9 @@ export function updatePrimary(roles: RoleMachine, options: UpdatePrimaryOptions)
 export function secondaryOf(roles: RoleMachine): SecondaryRole {
   const role = roles.running();
   if (role?.kind === 'secondary') return role;
-  throw badRequest(role?.kind === 'bootstrapping' ? TEXT.bootstrapping : PERFORMANCE_TEXT.notSecondary);
+  throw badRequest(
+    role?.kind === 'bootstrapping' ? REPLICATION_TEXT.bootstrapping : PERFORMANCE_TEXT.notSecondary,
+  );
 }
 
 function withLink({ row, follower }: SecondaryRole, link: PrimaryLink | undefined): SecondaryRow {

@@ -4,8 +4,8 @@
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
-import { PauseDetector } from '../../dr/fencing/process-pause.ts';
-import { StartupCheck } from '../../dr/fencing/startup-check.ts';
+import { PauseDetector } from '../../skeleton/process-pause.ts';
+import { StartupCheck } from '../../skeleton/startup-check.ts';
 
 /** A ping that arrives sooner after a pause may have waited in a buffer, ms. */
 const BUFFERED_MS = HEARTBEAT_MS / 4;

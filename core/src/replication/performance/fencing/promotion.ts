@@ -1,7 +1,7 @@
 /** What a promotion may lose, and the stored record of this cluster's last one. */
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
-import { durationText } from '../../dr/facts/words.ts';
+import { durationText } from '../../skeleton/words.ts';
 import { compareEpochs, type WalPoint } from '../rows.ts';
 import type { NamedEpoch } from './claim.ts';
 import { promotedText } from './newer-primary.ts';

@@ -13,7 +13,6 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { ABSENCES_KEY } from '../../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { EPOCHS_KEY } from '../../../storage/ledger/epochs.ts';
-import { PROMOTION_KEY, type Promotion } from '../../dr/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { openGap, timelineOf } from '../gap.ts';
 import { pauseAll, pauseLink } from '../paused-links.ts';
@@ -84,7 +83,7 @@ export class Absences {
   #isAbsent(id: string): boolean {
     const { dr, env } = this.#deps;
     const hadTime = env.clock.monotonic() - this.#started > LINK_SILENCE_MS_MAX;
-    return dr.guard.following().length > 0 && !(this.#isConnected(id) ?? !hadTime);
+    return dr.isFollowed() && !(this.#isConnected(id) ?? !hadTime);
   }
 
   async #write(tx: Tx): Promise<readonly string[]> {
@@ -111,7 +110,7 @@ export class Absences {
 
   async #afterNewEpoch(tx: Tx, { epochId, ids }: Row): Promise<void> {
     const deps = this.#deps;
-    const promotion = await getJson<Promotion>(tx, PROMOTION_KEY);
+    const promotion = await deps.dr.lastPromotion(tx);
     if (promotion?.epoch.id !== deps.barrier.ledger.head().epoch.id || promotion.wasOutdated)
       return pauseAll(deps, tx, this.#memberId);
     if (promotion.planned) return;

@@ -5,7 +5,6 @@ import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { loadMigration } from '../../../model/mounts/layout.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
-import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import { tooOldText } from '../../link/program.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Hello, Refuse } from '../frames.ts';
@@ -56,7 +55,7 @@ export function obstacleTo(
 ): Refuse | undefined {
   const lacking = unsupportedInSet(deps.barrier.ledger.features(), hello.features);
   if (lacking.length > 0) return refuse(tooOldText('the secondary', lacking));
-  if (stopsReads(deps.dr.guard)) return { ...refuse(TEXT.outOfService), isFinal: false };
+  if (deps.dr.service() !== 'serving') return { ...refuse(TEXT.outOfService), isFinal: false };
   // Two clones of one secondary must not take turns.
   const isClone =
     session?.connected &&

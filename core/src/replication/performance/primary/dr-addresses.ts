@@ -32,7 +32,7 @@ export class DrAddresses {
     const { barrier, dr } = this.#deps;
     const known = this.#known();
     const next: Addresses = Object.fromEntries(
-      (await dr.keys.members()).map(({ clusterId }) => [clusterId, known[clusterId] ?? []]),
+      (await dr.members()).map(({ clusterId }) => [clusterId, known[clusterId] ?? []]),
     );
     if (JSON.stringify(next) === JSON.stringify(this.#stored)) return;
     await barrier.transact(async (tx) => putJson(tx, KEY, next));
@@ -40,7 +40,7 @@ export class DrAddresses {
   }
 
   #known(): Addresses {
-    const reported = this.#deps.dr.state.sessions().map((one) => [one.clusterId, one.clusterAddresses]);
+    const reported = this.#deps.dr.secondaries().map((one) => [one.clusterId, one.clusterAddresses]);
     return { ...this.#stored, ...Object.fromEntries(reported) };
   }
 }

@@ -9,7 +9,6 @@
 import { Refusal } from '../../../base/refusal.ts';
 import { isOpen } from '../../../model/mounts/merged-filters.ts';
 import { findFilter } from '../../../model/mounts/paths-filter.ts';
-import { holding } from '../../dr/safety/quorum.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { guardsFilters } from '../paused-links.ts';
 import { SECONDARIES } from '../rows.ts';
@@ -27,18 +26,21 @@ export async function awaitFilterCover(deps: PerformanceDeps, role: PrimaryRole,
   const enrolled = await barrier.read((tx) => SECONDARIES.list(tx));
   const activated = enrolled.filter(({ usedBy }) => usedBy !== undefined).map((one) => one.id);
   if (filter === undefined || isOpen(filter)) return;
-  const drSecondaries = (await dr.keys.members()).filter(({ isSecondary }) => isSecondary);
+  const drSecondaries = (await dr.members()).filter(({ isSecondary }) => isSecondary);
   const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
   const isCovered = () => {
-    const sessions = dr.state.sessions();
-    const pausing = sessions.filter(({ abilities }) => guardsFilters(abilities.features));
-    const safe = [...holding(sessions, index), ...holding(pausing, role.absences.recordedAt(id) ?? index)];
+    const pausesFrom = role.absences.recordedAt(id) ?? index;
+    const safe = dr
+      .secondaries()
+      .filter(
+        ({ durable, features }) => durable >= index || (guardsFilters(features) && durable >= pausesFrom),
+      );
     return (
       activated.every((other) => other === id || hasIt(other)) &&
       drSecondaries.every(({ clusterId }) => safe.some((one) => one.clusterId === clusterId))
     );
   };
   const isSafe = () => (hasIt(id) && guardsFilters(role.session(id)?.hello.features ?? [])) || isCovered();
-  await dr.guard.until(isSafe, WAIT_MS_MAX);
+  await dr.until(isSafe, WAIT_MS_MAX);
   if (!isSafe()) throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed);
 }

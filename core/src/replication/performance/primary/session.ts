@@ -170,7 +170,7 @@ export class Session {
       case 'ack':
         this.applied.raise(Math.min(frame.index, deps.barrier.ledger.head().index));
         // The writer of a filter waits there for secondaries of both kinds.
-        return deps.dr.guard.wake();
+        return deps.dr.wake();
       case 'part':
         return this.#bodies.takePart(frame);
       case 'call':

@@ -28,9 +28,9 @@ import { unsupportedInSet } from '../../../storage/ledger/features.ts';
 import type { Head, Position, Reading } from '../../../storage/ledger/ledger.ts';
 import type { Selection } from '../../../storage/ledger/merkle/partial-index.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { TEXT } from '../../dr/texts.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { tooOldText } from '../../link/program.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { hashAt } from '../../sync/fork.ts';
 import type { TrieRequest, TrieResponse } from '../../sync/frames.ts';
 import { serveTrieRequest } from '../../sync/server.ts';
@@ -140,10 +140,10 @@ export class Shipper {
 
   async #refuseDamaged(): Promise<never> {
     await this.#channel.sendWithin(
-      { kind: 'refuse', isFinal: false, reason: TEXT.primaryDamaged },
+      { kind: 'refuse', isFinal: false, reason: REPLICATION_TEXT.primaryDamaged },
       LINK_SILENCE_MS_MAX,
     );
-    throw new Fault(TEXT.primaryDamaged);
+    throw new Fault(REPLICATION_TEXT.primaryDamaged);
   }
 
   async #restartAt(head: Position): Promise<void> {

@@ -14,14 +14,14 @@ import { storeSplit } from '../../../model/mounts/layout.ts';
 import { mountSet, storeHeldMounts } from '../../../model/mounts/mount-set.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
-import { hasAutoSeal, sealRowsFor } from '../../dr/own-seal.ts';
 import { carryOwnRows } from '../../dr/secondary/carry-own-rows.ts';
-import { putOwn } from '../../dr/snapshot.ts';
-import { TEXT } from '../../dr/texts.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
 import { openBox } from '../../link/enroll/sealed-box.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
+import { hasAutoSeal, sealRowsFor } from '../../skeleton/own-seal.ts';
+import { putOwn } from '../../skeleton/rows.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { noteStagedRows, requestPurge } from '../../sync/purge.ts';
 import { NotConverging } from '../../sync/run.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
@@ -48,7 +48,7 @@ export async function fetchRootKey(
 ): Promise<{ readonly rootKey: Bytes; readonly link: PrimaryLink }> {
   const { channel, welcome } = await connect(deps, member, NOTHING_FOLLOWED, signal, { wantsRootKey: true });
   channel.close();
-  if (welcome.strict && !hasAutoSeal(deps.seal)) throw badRequest(TEXT.strictNeedsAutoSeal);
+  if (welcome.strict && !hasAutoSeal(deps.seal)) throw badRequest(REPLICATION_TEXT.strictNeedsAutoSeal);
   const rootKey = openBox(deps.env.crypto, loadPair(member.link.packageKey), 'bootstrap', welcome.rootKey);
   if (rootKey === undefined) throw new Fault('the root key could not be decrypted');
   const knownAddresses = welcome.addresses.flatMap((advertised) => dialAddress(advertised) ?? []);
@@ -82,7 +82,7 @@ export class Bootstrap {
 
   async start(): Promise<void> {
     // A write that was acknowledged now would be lost in the swap.
-    await this.#deps.barrier.ledger.freeze(new Refusal(503, TEXT.bootstrapping));
+    await this.#deps.barrier.ledger.freeze(new Refusal(503, REPLICATION_TEXT.bootstrapping));
     this.#scope.run(
       (signal) => this.#run(signal),
       (error) => this.#log.write('error', 'the initial sync stopped', { error: String(error) }),
@@ -172,8 +172,8 @@ export class Bootstrap {
   }
 
   async #swap(beside: BarrierControl, staged: Ledger, rootKey: Bytes, swap: { isAdopted: boolean }) {
-    const { barrier, drMode } = this.#deps;
-    if (drMode() !== 'disabled') {
+    const { barrier, dr } = this.#deps;
+    if (dr.mode() !== 'disabled') {
       this.#logAbandoned(PERFORMANCE_TEXT.drEnabled);
       return barrier.transact(storeDisabled);
     }

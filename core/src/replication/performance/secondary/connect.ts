@@ -4,13 +4,13 @@ import type { Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
-import { mayBecomeStrict } from '../../dr/own-seal.ts';
 import { dialStaggered, HandshakeRefused } from '../../link/dial.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import { ABILITIES } from '../../link/program.ts';
+import { mayBecomeStrict } from '../../skeleton/own-seal.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { proofOf } from '../fencing/claim.ts';
 import { followedEpoch, loadNewerPrimary, promotedText } from '../fencing/newer-primary.ts';
@@ -114,8 +114,8 @@ export function connect(
  */
 async function mayTakeStrictShares({ barrier, seal, dr }: PerformanceDeps): Promise<boolean> {
   if ((await readSealConfig(barrier.ledger))?.strict) return true;
-  const withAutoSeal = dr.state.sessions().filter((session) => (session.seal?.type ?? 'shamir') !== 'shamir');
-  const members = await dr.keys.members();
+  const withAutoSeal = dr.secondaries().filter(({ hasAutoSeal }) => hasAutoSeal);
+  const members = await dr.members();
   return (
     mayBecomeStrict(seal) &&
     members.every(({ clusterId }) => withAutoSeal.some((one) => one.clusterId === clusterId))

@@ -4,9 +4,9 @@
  * Secondaries dial and do not listen, so the primary opens its port and waits for them. A secondary that is down costs only
  * the bounded wait: the primary cannot tell an outage from a network partition.
  */
-import type { Env, Signal } from '../../../base/env.ts';
-import { ANNOUNCE_MS, STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
-import { createScope, type Scope } from '../../../base/scope.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { ANNOUNCE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
 
 /**
  * How long to wait for a copy that was restored from a snapshot and may be serving. No secondary knows of it, but it calls

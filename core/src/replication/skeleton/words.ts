@@ -1,6 +1,6 @@
-/** How DR messages show counts, times and errors. */
+/** How replication messages show counts, times and errors. */
 import { messageOf } from '@holdfast/api/values';
-import { rfc3339 } from '../../../base/time.ts';
+import { rfc3339 } from '../../base/time.ts';
 
 export { utc } from '@holdfast/api/time';
 

@@ -10,20 +10,14 @@
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
+import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
 import { KEY_BYTES } from '../../storage/barrier/keyring.ts';
+import type { Store } from '../../storage/barrier/store.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
 import type { SealControl } from '../../storage/seal/control.ts';
-import type { AutoSealHealth } from '../../storage/seal/seal-health.ts';
-import type { SealCondition, SealReport } from './protocol/seal-report.ts';
-import { TEXT } from './texts.ts';
+import { REPLICATION_TEXT } from './texts.ts';
 
 export type OwnSeal = Pick<SealControl, 'health' | 'checkNow' | 'entriesFor' | 'unwrapFrom'>;
-
-/** Undefined under a Shamir seal. */
-export function sealReportOf(seal: OwnSeal | undefined): SealReport | undefined {
-  const health = seal?.health();
-  return health?.kind === 'auto' ? { type: health.type, condition: conditionOf(health) } : undefined;
-}
 
 /** Whether the recovery keys of this cluster cannot open its data. */
 export function isStrict(seal: OwnSeal | undefined): boolean {
@@ -52,7 +46,7 @@ export async function sealRowsFor(
   try {
     return (await seal?.entriesFor(rootKey, signal)) ?? [];
   } catch (error) {
-    throw error instanceof Refusal ? new Refusal(503, TEXT.sealFails(error.message)) : error;
+    throw error instanceof Refusal ? new Refusal(503, REPLICATION_TEXT.sealFails(error.message)) : error;
   }
 }
 
@@ -68,12 +62,11 @@ export function canWrap(seal: OwnSeal | undefined, signal: Signal): Promise<bool
   );
 }
 
-function conditionOf(health: AutoSealHealth): SealCondition {
-  const failure = health.backends.find(({ error }) => error !== undefined)?.error?.kind;
-  if (health.recovered) return 'recovery-keys';
-  if (health.migrationPending || health.misconfiguration !== undefined) return 'misconfigured';
-  if (health.canUnseal === undefined) return 'unknown';
-  if (!health.canUnseal) return failure ?? 'wrong-key';
-  if (failure !== undefined) return 'degraded';
-  return health.fullyWrapped ? 'healthy' : 'not-wrapped';
+/** Both have one root key, so the present shares open the restored data. */
+export async function keepPresentShares(present: Store, restored: Store): Promise<void> {
+  const keys = [SEAL_CONFIG_KEY, SEALED_ROOT_KEY];
+  const values = await present.read((tx) => Promise.all(keys.map((key) => tx.get(key))));
+  await restored.transact(async (tx) => {
+    for (const [n, key] of keys.entries()) if (values[n] !== undefined) tx.put(key, values[n]);
+  });
 }

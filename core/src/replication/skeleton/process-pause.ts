@@ -2,8 +2,8 @@
  * Detects a process pause: the process was stopped, or its machine was suspended or migrated. Another cluster may have been
  * promoted meanwhile, as if this primary had been down (R8).
  */
-import type { Clock } from '../../../base/env.ts';
-import { PROCESS_PAUSE_MS } from '../../../base/limits.ts';
+import type { Clock } from '../../base/env.ts';
+import { PROCESS_PAUSE_MS } from '../../base/limits.ts';
 
 export class PauseDetector {
   readonly #clock: Clock;

@@ -1,7 +1,7 @@
 /** A primary that was stopped or suspended must notice it, by either clock, and must not see it where it was not. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROCESS_PAUSE_MS } from '../../../base/limits.ts';
+import { PROCESS_PAUSE_MS } from '../../base/limits.ts';
 import { PauseDetector } from './process-pause.ts';
 
 function clocks() {

@@ -1,0 +1,33 @@
+/** What both kinds of replication need from the node. */
+import type { Env } from '../../base/env.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { UnwrapAtPrimary } from '../link/enroll/unwrap.ts';
+import type { ReplicationNetwork } from '../link/network.ts';
+import type { OwnSeal } from './own-seal.ts';
+
+export type ReplicationConfig = {
+  readonly apiAddress: string;
+  /** `https://host:8201`, '' when the node has none. */
+  readonly clusterAddress: string;
+  readonly version: string;
+  /** The version with its commit: `0.2.0+1a2b3c4d`. */
+  readonly build?: string;
+  /** Bytes per second that a sync may fetch; 0 or absent is unlimited. */
+  readonly syncBytesPerSecond?: number;
+  /** Bound of the log that is kept for secondaries, bytes. */
+  readonly logRetainedBytesMax?: number;
+  /** Bounds the grace of tokens. */
+  readonly maxLeaseTtlMs?: number;
+};
+
+export type SkeletonDeps = {
+  readonly env: Env;
+  readonly barrier: BarrierControl;
+  readonly network: ReplicationNetwork;
+  readonly unwrapAtPrimary: UnwrapAtPrimary;
+  readonly config: ReplicationConfig;
+  /** Absent where replication runs without a node. It then behaves as under a Shamir seal. */
+  readonly seal?: OwnSeal;
+  /** Closes the gate and ends the node's jobs, runs `change`, then starts the jobs of the new role and opens the gate. */
+  readonly changeRole: <T>(reason: string, change: () => Promise<T>) => Promise<T>;
+};

@@ -1,0 +1,19 @@
+/** Writes of several rows at once. */
+import type { Tx } from '../../storage/barrier/store.ts';
+import type { Entry } from '../../storage/engine/engine.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+
+/** Deletes everything below `prefix`, a page at a time within one transaction. */
+export async function deleteAll(tx: Tx, prefix: string): Promise<void> {
+  for (;;) {
+    const keys = await tx.scan(prefix, 500);
+    for (const key of keys) tx.delete(key);
+    if (keys.length < 500) return;
+  }
+}
+
+export async function putOwn(to: Ledger, entries: readonly Entry[]): Promise<void> {
+  const transaction = to.begin();
+  for (const { key, value } of entries) transaction.put(key, value);
+  await to.commit(transaction);
+}
