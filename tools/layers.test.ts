@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import {
+  CORE_GROUPS,
   coreViolations,
   isTest,
   picture,
@@ -61,6 +62,14 @@ test('ARCHITECTURE.md shows the picture that the tool prints', () => {
   assert.ok(
     readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8').includes(picture('plain')),
     'run `npm run format`: it puts the picture into ARCHITECTURE.md',
+  );
+});
+
+test('ARCHITECTURE.md links the design page of every group', () => {
+  const map = readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8');
+  assert.deepEqual(
+    Object.keys(CORE_GROUPS).filter((name) => !map.includes(`(core/src/${name}/DESIGN.md)`)),
+    [],
   );
 });
 
