@@ -3,7 +3,7 @@ import type { Mutant } from '../src/mutants/mutant.ts';
 export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'secondary-answers',
-    file: 'requests/kernel/routing/routing.ts',
+    file: 'requests/kernel/routing/route-request.ts',
     find: 'const states = request.declaration?.states ?? ACTIVE_ONLY;',
     replace: "const states = [...(request.declaration?.states ?? ACTIVE_ONLY), 'dr-secondary'];",
     breaks: 'a secondary serves clients',

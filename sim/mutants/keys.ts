@@ -22,7 +22,7 @@ export const KEY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-batch-token-needs-no-key',
-    file: 'requests/kernel/durability/key-cover.ts',
+    file: 'requests/kernel/durability/await-keys.ts',
     find: '[...read, KEYRING_KEY]',
     replace: 'read',
     breaks: 'a batch token is encrypted under a key term that no secondary has',

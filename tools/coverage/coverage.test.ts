@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { BackendName } from '@holdfast/api';
-import { createRouter } from '@holdfast/core/requests/kernel/routing/router';
+import { createRouter } from '@holdfast/core/requests/kernel/routing/path-router';
 import { declared } from '../endpoints.ts';
 import { ROOT } from '../layers.ts';
 import { DOCUMENTED_PATHS, knownPaths } from './known-paths.ts';

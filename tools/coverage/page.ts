@@ -1,6 +1,6 @@
 /** The paths of Vault's API, whether Holdfast has them, and whether tests ask for them. */
 import type { BackendName, Endpoint } from '@holdfast/api';
-import { createRouter } from '@holdfast/core/requests/kernel/routing/router';
+import { createRouter } from '@holdfast/core/requests/kernel/routing/path-router';
 import { declared } from '../endpoints.ts';
 import { DOCUMENTED_PATHS, KNOWN_PATHS, type KnownPath, knownPaths } from './known-paths.ts';
 import { type Tested, testedEndpoints } from './tested.ts';

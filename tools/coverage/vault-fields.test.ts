@@ -14,7 +14,7 @@ import {
   unsupportedAt,
 } from '@holdfast/api/unsupported-fields';
 import { HANDLERS } from '@holdfast/core/node/handlers';
-import { createRouter } from '@holdfast/core/requests/kernel/routing/router';
+import { createRouter } from '@holdfast/core/requests/kernel/routing/path-router';
 import { validateFields } from '@holdfast/core/requests/kernel/validation/fields';
 import { ROOT } from '../layers.ts';
 import { ENTERPRISE_FIELDS, knownFields, VAULT_FIELDS } from './vault-fields.ts';

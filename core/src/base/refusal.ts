@@ -28,6 +28,15 @@ export class NotActive extends Refusal {
   }
 }
 
+/** On a request worker: only the main thread can do this, and nothing was stored. No Refusal, so no handler takes it for an answer. */
+export class NeedsWriter extends Error {
+  override readonly name = 'NeedsWriter';
+}
+
+export function needsWriter(): never {
+  throw new NeedsWriter();
+}
+
 export class Fault extends Error {
   override readonly name = 'Fault';
   constructor(message: string, cause?: unknown) {

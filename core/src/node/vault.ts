@@ -16,7 +16,7 @@ import { createReplication } from '../replication/replication.ts';
 import type { RequestHandler } from '../requests/kernel/answer.ts';
 import { createInFlight } from '../requests/kernel/bulkheads/in-flight.ts';
 import type { Core } from '../requests/kernel/core.ts';
-import { createRelay } from '../requests/kernel/forwarding/relay.ts';
+import { createRelay } from '../requests/kernel/forwarding/peer-commands.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { createPipeline } from '../requests/kernel/pipeline.ts';
 import { LeaseQuotas } from '../requests/kernel/quotas/lease-quotas.ts';

@@ -25,7 +25,7 @@ import { fencedText } from '../replication/dr/fencing/fence.ts';
 import type { Core } from '../requests/kernel/core.ts';
 import { createPipeline } from '../requests/kernel/pipeline.ts';
 import { Gate } from '../requests/kernel/routing/gate.ts';
-import { createRouter } from '../requests/kernel/routing/router.ts';
+import { createRouter } from '../requests/kernel/routing/path-router.ts';
 import { systemNode } from '../requests/system/testing/system-node.ts';
 
 const STATES: readonly NodeState[] = [

@@ -17,7 +17,7 @@ import { UnwrapRefused } from '../replication/link/enroll/unwrap.ts';
 import type { Prober } from '../replication/operations/doctor/prober.ts';
 import { World } from '../replication/testing/world.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
-import { DURABILITY_HEADER } from '../requests/kernel/durability/cover.ts';
+import { DURABILITY_HEADER } from '../requests/kernel/durability/await-secondaries.ts';
 import type { StorageEngine } from '../storage/engine/engine.ts';
 import type { MemoryDisk } from '../storage/engine/memory.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';

@@ -4,7 +4,7 @@ import type { OperationName } from '@holdfast/api';
 import { text } from '@holdfast/core/base/bytes';
 import type { Json, Request } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
-import { DURABILITY_HEADER } from '@holdfast/core/requests/kernel/durability/cover';
+import { DURABILITY_HEADER } from '@holdfast/core/requests/kernel/durability/await-secondaries';
 
 /**
  *   answered  the cluster said so

@@ -8,7 +8,7 @@ import type { Work } from './bulkheads/in-flight.ts';
 import { releaseShares, takeSlot } from './bulkheads/request-shares.ts';
 import { awaitRequiredState, hasConsistencyHeaders, withIndexHeader } from './consistency/headers.ts';
 import type { Core } from './core.ts';
-import { afterIntent } from './durability/cover.ts';
+import { afterIntent } from './durability/await-secondaries.ts';
 import { awaitFreshData } from './forwarding/freshness.ts';
 import type { HelpDeps } from './matrix/help.ts';
 import { auditRecord, hasEffect, newPass, type Pass } from './matrix/pass.ts';
@@ -18,8 +18,8 @@ import { outcomeUnknown, underLeadership } from './response/leadership-loss.ts';
 import { answerOf, errorAnswer, refusalOf } from './response/respond.ts';
 import { admit, admitUnderLease, routingFacts } from './routing/admission.ts';
 import type { Gate, StepAside } from './routing/gate.ts';
-import { locate, systemDeclaration } from './routing/locate.ts';
-import { isClusterLocal, needsWriteLease, type RoutedRequest } from './routing/routing.ts';
+import { locate, systemDeclaration } from './routing/locate-target.ts';
+import { isClusterLocal, needsWriteLease, type RoutedRequest } from './routing/route-request.ts';
 
 export type PipelineDeps = HelpDeps & { readonly gate: Gate };
 

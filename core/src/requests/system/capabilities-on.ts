@@ -15,7 +15,7 @@ import type { TokenEntry } from '../../model/tokens/token.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import { accessPath } from '../kernel/authorization/access-question.ts';
 import type { SystemContext } from '../kernel/core.ts';
-import { createRouter, type Router } from '../kernel/routing/router.ts';
+import { createRouter, type Router } from '../kernel/routing/path-router.ts';
 
 type Call = Pick<SystemContext, 'tx' | 'core'> & {
   readonly fields: {

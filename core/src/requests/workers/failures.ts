@@ -1,24 +1,15 @@
 /** Failures as they cross between threads. Cloning would lose the class of an error, by which the kernel decides. */
 
 import { messageOf } from '@holdfast/api/values';
-import { Fault, NotActive, Refusal } from '../../base/refusal.ts';
+import { Fault, NeedsWriter, NotActive, Refusal } from '../../base/refusal.ts';
 import { Uncovered } from '../../replication/dr/safety/write-guard.ts';
 import { DamagedData } from '../../storage/engine/engine.ts';
 import { Conflict } from '../../storage/ledger/ledger.ts';
-
-/** Only the writer can do this, and nothing was stored. It is no Refusal, so that no handler takes it for an answer. */
-export class NeedsWriter extends Error {
-  override readonly name = 'NeedsWriter';
-}
 
 export type SentFailure =
   | { readonly kind: 'conflict' | 'needs-writer' | 'not-active' }
   | { readonly kind: 'refusal' | 'uncovered'; readonly status: number; readonly errors: readonly string[] }
   | { readonly kind: 'fault' | 'damaged'; readonly message: string };
-
-export function needsWriter(): never {
-  throw new NeedsWriter();
-}
 
 export function packFailure(failure: unknown): SentFailure {
   if (failure instanceof Conflict) return { kind: 'conflict' };

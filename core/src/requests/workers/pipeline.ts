@@ -5,7 +5,7 @@
  * it is counted once and has one request line.
  */
 import { WrongCredentials } from '../../backends/auth/lockout/wrong-credentials.ts';
-import { NotActive, Refusal } from '../../base/refusal.ts';
+import { NeedsWriter, NotActive, needsWriter, Refusal } from '../../base/refusal.ts';
 import { OverShare } from '../../base/shares.ts';
 import type { HandedOver, Request } from '../../model/logical/request.ts';
 import { DamagedData } from '../../storage/engine/engine.ts';
@@ -20,12 +20,11 @@ import { sampleRequest, sampleRoute } from '../kernel/pipeline.ts';
 import { type RateLimits, refuseOverLimit, type Verdict, withHeaders } from '../kernel/quotas/rate-limits.ts';
 import { outcomeUnknown, underLeadership } from '../kernel/response/leadership-loss.ts';
 import { answerOf, errorAnswer, refusalOf } from '../kernel/response/respond.ts';
-import { type Located, locate } from '../kernel/routing/locate.ts';
-import type { Router } from '../kernel/routing/router.ts';
+import { type Located, locate } from '../kernel/routing/locate-target.ts';
+import type { Router } from '../kernel/routing/path-router.ts';
 import type { ServingScope } from '../serving/serving-scope.ts';
 import { servesOnWorker } from './allow-list.ts';
 import type { ToWriter } from './calls.ts';
-import { NeedsWriter, needsWriter } from './failures.ts';
 import type { SharedState } from './shared-state.ts';
 
 export type WorkerAnswer = HttpAnswer | { readonly handedOver: HandedOver };

@@ -9,6 +9,7 @@
  */
 
 import { type Bytes, wipe } from '../../base/bytes.ts';
+import { needsWriter } from '../../base/refusal.ts';
 import { repeat } from '../../base/repeat.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import { ROLE_KEY as DR_ROLE_KEY } from '../../replication/dr/rows.ts';
@@ -18,7 +19,6 @@ import type { WriterNode } from '../serving/request-workers.ts';
 import { LOADED_KEYS } from '../serving/serving-scope.ts';
 import type { SessionFacts } from './calls.ts';
 import type { ChangeRing, RingMark } from './change-ring.ts';
-import { needsWriter } from './failures.ts';
 import type { SharedState } from './shared-state.ts';
 
 export type SharedMemory = { readonly state: SharedState; readonly ring: ChangeRing };

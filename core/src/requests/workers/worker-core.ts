@@ -8,7 +8,7 @@
 import { createLockout, type Lockout } from '../../backends/auth/lockout/lockout.ts';
 import type { Env, Log } from '../../base/env.ts';
 import { Memory } from '../../base/memory.ts';
-import { NotActive } from '../../base/refusal.ts';
+import { NotActive, needsWriter } from '../../base/refusal.ts';
 import { type AuditBrokerDeps, createAuditBroker } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Mounts } from '../../model/logical/instance.ts';
@@ -20,7 +20,6 @@ import type { Ledger } from '../../storage/ledger/ledger.ts';
 import type { Core } from '../kernel/core.ts';
 import { AuditRelay } from './audit-relay.ts';
 import type { SessionFacts, ToWriter } from './calls.ts';
-import { needsWriter } from './failures.ts';
 import type { SharedState } from './shared-state.ts';
 import type { WorkerLedger } from './worker-ledger.ts';
 

@@ -8,6 +8,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import { needsWriter } from '../../base/refusal.ts';
 import type { Entry, Key, Range } from '../../storage/engine/engine.ts';
 import { type ReadRange, RecentWrites } from '../../storage/ledger/commit/recent-writes.ts';
 import {
@@ -18,7 +19,6 @@ import {
 } from '../../storage/ledger/ledger.ts';
 import { packWrites, type SessionFacts, type ToWriter } from './calls.ts';
 import type { Change } from './change-ring.ts';
-import { needsWriter } from './failures.ts';
 import { PageReads, type PageReadsDeps } from './page-reads.ts';
 import type { SharedMemory } from './publisher.ts';
 

@@ -1,10 +1,10 @@
 /** One request worker, as the writer sees it. */
 import type { Env } from '../../base/env.ts';
+import { NeedsWriter } from '../../base/refusal.ts';
 import { withDeadline } from '../../base/scope.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { WorkerCalls, WriterCalls } from './calls.ts';
 import { Channel, invoke } from './channel.ts';
-import { NeedsWriter } from './failures.ts';
 import type { Port } from './port.ts';
 import type { SharedMemory } from './publisher.ts';
 

@@ -9,7 +9,7 @@ import type { Request } from '../../model/logical/request.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
 import { createInFlight, type InFlight } from '../kernel/bulkheads/in-flight.ts';
 import { createNamespaceLog } from '../kernel/namespaces/ignored.ts';
-import { createRouter } from '../kernel/routing/router.ts';
+import { createRouter } from '../kernel/routing/path-router.ts';
 import type { WorkerCalls, WriterCalls } from './calls.ts';
 import { ChangeRing } from './change-ring.ts';
 import { Channel, invoke } from './channel.ts';

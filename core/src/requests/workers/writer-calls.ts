@@ -1,7 +1,7 @@
 /** What the writer does for its workers. All state that requests share is here, and so behaves as with one thread. */
 
 import type { Bytes } from '../../base/bytes.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { NeedsWriter, needsWriter, Refusal } from '../../base/refusal.ts';
 import { LEASE_PREFIX } from '../../model/tokens/keys.ts';
 import { FencedError } from '../../storage/engine/engine.ts';
 import { indexHeader } from '../kernel/consistency/headers.ts';
@@ -11,7 +11,6 @@ import { type NewLease, RoleNeeded } from '../kernel/quotas/lease-quotas.ts';
 import { admit, admitUnderLease, routingFacts } from '../kernel/routing/admission.ts';
 import type { WriterNode } from '../serving/request-workers.ts';
 import { type PackedWrites, unpackWrites, type WriterCalls } from './calls.ts';
-import { NeedsWriter, needsWriter } from './failures.ts';
 import type { Publisher } from './publisher.ts';
 
 export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: Publisher): WriterCalls {

@@ -14,7 +14,7 @@ import { PERFORMANCE_TEXT } from '../../../replication/performance/texts.ts';
 import type { Core } from '../core.ts';
 import type { Pass } from '../matrix/pass.ts';
 import type { StepAside } from '../routing/gate.ts';
-import { isClusterLocal, type RoutedRequest } from '../routing/routing.ts';
+import { isClusterLocal, type RoutedRequest } from '../routing/route-request.ts';
 import { FORWARDING_TEXT } from './texts.ts';
 
 /** Vault's default of `best_effort_wal_wait_duration`. */

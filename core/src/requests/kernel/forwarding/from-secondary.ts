@@ -19,7 +19,7 @@ import { mountByAccessor } from '../../../model/mounts/table.ts';
 import type { PeerCall } from '../../../replication/performance/deps.ts';
 import type { HttpAnswer } from '../answer.ts';
 import type { Core } from '../core.ts';
-import { DURABILITY_HEADER } from '../durability/cover.ts';
+import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { callerFrom } from './caller.ts';
 import { originOf, readIdentityMessage, readRequestMessage, writeAnswer } from './messages.ts';

@@ -10,10 +10,10 @@ import { reserveEntity } from '../../../model/identity/reserved-entity.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { CallResult } from '../../../replication/performance/secondary/secondary-role.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { storeLateWrite } from '../consistency/late-write.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { admit, routingFacts } from '../routing/admission.ts';
 import type { StepAside } from '../routing/gate.ts';
-import { storeLateWrite } from '../standby/late-write.ts';
 import { describeCaller } from './caller.ts';
 import { noteOwnWrite, walWaitMs } from './freshness.ts';
 import {

@@ -10,7 +10,7 @@ import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { backendOf, findMount } from '../../../model/mounts/table.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Core } from '../core.ts';
-import type { Router } from '../routing/router.ts';
+import type { Router } from '../routing/path-router.ts';
 import { type Target, undeclared } from './pass.ts';
 
 export type HelpDeps = {

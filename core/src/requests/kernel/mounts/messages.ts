@@ -10,7 +10,7 @@ import { mountView } from '../../../model/mounts/split-view.ts';
 import { mountByUuid } from '../../../model/mounts/table.ts';
 import type { PeerCall } from '../../../replication/performance/deps.ts';
 import type { Core } from '../core.ts';
-import { demandOfMount } from '../durability/demand.ts';
+import { demandOfMount } from '../durability/mount-demands.ts';
 import type { JobCluster } from './jobs.ts';
 
 export const MOUNT_MESSAGE_CALL = 'mount-message';

@@ -18,7 +18,7 @@ import { accessPath } from '../authorization/access-question.ts';
 import type { Core } from '../core.ts';
 import { tokenDeps } from '../matrix/steps.ts';
 import { enterNamed, enterNamespace } from '../namespaces/enter.ts';
-import type { Match, Router } from '../routing/router.ts';
+import type { Match, Router } from '../routing/path-router.ts';
 import { validateFields } from '../validation/fields.ts';
 import { mayHaveQuotas } from './in-use.ts';
 import { quotaLabels } from './labels.ts';

@@ -9,7 +9,7 @@ import type { Request } from '../../../model/logical/request.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
 import type { HttpAnswer } from '../answer.ts';
 import type { Core } from '../core.ts';
-import { DURABILITY_HEADER } from '../durability/cover.ts';
+import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import { forwardedAnswer } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { withNamespaceWarning } from '../namespaces/ignored.ts';

@@ -2,7 +2,7 @@
 import { NotActive, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
 import { type Core, clusterState } from '../core.ts';
-import { type RefusalReason, type RoutedRequest, type RoutingFacts, routeRequest } from './routing.ts';
+import { type RefusalReason, type RoutedRequest, type RoutingFacts, routeRequest } from './route-request.ts';
 
 export const NO_SUCCESSOR =
   'this cluster has switched over to another one, and cannot reach it. The request did nothing: try again';

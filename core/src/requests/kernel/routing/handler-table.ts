@@ -1,7 +1,7 @@
 /** The handlers of a node. They are half of the program, so a new process answers its probes before it loads them. */
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { createRouter, type Router } from './router.ts';
+import { createRouter, type Router } from './path-router.ts';
 
 export type Handlers = { readonly backends: readonly Backend[]; readonly routes: readonly Route[] };
 

@@ -1,8 +1,8 @@
 /** Which requests a standby node answers itself. The edge asks before it has read the body. */
 import type { Endpoint, OperationName } from '@holdfast/api';
-import { systemDeclaration } from '../routing/locate.ts';
-import type { Router } from '../routing/router.ts';
-import { routeRequest } from '../routing/routing.ts';
+import { systemDeclaration } from '../routing/locate-target.ts';
+import type { Router } from '../routing/path-router.ts';
+import { routeRequest } from '../routing/route-request.ts';
 
 /** The operation of each HTTP method, where it does not mean a LIST. */
 const OPERATIONS: Readonly<Record<string, OperationName | undefined>> = {

@@ -23,7 +23,7 @@ import { backendOf, findMount } from '../../../model/mounts/table.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { mapStore } from '../../../storage/engine/testing/map-store.ts';
 import type { Core, CoreConfig, SystemContext } from '../core.ts';
-import { createRouter } from '../routing/router.ts';
+import { createRouter } from '../routing/path-router.ts';
 import { validateFields } from '../validation/fields.ts';
 import { testMounts } from './mounts.ts';
 

@@ -36,7 +36,7 @@ import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { createPipeline } from '../../kernel/pipeline.ts';
 import { LeaseQuotas } from '../../kernel/quotas/lease-quotas.ts';
 import { Gate } from '../../kernel/routing/gate.ts';
-import { createRouter } from '../../kernel/routing/router.ts';
+import { createRouter } from '../../kernel/routing/path-router.ts';
 import { testMounts } from '../../kernel/testing/mounts.ts';
 import { systemRoutes } from '../routes.ts';
 

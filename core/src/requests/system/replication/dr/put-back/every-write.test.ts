@@ -10,7 +10,7 @@ import { backendOf, findMount } from '../../../../../model/mounts/table.ts';
 import { HANDLERS } from '../../../../../node/handlers.ts';
 import { AclServer } from '../../../../../testing/backends/database.ts';
 import { DR, type Site, Sites } from '../../../../../testing/sites.ts';
-import { createRouter } from '../../../../kernel/routing/router.ts';
+import { createRouter } from '../../../../kernel/routing/path-router.ts';
 import { BEFORE, LOST, type Request, type Step } from '../testing/every-write.ts';
 import { UNWRITTEN } from '../testing/unwritten.ts';
 

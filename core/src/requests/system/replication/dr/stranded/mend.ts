@@ -6,8 +6,8 @@ import type { Caller } from '../../../../../model/logical/context.ts';
 import type { Response } from '../../../../../model/logical/request.ts';
 import type { Tx } from '../../../../../storage/barrier/store.ts';
 import type { Core } from '../../../../kernel/core.ts';
-import { DURABILITY_HEADER } from '../../../../kernel/durability/cover.ts';
-import { demandOfMount } from '../../../../kernel/durability/demand.ts';
+import { DURABILITY_HEADER } from '../../../../kernel/durability/await-secondaries.ts';
+import { demandOfMount } from '../../../../kernel/durability/mount-demands.ts';
 import type { Owner } from './lost-changes.ts';
 
 export type Outcome = { readonly result: string; readonly reason: string };

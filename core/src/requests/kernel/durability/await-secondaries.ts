@@ -7,7 +7,7 @@ import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
 import { type Demand, Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
-import { changesOtherMounts, demandsOf } from './demand.ts';
+import { changesOtherMounts, demandsOf } from './mount-demands.ts';
 
 export const DURABILITY_HEADER = 'x-holdfast-durability';
 

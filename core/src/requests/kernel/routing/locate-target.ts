@@ -16,8 +16,8 @@ import { asksForHelp, type HelpDeps, helpTarget } from '../matrix/help.ts';
 import { type Pass, type Target, undeclared } from '../matrix/pass.ts';
 import { confirmNamespace, type Entered, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
 import { admit } from './admission.ts';
-import { hasValidIdentifiers, NO_IDENTIFIER, type Router } from './router.ts';
-import type { RoutingFacts } from './routing.ts';
+import { hasValidIdentifiers, NO_IDENTIFIER, type Router } from './path-router.ts';
+import type { RoutingFacts } from './route-request.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
 const ROOT_ONLY = 'unsupported path; it is only available in root namespace';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Endpoint } from '@holdfast/api';
 import type { Route } from '../../../model/logical/context.ts';
-import { createRouter } from './router.ts';
+import { createRouter } from './path-router.ts';
 
 const routeTo = (path: string, backend: Endpoint['backend'] = 'sys'): Route => ({
   endpoint: { backend, path, synopsis: '', description: '', fields: {}, operations: {} },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeState, OperationDeclaration } from '@holdfast/api';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
-import { type RoutedRequest, type RoutingFacts, routeRequest } from './routing.ts';
+import { type RoutedRequest, type RoutingFacts, routeRequest } from './route-request.ts';
 
 const declared = (path: string, states?: readonly NodeState[]): RoutedRequest => ({
   path,

@@ -7,8 +7,8 @@ import { reachedBy } from '../../../replication/performance/position.ts';
 import { loadProgress, ROWS_PREFIX } from '../../../replication/performance/rows.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { replicatedIndex } from '../consistency/index-header.ts';
 import type { Core } from '../core.ts';
+import { replicatedIndex } from './index-header.ts';
 
 const KEY = `${ROWS_PREFIX}late-write`;
 

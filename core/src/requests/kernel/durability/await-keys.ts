@@ -10,7 +10,7 @@ import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { envelope } from '../response/envelope.ts';
-import { demandOfMount } from './demand.ts';
+import { demandOfMount } from './mount-demands.ts';
 
 export function awaitKeys(pass: Pass): Promise<void> | undefined {
   const { touched, core } = pass;
