@@ -29,7 +29,7 @@ export class ClusterMode implements HaMode {
       parts.exclusiveUse === undefined
         ? {
             catchUp: (ownKeys) => ledger.catchUp(ownKeys),
-            isReadGranted: () => parts.membership.isReadGranted(),
+            readGrantMs: () => parts.membership.readGrantMs(),
           }
         : undefined;
     this.database = parts.database;

@@ -39,8 +39,8 @@ export class Membership {
     this.#members = await this.#leaser.members();
   }
 
-  isReadGranted(): boolean {
-    return this.#readGrants.isGranted(this.#members);
+  readGrantMs(): number {
+    return this.#readGrants.leftMs(this.#members);
   }
 
   async readLeader(): Promise<void> {

@@ -43,9 +43,10 @@ export class ReadGrants {
     return ms === 0 ? {} : { readsGranted: Object.fromEntries(asked.map(({ id, time }) => [id, time + ms])) };
   }
 
-  isGranted(members: readonly Member[]): boolean {
+  leftMs(members: readonly Member[]): number {
     const id = this.#id;
+    if (id === undefined) return 0;
     const now = this.#env.clock.monotonic();
-    return id !== undefined && members.some(({ readsGranted }) => now < (readsGranted?.[id] ?? now));
+    return members.reduce((ms, { readsGranted }) => Math.max(ms, (readsGranted?.[id] ?? now) - now), 0);
   }
 }

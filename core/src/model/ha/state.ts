@@ -13,8 +13,8 @@ export class DatabaseUnreachable extends Refusal {
 
 /** What a standby node needs to serve reads. */
 export type Follower = Pick<FollowingLedger, 'catchUp'> & {
-  /** On a DR primary: whether the active node has confirmed that the cluster may serve now. */
-  isReadGranted(): boolean;
+  /** On a DR primary: for how long from now on the active node has granted reads, or 0. */
+  readGrantMs(): number;
 };
 
 export interface HaState {

@@ -47,6 +47,12 @@ export class Performance {
     return this.roles.latest()?.kind ?? this.mode();
   }
 
+  /** Empty outside of a set, and while this cluster is still joining one. */
+  setId(): string {
+    const row = this.roles.row();
+    return row.mode === 'primary' || row.mode === 'secondary' ? row.setId : '';
+  }
+
   /** Whether this is a secondary whose shared data must not be served. */
   isPartial(): boolean {
     const role = this.roles.running();

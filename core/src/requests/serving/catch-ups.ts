@@ -40,9 +40,9 @@ export class CatchUps<T> {
   }
 
   /** Rejects when the catch-up fails, or takes longer than CATCH_UP_MS_MAX. */
-  join(): Promise<T> {
+  join(reads = 1): Promise<T> {
     const round = this.#next ?? this.#schedule();
-    round.members += 1;
+    round.members += reads;
     if (round.members >= this.#last.reads) void round.gathering?.end();
     return round.result;
   }

@@ -1,17 +1,23 @@
 /** What a node knows of the request workers of its process. `workers/pool.ts` implements it. */
 
 import type { WorkerRequests } from '../kernel/bulkheads/in-flight.ts';
+import type { ReadSource } from '../kernel/consistency/standby-read.ts';
 import type { Core } from '../kernel/core.ts';
 import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import type { Gate } from '../kernel/routing/gate.ts';
 import type { ServingScope } from './serving-scope.ts';
 
-/** An active node. */
+/** The source of a standby node's reads. One call of `catchUp` may stand for several `reads`. */
+export type StandbySource = Pick<ReadSource, 'confirm'> & { catchUp(reads: number): Promise<void> };
+
+/** An active node, or a standby node that serves reads. */
 export type WriterNode = {
   readonly core: Core;
   readonly gate: Gate;
   readonly rateLimits: RateLimits;
   readonly scope: ServingScope;
+  /** Absent on an active node. */
+  readonly standby?: StandbySource;
   /** How long the node may certainly serve from now on, ms. */
   servesForMs(): number;
 };

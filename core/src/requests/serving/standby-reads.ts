@@ -18,6 +18,7 @@ import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import type { Gate } from '../kernel/routing/gate.ts';
 import { CatchUps } from './catch-ups.ts';
 import { loadEpochs } from './epochs.ts';
+import type { RequestWorkers } from './request-workers.ts';
 import { LOADED_KEYS, ServingScope } from './serving-scope.ts';
 
 export type StandbyDeps = {
@@ -25,6 +26,7 @@ export type StandbyDeps = {
   readonly gate: Gate;
   readonly rateLimits: RateLimits;
   readonly outside: Outside;
+  readonly workers?: RequestWorkers | undefined;
 };
 
 /** What a refresh began with. `changes` counts the changes of LOADED_KEYS, and `replacements` those of all data. */
@@ -75,14 +77,14 @@ export class StandbyReads implements ReadSource {
     return this.#state.kind === 'serving' ? this.#state.scope : undefined;
   }
 
-  async catchUp(): Promise<void> {
-    const drRole = await this.#catchUps.join().catch((failure: unknown) => {
+  async catchUp(reads = 1): Promise<void> {
+    const drRole = await this.#catchUps.join(reads).catch((failure: unknown) => {
       this.#loaded = undefined;
       throw failure;
     });
-    const { scope, loaded } = this.#current();
-    if (!equalConstantTime(drRole, loaded.drRole)) throw new NotActive();
-    await scope.edge.current();
+    const current = this.#current();
+    if (current === undefined || !equalConstantTime(drRole, current.loaded.drRole)) throw new NotActive();
+    await current.scope.edge.current();
   }
 
   /** After a failure the requests go to the active node, which applies its own CORS rules. */
@@ -91,8 +93,8 @@ export class StandbyReads implements ReadSource {
   }
 
   async confirm(read: readonly string[]): Promise<void> {
-    const { notes } = this.#current();
-    if (read.length > 0 && (await notes.concern(read))) throw new NotActive();
+    const notes = this.#current()?.notes;
+    if (notes === undefined || (read.length > 0 && (await notes.concern(read)))) throw new NotActive();
   }
 
   /** Runs `reload`, which loads the keyrings and the roles, then starts or stops the serving scope. One call at a time. */
@@ -134,12 +136,18 @@ export class StandbyReads implements ReadSource {
     scope.recheckMounts(keys);
   }
 
-  /** NotActive unless this node serves, and its memory is as new as the WAL that it has followed. */
-  #current(): Serving & { readonly loaded: Loaded } {
+  /** Undefined unless this node serves, and its memory is as new as the WAL that it has followed. */
+  #current(): (Serving & { readonly loaded: Loaded }) | undefined {
     const [state, loaded] = [this.#state, this.#loaded];
-    if (state.kind !== 'serving' || loaded === undefined || !this.isServing()) throw new NotActive();
-    if (loaded.changes !== this.#changes || state.replacements !== this.#replacements) throw new NotActive();
+    if (state.kind !== 'serving' || loaded === undefined || !this.isServing()) return undefined;
+    if (loaded.changes !== this.#changes || state.replacements !== this.#replacements) return undefined;
     return { ...state, loaded };
+  }
+
+  #servesForMs(): number {
+    if (this.#current() === undefined) return 0;
+    const isDrPrimary = this.#deps.core.replication.drMode() === 'primary';
+    return isDrPrimary ? this.#follower.readGrantMs() : Number.POSITIVE_INFINITY;
   }
 
   #obstacle(): string | undefined {
@@ -151,7 +159,7 @@ export class StandbyReads implements ReadSource {
     if (this.#isPartial) return 'the cluster is resynchronizing with its performance primary';
     if (replication.drMode() !== 'primary') return undefined;
     if (replication.isOutOfService('of a standby node')) return 'the write lease has lapsed';
-    return this.#follower.isReadGranted()
+    return this.#follower.readGrantMs() > 0
       ? undefined
       : 'the active node has not confirmed that the cluster may serve';
   }
@@ -172,7 +180,7 @@ export class StandbyReads implements ReadSource {
   }
 
   async #restart(isWanted: boolean, replacements: number): Promise<void> {
-    const { core, rateLimits, outside } = this.#deps;
+    const { core, gate, rateLimits, outside, workers } = this.#deps;
     if (this.#state.kind === 'closed') return;
     await this.#leave({ kind: 'idle' });
     if (!isWanted) return;
@@ -186,6 +194,7 @@ export class StandbyReads implements ReadSource {
       reachStore: (own) => own,
     });
     this.#state = { kind: 'serving', scope, notes: new StoredNotes(core.store, core.backends), replacements };
+    workers?.serve({ core, gate, rateLimits, scope, standby: this, servesForMs: () => this.#servesForMs() });
   }
 
   async #leave(next: State): Promise<void> {

@@ -22,6 +22,7 @@ import type { Channel } from './channel.ts';
 export type SessionFacts = {
   /** In shared memory, so that no message holds a copy that cannot be wiped. */
   readonly rootKey: Bytes;
+  readonly node: 'active' | 'standby';
   /** Where the worker begins to read the change ring. */
   readonly start: RingMark;
   readonly config: CoreConfig;
@@ -32,6 +33,7 @@ export type SessionFacts = {
   readonly drMode: DrMode;
   readonly guardsAll: boolean;
   readonly performanceMode: ReturnType<Core['replication']['performance']['mode']>;
+  readonly setId: string;
   /** Whether a failed commit ends this node's leadership. */
   readonly hasLeaderLease: boolean;
 };
@@ -61,6 +63,11 @@ export type WriterCalls = {
   settled(): Promise<void>;
   /** For a worker whose grant has lapsed: rejects as the writer would before its own answer. */
   confirmServing(path: string, hasCommitted: boolean): Promise<void>;
+  /** On a standby node: those of `ReadSource`. The ring has every change that the catch-up has brought. */
+  catchUp(cohort: { readonly reads: number }): Promise<void>;
+  confirmRead(read: readonly Key[]): Promise<void>;
+  /** On a standby node: resolves when the ring has every change that `keys` has shown. */
+  follow(): Promise<void>;
   /** The value of X-Vault-Index for a write that has ended. */
   indexHeader(): Promise<string | undefined>;
   /** As `AuditBroker.writeRelayed`. */

@@ -1,8 +1,8 @@
 /**
  * The request workers of a process, as the writer sees them. It outlives the vaults that succeed each other there.
  *
- * Invariant: while any worker may serve or hold keys, the pool is inside the gate of the active node, like one long request. So
- * a seal and a role change wait for every worker.
+ * Invariant: while any worker may serve or hold keys, the pool is inside the gate of the node, like one long request. So
+ * a seal, a takeover and a role change wait for every worker.
  */
 import type { Env } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
@@ -11,7 +11,7 @@ import type { RequestWorkers, WriterNode } from '../serving/request-workers.ts';
 import type { WriterCalls } from './calls.ts';
 import { ChangeRing, RING_UNITS } from './change-ring.ts';
 import type { Port } from './port.ts';
-import { allowsWorkers, Publisher, type SharedMemory } from './publisher.ts';
+import { hasWholeData, Publisher, type SharedMemory } from './publisher.ts';
 import { SharedState } from './shared-state.ts';
 import { WorkerLink } from './worker-link.ts';
 import { writerCalls } from './writer-calls.ts';
@@ -57,7 +57,9 @@ export class WorkerPool implements RequestWorkers {
 
   /** Whether workers could serve now, attached or not. */
   isServing(): boolean {
-    return 'node' in this.#state && allowsWorkers(this.#state.node);
+    if (!('node' in this.#state)) return false;
+    const { core, standby } = this.#state.node;
+    return hasWholeData(core) && (standby === undefined || core.servesReads?.() === true);
   }
 
   /** Index of the last WAL entry of the node that is served, or 0. */
@@ -76,6 +78,10 @@ export class WorkerPool implements RequestWorkers {
         reason: String(failure),
       });
     });
+  }
+
+  reviewGrant(): void {
+    if (this.#state.kind === 'serving') this.#state.publisher.renew();
   }
 
   countInFlight(): number {

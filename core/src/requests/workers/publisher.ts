@@ -1,20 +1,26 @@
 /**
- * Keeps shared memory up to date for the workers of an active node: the change ring, and the grant under which they serve.
+ * Keeps shared memory up to date for the workers of a node: the change ring, and the grant under which they serve.
  *
  * Invariants
  *   -   The grant ends no later than the leader lease and the write lease, and before a process pause would start a check for
- *       a newer epoch (R8).
+ *       a newer epoch (R8). On a standby node it ends no later than the read grant.
  *   R8  It is withdrawn in the step in which the ledger is frozen for a fence.
- *   -   A change of a keyring or of a role ends the session before the storage shows it.
+ *   -   A change of a keyring or of a role ends the session before the storage shows it. So does the first commit that leaves
+ *       a performance secondary with partial data. A standby node ends it again when it has loaded another role.
+ *   -   There is no grant while a write that a performance secondary has forwarded and acknowledged is missing here.
  */
 
 import { type Bytes, wipe } from '../../base/bytes.ts';
+import type { Signal } from '../../base/env.ts';
 import { needsWriter } from '../../base/refusal.ts';
 import { repeat } from '../../base/repeat.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
+import type { DrMode } from '../../replication/control.ts';
 import { ROLE_KEY as DR_ROLE_KEY } from '../../replication/dr/rows.ts';
 import type { Key } from '../../storage/engine/engine.ts';
 import type { WriterAccess } from '../../storage/ledger/writer-access.ts';
+import type { Core } from '../kernel/core.ts';
+import { hasLateWrites } from '../kernel/forwarding/freshness.ts';
 import type { WriterNode } from '../serving/request-workers.ts';
 import { LOADED_KEYS } from '../serving/serving-scope.ts';
 import type { SessionFacts } from './calls.ts';
@@ -27,10 +33,9 @@ export type SharedMemory = { readonly state: SharedState; readonly ring: ChangeR
 export const GRANT_MS_MAX = 1000;
 export const GRANT_RENEW_MS = 200;
 
-/** A performance secondary forwards writes and tracks what each client has written, all on its main thread. */
-export function allowsWorkers({ core }: WriterNode): boolean {
-  const mode = core.replication.performance.mode();
-  return mode === 'disabled' || mode === 'primary';
+/** False during the initial sync of a performance secondary, and while it resynchronizes. */
+export function hasWholeData({ replication: { performance } }: Core): boolean {
+  return performance.mode() !== 'bootstrapping' && !performance.isPartial();
 }
 
 export class Publisher {
@@ -44,7 +49,8 @@ export class Publisher {
   /** Numbers of the last commit in the ring, and of the last that has changed the facts of a session. */
   #lastInRing = 0;
   #factsChangedIn = 0;
-  #rootKey: Bytes | undefined;
+  /** What the workers of this session were told. */
+  #told: { readonly rootKey: Bytes; readonly drMode: DrMode } | undefined;
 
   constructor(node: WriterNode, memory: SharedMemory) {
     const { barrier, env } = node.core;
@@ -76,10 +82,18 @@ export class Publisher {
     });
   }
 
+  /** Aborted by `stopGranting`. */
+  get signal(): Signal {
+    return this.#granting.signal;
+  }
+
   renew(): void {
     if (this.#start === undefined || this.#granting.signal.aborted) return;
     const { state } = this.#memory;
-    const { clock } = this.#node.core.env;
+    const { env, replication } = this.#node.core;
+    const { clock } = env;
+    // The DR role is in no WAL entry, so a standby node on a shared storage sees no write of it.
+    if (this.#told !== undefined && this.#told.drMode !== replication.drMode()) this.#endSession();
     const [wall, monotonic] = [clock.now(), clock.monotonic()];
     const ms = this.#grantMs();
     this.publish();
@@ -121,29 +135,31 @@ export class Publisher {
   }
 
   factsOf(session: number): SessionFacts {
-    const { core } = this.#node;
+    const { core, standby } = this.#node;
     const { env, barrier, replication } = core;
     const { state } = this.#memory;
     const start = this.#start;
     if (start === undefined || session !== state.get('session') || !state.isGranted(env.clock)) needsWriter();
-    this.#rootKey ??= inSharedMemory(barrier.rootKey());
+    this.#told ??= { rootKey: inSharedMemory(barrier.rootKey()), drMode: replication.drMode() };
     return {
-      rootKey: this.#rootKey,
+      ...this.#told,
+      node: standby === undefined ? 'active' : 'standby',
       start,
       config: { ...core.config, capacity: core.config.workerCapacity, sanitized: {} },
       entryBytesMax: env.entryBytesMax,
       identity: core.identity(),
       head: barrier.ledger.head(),
       epochs: core.epochs(),
-      drMode: replication.drMode(),
       guardsAll: replication.guard.guardsAll,
       performanceMode: replication.performance.mode(),
+      setId: replication.performance.setId(),
       hasLeaderLease: core.ha.leaseLeftMs !== undefined,
     };
   }
 
   #writing(sequence: number, key: Key): void {
-    if (LOADED_KEYS.has(key) || key === DR_ROLE_KEY) {
+    const isPartial = sequence !== this.#lastInRing && !hasWholeData(this.#node.core);
+    if (isPartial || LOADED_KEYS.has(key) || key === DR_ROLE_KEY) {
       this.#factsChangedIn = sequence;
       this.#endSession();
     }
@@ -155,8 +171,10 @@ export class Publisher {
     const node = this.#node;
     const { barrier, ha } = node.core;
     if (this.access.sequence() < this.#factsChangedIn || barrier.ledger.frozen()) return 0;
-    if (!allowsWorkers(node) || ha.database.isUnreachable()) return 0;
-    return Math.min(GRANT_MS_MAX, node.servesForMs(), ha.leaseLeftMs?.() ?? GRANT_MS_MAX);
+    if (node.standby !== undefined || node.core.replication.performance.mode() === 'secondary') return 0;
+    if (!hasWholeData(node.core) || hasLateWrites(node.core) || ha.database.isUnreachable()) return 0;
+    const leaseMs = node.standby === undefined ? ha.leaseLeftMs?.() : undefined;
+    return Math.min(GRANT_MS_MAX, node.servesForMs(), leaseMs ?? GRANT_MS_MAX);
   }
 
   #withdraw(): void {
@@ -167,8 +185,8 @@ export class Publisher {
     const { state } = this.#memory;
     this.#withdraw();
     state.set('session', state.get('session') + 1);
-    if (this.#rootKey !== undefined) wipe(this.#rootKey);
-    this.#rootKey = undefined;
+    if (this.#told !== undefined) wipe(this.#told.rootKey);
+    this.#told = undefined;
   }
 }
 

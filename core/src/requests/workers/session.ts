@@ -19,6 +19,7 @@ import { ServingScope } from '../serving/serving-scope.ts';
 import type { ToWriter } from './calls.ts';
 import { handOver, serveOnWorker, type WorkerAnswer, type WorkerPipelineDeps } from './pipeline.ts';
 import type { SharedMemory } from './publisher.ts';
+import { WorkerReadSource } from './read-source.ts';
 import { createWorkerCore, partOf } from './worker-core.ts';
 import { WorkerLedger } from './worker-ledger.ts';
 
@@ -32,7 +33,11 @@ export type SessionDeps = SharedMemory & {
   logNamespace(request: Request): void;
 };
 
-type Open = WorkerPipelineDeps & { readonly kind: 'open'; readonly ledger: WorkerLedger };
+type Open = WorkerPipelineDeps & {
+  readonly kind: 'open';
+  readonly ledger: WorkerLedger;
+  readonly source: WorkerReadSource | undefined;
+};
 
 type State = { readonly kind: 'opening' } | Open | { readonly kind: 'closed' };
 
@@ -96,7 +101,7 @@ export class Session {
   }
 
   async #open(): Promise<Open> {
-    const deps = this.#deps;
+    const deps = { ...this.#deps, isCurrent: () => this.isCurrent() };
     const facts = await deps.writer.call('open', this.#number);
     const ledger = new WorkerLedger(deps, facts);
     let scope: ServingScope | undefined;
@@ -108,7 +113,7 @@ export class Session {
       scope = await ServingScope.start({
         core,
         rateLimits,
-        caching: true,
+        caching: facts.node === 'active' || 'caught-up',
         epochs: core.epochs,
         outside: partOf<Outside>({}),
         mayWrite: () => false,
@@ -121,7 +126,8 @@ export class Session {
       wipe(rootKey);
     }
     ledger.onChange((keys) => scope.recheckMounts(keys));
-    return { ...deps, kind: 'open', core, scope, rateLimits, ledger };
+    const source = facts.node === 'standby' ? new WorkerReadSource(deps, scope.edge) : undefined;
+    return { ...deps, kind: 'open', core, scope, rateLimits, ledger, source };
   }
 
   /** The writer serves the requests that waited, and the next request opens another session. */

@@ -32,6 +32,8 @@ export type WorkerCoreDeps = {
   readonly facts: SessionFacts;
   readonly ledger: WorkerLedger;
   mounts(): Mounts;
+  /** Reads the ring, and says whether the session still lasts. */
+  isCurrent(): boolean;
 };
 
 type Replication = Core['replication'];
@@ -76,7 +78,8 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
     }),
     epochs: () => facts.epochs,
     identity: () => facts.identity,
-    nodeState: () => 'active',
+    nodeState: () => facts.node,
+    servesReads: () => facts.node === 'standby',
   });
 }
 
@@ -145,11 +148,18 @@ function withFewAttempts(store: Store): Store {
   };
 }
 
-function replicationOf({ writer, state, facts, backends }: WorkerCoreDeps): Replication {
+function replicationOf({ writer, state, facts, backends, isCurrent }: WorkerCoreDeps): Replication {
   const material = (keys: readonly string[] = []) => keys.filter((key) => mayBeKeyMaterial(backends, key));
   return partOf<Replication>({
     drMode: () => facts.drMode,
-    performance: partOf<Replication['performance']>({ mode: () => facts.performanceMode }),
+    performance: partOf<Replication['performance']>({
+      mode: () => facts.performanceMode,
+      setId: () => facts.setId,
+      // The session ends before the data becomes partial.
+      isPartial: () => (isCurrent() ? false : needsWriter()),
+      // As on a standby node, the stored progress stands for that of the running role.
+      roles: partOf<Replication['performance']['roles']>({ running: () => undefined }),
+    }),
     guard: partOf<Replication['guard']>({
       guardsAll: facts.guardsAll,
       admit: (demands) => writer.call('admit', demands),

@@ -3,7 +3,7 @@
  * without a message. The writer fetches rows, validates again and commits.
  *
  * Invariant: the ring is read when a transaction begins, and when it is validated. So it sees every write that was
- * acknowledged before it began.
+ * acknowledged before it began; on a standby node, every write that the node had followed by then.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -31,6 +31,7 @@ export class WorkerLedger {
   readonly #memory: SharedMemory;
   readonly #reads: PageReads;
   readonly #firstHead: Head;
+  readonly #isStandby: boolean;
   readonly #changeListeners = new Set<(keys: readonly Key[], head: Head) => void>();
   readonly #replaceListeners = new Set<(head: Head) => void>();
   #position: number;
@@ -39,11 +40,12 @@ export class WorkerLedger {
   #pending: Change[] = [];
   #isLapped = false;
 
-  constructor(deps: SharedMemory & PageReadsDeps, { start, head }: SessionFacts) {
+  constructor(deps: SharedMemory & PageReadsDeps, { start, head, node }: SessionFacts) {
     this.writer = deps.writer;
     this.#memory = deps;
     this.#reads = new PageReads(deps);
     this.#firstHead = head;
+    this.#isStandby = node === 'standby';
     this.#position = start.position;
     this.#sequence = start.sequence;
   }
@@ -96,7 +98,10 @@ export class WorkerLedger {
   }
 
   async validate(transaction: LedgerTransaction): Promise<void> {
-    if (!ours(transaction).conflicts()) return;
+    const own = ours(transaction);
+    // A shared storage may be ahead of a standby node. The Merkle index reveals that of a value, but not of a listing.
+    if (this.#isStandby && own.ranges().length > 0) await this.writer.call('follow');
+    if (!own.conflicts()) return;
     // The change may be in progress, and the next attempt would meet it again.
     await this.writer.call('settled');
     throw new Conflict('something that was read has changed');

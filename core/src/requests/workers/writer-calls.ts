@@ -2,6 +2,7 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import { NeedsWriter, needsWriter, Refusal } from '../../base/refusal.ts';
+import { orAborted } from '../../base/scope.ts';
 import { LEASE_PREFIX } from '../../model/tokens/keys.ts';
 import { FencedError } from '../../storage/engine/engine.ts';
 import { indexHeader } from '../kernel/consistency/headers.ts';
@@ -13,7 +14,10 @@ import type { WriterNode } from '../serving/request-workers.ts';
 import { type PackedWrites, unpackWrites, type WriterCalls } from './calls.ts';
 import type { Publisher } from './publisher.ts';
 
-export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: Publisher): WriterCalls {
+export function writerCalls(
+  { core, rateLimits, scope, standby }: WriterNode,
+  publisher: Publisher,
+): WriterCalls {
   const { barrier, replication, ha, leaseQuotas } = core;
   const { access } = publisher;
   /** After a failed read the writer runs the request itself, and reports what it meets. */
@@ -61,6 +65,16 @@ export function writerCalls({ core, rateLimits, scope }: WriterNode, publisher: 
       if (!hasCommitted && replication.isOutOfService())
         await admitUnderLease(core, routed, routingFacts(core));
     },
+
+    async catchUp({ reads }) {
+      // Workers are inside the gate, and a takeover must not wait for a catch-up with a leader that is gone.
+      await orAborted((standby ?? needsWriter()).catchUp(reads), publisher.signal).finally(() =>
+        publisher.renew(),
+      );
+    },
+
+    confirmRead: async (read) => (standby ?? needsWriter()).confirm(read),
+    follow: () => reading(barrier.ledger.validate(barrier.ledger.begin())),
 
     indexHeader: () => headers.current(),
     audit: (deviceUuid, lines) => core.audit.writeRelayed(deviceUuid, lines),

@@ -26,6 +26,8 @@ export interface WorkerRequests {
   countInFlight(): number;
   /** As `InFlight.shown`. */
   listInFlight(): Promise<Json>;
+  /** Renews their grant or withdraws it, at once. */
+  reviewGrant(): void;
 }
 
 /** Its count includes the requests of `workers`. */

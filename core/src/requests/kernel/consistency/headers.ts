@@ -94,7 +94,7 @@ export async function indexHeader(core: Core, atPrimary: number): Promise<string
   if (clusterId === undefined) return undefined;
   const { epoch, index } = core.barrier.ledger.head();
   let replicated = 0n;
-  if (setIdOf(core) !== '') {
+  if (core.replication.performance.setId() !== '') {
     const here = await core.store.read((tx) => reached(core, tx));
     replicated = replicatedIndex({ ...here, index: Math.max(here.lastShared, atPrimary) });
   }
@@ -149,15 +149,9 @@ function reached({ barrier, replication }: Core, tx: ReadTx): Promise<Reached> {
 /** The key is derived for this use and this set, so a value reveals no MAC under the barrier's key. */
 function macOf(core: Core): Mac {
   const { env, barrier, memory } = core;
-  const setId = setIdOf(core);
+  const setId = core.replication.performance.setId();
   const slot = memory.of(MAC);
   if (slot.known?.setId !== setId)
     slot.known = { setId, mac: env.crypto.textMac(barrier.setMac(utf8(`holdfast index header ${setId}`))) };
   return slot.known.mac;
-}
-
-/** Empty outside of a set, and while this cluster is still joining one. */
-function setIdOf({ replication }: Core): string {
-  const row = replication.performance.roles.row();
-  return row.mode === 'primary' || row.mode === 'secondary' ? row.setId : '';
 }

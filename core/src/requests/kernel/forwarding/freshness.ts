@@ -29,6 +29,9 @@ type OwnWrites = Map<string, () => boolean>;
 /** By the hash of the token. Only writes that outlasted their wait are here. */
 const WRITERS: Slot<{ byToken?: SharedCache<OwnWrites> }> = { create: () => ({}) };
 
+/** Whether each of the same writes has arrived, oldest first. They arrive in order, so the newest stand for any that are dropped. */
+const LATE_WRITES: Slot<(() => boolean)[]> = { create: () => [] };
+
 export function walWaitMs(core: Core): number {
   return core.config.walWaitMs ?? WAL_WAIT_MS;
 }
@@ -48,6 +51,17 @@ export function noteOwnWrite(
     key,
     (writers.byToken.get(key) ?? new Map()).set(mount.uuid, hasArrived),
   );
+  const late = core.memory.of(LATE_WRITES);
+  if (hasLateWrites(core) && late.length === WRITERS_MAX) late.shift();
+  late.push(hasArrived);
+  core.workers?.reviewGrant();
+}
+
+/** Only the main thread knows whose they are, so request workers serve nothing meanwhile. */
+export function hasLateWrites({ memory }: Core): boolean {
+  const late = memory.of(LATE_WRITES);
+  while (late[0]?.()) late.shift();
+  return late.length > 0;
 }
 
 /** Before a request is routed: waits a bounded time for data that it may need. Undefined when there is nothing to wait for. */

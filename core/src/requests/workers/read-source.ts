@@ -1,0 +1,55 @@
+/**
+ * How a request worker of a standby node catches up: the main thread does, and the change ring brings the result.
+ *
+ * Invariant: a read joins only a call that has not been sent. So its catch-up begins after it has arrived.
+ */
+
+import { NotActive } from '../../base/refusal.ts';
+import { mayBeKeyMaterial } from '../../replication/dr/keys/material.ts';
+import type { ReadSource } from '../kernel/consistency/standby-read.ts';
+import type { EdgeSettings } from '../serving/edge-settings.ts';
+import type { WorkerCoreDeps } from './worker-core.ts';
+
+type Deps = Pick<WorkerCoreDeps, 'env' | 'backends' | 'writer' | 'state' | 'isCurrent'>;
+
+/** The reads that share the channel's message of this number. */
+type Call = { readonly message: number; readonly cohort: { reads: number }; readonly done: Promise<void> };
+
+export class WorkerReadSource implements ReadSource {
+  readonly #deps: Deps;
+  readonly #edge: EdgeSettings;
+  #last: Call | undefined;
+
+  constructor(deps: Deps, edge: EdgeSettings) {
+    this.#deps = deps;
+    this.#edge = edge;
+  }
+
+  catchUp(): Promise<void> {
+    const message = this.#deps.writer.nextMessage;
+    if (this.#last?.message !== message) {
+      const cohort = { reads: 0 };
+      this.#last = { message, cohort, done: this.#catchUp(cohort) };
+    }
+    this.#last.cohort.reads += 1;
+    return this.#last.done;
+  }
+
+  async confirm(read: readonly string[]): Promise<void> {
+    const { backends, writer } = this.#deps;
+    const material = read.filter((key) => mayBeKeyMaterial(backends, key));
+    if (material.length > 0) await writer.call('confirmRead', material);
+    this.#mustServe();
+  }
+
+  async #catchUp(cohort: Call['cohort']): Promise<void> {
+    await this.#deps.writer.call('catchUp', cohort);
+    this.#mustServe();
+    await this.#edge.current();
+  }
+
+  #mustServe(): void {
+    const { env, state, isCurrent } = this.#deps;
+    if (!isCurrent() || !state.isGranted(env.clock)) throw new NotActive();
+  }
+}
