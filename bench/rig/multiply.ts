@@ -10,7 +10,7 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { openKeyring } from '@holdfast/core/storage/barrier/keyring';
 import type { Entry } from '@holdfast/core/storage/engine/engine';
-import { ahead } from '@holdfast/core/storage/ledger/copy/copy';
+import { ahead } from '@holdfast/core/storage/ledger/copy/migration';
 import { env } from './env.ts';
 import type { Plain, Sealed } from './sealer-main.ts';
 

@@ -194,7 +194,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'received-files-are-not-synced',
-    file: 'storage/ledger/folder/file-receiver.ts',
+    file: 'storage/ledger/copy/files/receiver.ts',
     find: 'file.sync().finally(() => file.close())',
     replace: 'file.close()',
     breaks: 'a secondary adopts files that are not on its disk',

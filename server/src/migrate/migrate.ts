@@ -1,7 +1,7 @@
 /** `operator migrate`: moves everything from one storage to another while no server runs. */
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { type Copied, type CopyStep, copyStorage } from '@holdfast/core/storage/ledger/copy/copy';
+import { type Copied, type CopyStep, copyStorage } from '@holdfast/core/storage/ledger/copy/migration';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { threadLibraries } from '../libraries/threaded.ts';
 import { createLog, streamSink } from '../process/log.ts';

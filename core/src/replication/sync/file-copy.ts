@@ -11,7 +11,7 @@ import {
   type Checkpoint,
   type FileCopies,
   type FileImport,
-} from '../../storage/ledger/copy/file-copy.ts';
+} from '../../storage/ledger/copy/by-files.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { FrameBuffers } from '../link/network.ts';

@@ -3,7 +3,7 @@
  * the checkpoint that the primary has taken for it.
  */
 import type { Bytes } from '../../base/bytes.ts';
-import type { Checkpoint } from '../../storage/ledger/copy/file-copy.ts';
+import type { Checkpoint } from '../../storage/ledger/copy/by-files.ts';
 import type { FrameTable } from '../link/frames/codec.ts';
 import {
   type FrameReader,

@@ -4,7 +4,7 @@
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Clock, Log } from '../../base/env.ts';
-import { bytesOf, type FileCopies, type FileExport } from '../../storage/ledger/copy/file-copy.ts';
+import { bytesOf, type FileCopies, type FileExport } from '../../storage/ledger/copy/by-files.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { CheckpointRequest, FileResponse, PieceRequest } from './file-frames.ts';
 

@@ -13,7 +13,7 @@ import type { Signal } from '../../base/env.ts';
 import { DamagedData, type Entry, type FencingToken, type Key, type Range } from '../engine/engine.ts';
 import type { Seen } from './apply/reader.ts';
 import type { OwnMemory } from './commit/own-memory.ts';
-import type { FileCopies } from './copy/file-copy.ts';
+import type { FileCopies } from './copy/by-files.ts';
 import type { Features } from './features.ts';
 import type { Integrity } from './integrity/integrity.ts';
 import type { MemberView } from './member/view.ts';

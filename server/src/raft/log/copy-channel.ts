@@ -9,7 +9,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { createScope, withDeadline } from '@holdfast/core/base/scope';
 import type { Connection } from '@holdfast/core/replication/link/network';
 import { PIECE_BYTES_MAX } from '@holdfast/core/replication/sync/file-frames';
-import type { CheckpointFile } from '@holdfast/core/storage/ledger/copy/file-copy';
+import type { CheckpointFile } from '@holdfast/core/storage/ledger/copy/by-files';
 import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
 
 const HEARTBEAT_MS = 2000;

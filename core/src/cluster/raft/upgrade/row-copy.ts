@@ -15,7 +15,7 @@ import {
   type Write,
 } from '../../../storage/engine/engine.ts';
 import type { HeadDocument } from '../../../storage/ledger/content.ts';
-import { pagesFrom, withWholeLog } from '../../../storage/ledger/copy/copy.ts';
+import { pagesFrom, withWholeLog } from '../../../storage/ledger/copy/migration.ts';
 import { pointerTo, readHead } from '../../../storage/ledger/layout/generations.ts';
 import {
   CURRENT_ROW,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { MemoryDisk, memoryEngine } from '../../../storage/engine/memory.ts';
 import { VolumeDisk } from '../../../storage/engine/testing/memory-volume.ts';
-import { copyStorage } from '../../../storage/ledger/copy/copy.ts';
+import { copyStorage } from '../../../storage/ledger/copy/migration.ts';
 import { openFolderEngine } from '../../../storage/ledger/folder/testing/store.ts';
 import { followLedger } from '../../../storage/ledger/open.ts';
 import { readSealEntries } from '../../../storage/seal/seal-entries.ts';

@@ -20,7 +20,7 @@ import {
 } from '../../engine/engine.ts';
 import type { Volume } from '../../engine/volume.ts';
 import type { HeadDocument } from '../content.ts';
-import { ahead, pagesFrom } from '../copy/copy.ts';
+import { ahead, pagesFrom } from '../copy/migration.ts';
 import { pagesOf, REPLICATED_CLASSES, trieOfIndex } from '../integrity/scan.ts';
 import { isMovedToRaft, readCurrent, readHead } from '../layout/generations.ts';
 import {

@@ -5,7 +5,7 @@ import { testEnv } from '../../../base/testing/env.ts';
 import { NoRoom } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
-import { copyStorage } from '../copy/copy.ts';
+import { copyStorage } from '../copy/migration.ts';
 import type { Ledger } from '../ledger.ts';
 import { openLedger } from '../open.ts';
 import { contents, dice, flipped, open, valueAt, write } from '../testing/world.ts';

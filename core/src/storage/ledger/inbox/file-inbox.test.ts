@@ -6,7 +6,7 @@ import { testEnv, untilIdle } from '../../../base/testing/env.ts';
 import { NoRoom } from '../../engine/engine.ts';
 import { memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
-import { copyStorage } from '../copy/copy.ts';
+import { copyStorage } from '../copy/migration.ts';
 import { nextEpoch } from '../epochs.ts';
 import { openFolderEngine } from '../folder/testing/store.ts';
 import { Journal } from '../journal.ts';

@@ -6,7 +6,7 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Key, StorageEngine, Write } from '../../engine/engine.ts';
 import type { HeadDocument } from '../content.ts';
-import type { FileCopies } from '../copy/file-copy.ts';
+import type { FileCopies } from '../copy/by-files.ts';
 import type { Journal, LedgerEnv } from '../journal.ts';
 import type { Inbox, Ledger, Progress } from '../ledger.ts';
 import type { IndexStore } from '../merkle/index-store.ts';

@@ -2,7 +2,7 @@
 
 import type { Signal } from '../../../base/env.ts';
 import type { EmbeddedEngine, FencingToken, Need } from '../../engine/engine.ts';
-import type { CheckpointFile, FileExport } from '../copy/file-copy.ts';
+import type { CheckpointFile, FileExport } from '../copy/by-files.ts';
 import type { Journal } from '../journal.ts';
 import type { IndexPages } from '../pages/index-pages.ts';
 

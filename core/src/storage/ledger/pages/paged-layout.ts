@@ -2,11 +2,11 @@
 
 import type { EmbeddedEngine, Write } from '../../engine/engine.ts';
 import type { HeadDocument } from '../content.ts';
-import type { FileCopies } from '../copy/file-copy.ts';
+import type { FileCopies } from '../copy/by-files.ts';
+import { importFiles } from '../copy/files/dr-checkpoint.ts';
+import { awaitExports, exportFiles } from '../copy/files/sender.ts';
 import { sweepLog, truncate } from '../copy/repair.ts';
 import { STORE_FORMAT } from '../folder/checked-file.ts';
-import { awaitExports, exportFiles } from '../folder/export.ts';
-import { importFiles } from '../folder/import.ts';
 import { FileInbox } from '../inbox/file-inbox.ts';
 import { InboxFiles } from '../inbox/files.ts';
 import type { Journal, LedgerEnv } from '../journal.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Bytes } from '../../../base/bytes.ts';
-import { testEnv } from '../../../base/testing/env.ts';
-import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
-import type { Checkpoint, CheckpointFile, FileCopies } from '../copy/file-copy.ts';
-import { Divergence, type Ledger } from '../ledger.ts';
-import { openLedger } from '../open.ts';
-import { contents, write } from '../testing/world.ts';
-import { openFolderEngine } from './testing/store.ts';
+import type { Bytes } from '../../../../base/bytes.ts';
+import { testEnv } from '../../../../base/testing/env.ts';
+import { VolumeDisk } from '../../../engine/testing/memory-volume.ts';
+import { openFolderEngine } from '../../folder/testing/store.ts';
+import { Divergence, type Ledger } from '../../ledger.ts';
+import { openLedger } from '../../open.ts';
+import { contents, write } from '../../testing/world.ts';
+import type { Checkpoint, CheckpointFile, FileCopies } from '../by-files.ts';
 
 async function open(disk = new VolumeDisk()) {
   const env = testEnv('import');

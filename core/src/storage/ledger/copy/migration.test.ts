@@ -5,7 +5,7 @@ import { testEnv } from '../../../base/testing/env.ts';
 import type { StorageEngine } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { contents, failingAt, open, rowsOf, valueAt, wrapped, write } from '../testing/world.ts';
-import { type Copied, type CopyOptions, type CopyStep, copyStorage } from './copy.ts';
+import { type Copied, type CopyOptions, type CopyStep, copyStorage } from './migration.ts';
 
 const { crypto } = testEnv();
 

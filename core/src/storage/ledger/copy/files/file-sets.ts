@@ -8,11 +8,11 @@
  *
  * A copy for a member of a Raft cluster has the files of a generation under their own names (docs/formats/embedded-store.md).
  */
-import { Fault } from '../../../base/refusal.ts';
-import type { CheckpointFile } from '../copy/file-copy.ts';
-import type { ReplicatedClass } from '../integrity/scan.ts';
-import { ENTRY_BYTES } from '../merkle/trie.ts';
-import { DEPTH_MAX, Directory } from '../pages/directory.ts';
+import { Fault } from '../../../../base/refusal.ts';
+import type { ReplicatedClass } from '../../integrity/scan.ts';
+import { ENTRY_BYTES } from '../../merkle/trie.ts';
+import { DEPTH_MAX, Directory } from '../../pages/directory.ts';
+import type { CheckpointFile } from '../by-files.ts';
 
 export type ReceivedIndex = { readonly directory: Directory; readonly pagesBytes: number };
 

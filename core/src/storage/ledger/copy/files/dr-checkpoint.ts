@@ -2,24 +2,24 @@
  * Makes a staged generation of the files of a primary's checkpoint. It gets a WAL and a table of `own/` of its own, both empty.
  * Until it is adopted it is not the current generation, so a start after a crash deletes it.
  */
-import type { Bytes } from '../../../base/bytes.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
-import type { GenerationFolders, Volume } from '../../engine/volume.ts';
-import type { Content } from '../content.ts';
-import { bytesOf, type Checkpoint, type FileImport } from '../copy/file-copy.ts';
-import { settle } from '../copy/repair.ts';
-import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
-import { FEATURE_FOLDERS, type Features, featuresAfter } from '../features.ts';
-import { pagesOf, type ReplicatedClass } from '../integrity/scan.ts';
-import { Journal } from '../journal.ts';
-import type { Generations } from '../layout/generations.ts';
-import { Divergence, type Ledger } from '../ledger.ts';
-import { isConsistent } from '../pages/directory-check.ts';
-import type { IndexPages } from '../pages/index-pages.ts';
-import { type PagedClass, type PagedIndex, triesOf } from '../pages/paged-index.ts';
-import { type CopyPlan, planOf, receivedPagesName } from './checkpoint-files.ts';
-import { FileReceiver, needRoom } from './file-receiver.ts';
-import { pathOf } from './generation-store.ts';
+import type { Bytes } from '../../../../base/bytes.ts';
+import { inTurns, paceOf } from '../../../../base/pace.ts';
+import type { GenerationFolders, Volume } from '../../../engine/volume.ts';
+import type { Content } from '../../content.ts';
+import { decodeEpochs, EPOCHS_KEY } from '../../epochs.ts';
+import { FEATURE_FOLDERS, type Features, featuresAfter } from '../../features.ts';
+import { pathOf } from '../../folder/generation-store.ts';
+import { pagesOf, type ReplicatedClass } from '../../integrity/scan.ts';
+import { Journal } from '../../journal.ts';
+import type { Generations } from '../../layout/generations.ts';
+import { Divergence, type Ledger } from '../../ledger.ts';
+import { isConsistent } from '../../pages/directory-check.ts';
+import type { IndexPages } from '../../pages/index-pages.ts';
+import { type PagedClass, type PagedIndex, triesOf } from '../../pages/paged-index.ts';
+import { bytesOf, type Checkpoint, type FileImport } from '../by-files.ts';
+import { settle } from '../repair.ts';
+import { type CopyPlan, planOf, receivedPagesName } from './file-sets.ts';
+import { FileReceiver, needRoom } from './receiver.ts';
 
 export type ImportDeps = {
   /** Of the current generation. */

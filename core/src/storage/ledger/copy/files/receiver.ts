@@ -1,9 +1,9 @@
 /** Writes the consecutive bytes of a file copy to their targets. Each part is synced while the next arrives. */
-import { assert } from '../../../base/assert.ts';
-import type { Bytes } from '../../../base/bytes.ts';
-import { Fault } from '../../../base/refusal.ts';
-import type { GenerationFolders, Volume, VolumeFile } from '../../engine/volume.ts';
-import type { Target } from './checkpoint-files.ts';
+import { assert } from '../../../../base/assert.ts';
+import type { Bytes } from '../../../../base/bytes.ts';
+import { Fault } from '../../../../base/refusal.ts';
+import type { GenerationFolders, Volume, VolumeFile } from '../../../engine/volume.ts';
+import type { Target } from './file-sets.ts';
 
 const MIB: number = 1024 * 1024;
 /** So little is left to sync at the end, and other writers to this disk never wait for more. */

@@ -4,19 +4,19 @@
  *
  * A DR secondary gets only that table and the index. Neither ever holds an entry of `own/`, which is in the WAL and a table of its own.
  */
-import { type Bytes, EMPTY, toHex } from '../../../base/bytes.ts';
-import { Fault } from '../../../base/refusal.ts';
-import type { FileSize, FileSource, GenerationFolder, Volume, VolumeFile } from '../../engine/volume.ts';
-import type { CheckpointFile, FileExport } from '../copy/file-copy.ts';
-import { REPLICATED_CLASSES } from '../integrity/scan.ts';
-import type { Journal } from '../journal.ts';
-import type { Head } from '../ledger.ts';
-import type { StoreCopy } from '../member/store.ts';
-import type { Checkpointer } from '../merkle/checkpointer.ts';
-import type { IndexPages } from '../pages/index-pages.ts';
-import type { PagedClasses, PagedIndex } from '../pages/paged-index.ts';
-import { directoryName, pagesName, tableFileName } from './checkpoint-files.ts';
-import { EXPORTS_FOLDER, linkFile } from './generation-store.ts';
+import { type Bytes, EMPTY, toHex } from '../../../../base/bytes.ts';
+import { Fault } from '../../../../base/refusal.ts';
+import type { FileSize, FileSource, GenerationFolder, Volume, VolumeFile } from '../../../engine/volume.ts';
+import { EXPORTS_FOLDER, linkFile } from '../../folder/generation-store.ts';
+import { REPLICATED_CLASSES } from '../../integrity/scan.ts';
+import type { Journal } from '../../journal.ts';
+import type { Head } from '../../ledger.ts';
+import type { StoreCopy } from '../../member/store.ts';
+import type { Checkpointer } from '../../merkle/checkpointer.ts';
+import type { IndexPages } from '../../pages/index-pages.ts';
+import type { PagedClasses, PagedIndex } from '../../pages/paged-index.ts';
+import type { CheckpointFile, FileExport } from '../by-files.ts';
+import { directoryName, pagesName, tableFileName } from './file-sets.ts';
 
 const EXPORTS_POLL_MS = 1000;
 
