@@ -10,7 +10,7 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { openKeyring } from '@holdfast/core/storage/barrier/keyring';
 import type { Entry } from '@holdfast/core/storage/engine/engine';
-import { ahead } from '@holdfast/core/storage/ledger/copy/migration';
+import { copyRows, readAhead } from '@holdfast/core/storage/ledger/copy/by-rows';
 import { env } from './env.ts';
 import type { Plain, Sealed } from './sealer-main.ts';
 
@@ -52,13 +52,12 @@ export async function multiply(
     }
     const keyOf = (n: number) => before + model.nameOf(n) + after;
     const batches = copiesOf(sealer, count, keyOf, (n) => model.copyOf({ key: entry.key, value: plain }, n));
-    let done = 0;
-    for await (const copies of ahead(batches, BATCHES_AHEAD)) {
-      for (const { key, value } of copies) bytes += key.length + value.length;
-      await filling.add(copies);
-      done = Math.min(count, done + BATCH);
-      progress(`${before.split('/').at(-2)}: ${done} of ${count}`);
-    }
+    const copied = await copyRows({
+      source: readAhead(batches, BATCHES_AHEAD),
+      target: (copies) => filling.add(copies),
+      progress: ({ rows }) => progress(`${before.split('/').at(-2)}: ${rows} of ${count}`),
+    });
+    bytes += copied.bytes;
   }
   const { entries } = await filling.last();
   await filling.finish((indexed) => progress(`index: ${indexed} of ${entries}`));

@@ -68,8 +68,8 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   {
     name: 'conversion-skips-local-entries',
     file: 'storage/ledger/folder/conversion.ts',
-    find: '(resumed && before?.next) ?? data, source',
-    replace: '(resumed && before?.next) ?? data + "own/", source',
+    find: 'next: resumed && next,',
+    replace: 'next: (resumed && next) ?? data + "own/",',
     also: [
       {
         file: 'storage/ledger/folder/conversion.ts',

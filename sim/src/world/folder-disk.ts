@@ -16,7 +16,7 @@ import { decodeFrame } from '@holdfast/core/storage/ledger/folder/frame';
 import { pathOf } from '@holdfast/core/storage/ledger/folder/generation-store';
 import { rootRow } from '@holdfast/core/storage/ledger/folder/root-rows';
 import { FRAME_HEADER_BYTES } from '@holdfast/core/storage/ledger/folder/segments';
-import { GENERATIONS, generationOf, isOfIndex, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import { GENERATIONS, generationOf, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
 import { type DiskImage, type DiskWatch, SimDisk } from './disk.ts';
 import { FaultyVolume, type FileWrite, flipBitIn, SEGMENT_BYTES } from './faulty-volume.ts';
 import type { Process } from './process.ts';
@@ -170,7 +170,7 @@ export class FolderDisk extends SimDisk {
     const content = new VolumeDisk();
     content.root = new MemoryDisk(this.rows.clone());
     for (const key of keysBelow(this.rows, GENERATIONS))
-      if (isOfIndex(key, new RowKeys(generationOf(key) ?? 0))) this.rows.delete(key);
+      if (/^g\/\d+\/(index|trie)\//.test(key)) this.rows.delete(key);
     return { content, rotten: new Set() };
   }
 

@@ -11,9 +11,9 @@ import { Divergence } from '../../../storage/ledger/ledger.ts';
 import type { RaftHost } from '../host.ts';
 import { RepeatedProblem } from '../repeated-problem.ts';
 import { currentRows } from './frozen-rows.ts';
-import { COPY_GENERATION, RowCopy, type RowCopyDeps } from './row-copy.ts';
+import { COPY_GENERATION, LiveCopy, type LiveCopyDeps } from './live-copy.ts';
 
-export type PreparationDeps = Pick<RowCopyDeps, 'store'> & {
+export type PreparationDeps = Pick<LiveCopyDeps, 'store'> & {
   readonly env: Env;
   readonly host: Pick<RaftHost, 'hasRoom'>;
   readonly source: StorageEngine;
@@ -37,7 +37,7 @@ export class Preparation {
   readonly #signal: Signal;
   readonly #turn = new Mutex();
   readonly #problem: RepeatedProblem;
-  #copy: RowCopy | undefined;
+  #copy: LiveCopy | undefined;
   #retry = { at: 0, ms: RETRY_MS_MIN };
   #isFinishing = false;
 
@@ -131,9 +131,8 @@ export class Preparation {
   async #build(keys: RowKeys): Promise<boolean> {
     const { env, host } = this.#deps;
     const { clock, timers } = env;
-    let [rows, resumed, logged] = [0, clock.monotonic(), Number.NEGATIVE_INFINITY];
-    const step = async (more: number) => {
-      rows += more;
+    let [resumed, logged] = [clock.monotonic(), Number.NEGATIVE_INFINITY];
+    const step = async (rows: number) => {
       if (!(await host.hasRoom(RESERVE_BYTES + rows * INDEX_BYTES)))
         throw new NoRoom('no space left on device');
       this.report = { state: 'copying', detail: `it is copying the data (${rows} rows so far)` };
@@ -152,7 +151,7 @@ export class Preparation {
     };
     await this.#copy?.discard();
     await step(0);
-    this.#copy = new RowCopy({ ...this.#deps, step }, keys);
+    this.#copy = new LiveCopy({ ...this.#deps, step }, keys);
     return this.#copy.build();
   }
 

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { utf8 } from '../../../base/bytes.ts';
+import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import type { StorageEngine } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
+import { encodeDocument, LOST_LOG_ROW, RowKeys } from '../layout/rows.ts';
 import { contents, failingAt, open, rowsOf, valueAt, wrapped, write } from '../testing/world.ts';
 import { type Copied, type CopyOptions, type CopyStep, copyStorage } from './migration.ts';
 
@@ -71,6 +72,30 @@ it('goes on where it was cut off, at whichever commit', async () => {
     }
   }
   assert.ok(at > 5, `${at} commits`);
+});
+
+it('resumes the copy of an earlier release, which took all rows in key order', async () => {
+  const from = await filled();
+  const sha256 = (message: Bytes) => crypto.sha256(message);
+  const source = toHex(sha256(from.rows.get('g/1/head') ?? assert.fail()));
+  for (const next of ['g/1/head', 'g/1/index/shared/8', `${new RowKeys(1).logRow(7)}\0`, 'g/1/trie/']) {
+    const to = from.clone();
+    for (const { key } of await memoryEngine('inmem', from).range({ from: next, limit: 1000 }))
+      if (!key.startsWith('g/1/index/')) to.rows.delete(key);
+    to.rows.delete('current');
+    to.rows.set('copy', encodeDocument({ format: 1, source, next }, sha256));
+    assert.equal((await copy(from, small(to))).steps[0], 'resumed');
+    assert.deepEqual(rowsOf(to), rowsOf(from));
+  }
+});
+
+it('marks missing WAL entries as lost, also at either end', async () => {
+  const [from, to] = [await filled(), new MemoryDisk()];
+  const missing = [1, 18, 19, 41].map((index) => new RowKeys(1).logRow(index));
+  for (const row of missing) from.rows.delete(row);
+  await copy(from, small(to));
+  for (const row of missing) from.rows.set(row, LOST_LOG_ROW);
+  assert.deepEqual(rowsOf(to), rowsOf(from));
 });
 
 it('begins anew when the source was written since, and when it is told to', async () => {

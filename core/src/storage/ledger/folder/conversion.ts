@@ -1,5 +1,5 @@
 /**
- * Converts an embedded store of format 1 or 2, where every row is in the root. This is the only code that reads such a store.
+ * Converts an embedded store of format 1 or 2, where every row is in the root, with a copy by rows. No other code reads such a store.
  *
  * The old rows stay as they are until one commit to the root ends the conversion. Before it, the old version opens them as ever,
  * and an interrupted conversion goes on where it stopped. Damage is converted too: the index still reveals it.
@@ -9,7 +9,6 @@ import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import {
-  type Entry,
   type FencingToken,
   type Key,
   keyAfter,
@@ -20,25 +19,15 @@ import {
 } from '../../engine/engine.ts';
 import type { Volume } from '../../engine/volume.ts';
 import type { HeadDocument } from '../content.ts';
-import { ahead, pagesFrom } from '../copy/migration.ts';
+import { copyGeneration, type ResumePoint, resumeKey } from '../copy/by-rows.ts';
 import { pagesOf, REPLICATED_CLASSES, trieOfIndex } from '../integrity/scan.ts';
 import { isMovedToRaft, readCurrent, readHead } from '../layout/generations.ts';
-import {
-  COPY_ROW,
-  CURRENT_ROW,
-  decodeDocument,
-  encodeDocument,
-  GENERATIONS,
-  RowKeys,
-} from '../layout/rows.ts';
+import { COPY_ROW, CURRENT_ROW, encodeDocument, GENERATIONS, RowKeys } from '../layout/rows.ts';
 import { ENTRY_BYTES, HASH_BYTES } from '../merkle/trie.ts';
 import { PagedIndex } from '../pages/paged-index.ts';
 import type { FolderEnv } from './engine.ts';
 import { GenerationStore, pathOf } from './generation-store.ts';
 import { formatMarker, hasFormatMarker, rootRow } from './root-rows.ts';
-
-/** `source` tells whether the old version has written since. */
-type Progress = { readonly source: string; readonly next: Key };
 
 const PROGRESS_ROW = 'conversion';
 const PROGRESS_MS = 5000;
@@ -111,17 +100,26 @@ class Conversion {
   async #convert(document: HeadDocument): Promise<void> {
     const { generation, data, head } = this.#rows;
     const source = `${toHex(this.#sha256((await this.#root.get(head)) as Bytes))}/${await this.#sumOf(this.#root, `${data}own/`)}`;
-    const row = await this.#root.get(PROGRESS_ROW);
-    const before = row && (decodeDocument(PROGRESS_ROW, row, this.#sha256) as Progress);
+    const next = await resumeKey(this.#root, PROGRESS_ROW, source, this.#sha256);
     const home = { volume: this.#volume, log: this.#env.log, isMember: false };
-    const resumed = before?.source === source ? await GenerationStore.open(home, generation) : undefined;
+    const resumed = next === undefined ? undefined : await GenerationStore.open(home, generation);
     if (resumed === undefined) await this.#note(undefined);
     const store = resumed ?? (await GenerationStore.create(home, generation));
     try {
-      await this.#copyEntries(store, (resumed && before?.next) ?? data, source);
-      const { oldest, head: last } = document;
-      await this.#copyLog(store, oldest, last.index);
-      await store.commit([{ key: head, value: await this.#root.get(head) }], 'ordinary');
+      await copyGeneration({
+        source: this.#root,
+        rows: this.#rows,
+        sha256: this.#sha256,
+        next: resumed && next,
+        pageBytesMax: PAGE_BYTES_MAX,
+        pagesMax: 2,
+        head: () => document,
+        target: (page) => store.commit(page, 'ordinary'),
+        progress: async ({ key, rows }) => {
+          const step = key.startsWith(data) ? 'copying the entries' : 'copying the WAL';
+          if (this.#tell(step, rows)) await this.#note({ source, next: keyAfter(key) });
+        },
+      });
       await store.checkpoint();
       const copy = { limits: this.#root.limits, get: store.get.bind(store), range: store.range.bind(store) };
       const [ours, theirs] = await Promise.all([this.#sumOf(copy, data), this.#sumOf(this.#root, data)]);
@@ -134,39 +132,6 @@ class Conversion {
       await this.#writeIndex(store, document);
     } finally {
       await store.close({ checkpoint: false });
-    }
-  }
-
-  async #copyEntries(store: GenerationStore, from: Key, source: string): Promise<void> {
-    let rows = 0;
-    for await (const page of ahead(
-      pagesFrom(this.#root, from, prefixEnd(this.#rows.data), PAGE_BYTES_MAX),
-      2,
-    )) {
-      await store.commit(page, 'ordinary');
-      rows += page.length;
-      if (this.#tell('copying the entries', rows))
-        await this.#note({ source, next: keyAfter((page.at(-1) as Entry).key) });
-    }
-  }
-
-  /** The embedded store has consecutive records, so the log begins behind one that is missing. */
-  async #copyLog(store: GenerationStore, oldest: number, last: number): Promise<void> {
-    const rows = this.#rows;
-    let copied = 0;
-    for await (const page of pagesFrom(
-      this.#root,
-      rows.logRow(oldest),
-      rows.logRow(last + 1),
-      PAGE_BYTES_MAX,
-    )) {
-      const end = rows.indexOfLogRow((page.at(-1) as Entry).key) - page.length;
-      await store.commit(
-        page.filter(({ key }, at) => rows.indexOfLogRow(key) === end + at + 1),
-        'ordinary',
-      );
-      copied += page.length;
-      this.#tell('copying the WAL', copied);
     }
   }
 
@@ -222,7 +187,7 @@ class Conversion {
     return `${count}/${checksum}`;
   }
 
-  #note(progress: Progress | undefined): Promise<void> {
+  #note(progress: ResumePoint | undefined): Promise<void> {
     const write: Write = { key: PROGRESS_ROW, value: progress && encodeDocument(progress, this.#sha256) };
     return this.#root.commit([write], this.#fence, 'urgent');
   }

@@ -10,6 +10,7 @@ import {
   type Key,
   keyAfter,
   prefixEnd,
+  type Range,
   type StorageEngine,
 } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
@@ -39,22 +40,24 @@ const PROGRESS_MS = 5000;
 const KEY_HASH = /^[0-9a-f]{64}$/;
 
 /** All rows below `prefix` from `first` on, page by page. */
-export async function* pagesOf(
+export function pagesOf(
   engine: Readable,
   prefix: Key,
   keysOnly = false,
   first: Key = prefix,
 ): AsyncGenerator<readonly Entry[]> {
-  const limit = Math.min(PAGE_ENTRIES_MAX, engine.limits.rangeEntriesMax);
-  let from = first;
-  for (;;) {
-    const page = await engine.range({
-      from,
-      to: prefixEnd(prefix),
-      limit,
-      keysOnly,
-      bytesMax: PAGE_BYTES_MAX,
-    });
+  const to = prefixEnd(prefix);
+  return pagesIn(engine, { from: first, to, keysOnly, limit: PAGE_ENTRIES_MAX, bytesMax: PAGE_BYTES_MAX });
+}
+
+/** All rows of `range`, whose limits are those of one page. */
+export async function* pagesIn(
+  engine: Readable,
+  range: Omit<Range, 'reverse'> & { readonly to: Key },
+): AsyncGenerator<readonly Entry[]> {
+  const limit = Math.min(range.limit, engine.limits.rangeEntriesMax);
+  for (let { from } = range; compareKeys(from, range.to) < 0; ) {
+    const page = await engine.range({ ...range, from, limit });
     const last = page.at(-1);
     if (last === undefined) return;
     // A damaged key may be out of order, and must not lead the scan in a circle.

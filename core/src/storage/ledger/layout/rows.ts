@@ -85,11 +85,6 @@ export function generationOf(row: Key): number | undefined {
   return found === null ? undefined : Number(found[1]);
 }
 
-/** Whether a copy leaves `row` out, because it follows from the data. Format 2 also kept a packed index below `trie/`. */
-export function isOfIndex(row: Key, { prefix }: RowKeys): boolean {
-  return row.startsWith('index/', prefix.length) || row.startsWith('trie/', prefix.length);
-}
-
 /** The index rows that go with these writes, of which only those of replicated entries have one. */
 export function indexRowsOf(writes: readonly Write[], rows: RowKeys, sha256: Sha256): readonly Write[] {
   return writes.flatMap(({ key: row, value }) => {

@@ -1,6 +1,6 @@
 /**
  * A copy of the cluster's rows in a generation of this node's embedded store, made while another node may write them. The entries
- * are scanned, and the WAL since the start of the scan is replayed over them. The Merkle index is built from the copied entries, never
+ * are copied by rows, and the WAL since the start is replayed over them. The Merkle index is built from the copied entries, never
  * from the index rows, which 0.2.0 may have left wrong. No root row names the generation, so a start deletes it.
  */
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
@@ -9,21 +9,15 @@ import {
   type Entry,
   type FencingToken,
   type Key,
-  keyAfter,
   prefixEnd,
   type StorageEngine,
   type Write,
 } from '../../../storage/engine/engine.ts';
 import type { HeadDocument } from '../../../storage/ledger/content.ts';
-import { pagesFrom, withWholeLog } from '../../../storage/ledger/copy/migration.ts';
+import { copyGeneration } from '../../../storage/ledger/copy/by-rows.ts';
+import { pagesIn } from '../../../storage/ledger/integrity/scan.ts';
 import { pointerTo, readHead } from '../../../storage/ledger/layout/generations.ts';
-import {
-  CURRENT_ROW,
-  decodeLogRow,
-  encodeDocument,
-  LOST_LOG_ROW,
-  RowKeys,
-} from '../../../storage/ledger/layout/rows.ts';
+import { CURRENT_ROW, decodeLogRow, RowKeys } from '../../../storage/ledger/layout/rows.ts';
 import { Divergence, type EncodedRecord, type Ledger } from '../../../storage/ledger/ledger.ts';
 import { openLedger } from '../../../storage/ledger/open.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
@@ -31,25 +25,25 @@ import { withReads } from './with-reads.ts';
 
 export const COPY_GENERATION = 1;
 
-export type RowCopyDeps = {
+export type LiveCopyDeps = {
   readonly env: Env;
   readonly source: StorageEngine;
   readonly store: { readonly engine: StorageEngine; readonly fence: FencingToken };
-  /** Awaited after each page. It may throttle, or throw to end the work. */
+  /** Awaited after each page, with the rows so far. It may throttle, or throw to end the work. */
   step(rows: number): Promise<void>;
 };
 
-const PAGE_BYTES_MAX = 512 * 1024;
+const PAGE = { limit: 4096, bytesMax: 512 * 1024 };
 const OURS = new RowKeys(COPY_GENERATION);
 
 /** Its methods throw Divergence when the rows have changed in a way that the WAL does not show. Only a new copy helps then. */
-export class RowCopy {
+export class LiveCopy {
   readonly keys: RowKeys;
-  readonly #deps: RowCopyDeps;
+  readonly #deps: LiveCopyDeps;
   readonly #sha256 = (message: Bytes): Bytes => this.#deps.env.crypto.sha256(message);
   #ledger: Ledger | undefined;
 
-  constructor(deps: RowCopyDeps, keys: RowKeys) {
+  constructor(deps: LiveCopyDeps, keys: RowKeys) {
     this.#deps = deps;
     this.keys = keys;
   }
@@ -60,15 +54,25 @@ export class RowCopy {
     const { keys } = this;
     await this.discard();
     let document = await this.#head();
-    for await (const page of pagesFrom(source, keys.data, prefixEnd(keys.data), PAGE_BYTES_MAX)) {
-      await this.#store(page);
-      await step(page.length);
-      // After each page, so that a long scan does not outlast the retention of the WAL.
+    const replay = async () => {
       document = await this.#replaySince(document);
-    }
-    document = await this.#replaySince(document);
-    await this.#copyLog(document);
-    await this.#store([{ key: keys.head, value: encodeDocument(document, this.#sha256) }]);
+      return document;
+    };
+    await copyGeneration({
+      source,
+      rows: keys,
+      sha256: this.#sha256,
+      pageBytesMax: PAGE.bytesMax,
+      // A page that was read before a replay would undo it.
+      pagesMax: 1,
+      head: replay,
+      target: (page) => this.#store(page),
+      async progress({ key, rows }) {
+        await step(rows);
+        // After each page of entries, so that a long copy does not outlast the retention of the WAL.
+        if (key.startsWith(keys.data)) await replay();
+      },
+    });
     this.#ledger = await openLedger(this.#asCurrent(), store.fence, env);
     return !this.#ledger.integrity.isDamaged;
   }
@@ -89,9 +93,9 @@ export class RowCopy {
   /** The entries of own/ are in no WAL entry, so this counts only while nobody writes. */
   async copyOwn(): Promise<void> {
     const { source, store } = this.#deps;
-    const { keys } = this;
+    const own = ({ ownData }: RowKeys) => ({ from: ownData, to: prefixEnd(ownData), ...PAGE });
     const present = new Set<Key>();
-    for await (const page of pagesFrom(source, keys.ownData, prefixEnd(keys.ownData), PAGE_BYTES_MAX)) {
+    for await (const page of pagesIn(source, own(this.keys))) {
       const changed: Entry[] = [];
       for (const entry of page) {
         present.add(this.#ourRow(entry.key));
@@ -100,7 +104,7 @@ export class RowCopy {
       }
       await this.#store(changed);
     }
-    for await (const page of pagesFrom(store.engine, OURS.ownData, prefixEnd(OURS.ownData), PAGE_BYTES_MAX)) {
+    for await (const page of pagesIn(store.engine, own(OURS))) {
       const gone = page.filter(({ key }) => !present.has(key)).map(({ key }) => ({ key, value: undefined }));
       if (gone.length > 0) await store.engine.commit(gone, store.fence);
     }
@@ -128,26 +132,10 @@ export class RowCopy {
     return now;
   }
 
-  /** An entry that is missing, or was truncated meanwhile, leaves a hole. */
-  async #copyLog({ oldest, head }: HeadDocument): Promise<void> {
-    const { keys } = this;
-    if (oldest > head.index) return;
-    const last = keys.logRow(head.index);
-    let from = keys.logRow(oldest);
-    const store = (page: readonly Entry[]) =>
-      this.#store(withWholeLog(page, from, keys, [oldest, head.index]));
-    for await (const page of pagesFrom(this.#deps.source, from, keyAfter(last), PAGE_BYTES_MAX)) {
-      await store(page);
-      from = keyAfter(page.at(-1)?.key ?? last);
-      await this.#deps.step(page.length);
-    }
-    if (from <= last) await store([{ key: last, value: LOST_LOG_ROW }]);
-  }
-
   async *#records(after: number, last: number): AsyncGenerator<readonly EncodedRecord[]> {
     const { source } = this.#deps;
     const { keys } = this;
-    const limits = { limit: source.limits.rangeEntriesMax, bytesMax: PAGE_BYTES_MAX };
+    const limits = { limit: source.limits.rangeEntriesMax, bytesMax: PAGE.bytesMax };
     for (let next = after + 1; next <= last; ) {
       const page = await source.range({ from: keys.logRow(next), to: keys.logRow(last + 1), ...limits });
       const records = page.flatMap(
