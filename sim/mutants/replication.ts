@@ -123,9 +123,9 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stranded-but-for-the-first',
-    file: 'replication/skeleton/stranded/set.ts',
-    find: 'const wanted = (facts.fork ?? facts.assumed ?? ledger.oldest() - 1) + 1;',
-    replace: 'const wanted = (facts.fork ?? facts.assumed ?? ledger.oldest() - 1) + 2;',
+    file: 'replication/dr/stranded/own-writes.ts',
+    find: 'from: (fork ?? assumed ?? ledger.oldest() - 1) + 1,',
+    replace: 'from: (fork ?? assumed ?? ledger.oldest() - 1) + 2,',
     breaks: 'a stranded set lacks its first WAL entry',
     profile: 'failover-storm',
   },

@@ -24,7 +24,8 @@ import type { PerformanceMonitor } from './operations/performance/monitor.ts';
 import type { StrandedSurvey } from './operations/stranded-survey.ts';
 import type { Workflows } from './operations/workflows/workflows.ts';
 import type { Performance } from './performance/performance.ts';
-import type { StrandedChange, StrandedRecord, StrandedSet } from './skeleton/stranded/set.ts';
+import type { StrandedChange, StrandedRecord } from './skeleton/stranded/export.ts';
+import type { StrandedSet } from './skeleton/stranded/set.ts';
 import type { VersionGate } from './version-gate.ts';
 
 export type DrMode = Mode;

@@ -38,7 +38,8 @@ import { guardRekey } from './performance/rekey-guard.ts';
 import { restoreHooks } from './performance/restore.ts';
 import { purgeStrandedSets } from './performance/stranded/apply-filter.ts';
 import { accepted } from './skeleton/accepted.ts';
-import { dropStranded, exportStranded, listStranded, readStranded } from './skeleton/stranded/set.ts';
+import { exportStranded, readStranded } from './skeleton/stranded/export.ts';
+import { dropStranded, listStranded } from './skeleton/stranded/set.ts';
 import { WARNING } from './skeleton/texts.ts';
 import { VersionGate, type VersionGateDeps } from './version-gate.ts';
 

@@ -7,6 +7,7 @@ import type { Json } from '../../model/logical/request.ts';
 import { loadMigration } from '../../model/mounts/layout.ts';
 import { shownAddress } from '../link/enroll/address.ts';
 import { primaryAddresses } from '../link/primary-link.ts';
+import { countStranded } from '../skeleton/stranded/set.ts';
 import { shownRoot } from '../sync/shown-root.ts';
 import type { PerformanceDeps } from './deps.ts';
 import { loadPromotion, lossText, type Promotion } from './fencing/promotion.ts';
@@ -17,7 +18,6 @@ import type { RoleMachine } from './role-machine.ts';
 import { currentEpoch, SECONDARIES } from './rows.ts';
 import type { Follower } from './secondary/follower.ts';
 import type { SecondaryRole } from './secondary/secondary-role.ts';
-import { performanceSets } from './stranded/keeper.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
 export async function statusOf(roles: RoleMachine): Promise<PerformanceStatus> {
@@ -123,7 +123,7 @@ async function dataStatus(deps: PerformanceDeps, root: string) {
     merkle_root: shownRoot(root),
     ...(await deps.treeStatus()),
     cluster_name: deps.identity('').clusterName ?? '',
-    stranded_sets: (await deps.barrier.read(performanceSets)).length,
+    stranded_sets: (await countStranded(deps.barrier, 'performance')).sets,
   };
 }
 

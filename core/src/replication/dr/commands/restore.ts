@@ -26,7 +26,8 @@ import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { hasAutoSeal, keepPresentShares, sealRowsFor } from '../../skeleton/own-seal.ts';
 import { putOwn } from '../../skeleton/rows.ts';
-import { dropStranded, isEmpty, keepStranded } from '../../skeleton/stranded/set.ts';
+import { isEmpty } from '../../skeleton/stranded/save.ts';
+import { dropStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
 import { unwrapArchived } from '../archived-seal.ts';
@@ -40,7 +41,7 @@ import { COPY_NOTE, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { CLUSTER_KEY, sealOfSums } from '../snapshot.ts';
-import { keepDifferences } from '../stranded/own-writes.ts';
+import { keepDifferences, keepStranded } from '../stranded/own-writes.ts';
 
 export type RestoreOptions = {
   /** One snapshot, or a function that fills the staged ledger from several files. */

@@ -6,11 +6,13 @@
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import type { Quarantine } from '../../skeleton/stranded/quarantine.ts';
-import { keepReplaced, keepStranded, logStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
+import { keepReplaced, logStranded } from '../../skeleton/stranded/save.ts';
+import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { findFork } from '../../sync/fork.ts';
 import { runSync } from '../../sync/run.ts';
 import { type Dialled, RefusedByPrimary } from '../protocol/dial.ts';
+import { keepStranded } from '../stranded/own-writes.ts';
 import { decideCatchUp } from './decide-catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import type { PrimaryConnection } from './primary-connection.ts';

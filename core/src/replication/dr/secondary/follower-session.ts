@@ -9,13 +9,13 @@ import { Divergence, type Head, type Ledger } from '../../../storage/ledger/ledg
 import { abilitiesOf, softwareOf } from '../../link/program.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { ownStrandedRows, type StrandedRows } from '../../skeleton/stranded/rows.ts';
-import { keyringOf } from '../../skeleton/stranded/set.ts';
 import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
 import type { Dialled } from '../protocol/dial.ts';
 import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
 import type { Records } from '../protocol/stream.ts';
+import { keyringOf } from '../stranded/own-writes.ts';
 import { AnnouncedHeads } from './announced-heads.ts';
 import { catchUp } from './catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';

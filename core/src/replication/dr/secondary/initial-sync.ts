@@ -3,7 +3,7 @@
 import type { Signal } from '../../../base/env.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import { logStranded } from '../../skeleton/stranded/set.ts';
+import { logStranded } from '../../skeleton/stranded/save.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import { helloOf, NO_HEAD } from '../protocol/greeting.ts';
 import { keepOwnWrites } from '../stranded/own-writes.ts';

@@ -1,18 +1,71 @@
-/**
- * Saves this cluster's writes that its new primary lacks, before the initial sync replaces all local data. Both the local
- * data and the staged copy of the primary's are available at that point.
- */
+/** What belongs in a stranded set of DR: every WAL entry after the fork, with the cluster's own keyring. */
 
+import type { Bytes } from '../../../base/bytes.ts';
 import { FETCH_KEYS_MAX } from '../../../base/limits.ts';
-import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { UNPACED } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { type BarrierControl, KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
+import { isReplicatedEntry } from '../../../storage/barrier/set-keys.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
-import { isEmpty, type Kept, keepReplaced, keepStranded } from '../../skeleton/stranded/set.ts';
+import {
+  isEmpty,
+  type Kept,
+  keepReplaced,
+  type LostWrites,
+  saveLostWrites,
+} from '../../skeleton/stranded/save.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
 
-/** Undefined when the primary has all of it, and when the two have no common history. */
+/** Saves the WAL entries after `fork`. When the fork is unknown it saves those after `assumed`, or else all that are retained. */
+export function keepStranded(
+  barrier: BarrierControl,
+  ledger: Reading,
+  facts: {
+    readonly setId: string;
+    readonly fork: number | undefined;
+    readonly assumed: number | undefined;
+    readonly now: number;
+    readonly cause?: 'restore';
+  },
+): Promise<Kept> {
+  const { fork, assumed, now: kept, ...origin } = facts;
+  const { epoch, index, hash } = ledger.head();
+  const id = `${index}-${hash.slice(0, 16)}`;
+  const lost: LostWrites = {
+    description: {
+      id,
+      kept,
+      ...origin,
+      to: index,
+      head: { epoch, index, hash },
+      epoch: ledger.epochs().at(-1),
+    },
+    from: (fork ?? assumed ?? ledger.oldest() - 1) + 1,
+    isForkKnown: fork !== undefined,
+    select: (entry) => (isReplicatedEntry(entry) ? undefined : entry.ops),
+    keyring: (tx) => keyringOf(barrier, tx),
+  };
+  return saveLostWrites(barrier, lost, UNPACED);
+}
+
+/** The keyring to save; its stored form when a sync has already replaced it with one under another root key. */
+export async function keyringOf(barrier: BarrierControl, tx: Tx): Promise<Bytes | undefined> {
+  try {
+    return await barrier.keyringToKeep(tx);
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error;
+    return tx.get(KEYRING_KEY);
+  }
+}
+
+/**
+ * For the initial sync, before the `staged` copy of the primary's data replaces the local data. Undefined when the primary has every
+ * write, and when the two have no common history.
+ */
 export async function keepOwnWrites(options: {
   readonly barrier: BarrierControl;
   readonly staged: Reading;

@@ -1,6 +1,6 @@
 /** How many stranded sets and records of DR this cluster keeps. Status and heartbeats read it without touching storage. */
 import type { Store } from '../../../storage/barrier/store.ts';
-import { listStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
+import { countStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
 
 export class StrandedTally {
   readonly #store: Store;
@@ -20,9 +20,7 @@ export class StrandedTally {
   }
 
   async recount(): Promise<void> {
-    const sets = (await this.#store.read(listStranded)).filter(({ cause }) => cause !== 'performance');
-    this.#sets = sets.length;
-    this.#records = sets.reduce((sum, set) => sum + set.records, 0);
+    ({ sets: this.#sets, records: this.#records } = await countStranded(this.#store, 'dr'));
   }
 
   /** `set` was stored, as a new set or in place of `before`. */

@@ -1,14 +1,15 @@
 /** Looks for intact copies of the known damaged entries, from the cheapest source to the most expensive. */
 import { messageOf } from '@holdfast/api/values';
-import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import { entriesOf } from '../../../storage/ledger/wal/record.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { keyringOf } from '../../dr/stranded/own-writes.ts';
 import type { Performance } from '../../performance/performance.ts';
-import { setOfEntries } from '../../skeleton/stranded/quarantine.ts';
-import { keepReplaced, keyringOf, putStrandedSet, type StrandedSet } from '../../skeleton/stranded/set.ts';
+import { keepReplaced, setOfEntries } from '../../skeleton/stranded/save.ts';
+import { putStrandedSet, type StrandedSet } from '../../skeleton/stranded/set.ts';
 import { healFrom, reportHealed } from '../../sync/intact-copies.ts';
+import { walBetween } from '../../sync/wal-range.ts';
 import type { OperationsDeps } from '../deps.ts';
 
 /** `heal` returns how many entries it has repaired. */
@@ -114,16 +115,10 @@ export class Healer {
   async #fromWal(): Promise<number> {
     const { env, barrier } = this.#dr.deps;
     const { ledger } = barrier;
-    const pace = paceOf(env);
-    const last = ledger.head().index;
     let healed = 0;
-    for (let next = ledger.oldest(); next <= last && ledger.integrity.count > 0; ) {
-      const records = await ledger.read(next, SHIP_BYTES_MAX);
-      for (const record of records) {
-        healed += await ledger.heal(entriesOf(record));
-        await pace();
-      }
-      next = Math.max(next + Math.max(1, records.length), ledger.oldest());
+    for await (const entry of walBetween(ledger, ledger.oldest(), ledger.head().index, paceOf(env))) {
+      if (ledger.integrity.count === 0) break;
+      healed += await ledger.heal(entriesOf(entry));
     }
     return healed;
   }

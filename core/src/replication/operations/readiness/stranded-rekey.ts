@@ -14,7 +14,7 @@ import type { Dr } from '../../dr/dr.ts';
 import { canCarryOver, haveSameShares } from '../../dr/keys/lost-rekey.ts';
 import { KEY_TEXT } from '../../dr/keys/texts.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
-import { recordsIn, type StrandedRows, setsIn } from '../../skeleton/stranded/rows.ts';
+import { type StrandedRows, setsIn, walEntriesIn } from '../../skeleton/stranded/rows.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { Tasks } from '../tasks.ts';
 import { warn } from './check.ts';
@@ -110,7 +110,7 @@ async function rekeysIn(rows: StrandedRows): Promise<readonly Rekey[]> {
   const rekeys = new Map<string, Rekey>();
   for (const set of await setsIn(rows)) {
     if (set.cause === 'performance') continue;
-    for await (const { ops, time } of recordsIn(rows, set)) {
+    for await (const { ops, time } of walEntriesIn(rows, set)) {
       const value = ops.find(({ key }) => key === SEAL_CONFIG_KEY)?.value;
       if (value !== undefined) rekeys.set(set.id, { config: parseJsonEntry(value), time });
     }

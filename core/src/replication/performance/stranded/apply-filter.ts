@@ -5,38 +5,25 @@ import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { ALL_MOUNTS, type MountSet, sameMounts } from '../../../model/mounts/mount-set.ts';
 import { MOUNT_TABLES, sharedMountsIn } from '../../../model/mounts/part-search.ts';
 import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
-import { encodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { Batch } from '../../skeleton/stranded/batch.ts';
-import { ownStrandedRows, recordsIn, replacedIn } from '../../skeleton/stranded/rows.ts';
-import {
-  deleteReplaced,
-  deleteStrandedRecord,
-  findStranded,
-  listQuarantined,
-  listStranded,
-  putStrandedRecord,
-  putStrandedSet,
-  type StrandedSet,
-} from '../../skeleton/stranded/set.ts';
+import { filterSet } from '../../skeleton/stranded/save.ts';
+import { kindOf, listQuarantined, listStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
 import { awaitsRevocation, findDeparture } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { selectionOf } from '../selection.ts';
 import { ownFilter, withheldMounts } from '../withheld.ts';
-import { performanceSets } from './keeper.ts';
 
 /** For the sets that the primary reads, as soon as it has named the filter. */
 export async function filterStrandedSets(store: Store, filter: MountSet, pace: Pace): Promise<void> {
   // An allow list cannot name the mounts that the primary has lost. The purge takes out those that it withholds.
   if (filter.kind === 'only' || sameMounts(filter, ALL_MOUNTS)) return;
-  const quarantined = (await store.read(listQuarantined)).filter(({ cause }) => cause === 'performance');
-  for (const set of [...(await store.read(performanceSets)), ...quarantined])
-    if (!sameMounts(set.filter ?? ALL_MOUNTS, filter))
+  for (const set of await store.read(allSets))
+    if (kindOf(set) === 'performance' && !sameMounts(set.filter ?? ALL_MOUNTS, filter))
       await filterSet(store, { ...set, filter }, selectionOf(filter).includes, pace);
 }
 
 /** For a purge: deletes the shared and local entries of withheld mounts from every set. Whether there were any. */
 export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Promise<boolean> {
-  const sets = [...(await barrier.read(listStranded)), ...(await barrier.read(listQuarantined))];
+  const sets = await barrier.read(allSets);
   if (sets.length === 0) return false;
   const pace = paceOf(env);
   // An allow list also leaves out mounts that this cluster no longer knows. Their entries stay.
@@ -67,41 +54,6 @@ async function filteredMounts(tx: ReadTx, pace: Pace): Promise<readonly string[]
   return uuids;
 }
 
-/** The description changes last, so an interrupted pass is repeated. */
-async function filterSet(
-  store: Store,
-  set: StrandedSet,
-  includes: (key: string) => boolean,
-  pace: Pace,
-): Promise<void> {
-  const { id, filter } = set;
-  const rows = ownStrandedRows(store);
-  const left = { records: 0, operations: 0 };
-  for await (const record of recordsIn(rows, { ...set, records: 0 })) {
-    const ops = record.ops.filter(({ key }) => includes(key));
-    left.records += Math.min(1, ops.length);
-    left.operations += ops.length;
-    await pace();
-    if (ops.length === record.ops.length) continue;
-    await store.transact(async (tx) => {
-      await deleteStrandedRecord(tx, id, record.index);
-      if (ops.length > 0) putStrandedRecord(tx, id, record.index, encodeRecord({ ...record, ops }));
-    });
-  }
-  const batch = new Batch((entries) =>
-    store.transact(async (tx) => {
-      for (const { key } of entries) await deleteReplaced(tx, id, key);
-    }),
-  );
-  for await (const entry of replacedIn(rows, set)) {
-    if (!includes(entry.key)) await batch.add(entry);
-    await pace();
-  }
-  await batch.flush();
-  await store.transact(async (tx) => {
-    // An operator may have dropped it meanwhile.
-    const current = await findStranded(tx, id);
-    if (current !== undefined)
-      putStrandedSet(tx, { ...current, ...left, ...(filter && { filter }) }, undefined);
-  });
+async function allSets(tx: ReadTx): Promise<readonly StrandedSet[]> {
+  return [...(await listStranded(tx)), ...(await listQuarantined(tx))];
 }

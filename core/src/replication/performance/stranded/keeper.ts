@@ -6,58 +6,41 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import { type Bytes, EMPTY, utf8 } from '../../../base/bytes.ts';
+import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
-import { Fault } from '../../../base/refusal.ts';
 import type { MountSet } from '../../../model/mounts/mount-set.ts';
 import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { joinKept } from '../../../storage/barrier/kept-keyrings.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
-import { encodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { Batch } from '../../skeleton/stranded/batch.ts';
-import { STRANDED_ROWS_MAX, type StrandedRequest } from '../../skeleton/stranded/frames.ts';
+import type { StrandedRequest } from '../../skeleton/stranded/frames.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { keyringIn, ownStrandedRows } from '../../skeleton/stranded/rows.ts';
 import {
-  findStranded,
-  incompleteText,
+  isEmpty,
   keepReplaced,
-  listStranded,
+  type LostWrites,
   logStranded,
-  putStrandedRecord,
-  putStrandedSet,
-  STRANDED_VERSION,
-  type StrandedSet,
-} from '../../skeleton/stranded/set.ts';
+  saveLostWrites,
+} from '../../skeleton/stranded/save.ts';
+import { findStranded, incompleteText, type StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { EPOCHS_KEY, loadEpochs, loadProgress, loadRole } from '../rows.ts';
 import { selectionOf } from '../selection.ts';
 import type { History } from './history.ts';
-import { entriesBetween, findLostRange, type LostRange } from './lost-range.ts';
+import { findLostRange } from './lost-range.ts';
 
 /** The ID of an incomplete set, until the Merkle roots have matched. Replaced entries are added to it meanwhile. */
 const UNFINISHED_KEY = 'own/replication/performance/unfinished-stranded-set';
 
 type Open = (key: string, stored: Bytes) => Bytes | undefined;
-type Totals = Pick<StrandedSet, 'records' | 'operations' | 'firstTime' | 'lastTime'>;
-
-export async function performanceSets(tx: ReadTx): Promise<readonly StrandedSet[]> {
-  return (await listStranded(tx)).filter(({ cause }) => cause === 'performance');
-}
 
 /** Serves the primary's request. The sets of DR hold local entries, and are not shown. */
-export async function strandedRows(barrier: BarrierControl, { prefix, after }: StrandedRequest) {
-  if (prefix !== '') {
-    const set = await barrier.read((tx) => findStranded(tx, prefix.split('/', 1).join()));
-    return set?.cause === 'performance' ? ownStrandedRows(barrier)(prefix, after) : [];
-  }
-  return (await barrier.read(performanceSets))
-    .map((set): Entry => ({ key: `${set.id}/set`, value: utf8(JSON.stringify(set)) }))
-    .filter(({ key }) => key > after)
-    .slice(0, STRANDED_ROWS_MAX);
+export function strandedRows(barrier: BarrierControl, { prefix, after }: StrandedRequest) {
+  return ownStrandedRows(barrier, 'performance')(prefix, after);
 }
 
 /** Lasts for one connection. */
@@ -96,8 +79,8 @@ export class StrandedKeeper {
       const id = await getJson<string>(tx, UNFINISHED_KEY);
       return id === undefined ? undefined : findStranded(tx, id);
     });
-    const keyring = set && (await keyringIn(ownStrandedRows(barrier), set));
-    this.#unfinished = set && keyring && { id: set.id, open: this.#openerOf(keyring) };
+    const open = set && (await this.#openerOfSet(set));
+    this.#unfinished = set && open && { id: set.id, open };
   }
 
   /** The primary's WAL does not continue this cluster's position. `mounts` are held here, and sent by the primary. */
@@ -112,9 +95,9 @@ export class StrandedKeeper {
       await turn();
       if (signal.aborted) throw signal.reason;
     };
-    const keeping = { open: this.#openerOf(keyring), isKept: keptKeys(mounts), pace };
+    const isKept = keptKeys(mounts);
     const range = await findLostRange({
-      ...keeping,
+      ...{ open: this.#openerOf(keyring), isKept, pace },
       ledger: barrier.ledger,
       history,
       progress: await barrier.read(loadProgress),
@@ -126,31 +109,41 @@ export class StrandedKeeper {
     const id = `${last?.index ?? origin.position.index}-${(last?.hash ?? origin.epoch.id).slice(0, 16)}`;
     const before = await barrier.read((tx) => findStranded(tx, id));
     if (before !== undefined && (before.from <= from || last === undefined)) return;
-    const head = last ?? barrier.ledger.head();
-    const set: StrandedSet = {
-      ...(await this.#copy(id, range, keeping)),
-      version: STRANDED_VERSION,
-      id,
-      kept: env.clock.now(),
-      setId: role.setId,
+    const open = (before && (await this.#openerOfSet(before))) ?? this.#openerOf(keyring);
+    const { epoch, index, hash } = last ?? barrier.ledger.head();
+    const lost: LostWrites = {
+      description: {
+        id,
+        kept: env.clock.now(),
+        setId: role.setId,
+        to: last?.index ?? from - 1,
+        head: { epoch, index, hash },
+        epoch: undefined,
+        performanceEpoch: origin.epoch.counter,
+        cause: 'performance',
+      },
       from,
-      to: last?.index ?? from - 1,
-      head: { epoch: head.epoch, index: head.index, hash: head.hash },
-      epoch: undefined,
-      performanceEpoch: origin.epoch.counter,
-      complete: isComplete,
-      cause: 'performance',
+      isForkKnown: isComplete,
+      select(entry) {
+        // A value that does not open is of an earlier branch, and was stranded when its keyring was replaced.
+        const ops = entry.ops.filter(
+          ({ key, value }) => isKept(key) && (value === undefined || open(key, value)),
+        );
+        return ops.length === 0 ? undefined : ops;
+      },
+      keyring: async () => keyring,
+      saving(tx, { complete }) {
+        if (!complete) putJson(tx, UNFINISHED_KEY, id);
+      },
     };
-    await barrier.transact(async (tx) => {
-      putStrandedSet(tx, set, keyring);
-      if (!isComplete) putJson(tx, UNFINISHED_KEY, id);
-    });
-    if (!isComplete) this.#unfinished = { id, open: keeping.open };
+    const { set } = await saveLostWrites(barrier, lost, pace);
+    if (isEmpty(set)) return;
+    if (!set.complete) this.#unfinished = { id, open };
     logStranded(env.log.named('replication'), set);
     recordEvent(
       'stranded',
       'warn',
-      `Shared writes that the primary lacks were saved as the stranded set ${id}.${isComplete ? '' : ` ${incompleteText(set)}`}`,
+      `Shared writes that the primary lacks were saved as the stranded set ${id}.${set.complete ? '' : ` ${incompleteText(set)}`}`,
     );
   }
 
@@ -200,40 +193,9 @@ export class StrandedKeeper {
     this.#unfinished = undefined;
   }
 
-  async #copy(
-    id: string,
-    { from, last }: LostRange,
-    {
-      open,
-      isKept,
-      pace,
-    }: { readonly open: Open; readonly isKept: (key: string) => boolean; readonly pace: Pace },
-  ): Promise<Totals> {
-    const barrier = this.#barrier;
-    const totals = { records: 0, operations: 0, firstTime: 0, lastTime: 0 };
-    if (last === undefined) return totals;
-    const batch = new Batch<{ readonly index: number; readonly value: Bytes }>((rows) =>
-      barrier.transact(async (tx) => {
-        for (const { index, value } of rows) putStrandedRecord(tx, id, index, value);
-      }),
-    );
-    let reached = 0;
-    for await (const entry of entriesBetween(barrier.ledger, from, last.index, pace)) {
-      reached = entry.index;
-      // A value that does not open is of an earlier branch, and was stranded when its keyring was replaced.
-      const ops = entry.ops.filter(
-        ({ key, value }) => isKept(key) && (value === undefined || open(key, value)),
-      );
-      if (ops.length === 0) continue;
-      totals.records += 1;
-      totals.operations += ops.length;
-      totals.firstTime ||= entry.time;
-      totals.lastTime = entry.time;
-      await batch.add({ index: entry.index, value: encodeRecord({ ...entry, ops }) });
-    }
-    if (reached !== last.index) throw new Fault('the WAL was truncated while stranded writes were saved');
-    await batch.flush();
-    return totals;
+  async #openerOfSet(set: StrandedSet): Promise<Open | undefined> {
+    const keyring = await keyringIn(ownStrandedRows(this.#barrier), set);
+    return keyring && this.#openerOf(keyring);
   }
 
   #openerOf(keyring: Bytes): Open {

@@ -9,13 +9,13 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { isSetKey, PROGRESS_KEY } from '../../../storage/barrier/set-keys.ts';
-import type { LogRecord, Position, Reading } from '../../../storage/ledger/ledger.ts';
+import type { EncodedRecord, Position, Reading } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
+import { walBetween } from '../../sync/wal-range.ts';
 import { EPOCHS_KEY, type Progress, type SetEpoch } from '../rows.ts';
 import { contains, type History, type Origin } from './history.ts';
 
 const WINDOW_ENTRIES = 1024;
-const READ_BYTES = 256 * 1024;
 
 export type Search = {
   readonly ledger: Reading;
@@ -74,25 +74,6 @@ export async function findLostRange(search: Search): Promise<LostRange | undefin
   return { from, last, isComplete: false, origin };
 }
 
-/** The WAL entries `from` to `to`, as far as they are retained, without damaged ones. */
-export async function* entriesBetween(
-  ledger: Reading,
-  from: number,
-  to: number,
-  pace: Pace,
-): AsyncGenerator<LogRecord & Position> {
-  for (let next = from; next <= to; ) {
-    const batch = await ledger.read(next, READ_BYTES);
-    if (next < ledger.oldest() && batch.length === 0) return;
-    for (const { index, hash, bytes } of batch) {
-      if (index > to) return;
-      yield { ...decodeRecord(bytes), hash };
-      await pace();
-    }
-    next += Math.max(1, batch.length);
-  }
-}
-
 /** Undefined during the initial sync, and on a secondary that was restored from a snapshot. */
 function lastOrigin({ ledger, progress, ownEpochs }: Search): Origin | undefined {
   const { position, epoch, lastShared, stoppedAt } = progress;
@@ -107,12 +88,13 @@ async function* backwards(search: Search): AsyncGenerator<Summary> {
   for (let to = ledger.head().index; to >= ledger.oldest(); to -= WINDOW_ENTRIES) {
     const window: Summary[] = [];
     const from = Math.max(ledger.oldest(), to - WINDOW_ENTRIES + 1);
-    for await (const entry of entriesBetween(ledger, from, to, pace)) window.push(summaryOf(search, entry));
+    for await (const entry of walBetween(ledger, from, to, pace)) window.push(summaryOf(search, entry));
     yield* window.reverse();
   }
 }
 
-function summaryOf({ open, isKept }: Search, { epoch, index, hash, ops }: LogRecord & Position): Summary {
+function summaryOf({ open, isKept }: Search, { index, hash, bytes }: EncodedRecord): Summary {
+  const { epoch, ops } = decodeRecord(bytes);
   const stored = ops.find(({ key }) => key === PROGRESS_KEY)?.value;
   const row = stored && open(PROGRESS_KEY, stored);
   const progress = row && parseJsonEntry<Progress>(row);

@@ -1,22 +1,24 @@
 /** Collects the rows of a stranded set into commits of bounded size. */
-import type { Bytes } from '../../../base/bytes.ts';
 import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 
 /** Rows that one commit adds to a set. */
 const ROWS_MAX = 128;
 
-export class Batch<Row extends { readonly value: Bytes } = Entry> {
-  readonly #commit: (rows: readonly Row[]) => Promise<void>;
-  #rows: Row[] = [];
+export class Batch {
+  readonly #commit: (rows: readonly Entry[]) => Promise<void>;
+  readonly #rowsMax: number;
+  #rows: Entry[] = [];
   #bytes = 0;
 
-  constructor(commit: (rows: readonly Row[]) => Promise<void>) {
+  constructor(commit: (rows: readonly Entry[]) => Promise<void>, rowsMax = ROWS_MAX) {
     this.#commit = commit;
+    this.#rowsMax = rowsMax;
   }
 
-  async add(row: Row): Promise<void> {
-    if (this.#rows.length >= ROWS_MAX || this.#bytes + row.value.length > SHIP_BYTES_MAX) await this.flush();
+  async add(row: Entry): Promise<void> {
+    if (this.#rows.length >= this.#rowsMax || this.#bytes + row.value.length > SHIP_BYTES_MAX)
+      await this.flush();
     this.#rows.push(row);
     this.#bytes += row.value.length;
   }

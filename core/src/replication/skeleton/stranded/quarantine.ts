@@ -6,7 +6,7 @@
  * holds only outdated values.
  */
 
-import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
+import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -14,14 +14,13 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import type { Verified } from '../../sync/verification.ts';
+import { keepReplaced, setOfEntries } from './save.ts';
 import {
   dropStranded,
   findStranded,
-  keepReplaced,
   listQuarantined,
   putStrandedSet,
   releaseQuarantined,
-  STRANDED_VERSION,
   type StrandedSet,
 } from './set.ts';
 
@@ -125,24 +124,4 @@ export class Quarantine {
         set: id,
       });
   }
-}
-
-/** The description of a set without WAL entries. Its ID is the same for one head and one `source`. */
-export function setOfEntries(
-  { env, barrier, setId, cause }: Pick<QuarantineDeps, 'env' | 'barrier' | 'setId' | 'cause'>,
-  source: string,
-): StrandedSet {
-  const { epoch, index, hash } = barrier.ledger.head();
-  return {
-    version: STRANDED_VERSION,
-    id: `${index}-${toHex(env.crypto.sha256(utf8(`${hash} ${source}`))).slice(0, 16)}`,
-    kept: env.clock.now(),
-    setId,
-    cause,
-    from: index + 1,
-    to: index,
-    head: { epoch, index, hash },
-    epoch: barrier.ledger.epochs().at(-1),
-    ...{ records: 0, operations: 0, firstTime: 0, lastTime: 0, complete: false },
-  };
 }

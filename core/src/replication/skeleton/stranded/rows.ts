@@ -1,4 +1,4 @@
-/** Reading a stranded set page by page, the same way from this cluster's storage and from a connected secondary. */
+/** Reads stranded sets page by page, the same way from this cluster's storage and from a connected secondary. */
 
 import { type Bytes, concat, text, utf8 } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
@@ -9,7 +9,15 @@ import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { STRANDED_ROWS_MAX } from './frames.ts';
-import { STRANDED_PREFIX, STRANDED_VERSION, type StrandedSet } from './set.ts';
+import {
+  findStranded,
+  kindOf,
+  padded,
+  type ReplicationKind,
+  STRANDED_PREFIX,
+  STRANDED_VERSION,
+  type StrandedSet,
+} from './set.ts';
 
 /** Serves a `StrandedRequest`. Fault when the cluster that keeps the sets cannot. */
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;
@@ -17,26 +25,29 @@ export type StrandedRows = (prefix: string, after: string) => Promise<readonly E
 const WHOLE_ID = /^\d{1,16}-[0-9a-f]{16}$/;
 const PAGE_BYTES = 512 * 1024;
 
-export function ownStrandedRows(store: Store): StrandedRows {
-  return (prefix, after) =>
-    store.read(async (tx) => {
-      const view = viewOf(tx, STRANDED_PREFIX);
-      const rows: Entry[] = [];
-      let bytes = 0;
-      for (const key of await keysAt(view, prefix, after)) {
-        const value = await view.get(key);
-        if (value === undefined) continue;
-        bytes += key.length + value.length;
-        if (rows.push({ key, value }) === STRANDED_ROWS_MAX || bytes >= PAGE_BYTES) break;
-      }
-      return rows;
-    });
+/** With `only`, the sets of the other kind do not exist for the reader. */
+export function ownStrandedRows(store: Store, only?: ReplicationKind): StrandedRows {
+  return (prefix, after) => store.read((tx) => rowsIn(tx, only)(prefix, after));
 }
 
-async function keysAt(sets: ReadTx, prefix: string, after: string): Promise<readonly string[]> {
-  if (prefix === '')
-    return (await sets.list('')).map((folder) => `${folder}set`).filter((key) => key > after);
-  return prefix.endsWith('/') ? sets.scan(prefix, STRANDED_ROWS_MAX, after || undefined) : [prefix];
+export function rowsIn(tx: ReadTx, only?: ReplicationKind): StrandedRows {
+  const view = viewOf(tx, STRANDED_PREFIX);
+  const isShown = async (key: string) => {
+    const set = only && (await findStranded(tx, key.split('/', 1).join()));
+    return only === undefined || (set !== undefined && kindOf(set) === only);
+  };
+  return async (prefix, after) => {
+    const rows: Entry[] = [];
+    let bytes = 0;
+    if (prefix !== '' && !(await isShown(prefix))) return rows;
+    for (const key of await keysAt(view, prefix, after)) {
+      const value = await view.get(key);
+      if (value === undefined || (prefix === '' && !(await isShown(key)))) continue;
+      bytes += key.length + value.length;
+      if (rows.push({ key, value }) === STRANDED_ROWS_MAX || bytes >= PAGE_BYTES) break;
+    }
+    return rows;
+  };
 }
 
 export async function setsIn(rows: StrandedRows, quarantinedId = ''): Promise<readonly StrandedSet[]> {
@@ -52,46 +63,60 @@ export async function keyringIn(rows: StrandedRows, set: StrandedSet): Promise<B
   return (await rows(`${set.id}/keyring`, ''))[0]?.value;
 }
 
-/** The records of a set in order. Fault at the end when some are missing, as when the set is dropped meanwhile. */
-export async function* recordsIn(rows: StrandedRows, set: StrandedSet): AsyncGenerator<LogRecord> {
+/** All WAL entries of a set, in order. Fault at the end when some are missing, as when the set is dropped meanwhile. */
+export async function* walEntriesIn(rows: StrandedRows, set: StrandedSet): AsyncGenerator<LogRecord> {
   if ((set.version ?? 1) > STRANDED_VERSION)
     throw new Fault(`it has format ${set.version}, which this version does not know: upgrade Holdfast`);
   let count = 0;
-  for await (const { value } of joined(rows, `${set.id}/record/`)) {
-    const record = decodeRecord(value);
-    // A set that was narrowed still has the rows of its earlier range.
-    if (record.index < set.from) continue;
+  for await (const entry of walEntriesFrom(rows, set, set.from)) {
     count += 1;
-    yield record;
+    yield entry;
   }
   if (count < set.records) throw new Fault(`only ${count} of its ${set.records} records are there`);
 }
 
-/** The entries that a repair replaced, of a set whose records are not complete. */
+/** Those from index `from` on. A set that was narrowed still has the rows of its earlier range, which are skipped. */
+export async function* walEntriesFrom(
+  rows: StrandedRows,
+  set: StrandedSet,
+  from: number,
+): AsyncGenerator<LogRecord> {
+  if (from > set.to) return;
+  const prefix = `${set.id}/record/`;
+  for await (const { value } of joined(rows, prefix, prefix + padded(Math.max(from, set.from))))
+    yield decodeRecord(value);
+}
+
+/** The entries that a sync or a repair replaced, of a set that is not complete. */
 export async function* replacedIn(rows: StrandedRows, set: StrandedSet): AsyncGenerator<Entry> {
   for await (const { key, value } of joined(rows, `${set.id}/entry/`)) {
     yield { key, value: value.subarray(utf8(`${key}\n`).length) };
   }
 }
 
-/** Reassembles values that were stored in pieces `<prefix><key>/<n>`. */
-async function* joined(rows: StrandedRows, prefix: string): AsyncGenerator<Entry> {
-  let key = '';
-  let pieces: Bytes[] = [];
-  for await (const row of eachRow(rows, prefix)) {
-    const of = row.key.slice(prefix.length, row.key.lastIndexOf('/'));
-    if (of !== key && pieces.length > 0) {
-      yield { key, value: concat(...pieces) };
-      pieces = [];
-    }
-    key = of;
-    pieces.push(row.value);
-  }
-  if (pieces.length > 0) yield { key, value: concat(...pieces) };
+async function keysAt(sets: ReadTx, prefix: string, after: string): Promise<readonly string[]> {
+  if (prefix === '')
+    return (await sets.list('')).map((folder) => `${folder}set`).filter((key) => key > after);
+  return prefix.endsWith('/') ? sets.scan(prefix, STRANDED_ROWS_MAX, after || undefined) : [prefix];
 }
 
-async function* eachRow(rows: StrandedRows, prefix: string): AsyncGenerator<Entry> {
-  for (let after = ''; ; ) {
+/** Reassembles values from their chunks `<prefix><key>/<n>`. The rows of a longer key may sort between two chunks. */
+async function* joined(rows: StrandedRows, prefix: string, after = ''): AsyncGenerator<Entry> {
+  const unfinished = new Map<string, readonly Bytes[]>();
+  for await (const row of eachRow(rows, prefix, after)) {
+    for (const [key, chunks] of unfinished) {
+      if (compareKeys(row.key, `${prefix}${key}/${padded(chunks.length)}`) <= 0) continue;
+      unfinished.delete(key);
+      yield { key, value: concat(...chunks) };
+    }
+    const key = row.key.slice(prefix.length, row.key.lastIndexOf('/'));
+    unfinished.set(key, [...(unfinished.get(key) ?? []), row.value]);
+  }
+  for (const [key, chunks] of unfinished) yield { key, value: concat(...chunks) };
+}
+
+async function* eachRow(rows: StrandedRows, prefix: string, start = ''): AsyncGenerator<Entry> {
+  for (let after = start; ; ) {
     const page = await rows(prefix, after);
     const last = page.at(-1);
     if (last === undefined) return;

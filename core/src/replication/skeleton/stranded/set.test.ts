@@ -2,17 +2,12 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { damageRecord } from '../../../storage/ledger/testing/world.ts';
+import { keepStranded } from '../../dr/stranded/own-writes.ts';
 import { World } from '../../testing/world.ts';
-import { ownStrandedRows, recordsIn, setsIn } from './rows.ts';
-import {
-  dropStranded,
-  exportStranded,
-  keepReplaced,
-  keepStranded,
-  listStranded,
-  readStranded,
-  STRANDED_PREFIX,
-} from './set.ts';
+import { exportStranded, readStranded } from './export.ts';
+import { ownStrandedRows, replacedIn, setsIn, walEntriesIn } from './rows.ts';
+import { keepReplaced } from './save.ts';
+import { dropStranded, listStranded, STRANDED_PREFIX } from './set.ts';
 
 async function tenRecords() {
   const world = new World();
@@ -108,6 +103,28 @@ test('entries that were replaced come after the records of their set, each on on
   await world.close();
 });
 
+test('a large replaced entry is read whole when another key sorts between its chunks', async () => {
+  const { world, a, first, keep } = await tenRecords();
+  const { set } = await keep(undefined, first);
+  const sizes = { 'shared/a': 600_000, 'shared/a/0000000000000000': 5, 'shared/b': 7 };
+  const entries = Object.entries(sizes).map(([key, size]) => ({ key, value: new Uint8Array(size) }));
+  await keepReplaced(a.barrier, set.id, entries);
+  const read: Record<string, number> = {};
+  for await (const { key, value } of replacedIn(ownStrandedRows(a.barrier), set)) read[key] = value.length;
+  assert.deepEqual(read, sizes);
+  await world.close();
+});
+
+test('a performance primary is shown no row of a set of DR', async () => {
+  const { world, a, first, keep } = await tenRecords();
+  const { id } = (await keep(first)).set;
+  for (const prefix of ['', `${id}/`, `${id}/keyring`, `${id}/record/`]) {
+    assert.notDeepEqual(await ownStrandedRows(a.barrier, 'dr')(prefix, ''), []);
+    assert.deepEqual(await ownStrandedRows(a.barrier, 'performance')(prefix, ''), []);
+  }
+  await world.close();
+});
+
 test('a partly deleted set is not listed', async () => {
   const { world, a, first, keep } = await tenRecords();
   const { set } = await keep(first - 1);
@@ -147,7 +164,7 @@ test('a set of format 1 is read beside one of format 2, and a later format is re
     ],
   );
   const { version, cause, ...ofFormat1 } = set;
-  assert.equal((await recordsIn(rows, ofFormat1).next()).value.index, first + 1);
-  await assert.rejects(recordsIn(rows, { ...set, version: 3 }).next(), /format 3.*upgrade/);
+  assert.equal((await walEntriesIn(rows, ofFormat1).next()).value.index, first + 1);
+  await assert.rejects(walEntriesIn(rows, { ...set, version: 3 }).next(), /format 3.*upgrade/);
   await world.close();
 });

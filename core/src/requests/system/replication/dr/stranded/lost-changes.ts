@@ -14,7 +14,7 @@ import type { MountEntry } from '../../../../../model/mounts/mount.ts';
 import { mountView } from '../../../../../model/mounts/split-view.ts';
 import { mountAt, mountByUuid } from '../../../../../model/mounts/table.ts';
 import type { KeptSet } from '../../../../../replication/operations/stranded-survey.ts';
-import { keyringIn, recordsIn, replacedIn } from '../../../../../replication/skeleton/stranded/rows.ts';
+import { keyringIn, replacedIn, walEntriesIn } from '../../../../../replication/skeleton/stranded/rows.ts';
 import { inNamespace, logicalKey, storedKey } from '../../../../../storage/barrier/namespace-view.ts';
 import { isSetKey } from '../../../../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../../../storage/barrier/store.ts';
@@ -181,7 +181,7 @@ async function folded(
         `the stranded set ${set.id} is too large to compare at once: narrow it with "prefix"`,
       );
   };
-  for await (const record of recordsIn(rows, set)) {
+  for await (const record of walEntriesIn(rows, set)) {
     sees?.(record);
     for (const op of writesIn(record)) await take(op, op.was === undefined ? '' : toHex(op.was), record);
   }
