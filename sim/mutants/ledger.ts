@@ -25,14 +25,14 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'index-row-forgotten',
-    file: 'storage/ledger/content.ts',
+    file: 'storage/ledger/draft.ts',
     find: 'this.row(indexRow.key,',
     replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(indexRow.key,',
     breaks: 'a sync index row is occasionally not written',
   },
   {
     name: 'deleted-index-row-stays',
-    file: 'storage/ledger/content.ts',
+    file: 'storage/ledger/draft.ts',
     find: 'this.row(indexRow.key,',
     replace: 'valueHash && this.row(indexRow.key,',
     breaks: 'the sync index keeps deleted entries',
@@ -155,15 +155,15 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'nobody-compares-hashes',
-    file: 'storage/ledger/apply/follow.ts',
-    find: 'if (record.previousHash !== position.hash) {',
-    replace: 'if (false as boolean) {',
+    file: 'storage/ledger/apply/apply-commit.ts',
+    find: 'if (record.previousHash !== position.hash)',
+    replace: 'if (false as boolean)',
     breaks: 'WAL entries are appended to a diverged history',
     also: [
       {
-        file: 'storage/ledger/apply/follow.ts',
-        find: 'yield* draft.place(opened, misfits);',
-        replace: 'void misfits;\n    yield* draft.place(opened);',
+        file: 'storage/ledger/apply/apply-commit.ts',
+        find: 'foreign && !isSameHash(op.was, was)',
+        replace: 'false as boolean',
       },
       {
         file: 'replication/dr/primary/session.ts',

@@ -83,16 +83,9 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-checkpoint-passes-for-the-head',
-    file: 'storage/ledger/pages/paged-index.ts',
-    find: 'for await (const writes of changes) {',
-    replace: 'for await (const writes of []) {',
-    also: [
-      {
-        file: 'storage/ledger/merkle/read-index.ts',
-        find: 'if (loaded && fits(loaded, content)) return loaded;',
-        replace: 'if (loaded) return loaded;',
-      },
-    ],
+    file: 'storage/ledger/apply/from-own-wal.ts',
+    find: 'await applyCommit(draft, { batches, expected: content.head }, paceOf(env))',
+    replace: "'matches'",
     breaks: 'after a crash the Merkle index lacks the writes since its checkpoint',
     profile: 'torn-writes',
     setup: 'folders',

@@ -103,7 +103,7 @@ export class BinaryReader {
 
   constructor(bytes: Bytes) {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.#view = dataViewOf(bytes);
   }
 
   /** Bytes not read yet. */
@@ -163,4 +163,8 @@ export class BinaryReader {
     this.#at += count;
     return at;
   }
+}
+
+export function dataViewOf({ buffer, byteOffset, length }: Bytes): DataView {
+  return new DataView(buffer, byteOffset, length);
 }

@@ -3,6 +3,7 @@
  * expiry under a MAC, which also covers the seal entries. Only challenges that were answered correctly are remembered, to refuse
  * a replay.
  */
+import { dataViewOf } from '../../base/binary.ts';
 import { type Bytes, concat, equalConstantTime, fromBase64, toBase64, utf8, wipe } from '../../base/bytes.ts';
 import type { MacKey } from '../../base/crypto.ts';
 import type { Env } from '../../base/env.ts';
@@ -45,7 +46,7 @@ export class Challenges {
   issue(serverId: string, entries: SealEntries): { readonly challenge: string; readonly secretId: string } {
     const body = this.#env.entropy.bytes(BODY_BYTES);
     const expiry = Math.floor(this.#env.clock.monotonic()) + CHALLENGE_MS;
-    viewOf(body).setFloat64(0, expiry);
+    dataViewOf(body).setFloat64(0, expiry);
     return { challenge: this.#signed(body, serverId, entries), secretId: secretIdOf(expiry, entries) };
   }
 
@@ -100,7 +101,7 @@ export class Challenges {
     const body = fromBase64(challenge)?.subarray(0, BODY_BYTES);
     if (body?.length !== BODY_BYTES) return undefined;
     const isOurs = equalConstantTime(utf8(challenge), utf8(this.#signed(body, serverId, entries)));
-    return isOurs ? viewOf(body).getFloat64(0) : undefined;
+    return isOurs ? dataViewOf(body).getFloat64(0) : undefined;
   }
 
   #signed(body: Bytes, serverId: string, entries: SealEntries): string {
@@ -116,8 +117,4 @@ function sealIdOf({ config, wrappedRootKey }: SealEntries): string {
 
 function secretIdOf(expiry: number, entries: SealEntries): string {
   return `${Math.floor(expiry / SECRET_MS)} ${sealIdOf(entries)}`;
-}
-
-function viewOf(bytes: Bytes): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, EXPIRY_BYTES);
 }

@@ -1,12 +1,9 @@
 /** Turns consecutive commits of the log into one commit of a member's store. */
 
-import { toHex } from '../../base/bytes.ts';
-import { inTurns, paceOf, type Steps } from '../../base/pace.ts';
-import { Fault } from '../../base/refusal.ts';
-import type { Draft } from '../../storage/ledger/content.ts';
-import { FEATURES, unsupported } from '../../storage/ledger/features.ts';
-import { HASH_BYTES } from '../../storage/ledger/merkle/trie.ts';
-import { decodeRecord } from '../../storage/ledger/wal/record.ts';
+import { paceOf } from '../../base/pace.ts';
+import { applyCommit, type Change } from '../../storage/ledger/apply/apply-commit.ts';
+import { assertSupported } from '../../storage/ledger/features.ts';
+import { walEntryIn } from '../../storage/ledger/wal/record.ts';
 import { type Commit, positionAfter } from './commit.ts';
 import type { LocalStore } from './local-store.ts';
 
@@ -29,35 +26,27 @@ export async function applyBatch(local: LocalStore, batch: readonly Commit[]): P
   const { journal } = local;
   const { command, oldest, repairing, root } = batch.at(-1) as Commit;
   const draft = journal.draft();
-  await inTurns(place(draft, batch), paceOf(journal.env));
+  const check = await applyCommit(
+    draft,
+    { batches: [changesOf(batch)], expected: { root } },
+    paceOf(journal.env),
+  );
+  if (check !== 'unknown') draft.set({ damaged: check === 'differs' });
   const settled = command.kind === 'write' ? command.settled : undefined;
   if (settled !== undefined) draft.moveTo(settled);
   // This node may have lost old WAL entries that the writer has.
   draft.set({ repairing, oldest: settled === undefined ? Math.max(oldest, journal.content.oldest) : oldest });
-  if (root !== undefined) draft.expectRoot(root);
   const position = batch.reduce(positionAfter, local.position);
   await journal.write(draft, 'new', (writes, { features }) => {
-    const unknown = unsupported(features, FEATURES);
-    if (unknown.length > 0)
-      throw new Fault(
-        `the data uses features that this version lacks (${unknown.join(', ')}): upgrade this server`,
-      );
+    assertSupported(features);
     return local.commit(writes, position);
   });
   if (settled !== undefined) journal.replace(journal);
 }
 
-function* place(draft: Draft, batch: readonly Commit[]): Steps<void> {
+function* changesOf(batch: readonly Commit[]): Generator<Change> {
   for (const { records, entries } of batch) {
-    for (const { key, value } of entries) {
-      draft.write(key, value);
-      if (draft.endsStep()) yield;
-    }
-    for (const row of records) {
-      const bytes = row.subarray(0, -HASH_BYTES);
-      const record = decodeRecord(bytes);
-      const encoded = { index: record.index, hash: toHex(row.subarray(-HASH_BYTES)), bytes };
-      yield* draft.place({ encoded, record, row });
-    }
+    yield* entries;
+    for (const row of records) yield walEntryIn(row);
   }
 }

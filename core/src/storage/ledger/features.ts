@@ -3,6 +3,7 @@
  * head row, as part of the format, so every version that lacks it refuses the storage. That holds wherever the entry
  * arrives: by a commit, from a DR primary, or from a snapshot.
  */
+import { Fault } from '../../base/refusal.ts';
 import type { Key } from '../engine/engine.ts';
 
 export type Feature =
@@ -63,4 +64,13 @@ export function unsupported(used: Features, supported: Features): Features {
 /** The same for a performance secondary. */
 export function unsupportedInSet(used: Features, supported: Features): Features {
   return unsupported(used, supported).filter((name) => !isLocalFeature(name));
+}
+
+/** Throws Fault for data that this version would misread. */
+export function assertSupported(used: Features): void {
+  const unknown = unsupported(used, FEATURES);
+  if (unknown.length === 0) return;
+  throw new Fault(
+    `the data uses features that this version lacks (${unknown.join(', ')}): upgrade this server`,
+  );
 }

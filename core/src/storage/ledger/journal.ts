@@ -15,7 +15,8 @@ import type { FencingToken, Key, Need, StorageEngine, Write } from '../engine/en
 import { FencedError, NoRoom } from '../engine/engine.ts';
 import { OwnMemory } from './commit/own-memory.ts';
 import { RecentWrites } from './commit/recent-writes.ts';
-import { type Content, Draft } from './content.ts';
+import type { Content } from './content.ts';
+import { Draft } from './draft.ts';
 import { Integrity } from './integrity/integrity.ts';
 import type { Tries } from './integrity/scan.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
@@ -33,9 +34,6 @@ export type LedgerEnv = {
   readonly timers?: Partial<Timers>;
   readonly entryBytesMax?: number;
 };
-
-/** Changed entries whose paths in the Merkle index take a few milliseconds. */
-const HASHED_AT_ONCE_MAX = 256;
 
 /** So many of another ledger's WAL entries at once are a batch of a backlog. */
 const BACKLOG_RECORDS_MIN = 128;
@@ -147,7 +145,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
 
   /** A draft on top of what is durable, or of `base`. Only for work that runs in `exclusive`. */
   draft(base: Content<BackingOf<Index>> = this.#content): Draft<BackingOf<Index>> {
-    return new Draft(base, this.#index, this.sha256);
+    return new Draft(base, this.sha256, this.#index);
   }
 
   /** A number above all before, for writes that are about to be committed. */
@@ -187,7 +185,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
     persist: Persist = this.membership?.commit ?? this.locally,
   ): Promise<void> {
     if (noted === 'new') this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
-    if (draft.entries.size > HASHED_AT_ONCE_MAX) await inTurns(draft.digest(), paceOf(this.env));
+    if (draft.isLarge) await inTurns(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
     await persist(writes, content, this.#needOf(draft));
@@ -203,10 +201,10 @@ export class Journal<Index extends IndexStore = IndexStore> {
     this.#content = { ...this.#content, ...tries };
   }
 
-  /** Takes over what another node has made durable: `draft`, and `content` with it. */
-  follow(draft: Draft, content: Content<BackingOf<Index>>): void {
+  /** `write` for a draft whose rows another node has stored. */
+  publish(draft: Draft<BackingOf<Index>>): void {
     this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
-    this.#take(draft, content);
+    this.#take(draft, draft.content());
   }
 
   /** Another node has dropped records of the log before `oldest`. */

@@ -11,7 +11,7 @@
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { DamagedData, type Entry, type FencingToken, type Key, type Range } from '../engine/engine.ts';
-import type { Seen } from './apply/reader.ts';
+import type { Seen } from './apply/from-shared-storage.ts';
 import type { OwnMemory } from './commit/own-memory.ts';
 import type { FileCopies } from './copy/by-files.ts';
 import type { Features } from './features.ts';

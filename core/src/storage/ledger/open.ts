@@ -1,7 +1,7 @@
 /** Opens the ledger of a storage engine: as its only writer, or as one of the nodes that share it. */
 
 import type { FencingToken, RowEngine, StorageEngine } from '../engine/engine.ts';
-import type { Seen } from './apply/reader.ts';
+import type { Seen } from './apply/from-shared-storage.ts';
 import { emptyContent } from './content.ts';
 import { EngineLedger } from './engine-ledger.ts';
 import type { LedgerEnv } from './journal.ts';

@@ -4,8 +4,8 @@ import type { Bytes } from '../../base/bytes.ts';
 import { equalConstantTime } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { FencingToken, Key } from '../engine/engine.ts';
-import type { Seen } from './apply/reader.ts';
-import { Reader } from './apply/reader.ts';
+import type { Seen } from './apply/from-shared-storage.ts';
+import { StorageFollower } from './apply/from-shared-storage.ts';
 import type { OwnMemory } from './commit/own-memory.ts';
 import { EngineLedger } from './engine-ledger.ts';
 import type { Journal } from './journal.ts';
@@ -16,14 +16,14 @@ import type { IndexRows } from './merkle/index-rows.ts';
 export class SharedLedger extends EngineLedger<IndexRows> {
   readonly #journal: Journal<IndexRows>;
   readonly #generations: Generations<IndexRows>;
-  readonly #reader: Reader;
+  readonly #follower: StorageFollower;
 
   constructor(journal: Journal<IndexRows>, generations: Generations<IndexRows>, seen: Seen | undefined) {
     super(journal, generations);
     this.#journal = journal;
     this.#generations = generations;
-    this.#reader = new Reader(journal, seen);
-    journal.catchUp = () => (journal.reads ? this.follow() : this.#reader.compare());
+    this.#follower = new StorageFollower(journal, seen);
+    journal.catchUp = () => (journal.reads ? this.follow() : this.#follower.compare());
   }
 
   forVault(): FollowingLedger {
@@ -38,33 +38,33 @@ export class SharedLedger extends EngineLedger<IndexRows> {
 
   override follow(): Promise<void> {
     return this.#journal.exclusive(async () => {
-      if (this.#journal.reads) await this.#reader.follow();
+      if (this.#journal.reads) await this.#follower.follow();
     });
   }
 
   async #catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
-    const { isCurrent, values } = await this.#reader.probe(ownKeys);
+    const { isCurrent, values } = await this.#follower.probe(ownKeys);
     if (!isCurrent) await this.follow();
     if (!this.#journal.reads) throw new Fault('this node writes the storage now');
-    if (this.#reader.missing.length > 0) throw new Fault('the storage lacks the last WAL entries');
+    if (this.#follower.missing.length > 0) throw new Fault('the storage lacks the last WAL entries');
     return values;
   }
 
   async #write(fence: FencingToken, before?: OwnMemory): Promise<boolean> {
     const journal = this.#journal;
     const staleIndex = await journal.exclusive(async () => {
-      await this.#reader.follow();
+      await this.#follower.follow();
       const { content } = journal;
       const { generation } = content.rows;
-      if (content.damaged && this.#reader.takeoversToDecline > 0) {
-        this.#reader.takeoversToDecline -= 1;
+      if (content.damaged && this.#follower.takeoversToDecline > 0) {
+        this.#follower.takeoversToDecline -= 1;
         throw new Fault('the data of this node is damaged, so another node should become active');
       }
       this.#generations.begin(fence);
       if (generation > 0 && !content.repairing && !content.damaged) {
         await this.#generations.resume(generation);
         journal.begin(fence);
-        return this.#reader.staleIndex;
+        return this.#follower.staleIndex;
       }
       const opened = await this.#generations.open();
       journal.begin(fence, opened);
@@ -73,19 +73,19 @@ export class SharedLedger extends EngineLedger<IndexRows> {
     // Requests use the index in memory, so they need not wait.
     if (staleIndex)
       void this.repairStaleIndex(() => {
-        this.#reader.staleIndex = false;
+        this.#follower.staleIndex = false;
       });
-    const missing = this.#reader.toPutBack();
+    const missing = this.#follower.toPutBack();
     if (missing.length > 0) await this.parts.apply(missing);
-    this.#reader.hasPutBack();
+    this.#follower.hasPutBack();
     if (before !== undefined) await this.#putBackOwn(before);
     this.sweep();
-    return missing.length > 0 || this.#reader.hasLost;
+    return missing.length > 0 || this.#follower.hasLost;
   }
 
   #seen(): Seen {
     const { content, tail, own } = this.#journal;
-    const { missing, staleIndex, takeoversToDecline } = this.#reader;
+    const { missing, staleIndex, takeoversToDecline } = this.#follower;
     return { content, tail, own, missing, staleIndex, takeoversToDecline };
   }
 

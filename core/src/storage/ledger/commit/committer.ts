@@ -2,15 +2,17 @@
  * Group commit: one engine commit for all transactions that wait when it begins. They are validated one after
  * the other, each against everything committed since it read, its neighbours in the group included.
  */
+
 import { assert } from '../../../base/assert.ts';
+import { toHex } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX, RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
 import { LARGE_BYTES, paceOf, type Steps } from '../../../base/pace.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
-import type { Draft } from '../content.ts';
+import type { Draft } from '../draft.ts';
 import { EPOCHS_KEY, encodeEpochs, nextEpoch } from '../epochs.ts';
 import type { Journal } from '../journal.ts';
-import { keyClassOf } from '../layout/rows.ts';
+import { encodeLogRow, keyClassOf } from '../layout/rows.ts';
 import { type CommitResult, Conflict, type Epoch, type Inbox, type Op } from '../ledger.ts';
 import { DamagedPage } from '../pages/pages.ts';
 import { encodeRecord, opBytesMax } from '../wal/record.ts';
@@ -181,7 +183,9 @@ export class Committer {
     const bytes = encodeRecord(record);
     const isLarge = ops.length > STEP_OPS || bytes.length > LARGE_BYTES;
     if (isLarge) yield;
-    draft.append(record, bytes);
+    const digest = this.#journal.sha256(bytes);
+    const encoded = { index: record.index, hash: toHex(digest), bytes };
+    draft.advance({ encoded, record, row: encodeLogRow(bytes, digest) });
     if (isLarge) yield;
   }
 
@@ -193,12 +197,9 @@ export class Committer {
   }
 
   #fits({ transaction }: Waiting, draft: Draft): boolean {
-    const { batchBytesMax, batchWritesMax } = this.#journal.engine.limits;
-    const { rows, bytes } = draft.size;
-    // An op takes a data row, an index row and its part of the record; values are in the engine twice.
-    const more = 4 * (bytesMaxOf([...transaction.writes]) + 512);
-    const bytesMax = this.#journal.membership === undefined ? batchBytesMax : MEMBER_GROUP_BYTES_MAX;
-    return bytes + more <= bytesMax && rows + 2 * transaction.writes.size + 8 <= batchWritesMax;
+    const { engine, membership } = this.#journal;
+    const limits = membership ? { ...engine.limits, batchBytesMax: MEMBER_GROUP_BYTES_MAX } : engine.limits;
+    return draft.hasRoom(limits, transaction.writes.size, bytesMaxOf([...transaction.writes]));
   }
 
   #rejectAll(error: unknown): void {

@@ -9,7 +9,7 @@ import { assert } from '../../../base/assert.ts';
 import { LARGE_BYTES, paceOf } from '../../../base/pace.ts';
 import type { Entry, Key, Write } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
-import { assertReplicated } from '../apply/follow.ts';
+import { assertReplicated } from '../apply/from-primary.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
 import { type Features, featuresAfter } from '../features.ts';
 import { REPLICATED_CLASSES, type Tries } from '../integrity/scan.ts';

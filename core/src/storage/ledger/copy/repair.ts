@@ -6,53 +6,15 @@
 import { assert } from '../../../base/assert.ts';
 import { equalConstantTime, fromHex } from '../../../base/bytes.ts';
 import { SWEEP_ROWS_MAX } from '../../../base/limits.ts';
-import { paceOf } from '../../../base/pace.ts';
 import type { Key } from '../../engine/engine.ts';
-import { assertReplicated, fits, openRecord } from '../apply/follow.ts';
-import type { Draft } from '../content.ts';
 import type { Journal } from '../journal.ts';
-import { Divergence, type EncodedRecord, type Head, type Op } from '../ledger.ts';
-import { opBytesMax } from '../wal/record.ts';
+import { Divergence, type Head } from '../ledger.ts';
 
 export async function beginRepair(journal: Journal): Promise<void> {
   if (journal.content.repairing) return;
   const draft = journal.draft();
   draft.set({ repairing: true });
   await journal.write(draft);
-}
-
-export async function patch(journal: Journal, writes: readonly Pick<Op, 'key' | 'value'>[]): Promise<void> {
-  assert(journal.content.repairing, 'patch: no repair is under way');
-  for (const { key } of writes) assertReplicated(key);
-  const pace = paceOf(journal.env);
-  let draft = journal.draft();
-  for (const write of writes) {
-    if (!hasRoom(journal, draft, write)) {
-      await journal.write(draft);
-      draft = journal.draft();
-    }
-    draft.write(write.key, write.value);
-    await pace();
-  }
-  if (draft.entries.size > 0) await journal.write(draft);
-}
-
-export async function patchRecords(journal: Journal, records: readonly EncodedRecord[]): Promise<void> {
-  assert(journal.content.repairing, 'patchRecords: no repair is under way');
-  const pace = paceOf(journal.env);
-  let draft = journal.draft();
-  for (const encoded of records) {
-    const record = openRecord(journal, encoded);
-    if (!fits(journal, draft, encoded, record)) {
-      await journal.write(draft);
-      draft = journal.draft();
-    }
-    for (const { key, value } of record.ops) {
-      draft.write(key, value);
-      await pace();
-    }
-  }
-  if (draft.entries.size > 0) await journal.write(draft);
 }
 
 /** Takes over `head` when our roots are its roots. Rows of the log before it are left to `sweepLog`. */
@@ -112,12 +74,6 @@ export async function truncate(journal: Journal, index: number): Promise<boolean
   draft.set({ oldest: next });
   await journal.write(draft);
   return next === target;
-}
-
-function hasRoom(journal: Journal, draft: Draft, write: Pick<Op, 'key' | 'value'>): boolean {
-  const { batchBytesMax, batchWritesMax } = journal.engine.limits;
-  const { rows, bytes } = draft.size;
-  return bytes + 4 * (opBytesMax(write) + 512) <= batchBytesMax && rows + 8 <= batchWritesMax;
 }
 
 function sameRoot(ours: string, theirs: string): boolean {

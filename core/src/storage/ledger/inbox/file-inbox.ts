@@ -12,17 +12,12 @@ import { Mutex } from '../../../base/mutex.ts';
 import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../../../base/pace.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { GenerationFolder, GenerationFolders } from '../../engine/volume.ts';
-import {
-  applyAcknowledged,
-  applyRecords,
-  assertFollows,
-  assertInEpoch,
-  openRecord,
-} from '../apply/follow.ts';
-import type { OpenRecord } from '../content.ts';
+import { assertFollows, assertInEpoch } from '../apply/apply-commit.ts';
+import { applyAcknowledged, applyRecords, verified } from '../apply/from-primary.ts';
 import type { Journal } from '../journal.ts';
 import { Divergence, type EncodedRecord, type Head, type Inbox, type Position } from '../ledger.ts';
 import { DamagedPage } from '../pages/pages.ts';
+import type { WalEntry } from '../wal/record.ts';
 import { type InboxFile, InboxFiles, type Run } from './files.ts';
 
 /** The keyrings, the seal configuration, the epochs and the mount tables are directly in `shared/core/`. */
@@ -158,7 +153,7 @@ export class FileInbox implements Inbox {
   *#check(records: readonly EncodedRecord[]): Steps<Run | undefined> {
     let run: Run = { last: this.#tip(), ops: 0, head: undefined };
     for (const encoded of records) {
-      const record = openRecord(this.#journal, encoded);
+      const { record } = verified(this.#journal, encoded);
       // A record that the engine refuses would fail every start from here.
       if (record.ops.length > RECORD_OPS_MAX) return undefined;
       if (record.ops.some(({ key }) => APPLIED_AT_ONCE.test(key))) return undefined;
@@ -236,16 +231,15 @@ export class FileInbox implements Inbox {
     const { records } = await this.#files.read(file.first);
     await journal.applying(file.last.index + 1 - file.first, async () => {
       const waiting = continuing(records, journal.content.head, file.last.index);
-      await applyAcknowledged(journal, waiting, (misfit) => this.#diverged(misfit));
+      await applyAcknowledged(journal, waiting, {
+        head: file.head,
+        onMismatch: (why) => this.#diverged(why),
+      });
     });
   }
 
-  async #finish({ first, last, head: theirs }: InboxFile): Promise<void> {
-    const { head } = this.#journal.content;
-    if (head.hash !== last.hash) return this.#giveUp();
-    if (theirs !== undefined && theirs.root !== head.root) {
-      this.#diverged(new Divergence(`state at index ${head.index} differs from the primary's`));
-    }
+  async #finish({ first, last }: InboxFile): Promise<void> {
+    if (this.#journal.content.head.hash !== last.hash) return this.#giveUp();
     await this.#files.remove(first);
   }
 
@@ -277,17 +271,17 @@ export class FileInbox implements Inbox {
   }
 }
 
-function extended({ ops }: Run, { encoded, record }: OpenRecord): Run {
+function extended({ ops }: Run, { encoded, record }: WalEntry): Run {
   const last = { epoch: record.epoch, index: record.index, hash: encoded.hash };
   return { last, ops: ops + record.ops.length, head: undefined };
 }
 
 /** Those of `records` that continue the chain behind `position`, up to `lastIndex`. */
 function* continuing(
-  records: Iterable<OpenRecord>,
+  records: Iterable<WalEntry>,
   position: Position,
   lastIndex = Number.POSITIVE_INFINITY,
-): Generator<OpenRecord> {
+): Generator<WalEntry> {
   let { hash } = position;
   for (const opened of records) {
     const { index, previousHash } = opened.record;

@@ -1,8 +1,8 @@
 /** The files of an inbox, oldest first. Only the newest takes appends. Calls that change them must not overlap. */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { GenerationFolder, VolumeFile } from '../../engine/volume.ts';
-import type { OpenRecord } from '../content.ts';
 import type { EncodedRecord, Head, Position } from '../ledger.ts';
+import type { WalEntry } from '../wal/record.ts';
 import { encodeBatch, firstIndexOf, lastIndexIn, nameOf, recordsIn } from './format.ts';
 
 /** A file is applied as a whole: enough to share the cost of a commit, and little enough to hold in memory. */
@@ -22,7 +22,7 @@ export type InboxFile = Run & { readonly first: number; readonly bytes: number }
 type FileContent = {
   readonly bytes: number;
   /** Up to the first damage. They can be iterated once. */
-  readonly records: Iterable<OpenRecord>;
+  readonly records: Iterable<WalEntry>;
   lastIndex(): number;
 };
 

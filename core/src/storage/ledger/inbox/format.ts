@@ -3,9 +3,9 @@ import { assert } from '../../../base/assert.ts';
 import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
 import { type Bytes, fromHex, toHex } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
-import type { OpenRecord } from '../content.ts';
 import type { EncodedRecord } from '../ledger.ts';
 import { HASH_BYTES } from '../merkle/trie.ts';
+import type { WalEntry } from '../wal/record.ts';
 import { decodeRecord } from '../wal/record.ts';
 
 const VERSION = 1;
@@ -44,7 +44,7 @@ export function encodeBatch(records: readonly EncodedRecord[], offset: number, c
 }
 
 /** The records of a file, up to the first batch that is torn or damaged. Throws Fault for an unknown version (R27). */
-export function* recordsIn(file: Bytes, checksum: Checksum): Generator<OpenRecord> {
+export function* recordsIn(file: Bytes, checksum: Checksum): Generator<WalEntry> {
   for (const batch of batchesIn(file, checksum)) {
     if (batch === undefined) return;
     yield* recordsOfBatch(new BinaryReader(batch));
@@ -73,7 +73,7 @@ function* batchesIn(file: Bytes, checksum: Checksum): Generator<Bytes | undefine
 }
 
 /** No record is hashed a second time: each names the hash of the one before it. */
-function* recordsOfBatch(input: BinaryReader): Generator<OpenRecord> {
+function* recordsOfBatch(input: BinaryReader): Generator<WalEntry> {
   const lastHash = toHex(input.view(HASH_BYTES));
   const next = () => {
     const bytes = input.left > 0 ? input.bytes32() : undefined;

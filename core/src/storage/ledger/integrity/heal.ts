@@ -22,7 +22,7 @@ export async function heal(journal: Journal, candidates: readonly Write[]): Prom
   while (waiting.length > 0) {
     await journal.exclusive(async () => {
       const draft = journal.draft();
-      while (draft.entries.size < BATCH_ENTRIES_MAX && draft.size.bytes < BATCH_BYTES_MAX) {
+      while (draft.entries.size < BATCH_ENTRIES_MAX && draft.bytes < BATCH_BYTES_MAX) {
         const write = waiting.pop();
         if (write === undefined) break;
         if (journal.integrity.has(write.key) && isRight(journal, write)) draft.write(write.key, write.value);

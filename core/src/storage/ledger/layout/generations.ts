@@ -18,7 +18,7 @@ import {
 } from '../../engine/engine.ts';
 import { type Content, emptyContent, featuresIn, type HeadDocument, headRow, rootsOf } from '../content.ts';
 import { EPOCHS_KEY, storedEpochs } from '../epochs.ts';
-import { FEATURES, unsupported } from '../features.ts';
+import { assertSupported } from '../features.ts';
 import type { LedgerEnv } from '../journal.ts';
 import type { BackingOf, Generation, IndexStore, LoadedIndex } from '../merkle/index-store.ts';
 import type { Layout } from './layout.ts';
@@ -262,11 +262,7 @@ export async function readHead(
   if (String(document.format).split('+')[0] !== String(FORMAT)) {
     throw new Fault(`the ledger has format ${document.format}, which this version cannot read`);
   }
-  const unknown = unsupported(featuresIn(document), FEATURES);
-  if (unknown.length > 0)
-    throw new Fault(
-      `the data uses features that this version lacks (${unknown.join(', ')}): upgrade this server`,
-    );
+  assertSupported(featuresIn(document));
   return document;
 }
 

@@ -4,7 +4,7 @@ import { testEnv } from '../../../base/testing/env.ts';
 import type { EmbeddedEngine, RowEngine, StorageEngine } from '../../engine/engine.ts';
 import { memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
-import type { Reader, Seen } from '../apply/reader.ts';
+import type { Seen, StorageFollower } from '../apply/from-shared-storage.ts';
 import type { Content } from '../content.ts';
 import type { FolderEngine } from '../folder/engine.ts';
 import { openFolderEngine } from '../folder/testing/store.ts';
@@ -22,7 +22,7 @@ type Accepted<Result extends true> = Result;
 type Refused<Result extends false> = Result;
 
 type Followed = Parameters<typeof followLedger>[0];
-type Read = ConstructorParameters<typeof Reader>[0];
+type Read = ConstructorParameters<typeof StorageFollower>[0];
 type PagedContent = Journal<IndexPages>['content'];
 
 /** The compiler runs this test: neither pages nor a trie that has any reach a store of rows. */

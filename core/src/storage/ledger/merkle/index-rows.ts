@@ -4,6 +4,7 @@ import type { Bytes } from '../../../base/bytes.ts';
 import { EMPTY, equalConstantTime, text, toHex } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Key, RowEngine, Write } from '../../engine/engine.ts';
+import { readTrie } from '../apply/from-own-wal.ts';
 import type { Content } from '../content.ts';
 import type { ReplicatedClass, Tries } from '../integrity/scan.ts';
 import { indexedHash, scanOnline, trieOfIndex } from '../integrity/scan.ts';
@@ -13,7 +14,6 @@ import type { Journal, LedgerEnv } from '../journal.ts';
 import { encodeIndexRow, type RowKeys } from '../layout/rows.ts';
 import type { GatheredClasses } from './gathered-index.ts';
 import type { CountedPace, IndexStore, LoadedIndex } from './index-store.ts';
-import { readTrie } from './read-index.ts';
 import { HASH_BYTES } from './trie.ts';
 
 export class IndexRows implements IndexStore<'memory'> {

@@ -4,8 +4,9 @@
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
-import type { Key, Write } from '../../engine/engine.ts';
+import type { Key } from '../../engine/engine.ts';
 import type { Content } from '../content.ts';
+import type { IndexWriter } from '../draft.ts';
 import type { ReplicatedClass, Tries } from '../integrity/scan.ts';
 import type { Journal } from '../journal.ts';
 import type { SharedIndex } from '../pages/shared-index.ts';
@@ -15,22 +16,13 @@ import type { Backing } from './trie.ts';
 /** Awaited after each step of a long piece of work, with the number of rows that the step has read. */
 export type CountedPace = (rows?: number) => Promise<void>;
 
-export interface IndexStore<B extends Backing = Backing> {
+export interface IndexStore<B extends Backing = Backing> extends IndexWriter {
   readonly backing: B;
   /** How many rows of the engine a replicated entry takes. */
   readonly rowsPerEntry: number;
   /** The tries of `content`, from the cheapest source that has its Merkle roots. Nobody may write a replicated entry meanwhile. */
   load(content: Content): Promise<LoadedIndex<B | 'memory'>>;
 
-  /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */
-  note(keyHash: Bytes, newKey: Bytes | undefined): void;
-  /** The row that must be in the same commit as the entry, if any. */
-  rowOf(
-    keyClass: ReplicatedClass,
-    key: Bytes,
-    keyHash: Bytes,
-    valueHash: Bytes | undefined,
-  ): Write | undefined;
   /** After a commit that wrote `count` entries. */
   committed(count: number): void;
 

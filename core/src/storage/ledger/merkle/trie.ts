@@ -393,7 +393,9 @@ export class TrieEdit<B extends Backing = Backing> {
 
   /** A leaf with one entry more, or the inner node that it becomes. */
   #grown(leaf: Bytes, depth: number): TrieTop {
-    return leaf.length <= LEAF_BYTES_MAX ? leaf : shaped(leaf, depth, this.#owner);
+    if (leaf.length <= LEAF_BYTES_MAX) return leaf;
+    const children = byDigit(leaf, depth).map((part) => part && this.#grown(part, depth + 1));
+    return inner(children, depth, this.#owner);
   }
 
   #own(node: Inner): Inner {
@@ -473,28 +475,20 @@ export class TrieBuilder {
 
   /** `entries` as their node at `depth`, hashed and at rest. */
   *#built(entries: Bytes, depth: number): Steps<TrieTop> {
+    if (entries.length <= STEP_ENTRIES_MAX * ENTRY_BYTES) return atRest(entries, depth, this.#sha256);
     const children: (TrieTop | undefined)[] = [];
-    const isLarge = entries.length > STEP_ENTRIES_MAX * ENTRY_BYTES;
-    for (const part of isLarge ? byDigit(entries, depth) : []) {
+    for (const part of byDigit(entries, depth)) {
       children.push(part && (yield* this.#built(part, depth + 1)));
       yield;
     }
-    const node = isLarge ? inner(children, depth, this.#owner) : shaped(entries, depth, this.#owner);
-    if (node instanceof Inner) refresh(node, this.#sha256);
-    return folded(node);
+    const node = inner(children, depth, this.#owner);
+    refresh(node, this.#sha256);
+    return node;
   }
 }
 
 function finished<B extends Backing>(backing: B, top: TrieTop, sha256: Sha256): Trie<B> {
   return { backing, top, root: hashOf(top, sha256), count: countOf(top) };
-}
-
-/** `entries` as the node that stands for them at `depth`. It refers to them until it is hashed and folded. */
-function shaped(entries: Bytes, depth: number, owner: object): Inner | Bytes {
-  if (entries.length <= LEAF_BYTES_MAX) return entries.slice();
-  const parts = byDigit(entries, depth);
-  const folds = fitsTwig(entries.length / ENTRY_BYTES, depth) && parts.every(isLeafOrEmpty);
-  return inner(folds ? parts : parts.map((part) => part && shaped(part, depth + 1, owner)), depth, owner);
 }
 
 /** A copy of `entries` as their node at `depth`, hashed and folded. */
@@ -687,7 +681,7 @@ const MESSAGES = Array.from({ length: LEAF_ENTRIES_MAX + 1 }, (_, count) =>
 
 /** Of the node at `depth` that has just these entries, in order. */
 export function hashOfEntries(entries: Bytes, depth: number, sha256: Sha256): Bytes {
-  return hashOf(entries.length <= LEAF_BYTES_MAX ? entries : shaped(entries, depth, NOBODY), sha256);
+  return hashOf(entries.length <= LEAF_BYTES_MAX ? entries : atRest(entries, depth, sha256), sha256);
 }
 
 /** Of an inner node, from the hashes of its 16 children. */

@@ -5,6 +5,7 @@
  *
  * The directory has the checksum of the entries, so a lookup reads no key.
  */
+import { dataViewOf } from '../../../base/binary.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { compareAt, ENTRY_BYTES, HASH_BYTES } from '../merkle/trie.ts';
 
@@ -146,7 +147,7 @@ export class PageCursor {
   copyKeys(entries: Bytes, offset: number, encoder: PageEncoder): number {
     encoder.addKey(this.key());
     const [first, from] = [this.#place, this.#at];
-    const [ours, theirs] = [viewOf(this.#page), viewOf(entries)];
+    const [ours, theirs] = [dataViewOf(this.#page), dataViewOf(entries)];
     for (let at = offset + ENTRY_BYTES; at < entries.length && this.#hasNext(); at += ENTRY_BYTES) {
       if (!isSameHash(ours, (this.#place + 1) * ENTRY_BYTES, theirs, at)) break;
       this.#next();
@@ -198,10 +199,6 @@ export function withRoom(bytes: Bytes, length: number): Bytes {
   const grown = new Uint8Array(Math.max(length, 2 * bytes.length));
   grown.set(bytes);
   return grown;
-}
-
-function viewOf({ buffer, byteOffset, length }: Bytes): DataView {
-  return new DataView(buffer, byteOffset, length);
 }
 
 /** `compareAt` goes byte by byte, which is slow for hashes that are usually equal. */

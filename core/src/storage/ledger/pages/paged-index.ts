@@ -1,19 +1,13 @@
-/**
- * The Merkle index of a generation in the embedded store. A checkpoint appends the changed pages to the file of each key class,
- * and then replaces the file `index`, which has the directories and the WAL position that they describe. Pages that a crash has
- * torn are therefore in no directory. Changes since the checkpoint are in the trie's memory, and in the WAL.
- */
-import { briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, text, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { type Pace, paceOf } from '../../../base/pace.ts';
-import { type Key, NoRoom } from '../../engine/engine.ts';
+import type { Pace } from '../../../base/pace.ts';
+import { type Key, NoRoom, type Write } from '../../engine/engine.ts';
 import type { GenerationFolder, WalPosition } from '../../engine/volume.ts';
 import { readChecked, writeChecked } from '../folder/checked-file.ts';
 import { WAL_START } from '../folder/segments.ts';
 import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from '../integrity/scan.ts';
 import type { LedgerEnv } from '../journal.ts';
-import { EMPTY_TRIE, storedTrie, type Trie, TrieEdit } from '../merkle/trie.ts';
+import { EMPTY_TRIE, storedTrie, type Trie } from '../merkle/trie.ts';
 import { DEPTH_MAX, Directory } from './directory.ts';
 import { NewKeys } from './new-keys.ts';
 import type { KeySource, PageKeys } from './page-keys.ts';
@@ -100,29 +94,13 @@ export class PagedIndex {
     return this.#turns.run(() => work().finally(() => this.#removeUnused()));
   }
 
-  /** The tries behind the last commit. Undefined when the WAL does not lead there; Fault when a file is damaged. */
-  async load(): Promise<Tries | undefined> {
+  /** Opens the last checkpoint, and gives the writes since. Undefined when the WAL lacks some; Fault when a file is damaged. */
+  async load(): Promise<AsyncIterable<readonly Write[]> | undefined> {
     const names = await this.#folder.volume.list(this.#folder.path);
     this.#lastFile = Math.max(0, ...names.map((name) => Number(PAGE_FILE.exec(name)?.[1] ?? 0)));
     await this.#loadCheckpoint();
-    const changes = this.#folder.changesSince(this.#position);
-    if (changes === undefined) return undefined;
-    const { shared, local } = triesOf(this.#stored);
-    const edits = { shared: new TrieEdit(shared, this.#sha256), local: new TrieEdit(local, this.#sha256) };
-    const pace = paceOf(this.#env);
-    for await (const writes of changes) {
-      for (const { key, value } of writes) {
-        const edit = edits[key.startsWith('shared/') ? 'shared' : 'local'];
-        const keyBytes = briefUtf8(key);
-        const keyHash = this.#sha256(keyBytes);
-        const was = value === undefined ? edit.delete(keyHash) : edit.set(keyHash, this.#sha256(value));
-        this.note(keyHash, value !== undefined && was === undefined ? keyBytes : undefined);
-      }
-      this.noteChanges(writes.length);
-      await pace();
-    }
     await this.removeOldFiles();
-    return { shared: edits.shared.finish(), local: edits.local.finish() };
+    return this.#folder.changesSince(this.#position);
   }
 
   /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */

@@ -1,8 +1,8 @@
 /** The `Following` part of a ledger. */
 
-import { applyRecords } from '../apply/follow.ts';
+import { applyRecords, patch, patchRecords } from '../apply/from-primary.ts';
 import { BulkFilling } from '../copy/filling.ts';
-import { beginRepair, patch, patchRecords, settle } from '../copy/repair.ts';
+import { beginRepair, settle } from '../copy/repair.ts';
 import type { Journal } from '../journal.ts';
 import type { Following, Inbox } from '../ledger.ts';
 import type { StoredLog } from '../wal/stored-log.ts';

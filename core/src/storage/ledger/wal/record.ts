@@ -9,7 +9,10 @@ import { briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, fromHex, toHex } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { Entry } from '../../engine/engine.ts';
-import type { LogRecord, Op } from '../ledger.ts';
+import type { EncodedRecord, LogRecord, Op } from '../ledger.ts';
+
+/** A WAL entry whose bytes have its hash, and what they say. `row` is its log row, where that is at hand. */
+export type WalEntry = { readonly encoded: EncodedRecord; readonly record: LogRecord; readonly row?: Bytes };
 
 const VERSION = 1;
 const HASH_BYTES = 32;
@@ -72,6 +75,13 @@ export function decodeRecord(bytes: Bytes): LogRecord {
     if (error instanceof MalformedBinary) throw new Fault('WAL entry is malformed', error);
     throw error;
   }
+}
+
+/** Of a log row that is known to be intact. */
+export function walEntryIn(row: Bytes): WalEntry {
+  const bytes = row.subarray(0, -HASH_BYTES);
+  const record = decodeRecord(bytes);
+  return { encoded: { index: record.index, hash: toHex(row.subarray(-HASH_BYTES)), bytes }, record, row };
 }
 
 /** Most bytes that `op` takes in a record: its key counted at three bytes per UTF-16 unit. */

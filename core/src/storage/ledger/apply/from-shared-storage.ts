@@ -1,32 +1,34 @@
 /**
- * A ledger that another node writes: what is stored is read while that one goes on, and its log is followed.
+ * A standby node on PostgreSQL or etcd. The active node has stored the rows, so its WAL entries are applied only to memory.
  *
- * A database that failed over may lack the last commits. The Merkle index is then taken back along the records that this
- * node remembers, and they are kept: the next writer puts them back.
+ * Invariants
+ *   -   After `follow` the Merkle index has the Merkle root of a stored head, unless the data is damaged or being repaired.
+ *   -   A database that failed over may lack the last commits. The Merkle index is then taken back along the WAL entries that this
+ *       node remembers, and they are kept: the next writer puts them back.
  */
-import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
+
+import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { LOG_TAIL_BYTES_MAX } from '../../../base/limits.ts';
-import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { FencedError, type Key } from '../../engine/engine.ts';
 import type { OwnMemory } from '../commit/own-memory.ts';
-import type { OpenRecord } from '../content.ts';
-import { type Content, Draft, emptyContent, featuresIn, type HeadDocument, rootsOf } from '../content.ts';
+import { type Content, emptyContent, featuresIn, type HeadDocument } from '../content.ts';
+import { IndexDraft } from '../draft.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
 import type { ReplicatedClass } from '../integrity/scan.ts';
 import type { Journal } from '../journal.ts';
 import { readCurrent, readHead } from '../layout/generations.ts';
-import { CURRENT_ROW, decodeLogRow, keyClassOf, RowKeys } from '../layout/rows.ts';
+import { CURRENT_ROW, RowKeys } from '../layout/rows.ts';
 import type { EncodedRecord, Position } from '../ledger.ts';
 import type { IndexRows } from '../merkle/index-rows.ts';
-import { readTrie, replayed } from '../merkle/read-index.ts';
-import { type Trie, TrieEdit } from '../merkle/trie.ts';
+import type { Trie } from '../merkle/trie.ts';
 import type { LogTail } from '../wal/log-tail.ts';
 import { decodeRecord } from '../wal/record.ts';
+import { storedBatches, storedHashAt, unbroken, unlessDivergence } from '../wal/stored-entries.ts';
+import { applyCommit, type RootCheck } from './apply-commit.ts';
+import { readTrie, replayedTrie } from './from-own-wal.ts';
 
-/** Log rows and bytes that are followed in one step. */
-const STEP_ROWS_MAX = 512;
-const STEP_BYTES_MAX: number = 4 * 1024 * 1024;
 /** Loads that a writer who replaces all data again and again can make useless, until the caller hears of it. */
 const ATTEMPTS_MAX = 16;
 /** About one a second. After these, damaged data is better than none. */
@@ -45,18 +47,15 @@ export type Seen = {
 
 type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
 
-/** Records of the log, or undefined when they are not there or do not follow. */
-type Next = readonly OpenRecord[] | undefined;
-
-export class Reader {
+export class StorageFollower {
   /** The index rows were found wrong. Only a writer can repair them. */
   staleIndex: boolean;
   /** As the writer, this node would replace the stored Merkle root with that of its damaged copy. Another may have an intact one. */
   takeoversToDecline: number;
   readonly #journal: Journal<IndexRows>;
-  /** Records that were durable once and that the store lacks now, in order. */
+  /** WAL entries that were durable once and that the store lacks now, in order. */
   #missing: readonly EncodedRecord[];
-  /** The last epoch of records that are lost for good. */
+  /** The last epoch of WAL entries that are lost for good. */
   #lostIn = -1;
 
   constructor(journal: Journal<IndexRows>, seen?: Seen) {
@@ -66,7 +65,7 @@ export class Reader {
     this.takeoversToDecline = seen?.takeoversToDecline ?? 0;
   }
 
-  /** Whether records were lost for good, and no epoch has begun since by which secondaries could notice it. */
+  /** Whether WAL entries were lost for good, and no epoch has begun since by which secondaries could notice it. */
   get hasLost(): boolean {
     return this.#journal.content.head.epoch.counter <= this.#lostIn;
   }
@@ -94,7 +93,7 @@ export class Reader {
       }
       const isForward = known && head.index > content.head.index;
       // A busy writer is ahead again by now, and would be at every further look.
-      if (isForward && (await this.#goForward(stored))) return;
+      if (isForward && (await this.#goForward(stored).catch(unlessDivergence))) return;
       if (known && !isForward && (await this.#goBack(stored))) continue;
       if (known) await this.#tellReplaced(stored);
       const loaded = await this.#load(stored);
@@ -140,24 +139,18 @@ export class Reader {
     });
   }
 
-  /** Follows the log up to the stored head. False when it does not lead there. */
-  async #goForward({ document }: Stored): Promise<boolean> {
+  /** Applies the WAL up to the stored head. False, or Divergence, when it does not lead there. */
+  async #goForward({ rows, document: { head, oldest, damaged } }: Stored): Promise<boolean> {
     const journal = this.#journal;
-    while (journal.content.head.index < document.head.index) {
-      const next = await this.#next(journal.content, document.head.index);
-      if (next === undefined) return false;
+    let root: RootCheck = 'unknown';
+    for await (const batch of storedBatches(journal, rows, [journal.content.head.index + 1, head.index])) {
       const draft = journal.draft();
-      await inTurns(extend(draft, next), paceOf(journal.env));
-      this.#compareMissing(next);
-      const { content } = draft.finish();
-      journal.follow(draft, {
-        ...content,
-        oldest: document.oldest,
-        damaged: document.damaged || (content.damaged && content.head.root !== document.head.root),
-      });
+      root = await applyCommit(draft, { batches: [batch], expected: head }, paceOf(journal.env));
+      draft.set({ oldest, damaged: damaged || (journal.content.damaged && root !== 'matches') });
+      this.#compareMissing(draft.records);
+      journal.publish(draft);
     }
-    const { head, damaged } = journal.content;
-    return isAt(head, document.head) && (damaged || head.root === document.head.root);
+    return isAt(journal.content.head, head) && (journal.content.damaged || root === 'matches');
   }
 
   /** Takes the index back to a stored head that lies behind ours on the same chain. False when it does not. */
@@ -171,19 +164,10 @@ export class Reader {
     if (records.at(-1)?.hash !== content.head.hash || decodeRecord(first.bytes).previousHash !== head.hash) {
       return false;
     }
-    const edits = {
-      shared: new TrieEdit(content.shared, sha256),
-      local: new TrieEdit(content.local, sha256),
-    };
-    for (const { bytes } of [...records].reverse()) {
-      for (const { key, was } of decodeRecord(bytes).ops) {
-        const edit = edits[keyClassOf(key) === 'shared' ? 'shared' : 'local'];
-        if (was === undefined) edit.delete(sha256(utf8(key)));
-        else edit.set(sha256(utf8(key)), was);
-      }
-    }
-    const tries = { shared: edits.shared.finish(), local: edits.local.finish() };
-    if (rootsOf(tries.shared, tries.local, sha256).root !== head.root) return false;
+    const undone = new IndexDraft(content, sha256);
+    for (const { bytes } of records.toReversed())
+      for (const { key, was } of decodeRecord(bytes).ops) undone.setHash(key, was);
+    if (undone.content().head.root !== head.root) return false;
     const epochs = await this.#epochs(rows);
     this.#missing = [...records, ...this.#missing];
     journal.env.log.write('warn', 'the storage lacks the last WAL entries that this node has seen', {
@@ -192,21 +176,21 @@ export class Reader {
     });
     // The store may go back further still.
     const remembered = journal.tail.all().filter(({ index }) => index <= head.index);
-    const earlier = { ...content, ...tries, head, oldest, epochs, features: featuresIn(document) };
+    const earlier = { ...content, ...undone.tries(), head, oldest, epochs, features: featuresIn(document) };
     journal.replace({ content: earlier, index: journal.index });
     for (const record of remembered) journal.tail.push(record);
     return true;
   }
 
   /**
-   * Says which of our records are gone from a log that we once shared. One that begins anew, as after a repair, shares
+   * Says which of our WAL entries are gone from a WAL that we once shared. One that begins anew, as after a repair, shares
    * none with ours.
    */
   async #tellReplaced({ rows }: Stored): Promise<void> {
     const { tail, content } = this.#journal;
     const replaced: EncodedRecord[] = [];
     for (let { index, hash } = content.head; index > 0; index--) {
-      if ((await this.#hashAt(rows, index)) === hash) {
+      if ((await storedHashAt(this.#journal, rows, index)) === hash) {
         this.#missing = [...replaced, ...this.#missing];
         this.#giveUp();
         return;
@@ -218,14 +202,7 @@ export class Reader {
     }
   }
 
-  async #hashAt(rows: RowKeys, index: number): Promise<string | undefined> {
-    const row = await this.#journal.engine.get(rows.logRow(index));
-    return row && decodeLogRow(index, row, this.#journal.sha256)?.hash;
-  }
-
-  /**
-   * Records that the store lacks and that follow its head: what the next writer puts back. What does not follow is lost.
-   */
+  /** WAL entries that the store lacks and that follow its head: the next writer puts them back. Any others are lost. */
   toPutBack(): readonly EncodedRecord[] {
     const [first] = this.#missing;
     if (first === undefined) return [];
@@ -239,8 +216,8 @@ export class Reader {
   }
 
   /** What another node has put back is missing no more; where it wrote something else, ours is lost. */
-  #compareMissing(next: NonNullable<Next>): void {
-    for (const { encoded } of next) {
+  #compareMissing(applied: readonly EncodedRecord[]): void {
+    for (const encoded of applied) {
       const [first, ...rest] = this.#missing;
       if (first === undefined || encoded.index < first.index) continue;
       if (encoded.index === first.index && encoded.hash === first.hash) this.#missing = rest;
@@ -248,7 +225,7 @@ export class Reader {
     }
   }
 
-  /** The missing records cannot be put back: says so. */
+  /** The missing WAL entries cannot be put back: says so. */
   #giveUp(): void {
     const [first] = this.#missing;
     const last = this.#missing.at(-1);
@@ -278,91 +255,52 @@ export class Reader {
     const read = (keyClass: ReplicatedClass) =>
       readTrie(engine, { rows, oldest, head }, keyClass, env, (trie) => this.#mayFit(stored, keyClass, trie));
     const [shared, local] = [await read('shared'), await read('local')];
-    // Rows that changed meanwhile are as new as they were when they were read. The records since say how all of them are.
-    let content: Content<'memory'> = {
-      ...empty,
-      head,
-      oldest,
-      damaged,
-      shared: shared.trie,
-      local: local.trie,
-      epochs: await this.#epochs(rows),
-    };
+    // Rows that changed meanwhile are as new as they were when they were read. The WAL entries since say how all of them are.
+    const base = { ...empty, head, shared: shared.trie, local: local.trie, epochs: await this.#epochs(rows) };
+    const draft = new IndexDraft(base, sha256);
     const after = await this.#stored();
     if (after?.rows.generation !== rows.generation || after.document.repairing) return undefined;
-    while (content.head.index < after.document.head.index) {
-      const next = await this.#next(content, after.document.head.index);
-      if (next === undefined) return undefined;
-      const draft = new Draft(content, this.#journal.index.of(rows), sha256);
-      await inTurns(extend(draft, next), paceOf(env));
-      content = draft.finish().content;
-    }
-    const roots = rootsOf(content.shared, content.local, sha256);
-    const whole = roots.root === after.document.head.root;
+    const { index, root } = after.document.head;
+    const since = {
+      batches: storedBatches(this.#journal, rows, [head.index + 1, index]),
+      expected: { root },
+    };
+    const check = await applyCommit(draft, since, paceOf(env)).catch(unlessDivergence);
+    if (check === undefined) return undefined;
+    const whole = check === 'matches';
     // Both tries did fit a moment ago, so the writer has rebuilt its index since.
     if (!whole && shared.kind !== 'damaged' && local.kind !== 'damaged') return undefined;
     this.takeoversToDecline = whole ? 0 : DECLINED_TAKEOVERS_MAX;
     this.staleIndex = shared.kind !== 'current' || local.kind !== 'current';
-    return {
-      ...content,
-      head: { ...content.head, ...roots },
-      oldest: after.document.oldest,
-      damaged: after.document.damaged || !whole,
-    };
+    return { ...draft.content(), oldest: after.document.oldest, damaged: after.document.damaged || !whole };
   }
 
   /** Whether `trie`, which was read since `stored`, leads to the head of now. True also if the load must start again anyway. */
-  async #mayFit({ rows, document }: Stored, keyClass: ReplicatedClass, trie: Trie): Promise<boolean> {
+  async #mayFit(
+    { rows, document }: Stored,
+    keyClass: ReplicatedClass,
+    trie: Trie<'memory'>,
+  ): Promise<boolean> {
     const { engine, env } = this.#journal;
     const now = await this.#stored();
     if (now?.rows.generation !== rows.generation || now.document.repairing) return true;
     const { head } = now.document;
-    const since = await replayed(engine, rows, keyClass, trie, [document.head.index + 1, head.index], env);
+    const since = await replayedTrie(
+      engine,
+      rows,
+      keyClass,
+      trie,
+      [document.head.index + 1, head.index],
+      env,
+    );
     return since === undefined || toHex(since.root) === head[`${keyClass}Root`];
   }
 
-  /** The last records of the log, back to a damaged one: whoever remembers them can put them back. */
+  /** The last WAL entries, back to a damaged one: whoever remembers them can put them back. */
   async #newest({ rows, head, oldest, repairing }: Content): Promise<readonly EncodedRecord[]> {
     if (repairing || oldest > head.index) return [];
-    const { engine, sha256 } = this.#journal;
-    const found = await engine.range({
-      from: rows.logRow(oldest),
-      to: rows.logRow(head.index + 1),
-      limit: Math.min(STEP_ROWS_MAX, engine.limits.rangeEntriesMax),
-      bytesMax: STEP_BYTES_MAX,
-      reverse: true,
-    });
-    const records: EncodedRecord[] = [];
-    for (const { key, value } of found) {
-      const record = decodeLogRow(rows.indexOfLogRow(key), value, sha256);
-      if (record?.index !== head.index - records.length) break;
-      records.push(record);
-    }
-    return records.reverse();
-  }
-
-  async #next({ rows, head }: Content, last: number): Promise<Next> {
-    const { engine, sha256 } = this.#journal;
-    const found = await engine.range({
-      from: rows.logRow(head.index + 1),
-      to: rows.logRow(last + 1),
-      limit: Math.min(STEP_ROWS_MAX, engine.limits.rangeEntriesMax),
-      bytesMax: STEP_BYTES_MAX,
-    });
-    if (found.length === 0) return undefined;
-    const next: OpenRecord[] = [];
-    let { index, hash } = head;
-    for (const { key, value } of found) {
-      index += 1;
-      if (rows.indexOfLogRow(key) !== index) return undefined;
-      const encoded = decodeLogRow(index, value, sha256);
-      if (encoded === undefined) return undefined;
-      const record = decodeRecord(encoded.bytes);
-      if (record.previousHash !== hash) return undefined;
-      hash = encoded.hash;
-      next.push({ record, encoded, row: value });
-    }
-    return next;
+    const newest = await unbroken(this.#journal, rows, [oldest, head.index], { reverse: true });
+    return newest.map(({ encoded }) => encoded).reverse();
   }
 
   async #stored(): Promise<Stored | undefined> {
@@ -382,11 +320,6 @@ export class Reader {
     const stored = await this.#journal.engine.get(rows.dataRow(EPOCHS_KEY));
     return stored === undefined ? [] : decodeEpochs(stored);
   }
-}
-
-function* extend(draft: Draft, next: NonNullable<Next>): Steps<void> {
-  for (const opened of next) yield* draft.place(opened);
-  yield* draft.digest();
 }
 
 /** A resync or a forced reindex changes the data at one position. A damaged ledger has no root to compare. */

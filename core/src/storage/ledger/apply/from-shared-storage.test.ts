@@ -9,7 +9,7 @@ import type { FollowingLedger } from '../ledger.ts';
 import { Conflict } from '../ledger.ts';
 import { followLedger } from '../open.ts';
 import { contents, damageRecord, open, tamper, valueAt, write } from '../testing/world.ts';
-import type { Seen } from './reader.ts';
+import type { Seen } from './from-shared-storage.ts';
 
 async function follower(disk: MemoryDisk, seen?: Seen, env = testEnv()): Promise<FollowingLedger> {
   return followLedger(memoryEngine('inmem', disk), env, seen);

@@ -1,12 +1,17 @@
-/** Brings the Merkle index of a stored generation into memory, from the cheapest source that gives the roots of its head. */
-import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+/**
+ * Brings the Merkle index of a stored generation into memory: from its stored form and the WAL, or else from the data.
+ *
+ * Invariant (R5): an index counts as intact only if it has the Merkle root of the stored head.
+ */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { NoRoom } from '../../engine/engine.ts';
-import type { Content } from '../content.ts';
+import { type Content, emptyContent, rootsOf } from '../content.ts';
+import { IndexDraft } from '../draft.ts';
 import {
   loadProgress,
-  pagesOf,
   pagesOfData,
   type Readable,
   type ReplicatedClass,
@@ -15,11 +20,11 @@ import {
   trieOfIndex,
 } from '../integrity/scan.ts';
 import type { LedgerEnv } from '../journal.ts';
-import { decodeLogRow, keyClassOf, type RowKeys } from '../layout/rows.ts';
+import { keyClassOf, type RowKeys } from '../layout/rows.ts';
+import type { Trie } from '../merkle/trie.ts';
 import { type PagedIndex, triesOf } from '../pages/paged-index.ts';
-import { decodeRecord } from '../wal/record.ts';
-import type { Backing } from './trie.ts';
-import { type Trie, TrieEdit } from './trie.ts';
+import { type Span, storedBatches, unlessDivergence } from '../wal/stored-entries.ts';
+import { applyCommit } from './apply-commit.ts';
 
 /** Where the trie of a class came from. A `damaged` one describes the data as it is, and does not fit the head. */
 export type ReadTrie = { readonly trie: Trie<'memory'>; readonly kind: 'current' | 'stale' | 'damaged' };
@@ -34,24 +39,17 @@ export async function readPages(
   pages: PagedIndex,
   env: LedgerEnv,
 ): Promise<Tries> {
+  const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
   let isDamaged = false;
-  const loaded = await pages.load().catch((error: unknown) => {
+  const loaded = await replayedPages(content, pages, env).catch((error: unknown) => {
     if (!(error instanceof Fault)) throw error;
     isDamaged = true;
   });
-  if (loaded && fits(loaded, content)) return loaded;
+  if (loaded) return loaded;
   env.log.write('info', 'building the Merkle tree from the data');
   const [pace, progress] = [paceOf(env), loadProgress(env)];
   const ofData = (keyClass: ReplicatedClass) =>
-    pagesOfData(
-      engine,
-      content.rows,
-      keyClass,
-      pages,
-      (message) => env.crypto.sha256(message),
-      pace,
-      progress,
-    );
+    pagesOfData(engine, content.rows, keyClass, pages, sha256, pace, progress);
   await pages.discard();
   const tries = await pages
     .exclusively(async () => {
@@ -65,13 +63,24 @@ export async function readPages(
         `could not build the Merkle tree: ${error.why}; free a third of the size of the data, and start again`,
       );
     });
-  if (!fits(tries, content)) env.log.write('error', DAMAGED);
+  if (rootsOf(tries.shared, tries.local, sha256).root !== content.head.root) env.log.write('error', DAMAGED);
   else if (isDamaged) env.log.write('warn', REBUILT);
   return tries;
 }
 
-function fits({ shared, local }: Tries, { head }: Content): boolean {
-  return toHex(shared.root) === head.sharedRoot && toHex(local.root) === head.localRoot;
+/** A checkpoint names a place in the segments and no WAL entry, so what follows it counts as bare writes. */
+async function replayedPages(
+  content: Content,
+  pages: PagedIndex,
+  env: LedgerEnv,
+): Promise<Tries | undefined> {
+  const batches = await pages.load();
+  if (batches === undefined) return undefined;
+  const checkpoint = { ...content, ...triesOf(pages.stored) };
+  const draft = new IndexDraft(checkpoint, (message) => env.crypto.sha256(message), pages);
+  const root = await applyCommit(draft, { batches, expected: content.head }, paceOf(env));
+  pages.noteChanges(draft.changes);
+  return root === 'matches' ? draft.tries() : undefined;
 }
 
 /**
@@ -83,7 +92,7 @@ export async function readTrie(
   { rows, oldest, head }: Pick<Content, 'rows' | 'oldest' | 'head'>,
   keyClass: ReplicatedClass,
   env: LedgerEnv,
-  fitsHead: (trie: Trie) => Promise<boolean>,
+  fitsHead: (trie: Trie<'memory'>) => Promise<boolean>,
 ): Promise<ReadTrie> {
   const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
   const indexed = await trieOfIndex(engine, rows, keyClass, sha256, loadProgress(env));
@@ -95,40 +104,27 @@ export async function readTrie(
   }
   env.log.write('error', DAMAGED, { class: keyClass });
   for (const base of [indexed, ofData]) {
-    const trie = await replayed(engine, rows, keyClass, base, [oldest, head.index], env);
+    const trie = await replayedTrie(engine, rows, keyClass, base, [oldest, head.index], env);
     if (trie !== undefined && (await fitsHead(trie))) return { trie, kind: 'stale' };
   }
   return { trie: ofData, kind: 'damaged' };
 }
 
-/** `trie` with the writes of the WAL entries `first` to `last`. Undefined if one is missing or damaged. */
-export async function replayed<B extends Backing>(
+/** `trie`, which is at no known position, with the writes of these WAL entries. Undefined if one is missing or damaged. */
+export function replayedTrie(
   engine: Readable,
   rows: RowKeys,
   keyClass: ReplicatedClass,
-  trie: Trie<B>,
-  [first, last]: readonly [number, number],
+  trie: Trie<'memory'>,
+  span: Span,
   env: LedgerEnv,
-): Promise<Trie<B> | undefined> {
-  if (first > last) return trie;
+): Promise<Trie<'memory'> | undefined> {
   const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
-  const edit = new TrieEdit(trie, sha256);
-  const pace = paceOf(env);
-  let index = first;
-  for await (const page of pagesOf(engine, rows.log, false, rows.logRow(first))) {
-    for (const row of page) {
-      const record = decodeLogRow(index, row.value, sha256);
-      if (row.key !== rows.logRow(index) || record === undefined) return undefined;
-      for (const { key, value } of decodeRecord(record.bytes).ops) {
-        if (keyClassOf(key) !== keyClass) continue;
-        if (value === undefined) edit.delete(sha256(utf8(key)));
-        else edit.set(sha256(utf8(key)), sha256(value));
-      }
-      await pace();
-      if (index++ < last) continue;
-      await inTurns(edit.digest(), pace);
-      return edit.finish();
-    }
+  async function* writes() {
+    for await (const batch of storedBatches({ engine, sha256 }, rows, span))
+      yield batch.flatMap(({ record }) => record.ops).filter(({ key }) => keyClassOf(key) === keyClass);
   }
-  return undefined;
+  const draft = new IndexDraft({ ...emptyContent(rows.generation, sha256), [keyClass]: trie }, sha256);
+  const applied = applyCommit(draft, { batches: writes() }, paceOf(env));
+  return applied.then(() => draft.tries()[keyClass], unlessDivergence);
 }
