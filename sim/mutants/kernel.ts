@@ -27,9 +27,9 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'audit-comes-last',
     file: 'requests/kernel/matrix/matrix.ts',
-    find: "      'spendUse',\n      'validate',\n      'auditRequest',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],",
+    find: "'auditRequest',\n      { open: ['refuseLocked'] },\n      'place',\n      'handle',\n      'confirmWhole',\n      { open: ['forgetFailures', 'requireMfa'] },\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: [",
     replace:
-      "      'spendUse',\n      'validate',\n      'place',\n      'handle',\n      'confirmWhole',\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['awaitSecondaries', 'awaitKeys', 'auditRequest', 'auditResponse'],",
+      "{ open: ['refuseLocked'] },\n      'place',\n      'handle',\n      'confirmWhole',\n      { open: ['forgetFailures', 'requireMfa'] },\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['auditRequest', ",
     breaks: 'the audit entry is written after the request takes effect',
     profile: 'audited',
   },

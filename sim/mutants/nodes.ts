@@ -68,8 +68,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-standby-does-not-catch-up',
-    file: 'requests/kernel/standby/pipeline.ts',
-    find: 'await source.catchUp();',
+    file: 'requests/kernel/pipeline.ts',
+    find: 'await standby.catchUp();',
     replace: '',
     breaks: 'a standby node serves a read without the last acknowledged write',
     profile: 'standby-reads',

@@ -60,8 +60,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'answers-as-it-wakes-up',
     file: 'requests/kernel/pipeline.ts',
-    find: 'const unsettled = settled(core);',
-    replace: 'const unsettled = undefined as Promise<void> | undefined;',
+    find: 'const confirming = this.#confirmServing(pass);',
+    replace: 'const confirming = undefined as Promise<void> | undefined;',
     breaks: 'a primary paused during a request responds before checking for a newer epoch',
     profile: 'zombie-primary',
   },

@@ -28,6 +28,10 @@ export class NotActive extends Refusal {
   }
 }
 
+export function notActive(): never {
+  throw new NotActive();
+}
+
 /** On a request worker: only the main thread can do this, and nothing was stored. No Refusal, so no handler takes it for an answer. */
 export class NeedsWriter extends Error {
   override readonly name = 'NeedsWriter';

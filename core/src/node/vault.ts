@@ -13,18 +13,19 @@ import type { Route } from '../model/logical/context.ts';
 import { pathHelp } from '../model/logical/path-help.ts';
 import { createRootToken } from '../model/tokens/create.ts';
 import { createReplication } from '../replication/replication.ts';
-import type { RequestHandler } from '../requests/kernel/answer.ts';
+import type { RequestHandler, RequestHead } from '../requests/kernel/answer.ts';
 import { createInFlight } from '../requests/kernel/bulkheads/in-flight.ts';
 import type { Core } from '../requests/kernel/core.ts';
 import { createRelay } from '../requests/kernel/forwarding/peer-commands.ts';
+import { createPipeline } from '../requests/kernel/main-thread.ts';
+import type { HelpDeps } from '../requests/kernel/matrix/help.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
-import { createPipeline } from '../requests/kernel/pipeline.ts';
+import type { Serving } from '../requests/kernel/pipeline.ts';
 import { LeaseQuotas } from '../requests/kernel/quotas/lease-quotas.ts';
-import { limitRates, RateLimits } from '../requests/kernel/quotas/rate-limits.ts';
+import { RateLimits } from '../requests/kernel/quotas/rate-limits.ts';
 import { Gate } from '../requests/kernel/routing/gate.ts';
 import { afterLoading, createHandlerTable } from '../requests/kernel/routing/handler-table.ts';
-import { readOnStandby } from '../requests/kernel/standby/pipeline.ts';
-import { answersOnStandby, isAboutNode, triesOnStandby } from '../requests/kernel/standby/routing.ts';
+import { type HeadRouting, routeHead } from '../requests/kernel/routing/route-head.ts';
 import { healthRoute } from '../requests/system/health.ts';
 import { initRoute } from '../requests/system/init.ts';
 import { leaderRoute } from '../requests/system/leader.ts';
@@ -53,10 +54,8 @@ export interface NodeVault extends Vault {
   readonly node: Node;
   /** Bypasses the rate limits, which are meant for clients. */
   readonly handleUnlimited: Vault['handle'];
-  /** Whether a standby answers this request itself. */
-  answersItself(method: string, path: string): boolean;
-  /** Whether this node is a performance standby that may be able to serve this request. */
-  triesOnStandby(method: string, path: string): boolean;
+  /** What this node does with the request while it is a standby. */
+  routeHead(head: RequestHead): HeadRouting;
   /** See `Node.reopen`. */
   reopen(rootKey: Bytes): Promise<void>;
 }
@@ -113,7 +112,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     prober: deps.prober,
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),
-    relay: createRelay({ env, audit }, (request) => pipeline(request)),
+    relay: createRelay({ env, audit }, (request) => handleUnlimited(request)),
     performanceHooks: performanceHooks(
       () => core,
       (request) => handleUnlimited(request),
@@ -204,29 +203,15 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     initialized,
   );
 
-  const pipeline = createPipeline({
-    core,
-    gate,
-    router: handlers,
-    help: (route, mount, path) => pathHelp(core.routes, route, mount, path, config.apiLevel),
-  });
-  const handleUnlimited: Vault['handle'] = afterLoading(handlers, pipeline);
-  const limited = limitRates(
-    { core, router: handlers, read: (work) => barrier.read(work) },
+  const help: HelpDeps['help'] = (route, mount, path) =>
+    pathHelp(core.routes, route, mount, path, config.apiLevel);
+  const pipeline = { core, gate, router: handlers, help };
+  const serving: Serving = {
     rateLimits,
-    pipeline,
-  );
-  const standbyDeps = { core, gate, router: handlers, rateLimits };
-  const handle: Vault['handle'] = (request) => {
-    const reads = node.standbyReads();
-    if (reads?.isServing() && !isAboutNode(handlers, request.path, request.operation))
-      return readOnStandby(standbyDeps, reads, request);
-    // A rate limit holds from the response to its write on. Probes and operators never wait for the storage here.
-    const loading = request.path.startsWith('sys/') ? undefined : node.serving()?.edge.current();
-    return loading === undefined
-      ? limited(request)
-      : Promise.allSettled([loading]).then(() => limited(request));
+    settings: () => node.serving()?.edge.current(),
+    standbyReads: () => (node.servesReads() ? node.standbyReads() : undefined),
   };
+  const handleUnlimited: Vault['handle'] = afterLoading(handlers, createPipeline(pipeline));
 
   // The leader loop starts the seal of a cluster node, once this vault is its current one.
   if (deps.ha === undefined) seal.start();
@@ -234,10 +219,9 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   return {
     core,
     node,
-    handle: afterLoading(handlers, handle),
+    handle: afterLoading(handlers, createPipeline({ ...pipeline, serving })),
     handleUnlimited,
-    answersItself: (method, path) => answersOnStandby(handlers, method, path),
-    triesOnStandby: (method, path) => node.servesReads() && triesOnStandby(handlers, method, path),
+    routeHead: (head) => routeHead(handlers, head, node.servesReads()),
     refreshHeaders: async () => node.standbyReads()?.refreshHeaders(),
     isPredecessor: async (certificate) =>
       node.isServing() && replication.forwarding.isPredecessor(certificate),

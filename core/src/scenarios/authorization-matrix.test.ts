@@ -23,7 +23,7 @@ import { mountable } from '../model/mounts/catalog.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import { fencedText } from '../replication/dr/fencing/fence.ts';
 import type { Core } from '../requests/kernel/core.ts';
-import { createPipeline } from '../requests/kernel/pipeline.ts';
+import { createPipeline } from '../requests/kernel/main-thread.ts';
 import { Gate } from '../requests/kernel/routing/gate.ts';
 import { createRouter } from '../requests/kernel/routing/path-router.ts';
 import { systemNode } from '../requests/system/testing/system-node.ts';

@@ -87,7 +87,7 @@ export class SimulatedWorker {
     this.#connections.add(broken.reject);
     const answer = await Promise.race([this.#worker.handle(request), broken.promise]);
     this.#connections.delete(broken.reject);
-    if ('handedOver' in answer) return main({ ...request, handedOver: answer.handedOver });
+    if (answer.handedOver) return main({ ...request, handedOver: answer.handedOver });
     this.served += 1;
     return answer;
   }

@@ -33,13 +33,8 @@ export type ApiCall = {
   readonly way: Way;
   readonly client: Client;
   readonly rules: Rules;
-  readonly handler: Handler;
+  readonly handler: RequestHandler;
 };
-
-/** With `handedOver` a request worker has not served the request. */
-type Answer = HttpAnswer & { readonly handedOver?: HandedOver };
-
-export type Handler = Omit<RequestHandler, 'handle'> & { handle(request: Request): Promise<Answer> };
 
 /** A request that a worker leaves to the main thread; the body is absent while it has not been read. */
 export type Declined = {
@@ -82,7 +77,7 @@ export function createApiCalls(deps: {
       held ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
       return held;
     };
-    const here = async (): Promise<Answer> => {
+    const here = async (): Promise<HttpAnswer> => {
       const content = ofAnySize ? EMPTY : (held ?? (await body()));
       await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
       const parsed = await inTurns(parse(call, content, certificates, deps.entropy), pace);
@@ -107,7 +102,7 @@ export function createApiCalls(deps: {
     const url = rules.chroot === undefined ? (request.url ?? '') : undefined;
     const wantsRedirect = (request.headers['x-vault-no-request-forwarding'] ?? '') !== '';
     const noForwarding = !deps.forwards || (wantsRedirect && url !== undefined);
-    const inCluster = (): Promise<Answer | Relayed> => {
+    const inCluster = (): Promise<HttpAnswer | Relayed> => {
       if (handler.elsewhere === undefined) return here();
       if (call.way.believed !== undefined) return here().then(orMisdirected);
       const head = { method, path: target.path.slice(API_PREFIX.length), noForwarding };
@@ -193,7 +188,7 @@ function certificatesOf({ request, way, client, rules }: ApiCall): Shown | undef
 }
 
 /** The work itself is not stopped: a commit that is under way must end. Only its client stops waiting. */
-function handleInTime(handler: Handler, request: Request, msMax: number): Promise<Answer> {
+function handleInTime(handler: RequestHandler, request: Request, msMax: number): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
     // Go's words for it. The connection keeps the process alive; Node keeps the list of such a timer for the next one.
     const timer = setTimeout(() => reject(new Refusal(500, 'context deadline exceeded')), msMax).unref();

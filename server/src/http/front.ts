@@ -3,18 +3,11 @@
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
 import { badRequest, notFound, Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { internalError } from '@holdfast/core/requests/kernel/response/respond';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { packSnapshot } from '../snapshot/pack.ts';
-import {
-  type ApiCall,
-  type ApiCalls,
-  type Client,
-  createApiCalls,
-  type Declined,
-  type Handler,
-} from './api-call.ts';
+import { type ApiCall, type ApiCalls, type Client, createApiCalls, type Declined } from './api-call.ts';
 import { BodyAborted } from './body.ts';
 import type { Budget } from './budget.ts';
 import { decideCors } from './cors.ts';
@@ -44,7 +37,7 @@ export type FrontDeps = Start & {
   /** Turns for others during the long work of one request. */
   pace(): Pace;
   /** undefined while the server starts: API requests wait for `started` then, and get 503 when that takes long. */
-  handler(): Handler | undefined;
+  handler(): RequestHandler | undefined;
   /** undefined when the web interface is off. */
   readonly ui: Ui | undefined;
   /** What each answer tells of this node, as the configuration wishes; names in lower case. */

@@ -5,15 +5,13 @@ import { getHeapStatistics } from 'node:v8';
 import type { MessagePort } from 'node:worker_threads';
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { assert } from '@holdfast/core/base/assert';
-import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { paceOf } from '@holdfast/core/base/pace';
 import { createRequestWorker, type RequestWorker } from '@holdfast/core/requests/workers/worker';
 import { loadRegex } from '../audit/regex.ts';
-import { type Handler, hasSmallBody } from '../http/api-call.ts';
+import { hasSmallBody } from '../http/api-call.ts';
 import { Budget } from '../http/budget.ts';
 import { ConnectionPool } from '../http/connection-pool.ts';
-import { MISDIRECTED } from '../http/forward-protocol.ts';
 import { createFront, type Front } from '../http/front.ts';
 import { createHttpServer, type HttpServer, type HttpSettings, socketOptions } from '../http/http-server.ts';
 import { API_PREFIX } from '../http/read-request.ts';
@@ -88,18 +86,12 @@ export class WorkerEdge {
   #serve(listener: number, settings: HttpSettings, env: Env, core: RequestWorker): Served {
     const { thread, requestMsMax, requestsInFlight, bodyBytes } = this.#start;
     const log = env.log.named('http');
-    const handler: Handler = {
-      async handle(request) {
-        const answer = await core.handle(request);
-        return 'handedOver' in answer ? { status: MISDIRECTED, headers: {}, body: EMPTY, ...answer } : answer;
-      },
-    };
     const front = createFront({
       entropy: env.entropy,
       log,
       metrics: env.metrics,
       pace: () => paceOf(env),
-      handler: () => handler,
+      handler: () => core,
       started: Promise.resolve(),
       ui: undefined,
       nodeHeaders: () => this.#nodeHeaders,

@@ -13,9 +13,10 @@ const NO_ACTIVE_NODE = 'local node not active but active cluster node not found'
 export async function findDestination(
   parts: ClusterParts,
   current: () => Instance,
-  { method, path, noForwarding, refused, declined }: RequestHead,
+  head: RequestHead,
 ): Promise<Elsewhere | undefined> {
   const { env, database, exclusiveUse, membership } = parts;
+  const { path, noForwarding, refused } = head;
   const deadline = env.clock.monotonic() + ELSEWHERE_MS_MAX * (parts.consensus?.multiplier ?? 1);
   for (;;) {
     const instance = current();
@@ -23,9 +24,8 @@ export async function findDestination(
     if (state === 'sealed' || state === 'uninitialized') return undefined;
     // Load balancers must skip a node that will never serve.
     if (state === 'standby' && path === 'sys/health') exclusiveUse?.refuseIfShared();
-    if (instance.vault.answersItself(method, path)) return undefined;
+    if (instance.vault.routeHead(head) !== 'active-node') return undefined;
     if (state === 'standby') {
-      if (!declined && instance.vault.triesOnStandby(method, path)) return undefined;
       exclusiveUse?.refuseIfShared();
       const found = activeNode(parts, instance, noForwarding);
       // A node that alone has lost the database still knows the active node. If that refuses too, all have lost it.

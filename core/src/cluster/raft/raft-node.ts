@@ -113,7 +113,7 @@ async function findDestination(life: Lifecycle, head: RequestHead): Promise<Else
   if (life.pause.ended !== undefined) await life.pause.ended;
   const { state } = life;
   if (state.kind === 'connecting' && state.keys.rootKey !== undefined) {
-    if (state.local.vault.answersItself(head.method, head.path)) return undefined;
+    if (state.local.vault.routeHead(head) === 'about-node') return undefined;
     if (!(await life.until(() => life.state !== state, ELSEWHERE_MS_MAX * state.member.multiplier)))
       throw new Refusal(503, state.local.vault.core.ha.database.problem);
   }

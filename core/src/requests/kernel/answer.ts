@@ -2,7 +2,7 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { NodeInfo } from '../../model/ha/nodes.ts';
-import type { Feed, Request } from '../../model/logical/request.ts';
+import type { Feed, HandedOver, Request } from '../../model/logical/request.ts';
 import type { SuccessorPort } from '../../replication/dr/forwarding.ts';
 import type { TlsMaterial } from '../../replication/link/network.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
@@ -17,6 +17,8 @@ export type HttpAnswer = {
   readonly archive?: Archive;
   /** Sent line by line in place of `body`, for as long as the client listens. */
   readonly feed?: Feed;
+  /** A request worker has stored nothing for the request: the edge sends it to the main thread. */
+  readonly handedOver?: HandedOver;
   /** The request did nothing here, because it needs the active node: the edge sends it there. */
   readonly misdirected?: true;
   /** The request did nothing here, because this cluster has handed over: the edge sends it there. */

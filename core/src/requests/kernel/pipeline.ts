@@ -1,119 +1,81 @@
-/** A request from the gate to its answer: admit, locate, run the matrix. Every failure becomes an answer. */
-import type { OperationDeclaration } from '@holdfast/api';
-import type { Request } from '../../model/logical/request.ts';
+/**
+ * A request from its arrival to its answer, on every thread of every node: catch up, count it under the rate limits, enter the
+ * gate, wait for the state that it needs, route it, run its row of the matrix, confirm that this node may still answer.
+ *
+ * Invariants:
+ * - Every failure becomes an answer. One that names another destination has stored nothing here.
+ * - A request worker and a standby read are tentative: they route a request before they count it, and pass on whatever fails
+ *   before the matrix. The main thread of the active node explains every mistake in a path.
+ * - A node counts a request once and writes one request line for it, whichever of its threads ran it.
+ */
+import { NeedsWriter, NotActive, needsWriter, notActive } from '../../base/refusal.ts';
+import { isRead, type Request } from '../../model/logical/request.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
+import type { Store } from '../../storage/barrier/store.ts';
 import { NoRoom } from '../../storage/engine/engine.ts';
 import type { HttpAnswer } from './answer.ts';
 import type { Work } from './bulkheads/in-flight.ts';
 import { releaseShares, takeSlot } from './bulkheads/request-shares.ts';
-import { awaitRequiredState, hasConsistencyHeaders, withIndexHeader } from './consistency/headers.ts';
+import {
+  awaitRequiredState,
+  hasConsistencyHeaders,
+  wantsActiveNode,
+  withIndexHeader,
+} from './consistency/headers.ts';
+import type { ReadSource } from './consistency/standby-read.ts';
+import { standbyStore } from './consistency/standby-store.ts';
 import type { Core } from './core.ts';
 import { afterIntent } from './durability/await-secondaries.ts';
 import { awaitFreshData } from './forwarding/freshness.ts';
-import type { HelpDeps } from './matrix/help.ts';
+import { asksForHelp, type HelpDeps } from './matrix/help.ts';
 import { auditRecord, hasEffect, newPass, type Pass } from './matrix/pass.ts';
 import { runFailed, runMatrix } from './matrix/run-matrix.ts';
-import { createNamespaceLog } from './namespaces/ignored.ts';
+import type { Charge } from './quotas/rate-counts.ts';
+import { type RateLimits, refuseOverLimit, type Verdict } from './quotas/rate-limits.ts';
 import { outcomeUnknown, underLeadership } from './response/leadership-loss.ts';
 import { answerOf, errorAnswer, refusalOf } from './response/respond.ts';
-import { admit, admitUnderLease, routingFacts } from './routing/admission.ts';
+import { admit, admitUnderLease, follow, routingFacts } from './routing/admission.ts';
 import type { Gate, StepAside } from './routing/gate.ts';
-import { locate, systemDeclaration } from './routing/locate-target.ts';
-import { isClusterLocal, needsWriteLease, type RoutedRequest } from './routing/route-request.ts';
+import { type Located, locate, systemDeclaration } from './routing/locate-target.ts';
+import { handOver, reroute } from './routing/reroute.ts';
+import {
+  isAboutNode,
+  isClusterLocal,
+  needsWriteLease,
+  type RoutedRequest,
+  type RoutingFacts,
+} from './routing/route-request.ts';
 
-export type PipelineDeps = HelpDeps & { readonly gate: Gate };
+export type Thread = {
+  /** The value of X-Vault-Index after a write. */
+  indexHeader(atPrimary: number): Promise<string | undefined>;
+  /** Undefined when this node may certainly still answer. */
+  confirmServing(path: string, hasCommitted: boolean): Promise<void> | undefined;
+} & (
+  | { readonly kind: 'main'; readonly gate: Gate }
+  /** All workers together are one request inside the gate. The main thread keeps the counts of the rate limits. */
+  | { readonly kind: 'worker'; countRequest(charges: readonly Charge[]): Promise<Verdict> }
+);
 
-/** A request in flight. It has a pass once it is admitted. */
-type Call = { readonly work: Work; readonly stepAside: StepAside; pass: Pass | undefined };
+/** What a serving scope adds for the requests of clients. */
+export type Serving = {
+  readonly rateLimits: RateLimits;
+  /** Undefined unless the rate limits are being reloaded. */
+  settings(): Promise<void> | undefined;
+  /** Undefined unless this node is a standby that serves reads now. */
+  standbyReads(): ReadSource | undefined;
+};
 
-/** The function that answers every request of a node. */
-export function createPipeline(deps: PipelineDeps): (request: Request) => Promise<HttpAnswer> {
-  const { core, gate } = deps;
-  const { clock, metrics } = core.env;
-  const logNamespace = createNamespaceLog(core.env);
-  const stopsReads = core.config.safety?.writeLease?.stopsReads === true;
+export type PipelineDeps = HelpDeps & {
+  readonly thread: Thread;
+  /** Absent for the requests of other clusters and of restore tests. */
+  readonly serving?: Serving;
+  logNamespace(request: Request): void;
+};
 
-  async function serve(call: Call): Promise<HttpAnswer> {
-    const facts = routingFacts(core);
-    const { request, target } = await locate(deps, call.work.request, facts);
-    const routed = { path: request.path, declaration: target.declaration };
-    const needsLease = stopsReads && facts.node === 'active' && needsWriteLease(routed);
-    if (needsLease) await admitUnderLease(core, routed, facts);
-    else admit(core, routed, facts);
-
-    const pass = newPass(core, facts.node, request, target);
-    call.pass = pass;
-    call.work.clientId = () => auditRecord(pass).clientId?.() ?? '';
-    const begun = clock.monotonic();
-    try {
-      takeSlot(pass);
-      await runMatrix(pass, call.stepAside);
-      // The lease may have lapsed before the data was read. The write guard has checked a commit.
-      if (needsLease && pass.phase !== 'committed') await admitUnderLease(core, routed, facts);
-    } catch (thrown) {
-      const failure = await underLeadership(pass, afterIntent(pass, thrown));
-      throw await runFailed(pass, refusalOf(core, request, failure));
-    } finally {
-      releaseShares(pass);
-      sampleRoute(pass, begun);
-    }
-    logNamespace(request);
-    const answer = await answerOf(pass);
-    return hasConsistencyHeaders(core) ? withIndexHeader(pass, answer) : answer;
-  }
-
-  return async (request) => {
-    const started = clock.monotonic();
-    // A scrape of the metrics is in flight too, so it never sees a stale gauge.
-    const work = core.inFlight.enter(request);
-    metrics.gauge('vault.core.in_flight_requests', core.inFlight.count());
-    const { path, operation } = request;
-    const declaration = systemDeclaration(deps.router, path, operation);
-    const leave = bypassesGate(declaration) ? undefined : await gate.enter();
-    const stepAside: StepAside = async (aside) => {
-      try {
-        return await (leave === undefined ? aside() : gate.aside(aside));
-      } finally {
-        await settled(core);
-      }
-    };
-    const call: Call = { work, stepAside, pass: undefined };
-    try {
-      // The node reports its own status at any time.
-      if (leave === undefined && operation === 'read') return await serve(call);
-      await settled(core);
-      if (core.nodeState() === 'dr-secondary') await awaitSwitchover(core, call, { path, declaration });
-      if (hasConsistencyHeaders(core) && !isClusterLocal({ path, declaration }))
-        await awaitRequiredState(core, request, stepAside);
-      const stale = awaitFreshData(core, request, declaration, stepAside);
-      if (stale !== undefined) await stale;
-      const answer = await serve(call);
-      // New key shares and the tokens of a ceremony exist nowhere else, so they are never withheld.
-      if (leave === undefined) return answer;
-      // After a process pause, another node or cluster may have taken over.
-      const unsettled = settled(core);
-      if (unsettled !== undefined) {
-        await unsettled.catch((failure: unknown) => {
-          throw call.pass !== undefined && hasEffect(call.pass) ? outcomeUnknown(request, failure) : failure;
-        });
-      }
-      // No answer leaves after the status says "fenced", for example behind a slow audit device.
-      if (core.nodeState() === 'fenced') admit(core, { path, declaration: undefined }, routingFacts(core));
-      return answer;
-    } catch (failure) {
-      if (failure instanceof NoRoom) metrics.increment('vault.storage.writes_refused');
-      return errorAnswer(refusalOf(core, request, failure));
-    } finally {
-      leave?.();
-      core.inFlight.leave(work);
-      sampleRequest(core, call.pass, started);
-    }
-  };
-}
-
-/** Requests about the node itself must get through while a role change holds the others. */
-function bypassesGate(declaration: OperationDeclaration | undefined): boolean {
-  return declaration?.outsideTransaction === true || declaration?.access === 'dr-operation';
+/** Never rejects. */
+export function runPipeline(deps: PipelineDeps, work: Work): Promise<HttpAnswer> {
+  return new Call(deps, work).run();
 }
 
 /** Undefined when this node is certainly the active one, and its cluster may act in its role. */
@@ -122,24 +84,260 @@ export function settled(core: Core): Promise<void> | undefined {
   return held === undefined ? core.replication.settled() : held.then(() => core.replication.settled());
 }
 
-/** On a DR secondary: holds a client's request while a switchover is in progress, and routes it when there is a successor. */
-async function awaitSwitchover(core: Core, { work, stepAside }: Call, routed: RoutedRequest): Promise<void> {
-  const { connectedMs } = work.request;
-  if (connectedMs === undefined || isClusterLocal(routed)) return;
-  const successor = await stepAside(() => core.replication.forwarding.route(connectedMs));
-  if (successor !== undefined) admit(core, routed, { ...routingFacts(core), successor });
+/** One request in flight. */
+class Call {
+  readonly #deps: PipelineDeps;
+  readonly #work: Work;
+  /** What is known of it without storage. */
+  readonly #head: RoutedRequest;
+  readonly #isOnWorker: boolean;
+  #store: Store;
+  /** Defined for a standby read. */
+  #standby: ReadSource | undefined;
+  /** Defined once a rate limit has let it through, on this thread or on a worker. */
+  #rateHeaders: Verdict['headers'] | undefined;
+  /** Defined once it has entered the matrix. */
+  #pass: Pass | undefined;
+
+  constructor(deps: PipelineDeps, work: Work) {
+    const { path, operation, handedOver } = work.request;
+    this.#deps = deps;
+    this.#work = work;
+    this.#head = { path, operation, declaration: systemDeclaration(deps.router, path, operation) };
+    this.#isOnWorker = deps.thread.kind === 'worker';
+    this.#store = deps.core.store;
+    this.#rateHeaders = handedOver?.rateHeaders;
+  }
+
+  async run(): Promise<HttpAnswer> {
+    const { core, serving } = this.#deps;
+    const started = core.env.clock.monotonic();
+    let leave: (() => void) | undefined;
+    let answer: HttpAnswer;
+    try {
+      const standby = isAboutNode(this.#head) ? undefined : serving?.standbyReads();
+      if (standby !== undefined) await this.#catchUp(standby);
+      const routed = this.#isTentative() ? await this.#route() : undefined;
+      const counting = serving && this.#limitRate(serving);
+      const overLimit = counting && (await counting);
+      if (overLimit !== undefined) {
+        if (standby !== undefined) this.#measure(overLimit, started);
+        return overLimit;
+      }
+
+      const gate = this.#gate();
+      leave = gate && (await gate.enter());
+      // A standby read has caught up, and the node reports its own status at any time.
+      const isStatus = bypassesGate(this.#head) && this.#head.operation === 'read';
+      if (standby === undefined && !isStatus) await this.#awaitState();
+      const pass = routed ?? (await this.#route());
+      answer = await this.#serve(pass);
+
+      // A standby read is confirmed already. New key shares and the tokens of a ceremony exist nowhere else, so they are never withheld.
+      if (standby === undefined && !bypassesGate(this.#head)) {
+        const confirming = this.#confirmServing(pass);
+        if (confirming !== undefined) await confirming;
+        // No answer leaves after the status says "fenced", for example behind a slow audit device.
+        if (core.nodeState() === 'fenced')
+          admit(core, { path: this.#head.path, declaration: undefined }, routingFacts(core));
+      }
+    } catch (failure) {
+      answer = this.#answerTo(failure);
+    } finally {
+      leave?.();
+    }
+    if (answer.handedOver !== undefined) return answer;
+    this.#measure(answer, started);
+    return this.#rateHeaders ? { ...answer, headers: { ...answer.headers, ...this.#rateHeaders } } : answer;
+  }
+
+  /** Makes this a standby read. A request that is certainly for the active node waits for no catch-up. */
+  async #catchUp(standby: ReadSource): Promise<void> {
+    const { core } = this.#deps;
+    const { request } = this.#work;
+    // Before the request is tentative: this node's own configuration decides whether the header is refused.
+    const needsActiveNode =
+      wantsActiveNode(core, request) || request.wrapTtlMs !== undefined || asksForHelp(request);
+    this.#standby = standby;
+    this.#store = standbyStore(core.barrier);
+    const facts = this.#facts();
+    admit(core, { ...this.#head, needsActiveNode }, facts);
+    if (!isRead(request)) {
+      const located = await locate(this.#deps, this.#store, request, facts);
+      // The catch-up may bring the mount.
+      if (!located.target.unmounted) admit(core, routedOf(located), facts);
+    }
+    await standby.catchUp();
+  }
+
+  /** Rejects unless the request is for this thread. */
+  async #route(): Promise<Pass> {
+    const { core } = this.#deps;
+    const facts = this.#facts();
+    const located = await locate(this.#deps, this.#store, this.#work.request, facts);
+    const { request, target } = located;
+    if (isUnderLease(core, facts.node, located)) await admitUnderLease(core, routedOf(located), facts);
+    const isPerformanceSecondary =
+      core.replication.performance.mode() === 'secondary' && request.forwarded === undefined;
+    const routing = admit(
+      core,
+      routedOf(located),
+      isPerformanceSecondary ? { ...facts, isPerformanceSecondary } : facts,
+    );
+    // The node has become active meanwhile, or the path leads through a namespace to an endpoint about the node.
+    if (this.#standby !== undefined && routing.kind !== 'standby-read') notActive();
+    const site = { routing, isOnWorker: this.#isOnWorker, standby: this.#standby, store: this.#store };
+    return newPass(core, facts.node, request, target, site);
+  }
+
+  /** Undefined when there is nothing to count. A limit holds from the response to its write on. */
+  #limitRate({ rateLimits, settings }: Serving): Promise<HttpAnswer | undefined> | undefined {
+    if (this.#rateHeaders !== undefined) return undefined;
+    // Probes and operators never wait for the storage here.
+    const loading = this.#head.path.startsWith('sys/') ? undefined : settings();
+    return loading === undefined && rateLimits.isIdle() ? undefined : this.#count(rateLimits, loading);
+  }
+
+  /** Resolves with the answer to a request over its limit. */
+  async #count(limits: RateLimits, loading: Promise<void> | undefined): Promise<HttpAnswer | undefined> {
+    const { core, router, thread } = this.#deps;
+    const { request } = this.#work;
+    if (loading !== undefined) await (this.#isTentative() ? loading : Promise.allSettled([loading]));
+    const read: Store['read'] = (reading) => this.#store.read(reading);
+    const charges = limits.isIdle() ? [] : await limits.chargesOf({ core, router, read }, request);
+    if (charges.length === 0) return undefined;
+    const verdict = thread.kind === 'main' ? limits.take(charges) : await thread.countRequest(charges);
+    if (verdict.refusedBy !== undefined) return refuseOverLimit({ core, read }, request, verdict);
+    this.#rateHeaders = verdict.headers;
+    return undefined;
+  }
+
+  /** Waits a bounded time for the leader lease, the end of a switchover, and the data that the client expects. */
+  async #awaitState(): Promise<void> {
+    const { core } = this.#deps;
+    const { request } = this.#work;
+    const head = this.#head;
+    const unsettled = settled(core);
+    if (unsettled !== undefined) await unsettled;
+    if (isClusterLocal(head)) return;
+    const { connectedMs } = request;
+    if (connectedMs !== undefined && core.nodeState() === 'dr-secondary') {
+      const successor = await this.#stepAside(() => core.replication.forwarding.route(connectedMs));
+      if (successor !== undefined) admit(core, head, { ...routingFacts(core), successor });
+    }
+    if (hasConsistencyHeaders(core)) await awaitRequiredState(core, request, this.#stepAside);
+    const stale = awaitFreshData(core, request, head.declaration, this.#stepAside);
+    if (stale !== undefined) await stale;
+  }
+
+  async #serve(pass: Pass): Promise<HttpAnswer> {
+    const { core, thread, logNamespace } = this.#deps;
+    const { request } = pass;
+    this.#pass = pass;
+    this.#work.clientId = () => auditRecord(pass).clientId?.() ?? '';
+    const begun = core.env.clock.monotonic();
+    try {
+      takeSlot(pass);
+      await runMatrix(pass, this.#stepAside);
+      // The lease may have lapsed before the data was read. The write guard has checked a commit.
+      if (isUnderLease(core, pass.state, pass) && pass.phase !== 'committed')
+        await admitUnderLease(core, routedOf(pass), { node: 'active', cluster: 'active' });
+    } catch (thrown) {
+      // `auditFailed` records a failure of this write.
+      await pass.requestLine?.catch(() => undefined);
+      follow(core, reroute(pass, thrown));
+      const failure = pass.standby ? thrown : await underLeadership(pass, afterIntent(pass, thrown));
+      const refusal = await runFailed(pass, refusalOf(core, request, failure));
+      sampleRoute(pass, begun);
+      throw refusal;
+    } finally {
+      releaseShares(pass);
+    }
+    sampleRoute(pass, begun);
+    logNamespace(request);
+    const answer = await answerOf(pass);
+    return hasConsistencyHeaders(core) ? withIndexHeader(pass, answer, thread.indexHeader) : answer;
+  }
+
+  /** After a process pause, another node or cluster may have taken over. */
+  #confirmServing(pass: Pass): Promise<void> | undefined {
+    const { request, phase } = pass;
+    return this.#deps.thread
+      .confirmServing(request.path, phase === 'committed')
+      ?.catch((failure: unknown) => {
+        throw hasEffect(pass) ? outcomeUnknown(request, failure) : failure;
+      });
+  }
+
+  /** The one exit of a request that has failed, or belongs elsewhere. From a worker every way leads over the main thread. */
+  #answerTo(thrown: unknown): HttpAnswer {
+    const { core } = this.#deps;
+    const { request } = this.#work;
+    const pass = this.#pass;
+    const isDeclined = pass === undefined && this.#isTentative();
+    const leaves =
+      thrown instanceof NotActive || (thrown instanceof NeedsWriter && pass?.phase !== 'committed');
+    if (this.#isOnWorker && (isDeclined || leaves))
+      return handOver(request, pass?.auditedRequest, this.#rateHeaders);
+    if (thrown instanceof NoRoom) core.env.metrics.increment('vault.storage.writes_refused');
+    return errorAnswer(isDeclined && !leaves ? new NotActive() : refusalOf(core, request, thrown));
+  }
+
+  #measure({ misdirected }: HttpAnswer, started: number): void {
+    const { clock, metrics } = this.#deps.core.env;
+    if (this.#standby !== undefined) {
+      metrics.increment(misdirected ? 'vault.ha.standby.declined' : 'vault.ha.standby.served');
+      if (misdirected) return;
+    }
+    const { access, outsideTransaction } = this.#pass?.target.declaration ?? {};
+    // Health probes and scrapes would hide the latency of clients. Vault leaves them out too.
+    if (access === 'unauthenticated' && outsideTransaction && !this.#work.request.token) return;
+    const name = access === 'login' ? 'vault.core.handle_login_request' : 'vault.core.handle_request';
+    metrics.sample(name, clock.monotonic() - started);
+  }
+
+  /** Long work leaves the gate, so that no seal waits for it. A worker cannot. */
+  readonly #stepAside: StepAside = async (work) => {
+    if (this.#isOnWorker) needsWriter();
+    try {
+      return await (this.#gate()?.aside(work) ?? work());
+    } finally {
+      await settled(this.#deps.core);
+    }
+  };
+
+  #gate(): Gate | undefined {
+    const { thread } = this.#deps;
+    return thread.kind === 'main' && !bypassesGate(this.#head) ? thread.gate : undefined;
+  }
+
+  #facts(): RoutingFacts {
+    return routingFacts(this.#deps.core, this.#isOnWorker, this.#standby !== undefined);
+  }
+
+  #isTentative(): boolean {
+    return this.#isOnWorker || this.#standby !== undefined;
+  }
 }
 
-export function sampleRequest({ env }: Core, pass: Pass | undefined, started: number): void {
-  const { access, outsideTransaction } = pass?.target.declaration ?? {};
-  // Health probes and scrapes would hide the latency of clients. Vault leaves them out too.
-  if (access === 'unauthenticated' && outsideTransaction && !pass?.request.token) return;
-  const name = access === 'login' ? 'vault.core.handle_login_request' : 'vault.core.handle_request';
-  env.metrics.sample(name, env.clock.monotonic() - started);
+/** Requests about the node itself must get through while a role change holds the others. */
+function bypassesGate({ declaration }: RoutedRequest): boolean {
+  return declaration?.outsideTransaction === true || declaration?.access === 'dr-operation';
+}
+
+function routedOf({ request: { path, operation }, target }: Located): RoutedRequest {
+  return { path, operation, declaration: target.declaration, target };
+}
+
+/** Whether `stop_reads` holds for the request. */
+function isUnderLease({ config }: Core, node: RoutingFacts['node'], located: Located): boolean {
+  return (
+    config.safety?.writeLease?.stopsReads === true && node === 'active' && needsWriteLease(routedOf(located))
+  );
 }
 
 /** By mount and operation, under the metric names that Vault's dashboards use. */
-export function sampleRoute({ core, target, operation, request }: Pass, begun: number): void {
+function sampleRoute({ core, target, operation, request }: Pass, begun: number): void {
   if (target.unmounted) return;
   const { clock, metrics } = core.env;
   const mount = mountRequestPath(target.mount).replaceAll('/', '-');

@@ -11,13 +11,15 @@ import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Request } from '../../model/logical/request.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
+import type { HttpAnswer } from '../kernel/answer.ts';
 import type { Work } from '../kernel/bulkheads/in-flight.ts';
+import { type PipelineDeps, runPipeline, type Thread } from '../kernel/pipeline.ts';
 import { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import { Gate } from '../kernel/routing/gate.ts';
 import type { Router } from '../kernel/routing/path-router.ts';
+import { handOver } from '../kernel/routing/reroute.ts';
 import { ServingScope } from '../serving/serving-scope.ts';
 import type { ToWriter } from './calls.ts';
-import { handOver, serveOnWorker, type WorkerAnswer, type WorkerPipelineDeps } from './pipeline.ts';
 import type { SharedMemory } from './publisher.ts';
 import { WorkerReadSource } from './read-source.ts';
 import { createWorkerCore, partOf } from './worker-core.ts';
@@ -33,10 +35,10 @@ export type SessionDeps = SharedMemory & {
   logNamespace(request: Request): void;
 };
 
-type Open = WorkerPipelineDeps & {
+type Open = PipelineDeps & {
   readonly kind: 'open';
   readonly ledger: WorkerLedger;
-  readonly source: WorkerReadSource | undefined;
+  readonly scope: ServingScope;
 };
 
 type State = { readonly kind: 'opening' } | Open | { readonly kind: 'closed' };
@@ -69,13 +71,13 @@ export class Session {
   }
 
   /** Never rejects. */
-  async serve(work: Work): Promise<WorkerAnswer> {
+  async serve(work: Work): Promise<HttpAnswer> {
     const leave = await this.#gate.enter();
     try {
       if (this.#state.kind === 'opening') await this.#opened;
       const state = this.#state;
       return state.kind === 'open' && this.isCurrent()
-        ? await serveOnWorker(state, work)
+        ? await runPipeline(state, work)
         : handOver(work.request);
     } finally {
       leave();
@@ -127,7 +129,8 @@ export class Session {
     }
     ledger.onChange((keys) => scope.recheckMounts(keys));
     const source = facts.node === 'standby' ? new WorkerReadSource(deps, scope.edge) : undefined;
-    return { ...deps, kind: 'open', core, scope, rateLimits, ledger, source };
+    const serving = { rateLimits, settings: () => scope.edge.current(), standbyReads: () => source };
+    return { ...deps, kind: 'open', core, scope, ledger, serving, thread: threadOf(deps), help: needsWriter };
   }
 
   /** The writer serves the requests that waited, and the next request opens another session. */
@@ -139,4 +142,14 @@ export class Session {
       reason: String(failure),
     });
   }
+}
+
+function threadOf({ env, state, writer }: SessionDeps): Thread {
+  return {
+    kind: 'worker',
+    countRequest: (charges) => writer.call('countRequest', charges),
+    indexHeader: () => writer.call('indexHeader'),
+    confirmServing: (path, hasCommitted) =>
+      state.isGranted(env.clock) ? undefined : writer.call('confirmServing', path, hasCommitted),
+  };
 }

@@ -151,6 +151,10 @@ function withFewAttempts(store: Store): Store {
 function replicationOf({ writer, state, facts, backends, isCurrent }: WorkerCoreDeps): Replication {
   const material = (keys: readonly string[] = []) => keys.filter((key) => mayBeKeyMaterial(backends, key));
   return partOf<Replication>({
+    // The grant ends before any of these three changes.
+    fenced: () => false,
+    settled: () => undefined,
+    isOutOfService: () => false,
     drMode: () => facts.drMode,
     performance: partOf<Replication['performance']>({
       mode: () => facts.performanceMode,

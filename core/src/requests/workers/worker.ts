@@ -7,18 +7,17 @@ import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Request } from '../../model/logical/request.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
+import type { HttpAnswer } from '../kernel/answer.ts';
 import { createInFlight, type InFlight } from '../kernel/bulkheads/in-flight.ts';
 import { createNamespaceLog } from '../kernel/namespaces/ignored.ts';
 import { createRouter } from '../kernel/routing/path-router.ts';
+import { handOver } from '../kernel/routing/reroute.ts';
 import type { WorkerCalls, WriterCalls } from './calls.ts';
 import { ChangeRing } from './change-ring.ts';
 import { Channel, invoke } from './channel.ts';
-import { handOver, type WorkerAnswer } from './pipeline.ts';
 import type { Port } from './port.ts';
 import { Session, type SessionDeps } from './session.ts';
 import { SharedState } from './shared-state.ts';
-
-export type { WorkerAnswer };
 
 export type RequestWorkerDeps = {
   /** Its monotonic clock has the same origin as the writer's. */
@@ -34,7 +33,7 @@ export interface RequestWorker {
   /** Before the body is read: whether `handle` may be able to answer. `path` is without `/v1/`. */
   tries(path: string): boolean;
   /** Never rejects. With `handedOver` the request has stored nothing, and the main thread has to run it. */
-  handle(request: Request): Promise<WorkerAnswer>;
+  handle(request: Request): Promise<HttpAnswer>;
 }
 
 type Attached = { readonly deps: SessionDeps; readonly inFlightCount: Int32Array };
@@ -72,16 +71,16 @@ class Worker implements RequestWorker {
     return !path.startsWith('sys/') && this.#attached?.deps.state.isWithdrawn() === false;
   }
 
-  async handle(request: Request): Promise<WorkerAnswer> {
+  async handle(request: Request): Promise<HttpAnswer> {
     const attached = this.tries(request.path) ? this.#attached : undefined;
     const answer = attached === undefined ? handOver(request) : await this.#serve(attached, request);
     this.#deps.env.metrics.increment(
-      'handedOver' in answer ? 'vault.core.worker.handed_over' : 'vault.core.worker.served',
+      answer.handedOver ? 'vault.core.worker.handed_over' : 'vault.core.worker.served',
     );
     return answer;
   }
 
-  async #serve({ deps, inFlightCount }: Attached, request: Request): Promise<WorkerAnswer> {
+  async #serve({ deps, inFlightCount }: Attached, request: Request): Promise<HttpAnswer> {
     const work = this.#inFlight.enter(request);
     Atomics.add(inFlightCount, 0, 1);
     try {

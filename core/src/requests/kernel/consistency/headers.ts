@@ -64,7 +64,12 @@ export function awaitRequiredState(
   if (core.nodeState() !== 'active' || request.forwarded !== undefined) return undefined;
   wantsActiveNode(core, request);
   const required = requiredIndex(core, request);
-  return required === undefined ? undefined : stepAside(() => awaitIndex(core, required));
+  if (required === undefined) return undefined;
+  return core.store
+    .read((tx) => reached(core, tx))
+    .then((here) =>
+      replicatedIndex(here) < required ? stepAside(() => awaitIndex(core, required)) : undefined,
+    );
 }
 
 /** On a standby node that has caught up. */
@@ -73,18 +78,18 @@ export async function lacksRequiredState(core: Core, request: Request, tx: ReadT
   return required !== undefined && replicatedIndex(await reached(core, tx)) < required;
 }
 
-/** Adds the header to the answer to a client's write. A request worker gets its value from the writer. */
+/** Adds the header to the answer to a client's write. */
 export async function withIndexHeader(
   pass: Pass,
   answer: HttpAnswer,
-  headerOf: typeof indexHeader = indexHeader,
+  headerOf: (atPrimary: number) => Promise<string | undefined>,
 ): Promise<HttpAnswer> {
-  const { core, request, forwarding } = pass;
+  const { request, forwarding } = pass;
   const isWrite = !isRead(request) || pass.phase === 'committed' || forwarding?.kind === 'answered';
   const isOfClient = pass.state === 'active' && request.forwarded === undefined;
   if (!isWrite || !isOfClient || pass.target.declaration.outsideTransaction) return answer;
   // A forwarded write that has not arrived yet is answered all the same.
-  const value = await headerOf(core, forwarding?.kind === 'answered' ? forwarding.index : 0);
+  const value = await headerOf(forwarding?.kind === 'answered' ? forwarding.index : 0);
   return value === undefined ? answer : { ...answer, headers: { ...answer.headers, [INDEX_HEADER]: value } };
 }
 

@@ -1,11 +1,23 @@
-/** The transaction of a performance standby. It ends with NotActive at the first thing that only the active node can do. */
+/** The store of a standby read. A transaction ends with NotActive at the first thing that only the active node can do. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Namespace } from '../../../base/namespace.ts';
 import { NotActive } from '../../../base/refusal.ts';
-import type { Parse, ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Parse, ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 
-export class StandbyTx implements Tx {
+export function standbyStore(barrier: BarrierControl): Store {
+  return {
+    read: (work) => barrier.readCaughtUp(work),
+    transact: (work) =>
+      barrier.readCaughtUp((stored) => {
+        const tx = new StandbyTx(stored);
+        return work(tx).finally(() => tx.confirm());
+      }),
+  };
+}
+
+class StandbyTx implements Tx {
   readonly #tx: ReadTx;
   #needsActiveNode = false;
 

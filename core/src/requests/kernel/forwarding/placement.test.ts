@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../../../backends/backends.ts';
 import { handlersOf } from '../../../node/handlers.ts';
-import { declaredPlacement } from './placement.ts';
+import { placementOf } from '../routing/route-request.ts';
 
 const OPERATIONS = handlersOf(BACKENDS).routes.flatMap(({ endpoint, subject }) =>
   Object.entries(endpoint.operations).map(([name, declaration]) => ({
@@ -12,7 +12,7 @@ const OPERATIONS = handlersOf(BACKENDS).routes.flatMap(({ endpoint, subject }) =
     hasSubject: subject !== undefined,
     isWrite: name !== 'read' && name !== 'list',
     name: `${name} ${endpoint.backend}/${endpoint.path}`,
-    placement: declaredPlacement(endpoint, name as OperationName),
+    placement: placementOf({ mount: { local: false }, route: { endpoint } }, name as OperationName),
   })),
 );
 

@@ -1,33 +1,17 @@
-/** Where a request runs in a performance replication set. Secondary and primary decide it with the same functions. */
+/** The steps that hold a request to its placement, on a performance secondary and again on the primary. */
 
-import type { Endpoint, OperationName, Placement } from '@holdfast/api';
 import { assert } from '../../../base/assert.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { includesMount, type MountSet } from '../../../model/mounts/mount-set.ts';
 import { isSetReadOnly, SharedWrite } from '../../../storage/barrier/set-keys.ts';
-import { contextOf, type Pass, type Target } from '../matrix/pass.ts';
+import { contextOf, type Pass } from '../matrix/pass.ts';
+import { placementOf } from '../routing/route-request.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import { FORWARDING_TEXT as TEXT } from './texts.ts';
 
-/** These manage the cluster that gets the request, or its tokens. */
-const LOCAL_BACKENDS: ReadonlySet<string> = new Set(['sys', 'token', 'cubbyhole']);
-
 const UNFILTERED_TYPES: ReadonlySet<string> = new Set(['system', 'identity', 'token']);
-
-export function declaredPlacement(endpoint: Endpoint, operation: OperationName): Placement {
-  const declaration = endpoint.operations[operation];
-  // Such a request is only ever refused, or answered with help.
-  if (declaration === undefined) return 'serve';
-  if (declaration.onPerformanceSecondary !== undefined) return declaration.onPerformanceSecondary;
-  if (declaration.outsideTransaction || LOCAL_BACKENDS.has(endpoint.backend)) return 'local';
-  return operation === 'read' || operation === 'list' || declaration.access === 'login' ? 'serve' : 'forward';
-}
-
-export function placementOf({ mount, route }: Target, operation: OperationName): Placement {
-  return mount.local ? 'local' : declaredPlacement(route.endpoint, operation);
-}
 
 /** On a secondary: refuses the request, or ends its transaction so that it is forwarded. */
 export function place(pass: Pass): Promise<void> | undefined {

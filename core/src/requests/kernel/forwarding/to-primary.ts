@@ -12,7 +12,7 @@ import type { CallResult } from '../../../replication/performance/secondary/seco
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { storeLateWrite } from '../consistency/late-write.ts';
 import type { Pass } from '../matrix/pass.ts';
-import { admit, routingFacts } from '../routing/admission.ts';
+import { readmit } from '../routing/admission.ts';
 import type { StepAside } from '../routing/gate.ts';
 import { describeCaller } from './caller.ts';
 import { noteOwnWrite, walWaitMs } from './freshness.ts';
@@ -77,7 +77,7 @@ export function takeResponse(pass: Pass): void {
 
 /** Has the primary make the identity change that `needed` names. Throws `needed` if that does not arrive in time. */
 export async function changeIdentity(pass: Pass, needed: IdentityWrite, stepAside: StepAside): Promise<void> {
-  const { core, request, target } = pass;
+  const { core, request } = pass;
   const change =
     needed instanceof EntityNeeded
       ? await core.store.transact((tx) =>
@@ -93,7 +93,7 @@ export async function changeIdentity(pass: Pass, needed: IdentityWrite, stepAsid
     message,
     Math.max(walWaitMs(core), IDENTITY_WAIT_MS),
   );
-  admit(core, { path: request.path, declaration: target.declaration }, routingFacts(core));
+  readmit(pass);
   if (!result.isApplied) throw needed;
   pass.identityChanged = readAnswer(result.body).identity;
 }

@@ -1,18 +1,26 @@
 /** The steps of the matrix's `failed` column. Each takes the refusal so far, and returns the one to answer with. */
+
 import { Refusal } from '../../../base/refusal.ts';
 import { dropLease, revokeMade } from '../../../model/leases/revoke.ts';
 import { NothingMade } from '../../../model/logical/reach.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
 import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import { confirmRead } from '../consistency/standby-read.ts';
 import { refusalOf } from '../response/respond.ts';
 import { countFailedLogin } from './lockout.ts';
 import type { FailureStep } from './matrix.ts';
-import { auditRecord, isStandbyRead, type Pass } from './pass.ts';
+import { auditRecord, type Pass } from './pass.ts';
 import { tokenDeps } from './steps.ts';
 
 export const FAILURE_STEPS: {
   readonly [step in FailureStep]: (pass: Pass, refusal: Refusal) => Promise<Refusal>;
-} = { countFailedLogin, undoIntent, spendUse, auditRefusal };
+} = {
+  countFailedLogin,
+  undoIntent,
+  spendUse,
+  confirmRead: (pass, refusal) => confirmRead(pass).then(() => refusal),
+  auditRefusal,
+};
 
 /** Revokes a dynamic secret that no client will get. If its creation has an unknown outcome, or this fails, its lease expires. */
 async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Promise<Refusal> {
@@ -56,6 +64,7 @@ async function auditRefusal(pass: Pass, refusal: Refusal): Promise<Refusal> {
 
 /** A node that was sealed while the request reached outside has no audit devices any more. */
 function isAudited(pass: Pass): boolean {
-  const isServed = isStandbyRead(pass) || (pass.state === 'active' && pass.core.nodeState() === 'active');
+  const isServed =
+    pass.standby !== undefined || (pass.state === 'active' && pass.core.nodeState() === 'active');
   return isServed && !pass.target.declaration.unaudited;
 }

@@ -4,39 +4,14 @@
  *   before   run once, outside of a transaction
  *   ahead    only for handlers that call a system outside the cluster: run in a transaction that stores nothing but the
  *            intent to create a secret; then the handler makes its call, once, outside of transaction and gate
- *            In a `forward` row they run for every handler and are committed; then the performance primary is called
- *   inside   run in one transaction, again from the top after a conflict; what they wrote is one log record
- *   after    run once when that record is durable
+ *            In the `forward` row they run for every handler and are committed; then the performance primary is called
+ *   inside   run in one transaction, again from the top after a conflict; what they wrote is one WAL entry
+ *   after    run once when that entry is durable
  *   failed   run once when any other step has failed
  *
+ * A step below `token` runs only for endpoints that need one, and a step below `open` only for the others, such as logins.
  * What is not in the table cannot happen: a step that a row does not name never runs for that kind.
  */
-import { type Access, accessIn, type NodeState, type OperationDeclaration } from '@holdfast/api';
-
-export type Kind =
-  /** No authentication and no transaction: health, seal-status, unseal. */
-  | 'bare'
-  /** No token needed, in a transaction: logins, unwrapping. */
-  | 'open'
-  /** An ordinary request. */
-  | 'token'
-  /** Changes the node itself with a token: role changes, seal, step-down. */
-  | 'control'
-  /** On a DR secondary with a DR operation token. */
-  | 'dr-operation'
-  /** With a token, about a standby node itself. That may have no audit devices, so it keeps a local record. */
-  | 'standby'
-  /** A `token` or an `open` request on a performance standby. A step that writes sends it to the active node, unaudited here. */
-  | 'read-token'
-  | 'read-open'
-  /** Path help: any valid token may ask. */
-  | 'help'
-  /** On a performance secondary: a `token` or an `open` request whose handler runs on the primary. */
-  | 'forward-token'
-  | 'forward-open'
-  /** The same two on the performance primary. */
-  | 'forwarded-token'
-  | 'forwarded-open';
 
 export type Step =
   | 'validate'
@@ -59,6 +34,8 @@ export type Step =
   | 'handle'
   | 'takeResponse'
   | 'confirmWhole'
+  | 'confirmSharedData'
+  | 'confirmRead'
   | 'writeIdentity'
   | 'forgetFailures'
   | 'requireMfa'
@@ -75,7 +52,7 @@ export type Step =
   | 'auditResponse'
   | 'recordLocally';
 
-export type FailureStep = 'countFailedLogin' | 'undoIntent' | 'spendUse' | 'auditRefusal';
+export type FailureStep = 'countFailedLogin' | 'undoIntent' | 'spendUse' | 'confirmRead' | 'auditRefusal';
 
 export type Row = {
   readonly before: readonly Step[];
@@ -85,95 +62,68 @@ export type Row = {
   readonly failed: readonly FailureStep[];
 };
 
-export const MATRIX: { readonly [kind in Kind]: Row } = {
-  bare: {
-    before: ['validate', 'handle', 'compose'],
-    ahead: [],
-    inside: [],
-    after: [],
-    failed: ['auditRefusal'],
-  },
-  open: {
-    before: [],
-    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'place', 'takeCall', 'ask'],
-    inside: [
-      'identify',
-      'validate',
-      'auditRequest',
-      'refuseLocked',
-      'place',
-      'handle',
-      'confirmWhole',
-      'forgetFailures',
-      'requireMfa',
-      'grantToken',
-      'registerLease',
-      'compose',
-      'wrap',
-      'reserveLeases',
-    ],
-    after: ['refuseCommitted', 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
-    failed: ['countFailedLogin', 'auditRefusal'],
-  },
-  token: {
-    before: [],
+type Variant = 'token' | 'open';
+
+type Column<S> = readonly (S | { readonly [variant in Variant]?: readonly S[] })[];
+
+export type Kind =
+  /** No authentication and no transaction: health, seal-status, unseal. */
+  | 'bare'
+  | 'ordinary'
+  /** An ordinary request on a performance standby. A step that writes sends it to the active node, unaudited here. */
+  | 'standby-read'
+  /** An ordinary request on a performance secondary, whose handler runs on the primary. */
+  | 'forward'
+  /** The same on the performance primary. */
+  | 'forwarded'
+  /** Changes the node itself with a token: role changes, seal, step-down. */
+  | 'control'
+  /** With a token, about a standby node itself. That may have no audit devices, so it keeps a local record. */
+  | 'standby-control'
+  /** On a DR secondary with a DR operation token. */
+  | 'dr-operation'
+  /** Path help: any valid token may ask. */
+  | 'help';
+
+const CALLER = { token: ['authenticate', 'authorize', 'spendUse'], open: ['identify'] } as const;
+const FORWARDED_CALLER = { token: ['adoptCaller', 'authorize'], open: ['identify'] } as const;
+
+export const MATRIX: { readonly [kind in Kind]: Readonly<Record<Variant, Row>> } = {
+  bare: row({ before: ['validate', 'handle', 'compose'], failed: ['auditRefusal'] }),
+  ordinary: row({
     ahead: [
-      'authenticate',
-      'authorize',
+      { token: ['authenticate', 'authorize'], open: ['identify'] },
       'validate',
       'auditRequest',
+      { open: ['refuseLocked'] },
       'place',
       'takeCall',
       'ask',
-      'intend',
-      'reserveAhead',
+      { token: ['intend', 'reserveAhead'] },
     ],
     inside: [
-      'authenticate',
-      'authorize',
-      'spendUse',
+      CALLER,
       'validate',
       'auditRequest',
+      { open: ['refuseLocked'] },
       'place',
       'handle',
       'confirmWhole',
+      { open: ['forgetFailures', 'requireMfa'] },
       'grantToken',
       'registerLease',
       'compose',
       'wrap',
       'reserveLeases',
     ],
-    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
-    failed: ['undoIntent', 'spendUse', 'auditRefusal'],
-  },
-  control: {
-    before: [],
-    ahead: [],
-    inside: ['authenticate', 'authorize', 'spendUse', 'validate', 'auditRequest'],
-    after: ['handle', 'compose', 'wrapLate', 'auditResponse'],
-    failed: ['spendUse', 'auditRefusal'],
-  },
-  help: {
-    before: [],
-    ahead: [],
-    inside: ['authenticate', 'spendUse', 'validate', 'auditRequest', 'handle', 'compose'],
-    after: ['awaitSecondaries', 'auditResponse'],
-    failed: ['spendUse', 'auditRefusal'],
-  },
-  standby: {
-    before: [],
-    ahead: [],
-    inside: ['authenticate', 'authorize', 'spendUse', 'validate'],
-    after: ['recordLocally', 'handle', 'compose'],
-    failed: [],
-  },
-  'read-token': {
-    before: [],
-    ahead: ['authenticate', 'authorize', 'spendUse', 'validate', 'takeCall', 'ask'],
+    after: [{ open: ['refuseCommitted'] }, 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
+    failed: [{ token: ['undoIntent', 'spendUse'], open: ['countFailedLogin'] }, 'auditRefusal'],
+  }),
+  'standby-read': row({
+    ahead: ['confirmSharedData', CALLER, 'validate', 'takeCall', 'ask'],
     inside: [
-      'authenticate',
-      'authorize',
-      'spendUse',
+      'confirmSharedData',
+      CALLER,
       'validate',
       'handle',
       'grantToken',
@@ -181,53 +131,33 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
       'compose',
       'wrap',
     ],
-    after: ['auditRequest', 'auditResponse'],
-    failed: ['auditRefusal'],
-  },
-  'read-open': {
-    before: [],
-    ahead: ['identify', 'validate', 'takeCall', 'ask'],
-    inside: ['identify', 'validate', 'handle', 'grantToken', 'registerLease', 'compose', 'wrap'],
-    after: ['auditRequest', 'auditResponse'],
-    failed: ['auditRefusal'],
-  },
-  'forward-token': {
-    before: [],
+    after: ['confirmRead', 'auditRequest', 'auditResponse'],
+    failed: ['confirmRead', 'auditRefusal'],
+  }),
+  forward: row({
     ahead: [
-      'authenticate',
-      'authorize',
-      'spendUse',
+      CALLER,
       'validate',
       'auditRequest',
+      { open: ['refuseLocked'] },
       'takeCall',
       'reserveAhead',
       'describe',
     ],
-    inside: ['takeResponse', 'compose', 'wrap', 'reserveLeases'],
-    after: ['awaitSecondaries', 'auditResponse'],
-    failed: ['spendUse', 'auditRefusal'],
-  },
-  'forward-open': {
-    before: [],
-    ahead: ['identify', 'validate', 'auditRequest', 'refuseLocked', 'takeCall', 'reserveAhead', 'describe'],
     inside: [
       'takeResponse',
-      'forgetFailures',
-      'requireMfa',
-      'grantToken',
+      { open: ['forgetFailures', 'requireMfa', 'grantToken'] },
       'compose',
       'wrap',
       'reserveLeases',
     ],
-    after: ['refuseCommitted', 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
-    failed: ['auditRefusal'],
-  },
-  'forwarded-token': {
-    before: [],
+    after: [{ open: ['refuseCommitted'] }, 'awaitSecondaries', { open: ['awaitKeys'] }, 'auditResponse'],
+    failed: [{ token: ['spendUse'] }, 'auditRefusal'],
+  }),
+  forwarded: row({
     ahead: [
       'confirmReplicated',
-      'adoptCaller',
-      'authorize',
+      FORWARDED_CALLER,
       'validate',
       'auditRequest',
       'admitForwarded',
@@ -236,50 +166,48 @@ export const MATRIX: { readonly [kind in Kind]: Row } = {
     ],
     inside: [
       'confirmReplicated',
-      'adoptCaller',
-      'authorize',
+      FORWARDED_CALLER,
       'validate',
       'auditRequest',
       'admitForwarded',
       'handle',
+      { open: ['writeIdentity'] },
       'composeForwarded',
     ],
     after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['auditRefusal'],
-  },
-  'forwarded-open': {
-    before: [],
-    ahead: ['confirmReplicated', 'identify', 'validate', 'auditRequest', 'admitForwarded', 'takeCall', 'ask'],
-    inside: [
-      'confirmReplicated',
-      'identify',
-      'validate',
-      'auditRequest',
-      'admitForwarded',
-      'handle',
-      'writeIdentity',
-      'composeForwarded',
-    ],
-    after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
-    failed: ['auditRefusal'],
-  },
-  'dr-operation': {
+  }),
+  control: row({
+    inside: ['authenticate', 'authorize', 'spendUse', 'validate', 'auditRequest'],
+    after: ['handle', 'compose', 'wrapLate', 'auditResponse'],
+    failed: ['spendUse', 'auditRefusal'],
+  }),
+  'standby-control': row({
+    inside: ['authenticate', 'authorize', 'spendUse', 'validate'],
+    after: ['recordLocally', 'handle', 'compose'],
+  }),
+  'dr-operation': row({
     before: ['authorizeDrOperation', 'validate', 'recordLocally', 'handle', 'compose'],
-    ahead: [],
-    inside: [],
-    after: [],
     failed: ['auditRefusal'],
-  },
+  }),
+  help: row({
+    inside: ['authenticate', 'spendUse', 'validate', 'auditRequest', 'handle', 'compose'],
+    after: ['awaitSecondaries', 'auditResponse'],
+    failed: ['spendUse', 'auditRefusal'],
+  }),
 };
 
-/** The kind of a request, from its declaration and the node's state. */
-export function kindOf(declaration: OperationDeclaration, state: NodeState): Kind {
-  const kinds: { readonly [access in Access]: Kind } = {
-    unauthenticated: declaration.outsideTransaction ? 'bare' : 'open',
-    login: 'open',
-    token: declaration.outsideTransaction ? 'control' : 'token',
-    sudo: declaration.outsideTransaction ? 'control' : 'token',
-    'dr-operation': 'dr-operation',
-  };
-  return kinds[accessIn(declaration, state)];
+function row(columns: { readonly [name in keyof Row]?: Column<Row[name][number]> }): Record<Variant, Row> {
+  const of = (variant: Variant): Row => ({
+    before: stepsOf(columns.before, variant),
+    ahead: stepsOf(columns.ahead, variant),
+    inside: stepsOf(columns.inside, variant),
+    after: stepsOf(columns.after, variant),
+    failed: stepsOf(columns.failed, variant),
+  });
+  return { token: of('token'), open: of('open') };
+}
+
+function stepsOf<S extends string>(column: Column<S> | undefined, variant: Variant): readonly S[] {
+  return column?.flatMap((entry) => (typeof entry === 'string' ? [entry] : (entry[variant] ?? []))) ?? [];
 }

@@ -14,24 +14,25 @@ import { clientId } from '../../../model/tokens/client-id.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
-import type { Tx } from '../../../storage/barrier/store.ts';
+import type { Store, Tx } from '../../../storage/barrier/store.ts';
 import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import type { Attempt } from '../bulkheads/stalls.ts';
+import type { ReadSource } from '../consistency/standby-read.ts';
 import type { Core, SystemContext } from '../core.ts';
 import type { RequestMessage } from '../forwarding/messages.ts';
 import { envOf } from '../mounts/env.ts';
 import type { NewLease } from '../quotas/lease-quotas.ts';
+import { type Admitted, SERVE } from '../routing/route-request.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import type { Validated } from '../validation/fields.ts';
-import type { Kind } from './matrix.ts';
 
 export type Target = {
   readonly mount: MountEntry;
   readonly route: Route;
   readonly declaration: OperationDeclaration;
   readonly parameters: Readonly<Record<string, string>>;
-  /** Goes through this row of the matrix, whatever the declaration says. */
-  readonly kind?: Kind;
+  /** Whatever the declaration says, it needs no token, or is a request for path help. */
+  readonly kind?: 'open' | 'help';
   /** The path leads to no mount; `mount` stands in for one. */
   readonly unmounted?: true;
 };
@@ -58,12 +59,23 @@ export type Forwarding =
   /** `index` is where its effects end in the primary's WAL. */
   | { readonly kind: 'answered'; readonly response: Response; readonly index: number };
 
-export type Pass = {
+/** Where a request runs. */
+type Site = {
+  readonly routing: Admitted;
+  readonly isOnWorker: boolean;
+  /** Defined for a standby read, whose `store` cannot write. */
+  readonly standby: ReadSource | undefined;
+  readonly store: Store;
+};
+
+export type Pass = Site & {
   readonly request: Request;
   readonly core: Core;
   readonly state: NodeState;
   readonly target: Target;
   phase: Phase;
+  /** A standby read can no longer go to the active node. */
+  isReadConfirmed: boolean;
   /** Undefined unless this cluster is a performance secondary and a client sent the request. */
   placement: Placement | undefined;
   /** Undefined while the request is served here. */
@@ -117,14 +129,19 @@ export type Pass = {
   auditFailed: boolean;
 };
 
-export function newPass(core: Core, state: NodeState, request: Request, target: Target): Pass {
+export function newPass(core: Core, state: NodeState, request: Request, target: Target, site?: Site): Pass {
   return {
+    routing: site?.routing ?? SERVE,
+    isOnWorker: site?.isOnWorker ?? false,
+    standby: site?.standby,
+    store: site?.store ?? core.store,
     request,
     core,
     state,
     target,
     phase: 'no-effect',
-    placement: undefined,
+    isReadConfirmed: false,
+    placement: site?.routing.placement,
     forwarding: undefined,
     identityChanged: undefined,
     tx: undefined,
@@ -167,10 +184,6 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
 /** Whether the request may have had an effect, whatever happens next. */
 export function hasEffect({ phase }: Pass): boolean {
   return phase !== 'no-effect' && phase !== 'committing';
-}
-
-export function isStandbyRead({ target }: Pass): boolean {
-  return target.kind === 'read-token' || target.kind === 'read-open';
 }
 
 /** For requests that no declared endpoint answers. */

@@ -1,11 +1,12 @@
 /** Runs a pass through its row of the matrix, column by column. Only this file changes the phase of a pass. */
 
-import { NotActive, Refusal } from '../../../base/refusal.ts';
+import { type Access, accessIn } from '@holdfast/api';
+import { assert } from '../../../base/assert.ts';
+import { notActive, Refusal } from '../../../base/refusal.ts';
 import { OverShare } from '../../../base/shares.ts';
 import { EntityNeeded, IdentityWrite } from '../../../model/identity/change.ts';
-import { ReachFirst } from '../../../model/logical/reach.ts';
+import { ReachFirst, type World } from '../../../model/logical/reach.ts';
 import { isRead } from '../../../model/logical/request.ts';
-import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { STALE_STORE } from '../../../storage/ledger/member/view.ts';
 import { awaitTurn, countOverShare, HELD } from '../bulkheads/request-shares.ts';
@@ -13,32 +14,25 @@ import { clusterState } from '../core.ts';
 import { trackedWorld } from '../durability/await-keys.ts';
 import { awaitSecondaries, beforeCommit, coveredWorld } from '../durability/await-secondaries.ts';
 import { refuseStale } from '../forwarding/freshness.ts';
-import { placementOf } from '../forwarding/placement.ts';
 import { changeIdentity, forward } from '../forwarding/to-primary.ts';
 import { releaseLeases } from '../quotas/lease-steps.ts';
-import { admit, routingFacts } from '../routing/admission.ts';
+import { readmit } from '../routing/admission.ts';
 import type { StepAside } from '../routing/gate.ts';
 import { confirmMount } from '../routing/locate-target.ts';
+import { reroute } from '../routing/reroute.ts';
 import { FAILURE_STEPS } from './failure-steps.ts';
-import { kindOf, MATRIX, type Row, type Step } from './matrix.ts';
-import { enter, hasEffect, type Pass, restart } from './pass.ts';
+import { type Kind, MATRIX, type Row, type Step } from './matrix.ts';
+import { enter, type Pass, restart } from './pass.ts';
 import { inItsTurn } from './serial.ts';
 import { handlerOf, keepIntent, STEPS } from './steps.ts';
 
 export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
-  const { core, request, target } = pass;
+  const isAboutStandby = pass.state === 'standby' && pass.standby === undefined;
   // The token may have been revoked since.
-  if (pass.state === 'standby' && rowOf(pass) !== MATRIX.bare && core.barrier.ledger.member?.isStale())
+  if (isAboutStandby && kindOf(pass, accessOf(pass)) !== 'bare' && pass.core.barrier.ledger.member?.isStale())
     throw new Refusal(503, STALE_STORE);
   try {
-    if (core.replication.performance.mode() === 'secondary' && request.forwarded === undefined) {
-      pass.placement = placementOf(target, request.operation);
-      refuseStale(pass);
-      if (!(await answeredHere(pass, stepAside)))
-        await withIdentity(pass, runForward(pass, stepAside), stepAside);
-    } else {
-      await runHandler(pass, rowOf(pass), stepAside);
-    }
+    await (pass.placement === undefined ? runHandler(pass, stepAside) : runOnSecondary(pass, stepAside));
   } finally {
     releaseLeases(pass);
   }
@@ -52,8 +46,6 @@ export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void>
 /** Runs the `failed` column, and returns the refusal to answer with. */
 export async function runFailed(pass: Pass, first: Refusal): Promise<Refusal> {
   pass.tx = undefined;
-  // `auditFailed` records a failure of this write.
-  await pass.requestLine?.catch(() => undefined);
   if (first instanceof OverShare) countOverShare(pass, first);
   let refusal = first;
   for (const step of rowOf(pass).failed) refusal = await FAILURE_STEPS[step](pass, refusal);
@@ -61,7 +53,8 @@ export async function runFailed(pass: Pass, first: Refusal): Promise<Refusal> {
 }
 
 /** The columns up to `inside`, with the handler on this cluster. */
-async function runHandler(pass: Pass, row: Row, stepAside: StepAside): Promise<void> {
+async function runHandler(pass: Pass, stepAside: StepAside): Promise<void> {
+  const row = rowOf(pass);
   if (row.before.includes('handle')) pass.phase = 'handled';
   if (row.before.length > 0) await runSteps(pass, row.before);
   if (handlerOf(pass).ahead === undefined) {
@@ -72,7 +65,19 @@ async function runHandler(pass: Pass, row: Row, stepAside: StepAside): Promise<v
   }
 }
 
-/** On a performance secondary: if `running` needs an identity change, the primary makes it, and `inside` runs once more. */
+/** The same on a performance secondary, where the handler may be, or turn out to be, for the primary. */
+async function runOnSecondary(pass: Pass, stepAside: StepAside): Promise<void> {
+  refuseStale(pass);
+  try {
+    if (pass.routing.kind === 'serve')
+      return await withIdentity(pass, runHandler(pass, stepAside), stepAside);
+  } catch (failure) {
+    if (reroute(pass, failure).kind !== 'performance-primary') throw failure;
+  }
+  await withIdentity(pass, runForward(pass, stepAside), stepAside);
+}
+
+/** If `running` needs an identity change, the primary makes it, and `inside` runs once more. */
 async function withIdentity(
   pass: Pass,
   running: Promise<void>,
@@ -82,7 +87,7 @@ async function withIdentity(
   try {
     await running;
   } catch (failure) {
-    if (!(failure instanceof IdentityWrite)) throw failure;
+    if (!(failure instanceof IdentityWrite) || reroute(pass, failure).kind !== 'serve') throw failure;
     await changeIdentity(pass, failure, stepAside);
     const again = runInside(pass, rowOf(pass).inside);
     // The external groups of a first login at a local mount are a second change.
@@ -90,27 +95,12 @@ async function withIdentity(
   }
 }
 
-/** False when the request is for the primary, and has had no effect here. */
-async function answeredHere(pass: Pass, stepAside: StepAside): Promise<boolean> {
-  if (pass.placement === 'forward' && pass.target.route.subject === undefined) return false;
-  try {
-    await withIdentity(pass, runHandler(pass, rowOf(pass), stepAside), stepAside);
-    return true;
-  } catch (failure) {
-    const mayGo = pass.placement === 'forward' || pass.placement === 'serve';
-    const onlyLooked = handlerOf(pass).ahead?.onlyLooks && pass.intent === undefined && !pass.intended;
-    if (failure instanceof SharedWrite && mayGo && (!hasEffect(pass) || onlyLooked)) return false;
-    throw failure;
-  }
-}
-
 /** The use of the token is committed before the call, so that concurrent requests cannot exceed its uses. */
 async function runForward(pass: Pass, stepAside: StepAside): Promise<void> {
-  // Only the active node has the link.
-  if (pass.core.nodeState() === 'standby') throw new NotActive();
+  assert(!pass.isOnWorker, 'only the main thread calls the performance primary');
   pass.forwarding = { kind: 'begun' };
   const row = rowOf(pass);
-  await pass.core.store.transact(transactionOf(pass, row.ahead), (writes) => beforeCommit(pass, writes));
+  await pass.store.transact(transactionOf(pass, row.ahead), (writes) => beforeCommit(pass, writes));
   pass.tx = undefined;
   await pass.requestLine;
   pass.phase = 'handled';
@@ -118,15 +108,41 @@ async function runForward(pass: Pass, stepAside: StepAside): Promise<void> {
   await runInside(pass, row.inside);
 }
 
-function rowOf({ core, request, target, state, forwarding }: Pass): Row {
-  const { declaration } = target;
-  const kind = target.kind ?? kindOf(declaration, state === 'standby' ? clusterState(core) : state);
-  if (request.forwarded !== undefined) return MATRIX[kind === 'open' ? 'forwarded-open' : 'forwarded-token'];
-  if (forwarding !== undefined) return MATRIX[kind === 'open' ? 'forward-open' : 'forward-token'];
-  return MATRIX[state === 'standby' && (kind === 'token' || kind === 'control') ? 'standby' : kind];
+function rowOf(pass: Pass): Row {
+  const access = accessOf(pass);
+  // A bare endpoint that a secondary forwards gets no row without authorization.
+  const isOpen =
+    access === 'login' || (access === 'unauthenticated' && !pass.target.declaration.outsideTransaction);
+  return MATRIX[kindOf(pass, access)][isOpen ? 'open' : 'token'];
 }
 
-export async function runSteps(pass: Pass, steps: readonly Step[]): Promise<void> {
+function accessOf({ core, state, standby, target: { kind, declaration } }: Pass): Access {
+  if (kind === 'open') return 'unauthenticated';
+  if (standby !== undefined) return declaration.access;
+  return accessIn(declaration, state === 'standby' ? clusterState(core) : state);
+}
+
+function kindOf({ request, target, state, standby, forwarding }: Pass, access: Access): Kind {
+  if (standby !== undefined) return 'standby-read';
+  if (request.forwarded !== undefined) return 'forwarded';
+  if (forwarding !== undefined) return 'forward';
+  if (target.kind === 'help') return 'help';
+  const { outsideTransaction } = target.declaration;
+  switch (access) {
+    case 'dr-operation':
+      return 'dr-operation';
+    case 'login':
+      return 'ordinary';
+    case 'unauthenticated':
+      return outsideTransaction ? 'bare' : 'ordinary';
+    case 'token':
+    case 'sudo':
+      if (state === 'standby') return 'standby-control';
+      return outsideTransaction ? 'control' : 'ordinary';
+  }
+}
+
+async function runSteps(pass: Pass, steps: readonly Step[]): Promise<void> {
   for (const step of steps) {
     const running = STEPS[step](pass);
     if (running !== undefined) await running;
@@ -150,18 +166,20 @@ function transactionOf(pass: Pass, steps: readonly Step[]): (tx: Tx) => Promise<
 
 /** Runs the `ahead` column, then the handler's call to the outside. The node may have another role afterwards. */
 async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepAside): Promise<void> {
-  const { core, request, target } = pass;
+  const { core, request, target, standby, store } = pass;
   const { ahead } = handlerOf(pass);
   if (ahead === undefined || steps.length === 0) return;
+  // A standby node does long work only where the declaration says that it calls no external system.
+  if (standby !== undefined && target.declaration.onStandbyNode !== 'serve') notActive();
   const work = transactionOf(pass, steps);
   try {
-    await (ahead.makes === undefined
-      ? core.store.read((tx) => work(withoutWrites(tx)))
-      : core.store.transact(work, (writes) => beforeCommit(pass, writes)));
+    await (ahead.makes === undefined && standby === undefined
+      ? store.read((tx) => work(withoutWrites(tx)))
+      : store.transact(work, (writes) => beforeCommit(pass, writes)));
   } catch (failure) {
     if (failure !== HELD) throw failure;
     await stepAside(() => awaitTurn(pass));
-    admit(core, { path: request.path, declaration: target.declaration }, routingFacts(core));
+    readmit(pass);
     return reachOutside(pass, steps, stepAside);
   }
   pass.tx = undefined;
@@ -172,21 +190,26 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
     core.mounts.of(target.mount).reach(
       (world) => {
         keepIntent(pass, world);
-        return ahead.reach(pass.question, coveredWorld(pass, trackedWorld(pass, world)));
+        return ahead.reach(pass.question, worldOf(pass, world));
       },
       { onlyLooks: ahead.onlyLooks, requestMsMax: request.listener.requestMsMax },
     ),
   );
   pass.finding = await (pass.attempt?.watch(call) ?? call);
   pass.phase = 'reached';
-  admit(core, { path: request.path, declaration: target.declaration }, routingFacts(core));
+  readmit(pass);
+}
+
+function worldOf(pass: Pass, world: World): World {
+  const tracked = trackedWorld(pass, world);
+  return pass.standby ? { ...tracked, write: notActive, writeAll: notActive } : coveredWorld(pass, tracked);
 }
 
 async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
   if (steps.length === 0) return;
   let commits = false;
   await inItsTurn(pass, handlerOf(pass), () =>
-    pass.core.store.transact(transactionOf(pass, steps), (writes) => {
+    pass.store.transact(transactionOf(pass, steps), (writes) => {
       commits = true;
       if (pass.phase === 'no-effect') pass.phase = 'committing';
       return beforeCommit(pass, writes);

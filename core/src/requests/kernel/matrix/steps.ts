@@ -36,6 +36,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { accessQuestion } from '../authorization/access-question.ts';
 import { REACH_MS_MAX } from '../bulkheads/reach.ts';
 import { takeCall } from '../bulkheads/request-shares.ts';
+import { confirmRead, confirmSharedData } from '../consistency/standby-read.ts';
 import { clusterState } from '../core.ts';
 import { awaitKeys } from '../durability/await-keys.ts';
 import { awaitSecondaries } from '../durability/await-secondaries.ts';
@@ -52,7 +53,7 @@ import { refuseUnsupportedHeaders } from '../validation/unsupported.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
 import type { Step } from './matrix.ts';
 import { refuseCommitted, requireMfa } from './mfa.ts';
-import { auditRecord, contextOf, effectiveTtls, isStandbyRead, type Pass } from './pass.ts';
+import { auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
 
 /** What token functions need from a core. */
 export function tokenDeps(core: Pass['core']): TokenDeps {
@@ -204,7 +205,7 @@ function auditRequest(pass: Pass): Promise<void> | undefined {
  * itself. Any other request fails while the audit devices are closed.
  */
 function goesWithoutDevices(pass: Pass): boolean {
-  if (!pass.core.audit.isStopped || isStandbyRead(pass)) return false;
+  if (!pass.core.audit.isStopped || pass.standby !== undefined) return false;
   return pass.state !== 'active' || pass.target.declaration.outsideTransaction === true;
 }
 
@@ -474,6 +475,8 @@ export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | v
   handle,
   takeResponse,
   confirmWhole,
+  confirmSharedData,
+  confirmRead,
   writeIdentity,
   forgetFailures,
   requireMfa,

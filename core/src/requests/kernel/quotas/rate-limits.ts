@@ -18,7 +18,7 @@ import { featureKey } from '../../../storage/ledger/features.ts';
 import type { HttpAnswer } from '../answer.ts';
 import type { Core } from '../core.ts';
 import { enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
-import { errorAnswer, jsonBody, refusalOf } from '../response/respond.ts';
+import { jsonBody } from '../response/respond.ts';
 import { mayHaveQuotas, QUOTA_FEATURES } from './in-use.ts';
 import { type ChargeDeps, chargesOf, plainCharges, type RateRules } from './rate-charges.ts';
 import { type Charge, RateCounts } from './rate-counts.ts';
@@ -116,48 +116,16 @@ export class RateLimits {
   }
 }
 
-/** `handle` for those requests that the limits let through. */
-export function limitRates(
-  deps: ChargeDeps,
-  limits: RateLimits,
-  handle: (request: Request) => Promise<HttpAnswer>,
-): (request: Request) => Promise<HttpAnswer> {
-  const { core } = deps;
-  return async (request) => {
-    const counted = request.handedOver?.rateHeaders;
-    if (counted !== undefined) return withHeaders(await handle(request), counted);
-    if (limits.isIdle()) return handle(request);
-    let verdict: Verdict;
-    let entered = request;
-    try {
-      verdict = limits.take(await limits.chargesOf(deps, request));
-      if (verdict.refusedBy !== undefined && verdict.isAudited) {
-        const found = enterWithoutStorage(request) ?? (await deps.read((tx) => enterNamespace(tx, request)));
-        entered = found.request;
-      }
-    } catch (failure) {
-      return errorAnswer(refusalOf(core, request, failure));
-    }
-    if (verdict.refusedBy !== undefined) return refuseOverLimit(core, request, entered, verdict);
-    return withHeaders(await handle(request), verdict.headers);
-  };
-}
-
-export function withHeaders(answer: HttpAnswer, headers: Verdict['headers']): HttpAnswer {
-  return { ...answer, headers: { ...answer.headers, ...headers } };
-}
-
-/** `request` is as it was sent, and `entered` the same in its namespace. */
 export async function refuseOverLimit(
-  { env, audit }: Pick<Core, 'env' | 'audit'>,
+  { core: { env, audit }, read }: Omit<ChargeDeps, 'router'>,
   request: Request,
-  entered: Request,
   { refusedBy, isAudited, headers }: Verdict,
 ): Promise<HttpAnswer> {
   env.metrics.increment('vault.quota.rate_limit.violation', 1, refusedBy);
   const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];
   if (isAudited) {
-    const record = { request: entered, caller: undefined, mount: undefined };
+    const entered = enterWithoutStorage(request) ?? (await read((tx) => enterNamespace(tx, request)));
+    const record = { request: entered.request, caller: undefined, mount: undefined };
     try {
       await audit.request(record);
       await audit.response({ ...record, errors, status: 429 });

@@ -1,8 +1,17 @@
-/** Gathers the facts for `routeRequest`, and turns each result other than "serve" into a Refusal. */
-import { NotActive, Refusal, sealedRefusal } from '../../../base/refusal.ts';
+/** Gathers the facts for `routeRequest`, and throws for each result that ends a request on this thread. */
+
+import { NeedsWriter, NotActive, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
-import { type Core, clusterState } from '../core.ts';
-import { type RefusalReason, type RoutedRequest, type RoutingFacts, routeRequest } from './route-request.ts';
+import { type Core, roleState } from '../core.ts';
+import type { Pass } from '../matrix/pass.ts';
+import {
+  type Admitted,
+  type RefusalReason,
+  type RoutedRequest,
+  type Routing,
+  type RoutingFacts,
+  routeRequest,
+} from './route-request.ts';
 
 export const NO_SUCCESSOR =
   'this cluster has switched over to another one, and cannot reach it. The request did nothing: try again';
@@ -22,16 +31,36 @@ export class ForSuccessor extends Refusal {
   }
 }
 
-export function routingFacts(core: Core): RoutingFacts {
-  return { node: core.nodeState(), cluster: clusterState(core) };
+export function routingFacts(core: Core, isWorker = false, servesReads = false): RoutingFacts {
+  const node = core.nodeState();
+  return { node, cluster: node === 'standby' ? roleState(core.replication) : node, isWorker, servesReads };
 }
 
-/** Returns only when this node serves the request. */
-export function admit(core: Core, request: RoutedRequest, facts: RoutingFacts): void {
-  const routing = routeRequest(request, facts);
-  if (routing.kind === 'serve') return;
-  if (routing.kind === 'refuse') throw refusalFor(core, routing.reason);
-  throw routing.to === 'active-node' ? new NotActive() : new ForSuccessor(routing.to);
+/** Returns only when this thread answers the request. */
+export function admit(core: Core, request: RoutedRequest, facts: RoutingFacts): Admitted {
+  return follow(core, routeRequest(request, facts));
+}
+
+/** After a wait outside the gate, in which the node may have changed its role. */
+export function readmit({ core, request: { path, operation }, target, isOnWorker, standby }: Pass): void {
+  const facts = routingFacts(core, isOnWorker, standby !== undefined);
+  admit(core, { path, operation, declaration: target.declaration }, facts);
+}
+
+/** The pipeline turns what this throws into an answer, which tells the edge where the request goes. */
+export function follow(core: Core, routing: Routing): Admitted {
+  switch (routing.kind) {
+    case 'main-thread':
+      throw new NeedsWriter();
+    case 'active-node':
+      throw new NotActive();
+    case 'successor':
+      throw new ForSuccessor(routing.port);
+    case 'refuse':
+      throw refusalFor(core, routing.reason);
+    default:
+      return routing;
+  }
 }
 
 /** `admit` for a primary with `stop_reads`. */

@@ -2,7 +2,7 @@
 
 import { accessIn, type NodeState, type OperationDeclaration, type OperationName } from '@holdfast/api';
 import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
-import { Refusal } from '../../../base/refusal.ts';
+import { NotActive, Refusal } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Request } from '../../../model/logical/request.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
@@ -10,7 +10,7 @@ import { lackingMountOver } from '../../../model/mounts/hidden.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { backendOf, findMount } from '../../../model/mounts/table.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
-import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import { asksForHelp, type HelpDeps, helpTarget } from '../matrix/help.ts';
 import { type Pass, type Target, undeclared } from '../matrix/pass.ts';
@@ -35,19 +35,25 @@ export function systemDeclaration(
 /** The request as its namespace sees it, and what answers it. */
 export type Located = { readonly request: Request; readonly target: Target };
 
-export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts): Promise<Located> {
+export async function locate(
+  deps: HelpDeps,
+  store: Store,
+  given: Request,
+  facts: RoutingFacts,
+): Promise<Located> {
   const { core } = deps;
   const { operation, path } = given;
   if (path.endsWith('/') && (operation === 'update' || operation === 'patch')) {
     throw new Refusal(400, "cannot write to a path ending in '/'");
   }
   const help = asksForHelp(given);
-  // Only an active node may read the mount table.
-  if (help || !path.startsWith('sys/')) admit(core, { path, declaration: undefined }, facts);
-  if (given.listener.chroot !== undefined && facts.node !== 'active') confineToStatus(deps, given, facts);
+  // Only an active node and a standby read may use the mount table.
+  if (help || !path.startsWith('sys/')) admit(core, { path, operation, declaration: undefined }, facts);
+  const hasStorage = facts.node === 'active' || facts.servesReads;
+  if (given.listener.chroot !== undefined && !hasStorage) confineToStatus(deps, given, facts);
   const entered =
-    enterWithoutStorage(given, facts.node !== 'active' || isStatus(deps.router, given)) ??
-    (await core.store.read((tx) => enterNamespace(tx, given)));
+    enterWithoutStorage(given, !hasStorage || isStatus(deps.router, given)) ??
+    (await store.read((tx) => enterNamespace(tx, given)));
   const { request, unknown } = entered;
   if (unknown !== undefined) {
     const target = missing(operation, undefined, 404, [
@@ -58,7 +64,10 @@ export async function locate(deps: HelpDeps, given: Request, facts: RoutingFacts
     ]);
     return { request, target: { ...target, kind: 'open' } };
   }
-  return { request, target: await (help ? helpTarget(deps, request) : targetOf(deps, entered, facts)) };
+  return {
+    request,
+    target: await (help ? helpTarget(deps, request) : targetOf(deps, store, entered, facts)),
+  };
 }
 
 /** A node that cannot read namespaces serves the root namespace. On a listener with a chroot it serves only its status. */
@@ -77,12 +86,13 @@ function isStatus(router: Router, { path, operation }: Request): boolean {
 }
 
 /** Endpoints below `sys/` manage the whole cluster unless they say otherwise. */
-export function answersIn({ namespace }: Request, { endpoint }: Route): boolean {
+function answersIn({ namespace }: Request, { endpoint }: Route): boolean {
   return namespace === undefined || endpoint.backend !== 'sys' || endpoint.inNamespaces === true;
 }
 
 async function targetOf(
   { core, router }: HelpDeps,
+  store: Store,
   { request, found }: Entered,
   facts: RoutingFacts,
 ): Promise<Target> {
@@ -93,8 +103,7 @@ async function targetOf(
     const reads = operation === 'read' || operation === 'list';
     const isFiltered =
       reads &&
-      (await core.store.read((tx) => lackingMountOver(inNamespace(tx, request.namespace), bare))) !==
-        undefined;
+      (await store.read((tx) => lackingMountOver(inNamespace(tx, request.namespace), bare))) !== undefined;
     return missing(operation, undefined, 404, isFiltered ? [] : noHandler(path));
   }
   const { mount, rest } = found;
@@ -116,11 +125,12 @@ async function targetOf(
 }
 
 /** Namespace and mount table may have changed since `locate`, so each transaction reads them again. */
-export async function confirmMount({ target, request }: Pass, tx: ReadTx): Promise<void> {
+export async function confirmMount({ target, request, standby }: Pass, tx: ReadTx): Promise<void> {
   if (request.namespace !== undefined) await confirmNamespace(tx, request);
   if (target.mount === SYSTEM_MOUNT) return;
   const found = await findMount(inNamespace(tx, request.namespace), request.path);
-  if (found?.mount.uuid !== target.mount.uuid) throw new Refusal(404, noHandler(request.path));
+  if (found?.mount.uuid !== target.mount.uuid)
+    throw standby ? new NotActive() : new Refusal(404, noHandler(request.path));
 }
 
 /** The step `writeIdentity` does the work of this call. */

@@ -1,11 +1,28 @@
-/** Whether this node serves, forwards or refuses a request. Pure: `admission.ts` gathers the facts and acts on the result. */
-import type { NodeState, OperationDeclaration } from '@holdfast/api';
+/**
+ * Where a request runs: on which cluster, node and thread. Pure: `admission.ts` gathers the facts and acts on the result.
+ *
+ * It is asked before the body is read, and again when the endpoint is known. Invariant: a request that it sends elsewhere for its
+ * path alone would go there with any endpoint. What only running the request can tell is decided in `reroute.ts`.
+ */
+import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
 
 export type RoutedRequest = {
   readonly path: string;
-  /** Undefined when unknown. Such a request needs an active node. */
+  /** Undefined when unknown. Such a request is not about the node that gets it. */
   readonly declaration: OperationDeclaration | undefined;
+  /** Without it a request is no read for a standby node. */
+  readonly operation?: OperationName;
+  /** Absent until the mount table has been read. */
+  readonly target?: RoutedTarget;
+  /** The client asks for the active node, for response wrapping or for path help. */
+  readonly needsActiveNode?: boolean;
+};
+
+export type RoutedTarget = {
+  readonly mount: { readonly local: boolean };
+  /** With `subject` the request names a mount or device, which may be a local one. */
+  readonly route: { readonly endpoint: Endpoint; readonly subject?: unknown };
 };
 
 export type ClusterState = Exclude<NodeState, 'standby'>;
@@ -14,6 +31,10 @@ export type RoutingFacts = {
   readonly node: NodeState;
   /** The state of the active node. Differs from `node` only on a standby node. */
   readonly cluster: ClusterState;
+  readonly isWorker?: boolean;
+  /** This node is a performance standby that serves reads now. */
+  readonly servesReads?: boolean;
+  readonly isPerformanceSecondary?: boolean;
   /** For a while after a switchover: the new primary. */
   readonly successor?: SuccessorPort | 'unreachable' | undefined;
   /** `stop_reads` is set and the write lease has lapsed, so another cluster may have newer data. */
@@ -22,25 +43,71 @@ export type RoutingFacts = {
 
 export type RefusalReason = ClusterState | 'lease-lapsed' | 'successor-unreachable';
 
+/** This thread authorizes, audits and answers the request. */
+export type Admitted =
+  /** A performance secondary enforces `placement` after it has authorized the request. */
+  | { readonly kind: 'serve'; readonly placement?: Placement }
+  | { readonly kind: 'standby-read'; readonly placement?: undefined }
+  /** Only the handler runs there. */
+  | { readonly kind: 'performance-primary'; readonly placement: 'forward' };
+
 export type Routing =
-  | { readonly kind: 'serve' }
-  | { readonly kind: 'forward'; readonly to: 'active-node' | SuccessorPort }
+  | Admitted
+  | { readonly kind: 'main-thread' }
+  | { readonly kind: 'active-node' }
+  | { readonly kind: 'successor'; readonly port: SuccessorPort }
   | { readonly kind: 'refuse'; readonly reason: RefusalReason };
 
-const SERVE: Routing = { kind: 'serve' };
+export const SERVE: Admitted = { kind: 'serve' };
+export const MAIN_THREAD: Routing = { kind: 'main-thread' };
+export const ACTIVE_NODE: Routing = { kind: 'active-node' };
+const STANDBY_READ: Routing = { kind: 'standby-read' };
+const PERFORMANCE_PRIMARY: Routing = { kind: 'performance-primary', placement: 'forward' };
+
 const ACTIVE_ONLY: readonly NodeState[] = ['active'];
 
+/** These manage the cluster that gets the request, or its tokens. */
+const LOCAL_BACKENDS: ReadonlySet<string> = new Set(['sys', 'token', 'cubbyhole']);
+
+/** What request workers serve, by backend. These handlers keep nothing in memory but caches, wake no job and call nothing outside. */
+const ON_WORKERS: Readonly<Record<string, typeof onlyReads | undefined>> = {
+  'kv-v1': () => true,
+  'kv-v2': () => true,
+  cubbyhole: () => true,
+  token: (endpoint, operation) => endpoint.path.startsWith('create') || onlyReads(endpoint, operation),
+  transit: onlyReads,
+  approle: ({ path }) => path === 'login',
+};
+
 export function routeRequest(request: RoutedRequest, facts: RoutingFacts): Routing {
-  const { node, cluster, successor } = facts;
-  if (successor !== undefined && !isClusterLocal(request)) {
-    return successor === 'unreachable' ? refuse('successor-unreachable') : { kind: 'forward', to: successor };
-  }
-  const states = request.declaration?.states ?? ACTIVE_ONLY;
-  if (!states.includes(node))
-    return node === 'standby' ? { kind: 'forward', to: 'active-node' } : refuse(node);
-  if (!states.includes(cluster)) return refuse(cluster);
-  if (facts.leaseLapsed && node === 'active' && needsWriteLease(request)) return refuse('lease-lapsed');
-  return SERVE;
+  const routing = routeOnMainThread(request, facts);
+  if (!facts.isWorker) return routing;
+  const staysHere = routing.kind === 'serve' || routing.kind === 'standby-read';
+  return staysHere && suitsWorker(request, facts) ? routing : MAIN_THREAD;
+}
+
+/** Only the active node has the link to the performance primary. */
+export function toPerformancePrimary(node: NodeState): Routing {
+  return node === 'standby' ? ACTIVE_NODE : PERFORMANCE_PRIMARY;
+}
+
+/** Where an operation runs in a performance replication set. The primary checks a forwarded request with the same function. */
+export function placementOf(
+  { mount, route: { endpoint } }: RoutedTarget,
+  operation: OperationName,
+): Placement {
+  if (mount.local) return 'local';
+  const declaration = endpoint.operations[operation];
+  // Such a request is only ever refused, or answered with help.
+  if (declaration === undefined) return 'serve';
+  if (declaration.onPerformanceSecondary !== undefined) return declaration.onPerformanceSecondary;
+  if (declaration.outsideTransaction || LOCAL_BACKENDS.has(endpoint.backend)) return 'local';
+  return operation === 'read' || operation === 'list' || declaration.access === 'login' ? 'serve' : 'forward';
+}
+
+/** Whether every node answers this request itself, a standby node too. */
+export function isAboutNode({ declaration }: RoutedRequest): boolean {
+  return declaration?.states?.includes('standby') === true;
 }
 
 /** Whether a request is about this node or cluster, and would mean something else to another one. */
@@ -53,6 +120,55 @@ export function isClusterLocal({ path, declaration }: RoutedRequest): boolean {
 /** A new secondary must be able to unwrap its activation token. The write guard refuses to unwrap any other token. */
 export function needsWriteLease(request: RoutedRequest): boolean {
   return !isClusterLocal(request) && request.path !== 'sys/wrapping/unwrap';
+}
+
+function routeOnMainThread(request: RoutedRequest, facts: RoutingFacts): Routing {
+  const { node, cluster, successor } = facts;
+  if (successor !== undefined && !isClusterLocal(request))
+    return successor === 'unreachable'
+      ? refuse('successor-unreachable')
+      : { kind: 'successor', port: successor };
+  if (node === 'standby' && !isAboutNode(request))
+    return facts.servesReads && suitsStandby(request, facts) ? STANDBY_READ : ACTIVE_NODE;
+  const states = request.declaration?.states ?? ACTIVE_ONLY;
+  if (!states.includes(cluster)) return refuse(cluster);
+  if (facts.leaseLapsed && node === 'active' && needsWriteLease(request)) return refuse('lease-lapsed');
+  const { target, operation } = request;
+  if (!facts.isPerformanceSecondary || target === undefined || operation === undefined) return SERVE;
+  const placement = placementOf(target, operation);
+  return placement === 'forward' && target.route.subject === undefined
+    ? toPerformancePrimary(node)
+    : { kind: 'serve', placement };
+}
+
+function suitsStandby(request: RoutedRequest, facts: RoutingFacts): boolean {
+  const { path, declaration, operation, target } = request;
+  if (operation === undefined || request.needsActiveNode) return false;
+  if (target !== undefined) return isLocalRead(target, operation, facts);
+  if (path.startsWith('sys/')) return declaration?.onStandbyNode === 'serve';
+  return operation === 'read' || operation === 'list' || operation === 'update';
+}
+
+function suitsWorker({ path, operation, target }: RoutedRequest, facts: RoutingFacts): boolean {
+  if (target === undefined || operation === undefined) return !path.startsWith('sys/');
+  if (facts.isPerformanceSecondary && !isLocalRead(target, operation, facts)) return false;
+  const { endpoint } = target.route;
+  return ON_WORKERS[endpoint.backend]?.(endpoint, operation) === true;
+}
+
+/** Whether the operation only reads, and this cluster's data may answer it. */
+function isLocalRead(target: RoutedTarget, operation: OperationName, facts: RoutingFacts): boolean {
+  const placement = facts.isPerformanceSecondary ? placementOf(target, operation) : 'serve';
+  return (placement === 'serve' || placement === 'local') && onlyReads(target.route.endpoint, operation);
+}
+
+/** As far as the declaration tells. */
+function onlyReads({ backend, operations }: Endpoint, operation: OperationName): boolean {
+  const declaration = operations[operation];
+  if (declaration === undefined) return false;
+  if (declaration.onStandbyNode === 'serve') return true;
+  const isRead = operation === 'read' || operation === 'list';
+  return isRead && backend !== 'sys' && declaration.access !== 'login';
 }
 
 function refuse(reason: RefusalReason): Routing {

@@ -1,0 +1,30 @@
+/** The pipeline on the main thread, which has the gate and all state that requests share. */
+import type { Request } from '../../model/logical/request.ts';
+import type { HttpAnswer } from './answer.ts';
+import { indexHeader } from './consistency/headers.ts';
+import { createNamespaceLog } from './namespaces/ignored.ts';
+import { type PipelineDeps, runPipeline, settled, type Thread } from './pipeline.ts';
+import type { Gate } from './routing/gate.ts';
+
+type Deps = Omit<PipelineDeps, 'thread' | 'logNamespace'> & { readonly gate: Gate };
+
+export function createPipeline({ gate, ...parts }: Deps): (request: Request) => Promise<HttpAnswer> {
+  const { core } = parts;
+  const thread: Thread = {
+    kind: 'main',
+    gate,
+    indexHeader: (atPrimary) => indexHeader(core, atPrimary),
+    confirmServing: () => settled(core),
+  };
+  const deps = { ...parts, thread, logNamespace: createNamespaceLog(core.env) };
+  return async (request) => {
+    // A scrape of the metrics is in flight too, so it never sees a stale gauge.
+    const work = core.inFlight.enter(request);
+    core.env.metrics.gauge('vault.core.in_flight_requests', core.inFlight.count());
+    try {
+      return await runPipeline(deps, work);
+    } finally {
+      core.inFlight.leave(work);
+    }
+  };
+}

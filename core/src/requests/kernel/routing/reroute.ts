@@ -1,0 +1,60 @@
+/**
+ * Where a request goes that finds out in the matrix that it belongs elsewhere: a step fails, and `reroute` names the destination.
+ *
+ * Invariant: it leaves only while it has stored nothing here, and its `failed` column does not run. So it has one pair of audit
+ * lines, and takes one use of its token.
+ */
+import { WrongCredentials } from '../../../backends/auth/lockout/wrong-credentials.ts';
+import { EMPTY } from '../../../base/bytes.ts';
+import { NeedsWriter, Refusal } from '../../../base/refusal.ts';
+import { OverShare } from '../../../base/shares.ts';
+import { IdentityWrite } from '../../../model/identity/change.ts';
+import type { HandedOver, Request } from '../../../model/logical/request.ts';
+import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
+import { DamagedData } from '../../../storage/engine/engine.ts';
+import type { HttpAnswer } from '../answer.ts';
+import { hasEffect, type Pass } from '../matrix/pass.ts';
+import { handlerOf } from '../matrix/steps.ts';
+import { ACTIVE_NODE, MAIN_THREAD, type Routing, SERVE, toPerformancePrimary } from './route-request.ts';
+
+/** "serve" when `failure` is the answer. */
+export function reroute(pass: Pass, failure: unknown): Routing {
+  if (pass.isOnWorker && needsMainThread(pass, failure)) return MAIN_THREAD;
+  if (pass.standby !== undefined) {
+    // Every failure but the client's mistake may be this node's own.
+    return pass.isReadConfirmed || (failure instanceof Refusal && failure.status < 500) ? SERVE : ACTIVE_NODE;
+  }
+  return failure instanceof SharedWrite && mayForward(pass)
+    ? toPerformancePrimary(pass.core.nodeState())
+    : SERVE;
+}
+
+/** A worker's answer for the main thread, which repeats neither the request line nor the count under a rate limit. */
+export function handOver(
+  { id }: Request,
+  isAudited = false,
+  rateHeaders?: HandedOver['rateHeaders'],
+): HttpAnswer {
+  return { status: 421, headers: {}, body: EMPTY, handedOver: { id, isAudited, rateHeaders } };
+}
+
+function needsMainThread({ phase, caller }: Pass, failure: unknown): boolean {
+  if (phase === 'committed') return false;
+  if (failure instanceof NeedsWriter) return true;
+  // The main thread has the link to the performance primary.
+  if (failure instanceof SharedWrite || failure instanceof IdentityWrite) return true;
+  // It records the damage, and may know a node that has the entry intact.
+  if (failure instanceof DamagedData && phase === 'no-effect') return true;
+  // Connections are not spread evenly, so no worker refuses a tenant.
+  if (failure instanceof OverShare) return true;
+  // A wrong credential counts towards a lockout, and a refusal takes a use of its token. Neither may be lost to a conflict.
+  return (
+    failure instanceof WrongCredentials || (failure instanceof Refusal && (caller?.token.numUses ?? 0) > 0)
+  );
+}
+
+function mayForward(pass: Pass): boolean {
+  const { placement, forwarding, intent, intended } = pass;
+  if (forwarding !== undefined || (placement !== 'forward' && placement !== 'serve')) return false;
+  return !hasEffect(pass) || (handlerOf(pass).ahead?.onlyLooks === true && intent === undefined && !intended);
+}

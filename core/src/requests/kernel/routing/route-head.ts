@@ -1,0 +1,33 @@
+/** What a standby node does with a request, as far as method and path tell. The edge asks before it has read the body. */
+import type { OperationName } from '@holdfast/api';
+import type { RequestHead } from '../answer.ts';
+import { systemDeclaration } from './locate-target.ts';
+import type { Router } from './path-router.ts';
+import { type RoutingFacts, routeRequest } from './route-request.ts';
+
+export type HeadRouting = 'about-node' | 'standby-read' | 'active-node';
+
+const OPERATIONS: Readonly<Record<string, readonly OperationName[] | undefined>> = {
+  GET: ['read', 'list'],
+  HEAD: ['read'],
+  LIST: ['list'],
+  PUT: ['update'],
+  POST: ['update'],
+  DELETE: ['delete'],
+};
+
+export function routeHead(
+  router: Router,
+  { method, path, declined }: RequestHead,
+  servesReads: boolean,
+): HeadRouting {
+  const facts: RoutingFacts = { node: 'standby', cluster: 'active', servesReads: servesReads && !declined };
+  for (const operation of OPERATIONS[method] ?? []) {
+    const { kind } = routeRequest(
+      { path, operation, declaration: systemDeclaration(router, path, operation) },
+      facts,
+    );
+    if (kind !== 'active-node') return kind === 'standby-read' ? kind : 'about-node';
+  }
+  return 'active-node';
+}
