@@ -31,7 +31,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an-end-for-ever',
-    file: 'replication/dr/secondary/follower-session.ts',
+    file: 'replication/dr/secondary/wal-receiver.ts',
     find: 'sealed: this.#primaryDemoted,',
     replace: 'sealed: this.#primaryDemoted || previous?.sealed === true,',
     breaks: 'a primary that was demoted and promoted again still counts as demoted',
@@ -39,28 +39,23 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'partial-sync-looks-fresh',
-    file: 'replication/dr/secondary/announced-heads.ts',
-    find: 'if (this.#ledger.repairing()) return undefined;',
-    replace: '',
+    file: 'replication/dr/secondary/wal-receiver.ts',
+    find: 'const fresh = this.#ledger.repairing()',
+    replace: 'const fresh = false',
     breaks: 'a partially synced secondary reports no lag',
     profile: 'interrupted-rejoin',
   },
   {
     name: 'sent-counts-as-held',
-    file: 'replication/dr/primary/shipper.ts',
-    find: "if (atHead) this.#phase = 'stream';",
-    replace: "this.#acknowledged = last.index;\n      if (atHead) this.#phase = 'stream';",
+    file: 'replication/skeleton/shipper.ts',
+    find: 'this.#sent = batch.index;',
+    replace: 'this.#sent = batch.index;\n    this.#acknowledged.raise(batch.index);',
     breaks: 'WAL entries in flight count as acknowledged',
     also: [
       {
-        file: 'replication/dr/primary/shipper.ts',
-        find: 'index < this.#acknowledged || index > this.#sent',
+        file: 'replication/skeleton/shipper.ts',
+        find: 'index < this.#acknowledged.value || index > this.#sent',
         replace: 'index > this.#sent',
-      },
-      {
-        file: 'replication/dr/primary/shipper.ts',
-        find: "not sent');\n    this.#acknowledged = index;",
-        replace: "not sent');\n    this.#acknowledged = Math.max(this.#acknowledged, index);",
       },
     ],
     profile: 'far-away',
@@ -154,7 +149,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an-answer-takes-back-the-end',
-    file: 'replication/dr/secondary/follower-session.ts',
+    file: 'replication/dr/secondary/wal-receiver.ts',
     find: '    this.#primaryDemoted = true;\n    this.#noteContact(head);',
     replace:
       '    this.#primaryDemoted = true;\n    this.#noteContact(head);\n    this.#primaryDemoted = false;',

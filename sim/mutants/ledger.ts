@@ -166,9 +166,9 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
         replace: 'false as boolean',
       },
       {
-        file: 'replication/dr/primary/session.ts',
-        find: '(mine === undefined || mine === request.hash)',
-        replace: 'true',
+        file: 'replication/skeleton/shipper.ts',
+        find: 'mine !== undefined && mine !== hash',
+        replace: 'false',
       },
       {
         file: 'replication/dr/secondary/decide-catch-up.ts',

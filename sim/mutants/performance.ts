@@ -1,14 +1,14 @@
 /** Bugs in performance replication. */
 import type { Mutant } from '../src/mutants/mutant.ts';
 
-const SHIPPER = 'replication/performance/primary/shipper.ts';
+const FEED = 'replication/performance/primary/filtered-feed.ts';
 const PASSING = 'const passing = ops.filter(({ key }) => selection.includes(key));';
 const SECONDARY = 'replication/performance/secondary';
 
 export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'leases-are-shipped',
-    file: SHIPPER,
+    file: FEED,
     find: PASSING,
     replace:
       "const passing = ops.filter(({ key }) => selection.includes(key) || key.startsWith('local/lease/'));",
@@ -25,7 +25,7 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'the-filter-is-read-once',
-    file: SHIPPER,
+    file: FEED,
     find: 'isSame && last.revision === revision',
     replace: 'last !== undefined',
     breaks: 'a changed filter applies only to the next connection',
@@ -69,7 +69,7 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-mount-appears-before-its-data',
-    file: `${SECONDARY}/follower-session.ts`,
+    file: `${SECONDARY}/change-receiver.ts`,
     find: 'applier.hold(intersection(applier.held, filter));',
     replace: 'applier.hold(filter);',
     breaks: 'a mount that a filter lets pass again is served before its data has arrived',

@@ -179,7 +179,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'fresh-by-late-news',
-    file: 'replication/dr/secondary/follower-session.ts',
+    file: 'replication/dr/secondary/wal-receiver.ts',
     find: 'tracker.heard(contact, fresh);',
     replace: 'tracker.heard(contact, fresh && { ...fresh, monotonic: env.clock.monotonic() });',
     breaks: 'a late response makes a secondary appear caught up',
@@ -226,7 +226,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'shipped-from-the-next-but-one',
-    file: 'replication/dr/primary/shipper.ts',
+    file: 'replication/skeleton/shipper.ts',
     find: 'this.#sent = index;',
     replace: 'this.#sent = index + 1;',
     breaks: 'streaming skips the first missing WAL entry',
@@ -265,9 +265,9 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'promotes-itself',
     file: 'replication/dr/secondary/follower.ts',
-    find: "      if (next === 'halt') return;",
+    find: 'tracker.connecting();',
     replace:
-      "      const { barrier, identity, tracker } = this.#context;\n      const { heardMonotonic } = tracker.snapshot();\n      if (heardMonotonic !== undefined && env.clock.monotonic() - heardMonotonic > 5000) {\n        void barrier.openEpoch(identity.clusterId, async () => undefined).catch(() => undefined);\n      }\n      if (next === 'halt') return;",
+      'const { heardMonotonic } = tracker.snapshot();\n      if (heardMonotonic !== undefined && env.clock.monotonic() - heardMonotonic > 5000) {\n        void barrier.openEpoch(identity.clusterId, async () => undefined).catch(() => undefined);\n      }\n      tracker.connecting();',
     breaks: 'a secondary promotes itself when its primary is unreachable',
     profile: 'failover-storm',
   },
@@ -280,7 +280,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'pong-with-their-own-head',
-    file: 'replication/dr/primary/session.ts',
+    file: 'replication/dr/primary/wal-sender.ts',
     find: `      time: now,
       head,
 `,
@@ -292,17 +292,17 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'acknowledgements-are-not-noted',
-    file: 'replication/dr/primary/session.ts',
-    find: 'this.#stage.shipper.acknowledge(index);',
-    replace: 'void index;',
+    file: 'replication/dr/primary/wal-sender.ts',
+    find: 'this.#shipper.acknowledge(index);\n    this.#noteApplied(',
+    replace: 'this.#noteApplied(',
     breaks: 'a primary ignores the acknowledgements of its secondary',
     profile: 'three-clusters',
   },
   {
     name: 'the-end-is-not-waited-for',
-    file: 'replication/dr/primary/session.ts',
-    find: '    await this.#waiters.until(settled, DEMOTE_DRAIN_MS_MAX);\n    if (!settled()) this.close();',
-    replace: '    void settled;',
+    file: 'replication/dr/primary/wal-sender.ts',
+    find: 'if (!(await confirmed)) session.close();',
+    replace: 'void confirmed;',
     breaks: 'a demotion returns before its secondaries learn of it',
     profile: 'three-clusters',
   },
@@ -364,9 +364,10 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'always-compares',
-    file: 'replication/dr/primary/session.ts',
-    find: `const result = !fits ? 'diverged' : !retained || mine === undefined ? 'behind' : 'following';`,
-    replace: `const result = !fits ? 'diverged' : request.index < head.index - 3 || !retained || mine === undefined ? 'behind' : 'following';`,
+    file: 'replication/dr/primary/wal-sender.ts',
+    find: 'const result = await locate(ledger, request);',
+    replace: `const found = await locate(ledger, request);
+    const result = found === 'following' && request.index < head.index - 3 ? 'behind' : found;`,
     breaks: 'a short gap triggers a resync instead of WAL catch-up',
     profile: 'flapping-link',
   },

@@ -10,7 +10,7 @@ import { newProgress } from '../sync/progress.ts';
 import { runSync } from '../sync/run.ts';
 import { serveSyncRequest } from '../sync/server.ts';
 import { MemoryNetwork } from '../testing/memory-network.ts';
-import { type ClientProtocol, dial, HandshakeRefused } from './dial.ts';
+import { type ClientProtocol, dial, RefusedByPrimary } from './dial.ts';
 import { createSecondaryLeaf, createSetCa } from './enroll/ca.ts';
 import { storeCertificate, storeKeyPair } from './enroll/credentials.ts';
 import { expectFrame, FrameChannel } from './frames/channel.ts';
@@ -29,15 +29,14 @@ const GREETING: FrameTable<Greeting>['greeting'] = {
 const CODEC = new FrameCodec<Frame>({ greeting: GREETING, ...SYNC_FRAMES });
 const WAIT_MS = 1000;
 
-function protocol(text: string): ClientProtocol<Frame, FrameChannel<Frame>> {
+function protocol(text: string): ClientProtocol<Frame, void> {
   return {
     alpn: 'other',
     codec: CODEC,
-    async handshake(channel) {
-      await channel.send({ kind: 'greeting', text });
-      const response = expectFrame(await channel.receiveWithin(WAIT_MS), 'greeting');
-      if (response.text !== 'welcome') throw new HandshakeRefused(response.text);
-      return channel;
+    hello: () => ({ kind: 'greeting', text }),
+    welcomeIn(response) {
+      const said = expectFrame(response, 'greeting').text;
+      if (said !== 'welcome') throw new RefusedByPrimary(said, true);
     },
   };
 }
@@ -86,7 +85,7 @@ async function primaryAndLink() {
 test('a protocol with its own frame table dials a primary and syncs from it', async () => {
   const { env, ledger: theirs, link, network, signal } = await primaryAndLink();
   await write(theirs, { 'shared/a': '1', 'local/b': '2' });
-  const channel = await dial(env, network, link, protocol('hello'), signal);
+  const { channel } = await dial(env, network, link, protocol('hello'), signal);
   const primary = new SyncRequests((request) => channel.send(request));
   const reading = each(channel, (frame) => primary.deliver(frame as SyncResponse));
   const { ledger } = await open();
@@ -99,7 +98,7 @@ test('a protocol with its own frame table dials a primary and syncs from it', as
 
 test('a refusal is reported in preference to a later address that is down', async () => {
   const { env, link, network, signal } = await primaryAndLink();
-  await assert.rejects(dial(env, network, link, protocol('hi'), signal), HandshakeRefused);
+  await assert.rejects(dial(env, network, link, protocol('hi'), signal), RefusedByPrimary);
 });
 
 test('nothing is sent to a peer that does not match the pin', async () => {

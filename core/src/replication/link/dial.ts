@@ -14,17 +14,32 @@ import { addressesOf, materialOf, type PrimaryLink } from './primary-link.ts';
 const NEXT_ADDRESS_MS = 500;
 const NO_ADDRESS = 'the primary has no address';
 
-/** The primary was reached and refused the handshake. A protocol extends this with its reasons. */
-export class HandshakeRefused extends Error {
-  override readonly name: string = 'HandshakeRefused';
+/** The primary was reached, and one side refused the other. A protocol extends this with its reasons. */
+export class RefusedByPrimary extends Error {
+  override readonly name = 'RefusedByPrimary';
+  /** The same hello would be refused again. */
+  readonly isFinal: boolean;
+
+  constructor(message: string, isFinal: boolean) {
+    super(message);
+    this.isFinal = isFinal;
+  }
 }
 
-/** The client's side of a protocol. `Result` is what its handshake returns. */
-export type ClientProtocol<F extends AnyFrame, Result> = {
+/** The client's side of a handshake: one frame each way. */
+export type ClientProtocol<F extends AnyFrame, Welcome> = {
   readonly alpn: string;
   readonly codec: FrameCodec<F>;
-  /** Runs only after the peer has shown the primary's key. */
-  readonly handshake: (channel: FrameChannel<F>, address: string) => Promise<Result>;
+  /** Called only after the peer has shown the primary's key. */
+  hello(): F | Promise<F>;
+  /** Throws unless `response` is a welcome that this side accepts. */
+  welcomeIn(response: F | undefined): Welcome | Promise<Welcome>;
+};
+
+export type Welcomed<F extends AnyFrame, Welcome> = {
+  readonly channel: FrameChannel<F>;
+  readonly welcome: Welcome;
+  readonly address: string;
 };
 
 /** SHA-256 of the public key info in the peer's certificate, hex (R23). */
@@ -33,17 +48,17 @@ export function peerPin(env: Env, connection: Connection): string {
 }
 
 /**
- * Connects to the first address at which the handshake succeeds. Otherwise throws the first HandshakeRefused, or the
+ * Connects to the first address at which the handshake succeeds. Otherwise throws the first RefusedByPrimary, or the
  * last failure when no node refused.
  */
-export async function dial<F extends AnyFrame, Result>(
+export async function dial<F extends AnyFrame, Welcome>(
   env: Env,
   network: ReplicationNetwork,
   link: PrimaryLink,
-  protocol: ClientProtocol<F, Result>,
+  protocol: ClientProtocol<F, Welcome>,
   signal: Signal,
   addresses: readonly string[] = addressesOf(link),
-): Promise<Result> {
+): Promise<Welcomed<F, Welcome>> {
   let failure: unknown = new Fault(NO_ADDRESS);
   for (const address of addresses) {
     if (signal.aborted) throw signal.reason;
@@ -53,7 +68,7 @@ export async function dial<F extends AnyFrame, Result>(
       return await handshakeOver(env, link, protocol, connection, address, signal);
     } catch (error) {
       // A refusal is more informative than a later node that is merely down.
-      if (!(failure instanceof HandshakeRefused)) failure = error;
+      if (!(failure instanceof RefusedByPrimary)) failure = error;
     }
   }
   throw failure;
@@ -63,16 +78,16 @@ export async function dial<F extends AnyFrame, Result>(
  * As `dial`, but an address that does not answer delays the next one only briefly. For a protocol whose handshake has no
  * effect on a connection that the same client already has.
  */
-export async function dialStaggered<F extends AnyFrame, Result extends { readonly channel: FrameChannel<F> }>(
+export async function dialStaggered<F extends AnyFrame, Welcome>(
   env: Env,
   network: ReplicationNetwork,
   link: PrimaryLink,
-  protocol: ClientProtocol<F, Result>,
+  protocol: ClientProtocol<F, Welcome>,
   signal: Signal,
   addresses: readonly string[] = addressesOf(link),
-): Promise<Result> {
+): Promise<Welcomed<F, Welcome>> {
   const race = createScope(signal);
-  const results: Result[] = [];
+  const results: Welcomed<F, Welcome>[] = [];
   const failures: unknown[] = [];
   const attempts: Promise<unknown>[] = [];
   for (const address of addresses) {
@@ -94,19 +109,19 @@ export async function dialStaggered<F extends AnyFrame, Result extends { readonl
   if (first !== undefined) return first;
   if (signal.aborted) throw signal.reason;
   throw (
-    failures.find((error) => error instanceof HandshakeRefused) ?? failures.at(-1) ?? new Fault(NO_ADDRESS)
+    failures.find((error) => error instanceof RefusedByPrimary) ?? failures.at(-1) ?? new Fault(NO_ADDRESS)
   );
 }
 
 /** Checks the pin and runs the handshake on an open connection, which is closed if either fails. */
-export async function handshakeOver<F extends AnyFrame, Result>(
+export async function handshakeOver<F extends AnyFrame, Welcome>(
   env: Env,
   link: PrimaryLink,
-  protocol: ClientProtocol<F, Result>,
+  protocol: ClientProtocol<F, Welcome>,
   connection: Connection,
   address: string,
   signal: Signal,
-): Promise<Result> {
+): Promise<Welcomed<F, Welcome>> {
   const channel = new FrameChannel(connection, protocol.codec, env);
   // Stopping the caller's task must not wait for a primary that does not respond.
   const abort = () => channel.close();
@@ -117,7 +132,9 @@ export async function handshakeOver<F extends AnyFrame, Result>(
     if (peerPin(env, connection) !== link.primaryPin) {
       throw new Fault(`${address} does not hold the key of the primary`);
     }
-    return await protocol.handshake(channel, address);
+    await channel.sendWithin(await protocol.hello(), CONNECT_MS_MAX);
+    const welcome = await protocol.welcomeIn(await channel.receiveWithin(CONNECT_MS_MAX));
+    return { channel, welcome, address };
   } catch (error) {
     channel.close();
     throw error;

@@ -57,7 +57,7 @@ export async function surveyStranded(
   const lastPromotion = role?.kind === 'primary' ? await barrier.read(loadPromotion) : undefined;
   if (role?.kind === 'primary') {
     for (const { id, usedBy } of await barrier.read((tx) => SECONDARIES.list(tx)))
-      if (usedBy !== undefined) await ask(id, () => role.strandedRows(id));
+      if (usedBy !== undefined) await ask(id, () => role.server.sessions.strandedRows(id));
   }
   return {
     // Two clusters that were at the same head keep the same set.

@@ -116,7 +116,7 @@ export class Performance {
   /** What the secondaries still need of the WAL. */
   async followers(): Promise<readonly Follower[]> {
     const role = this.roles.running();
-    return role?.kind === 'primary' ? role.followers() : [];
+    return role?.kind === 'primary' ? role.server.followers() : [];
   }
 
   /** As `awaitFilterCover`. */

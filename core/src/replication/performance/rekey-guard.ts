@@ -11,7 +11,7 @@ const CONFIRM_MS_MAX = 2000;
 export function guardRekey(roles: RoleMachine, ofDr: RekeyGuard): RekeyGuard {
   const warnings = async (text: (ids: string) => string): Promise<readonly string[]> => {
     const role = roles.running();
-    const ids = role?.kind === 'primary' ? await role.behind(CONFIRM_MS_MAX) : [];
+    const ids = role?.kind === 'primary' ? await role.server.drain(CONFIRM_MS_MAX) : [];
     return ids.length === 0 ? [] : [text(ids.map((id) => `"${id}"`).join(', '))];
   };
   return {

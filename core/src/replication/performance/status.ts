@@ -12,11 +12,11 @@ import { shownRoot } from '../sync/shown-root.ts';
 import type { PerformanceDeps } from './deps.ts';
 import { loadPromotion, lossText, type Promotion } from './fencing/promotion.ts';
 import { PROTOCOL_VERSION } from './frames.ts';
+import { lagMsOf, type SessionView } from './primary/change-sender.ts';
 import type { PrimaryRole } from './primary/primary-role.ts';
-import { lagMsOf, type SessionView } from './primary/session.ts';
 import type { RoleMachine } from './role-machine.ts';
 import { currentEpoch, SECONDARIES } from './rows.ts';
-import type { Follower } from './secondary/follower.ts';
+import type { PerformanceFollower } from './secondary/follower.ts';
 import type { SecondaryRole } from './secondary/secondary-role.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
@@ -69,7 +69,7 @@ async function primaryStatus(
   return {
     mode: 'primary',
     cluster_id: role.row.setId,
-    state: role.problem() === undefined ? 'running' : 'idle',
+    state: role.server.port.problem === undefined ? 'running' : 'idle',
     ...(await dataStatus(deps, root)),
     primary_cluster_addr: role.row.configured.address,
     known_secondaries: ids,
@@ -81,7 +81,7 @@ async function primaryStatus(
     protocol_version: PROTOCOL_VERSION,
     cluster_address: role.addresses().map(shownAddress)[0] ?? '',
     last_promotion: promotionStatus(await barrier.read(loadPromotion)),
-    problem: role.problem() ?? null,
+    problem: role.server.port.problem ?? null,
   };
 }
 
@@ -153,7 +153,7 @@ function promotionStatus(promotion: Promotion | undefined): PerformancePromotion
   };
 }
 
-function linkStatus(follower: Follower | undefined, lagMs: number | undefined) {
+function linkStatus(follower: PerformanceFollower | undefined, lagMs: number | undefined) {
   if (follower === undefined) {
     const nobody = { primary_cluster_addr: '', known_primary_cluster_addrs: [], primaries: [] };
     return { state: 'idle', connection_state: 'idle', ...nobody } as const;

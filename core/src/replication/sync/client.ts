@@ -2,8 +2,8 @@
  * The client's side of the sync frames: numbers each request and matches the responses. Several requests may be in
  * flight, and the primary responds in order. The connection's one reader passes every response to `deliver`.
  */
-import { Fault } from '../../base/refusal.ts';
-import { MalformedFrame } from '../link/frames/wire.ts';
+
+import { Requests } from '../link/requests.ts';
 import type { FileRequest, FileResponse } from './file-frames.ts';
 import type { SyncRequest, SyncResponse } from './frames.ts';
 
@@ -36,19 +36,11 @@ export interface SyncClient<Kinds extends Kind = SyncRequest['kind']> {
   ): Promise<ResponseTo<K>>;
 }
 
-type Pending = {
-  readonly kind: Response['kind'];
-  readonly onPart: ((part: never) => Promise<void>) | undefined;
-  readonly resolve: (response: never) => void;
-  readonly reject: (error: Error) => void;
-};
-
 /** The requests in flight on one connection. */
 export class SyncRequests<R extends Request = SyncRequest> implements SyncClient<R['kind']> {
   readonly #send: (request: R) => Promise<void>;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new Requests<Response>();
   #nextId: number;
-  #closedBy: Error | undefined;
 
   constructor(send: (request: R) => Promise<void>, firstId = 1) {
     this.#send = send;
@@ -59,36 +51,21 @@ export class SyncRequests<R extends Request = SyncRequest> implements SyncClient
     request: Unnumbered<K>,
     onPart?: (part: ResponseTo<K>) => Promise<void>,
   ): Promise<ResponseTo<K>> {
-    if (this.#closedBy !== undefined) return Promise.reject(this.#closedBy);
-    return new Promise((resolve, reject) => {
-      const id = this.#nextId++;
-      this.#pending.set(id, { kind: RESPONSE_KIND[request.kind], onPart, resolve, reject });
-      // The ID is the one field that `Unnumbered` omits.
-      this.#send({ ...request, id } as unknown as R).catch((error: unknown) => {
-        this.#pending.delete(id);
-        reject(error instanceof Error ? error : new Fault('could not send a sync request', error));
-      });
-    });
+    const id = this.#nextId++;
+    // The ID is the one field that `Unnumbered` omits.
+    const send = () => this.#send({ ...request, id } as unknown as R);
+    return this.#pending.ask<(typeof RESPONSE_KIND)[K]>(
+      { kind: RESPONSE_KIND[request.kind], id },
+      send,
+      onPart,
+    );
   }
 
-  /** Throws MalformedFrame for a response that matches no request. */
-  async deliver(response: Response): Promise<void> {
-    const pending = this.#pending.get(response.id);
-    if (pending?.kind !== response.kind) throw new MalformedFrame(`unsolicited ${response.kind}`);
-    // The casts hold because the kinds were compared above.
-    if (response.kind === 'entries-answer' && response.more) {
-      if (pending.onPart === undefined) throw new MalformedFrame('unexpected multi-part response');
-      await pending.onPart(response as never);
-      return;
-    }
-    this.#pending.delete(response.id);
-    pending.resolve(response as never);
+  deliver(response: Response): Promise<void> {
+    return this.#pending.deliver(response);
   }
 
-  /** Fails every pending and every later request. */
   close(reason: Error): void {
-    this.#closedBy = reason;
-    for (const { reject } of this.#pending.values()) reject(reason);
-    this.#pending.clear();
+    this.#pending.close(reason);
   }
 }

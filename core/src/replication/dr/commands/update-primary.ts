@@ -3,6 +3,7 @@
 import { assert } from '../../../base/assert.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { connectRefusal } from '../../link/enroll/resolve.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
@@ -14,7 +15,7 @@ import type { DrContext } from '../context.ts';
 import type { Dr } from '../dr.ts';
 import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
 import type { Plan } from '../plan.ts';
-import { dialPrimary, RefusedByPrimary, withAddressesOf } from '../protocol/dial.ts';
+import { dialPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { proven } from '../protocol/lineage-proof.ts';
 import type { Welcome } from '../protocol/welcome.ts';

@@ -16,7 +16,7 @@ import type { Reading } from '../../../storage/ledger/ledger.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import { addressesOf } from '../../link/primary-link.ts';
-import { type Dialled, dialPrimary, greetOver, RefusedByPrimary } from '../protocol/dial.ts';
+import { type Dialled, DrRefusal, dialPrimary, greetOver } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/hello.ts';
 import { isProven, proven } from '../protocol/lineage-proof.ts';
@@ -92,7 +92,7 @@ class Attempts {
       if ((await announceToAll(this.#deps, signal)) === 'fenced') this.fenced.resolve(true);
       this.#intervalMs = ANNOUNCE_MS;
     } catch (error) {
-      if (!(error instanceof RefusedByPrimary)) {
+      if (!(error instanceof DrRefusal)) {
         this.#intervalMs = this.#confirmed ? RECONNECT_MS_MAX : ANNOUNCE_MS;
         throw error;
       }
@@ -114,19 +114,19 @@ class Attempts {
 /**
  * One attempt at all addresses in parallel, which ends with the first answer. A load balancer may lead back here by now, or
  * hang until the connect timeout, and the former primary must be reached before it serves.
- * Undefined when neither side is fenced. Throws RefusedByPrimary, or the first Fault.
+ * Undefined when neither side is fenced. Throws DrRefusal, or the first Fault.
  */
 async function announceToAll(deps: AnnounceDeps, parent: Signal): Promise<'fenced' | undefined> {
   const scope = createScope(parent);
   const answers = addressesOf(deps.link).map((address) =>
     announceTo(deps, address, scope.signal).catch((error: unknown) => {
-      if (error instanceof RefusedByPrimary) return error;
+      if (error instanceof DrRefusal) return error;
       throw error;
     }),
   );
   try {
     const answer = await Promise.any(answers);
-    if (answer instanceof RefusedByPrimary) throw answer;
+    if (answer instanceof DrRefusal) throw answer;
     return answer;
   } catch (error) {
     throw error instanceof AggregateError ? error.errors[0] : error;
@@ -156,7 +156,7 @@ export async function answerCall(deps: AnnounceDeps, connection: Connection, sig
     );
   } catch (error) {
     // A refusal is how it reports that it is fenced.
-    if (!(error instanceof RefusedByPrimary)) throw error;
+    if (!(error instanceof DrRefusal)) throw error;
   }
 }
 

@@ -1,14 +1,15 @@
-/** The primary's side of one handshake: reads the first frame, gathers the facts for `decideAdmission`, and acts on the result. */
+/** The primary's side of one handshake: gathers the facts for `decideAdmission` and acts on the result. */
 import { assert } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { loadCertificate } from '../../link/enroll/credentials.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
+import type { Caller } from '../../skeleton/cluster-port.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { rowOfCopy } from '../fencing/copy.ts';
 import type { Threat } from '../fencing/threat.ts';
-import type { Channel } from '../protocol/frames.ts';
+import type { Frame } from '../protocol/frames.ts';
 import { welcomeTo } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/hello.ts';
 import { isProven } from '../protocol/lineage-proof.ts';
@@ -16,16 +17,8 @@ import type { Refuse, Welcome } from '../protocol/welcome.ts';
 import { type AdmissionFacts, decideAdmission } from './admission.ts';
 import type { PrimaryDeps } from './deps.ts';
 import { type Admitted, claimActivation, secondaryByPin } from './enrolment.ts';
-import type { SessionTable } from './session-table.ts';
 
-export type Incoming = {
-  readonly channel: Channel;
-  /** Of the client's certificate. */
-  readonly pin: string;
-  readonly sessions: Pick<SessionTable, 'isConnectedElsewhere'>;
-  /** False once the primary has hung up on this connection. */
-  readonly isCurrent: () => boolean;
-};
+export type Incoming = Caller<Frame> & { readonly isConnectedElsewhere: (hello: Hello) => boolean };
 
 export class Handshake {
   readonly #deps: PrimaryDeps;
@@ -41,8 +34,7 @@ export class Handshake {
   /** Undefined when no session follows: the peer was refused, made a peer RPC, or is a restored copy of this cluster. */
   async run(signal: Signal): Promise<Admitted | undefined> {
     const { env, barrier, row, instanceId, rpc } = this.#deps;
-    const { channel, pin } = this.#incoming;
-    const first = await channel.receiveWithin(CONNECT_MS_MAX);
+    const { channel, first, pin } = this.#incoming;
     if (first?.kind === 'rpc') return rpc(channel, first, signal).then(() => undefined);
     const hello = expectFrame(first, 'hello');
     const mineAtTheirHead = await hashAt(barrier.ledger, hello.head.index);
@@ -66,7 +58,7 @@ export class Handshake {
     peer: Pick<AdmissionFacts, 'mineAtTheirHead' | 'proven' | 'copy'>,
   ): AdmissionFacts {
     const { env, barrier, row, clusterId, fenced, isStrict } = this.#deps;
-    const { pin, sessions } = this.#incoming;
+    const { pin, isConnectedElsewhere } = this.#incoming;
     const formerRow =
       known === undefined ? row.formerSecondaries?.find((secondary) => secondary.pin === pin) : undefined;
     const former = peer.copy ? rowOfCopy(pin, hello) : formerRow;
@@ -78,7 +70,7 @@ export class Handshake {
       fenced: fenced(),
       row: known ?? former,
       former: former !== undefined,
-      elsewhere: sessions.isConnectedElsewhere(hello, env.clock.monotonic()),
+      elsewhere: isConnectedElsewhere(hello),
       strict: isStrict(),
       features: barrier.ledger.features(),
       now: env.clock.now(),

@@ -25,7 +25,7 @@ import type { Transition } from '../role.ts';
 import type { PrimaryRow } from '../rows.ts';
 import { publishOutOfService } from '../safety/stop-reads.ts';
 import { TEXT } from '../texts.ts';
-import { PrimarySide } from './primary.ts';
+import { DrServer } from './server.ts';
 import type { SessionView } from './session-view.ts';
 
 /** Why a role starts. `takeover`: another node of this cluster was active until a moment ago. */
@@ -41,7 +41,7 @@ export class PrimaryRole {
   readonly #fencer: Fencer;
   readonly #formerPeers: FormerPeers;
   readonly #check: StartupCheck;
-  readonly #server: PrimarySide;
+  readonly #server: DrServer;
 
   constructor(parts: DrParts, row: PrimaryRow, cause: StartCause, fenced: () => void) {
     const { env } = parts.deps;
@@ -110,24 +110,24 @@ export class PrimaryRole {
   }
 
   sessions(): readonly SessionView[] {
-    return this.#server.sessions();
+    return this.#server.sessions.views();
   }
 
-  followers(): Promise<readonly Follower[]> {
-    return this.#server.followers();
+  async followers(): Promise<readonly Follower[]> {
+    return this.#server.sessions.followers(await this.#parts.deps.barrier.read(listSecondaries));
   }
 
   strandedRows(id: string): StrandedRows {
-    return this.#server.strandedRows(id);
+    return this.#server.sessions.strandedRows(id);
   }
 
   healFrom(id: string): Promise<number> | undefined {
-    return this.#server.healFrom(id);
+    return this.#server.sessions.connected(id)?.heal();
   }
 
   /** Closes the connection of a revoked secondary. */
   disconnect(id: string): void {
-    this.#server.cut(id);
+    this.#server.sessions.remove(id);
   }
 
   async #beginStartupCheck(): Promise<void> {
@@ -172,7 +172,7 @@ export class PrimaryRole {
     const secondaries = await this.#parts.deps.barrier.read(listSecondaries);
     if (this.#scope.signal.aborted) return;
     const asked = this.#askEveryone(secondaries);
-    this.#server.hangUp();
+    this.#server.port.hangUp();
     await asked;
   }
 
@@ -193,12 +193,12 @@ export class PrimaryRole {
     this.#check.holdUntil(asked.then(() => this.#fencer.idle()));
   }
 
-  #createServer(): PrimarySide {
+  #createServer(): DrServer {
     const { deps, self, guard, keys, observer } = this.#parts;
     const { env, barrier, network, keyProofs } = deps;
     const { clusterId, clusterName, instanceId, software } = self.identity(this.#row.setId);
     const fencer = this.#fencer;
-    return new PrimarySide({
+    return new DrServer({
       env,
       barrier,
       network,

@@ -1,37 +1,34 @@
 /** The client's side of the DR handshake: send a hello, receive a welcome or a refusal. */
 import type { Env, Signal } from '../../../base/env.ts';
-import { CONNECT_MS_MAX } from '../../../base/limits.ts';
-import { type ClientProtocol, dial, HandshakeRefused, handshakeOver } from '../../link/dial.ts';
+import {
+  type ClientProtocol,
+  dial,
+  handshakeOver,
+  RefusedByPrimary,
+  type Welcomed,
+} from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import type { Link } from '../rows.ts';
-import {
-  ALPN_DR,
-  type Channel,
-  DR_CODEC,
-  type Frame,
-  PROTOCOL_VERSION,
-  PROTOCOL_VERSION_MIN,
-} from './frames.ts';
+import { ALPN_DR, DR_CODEC, type Frame, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN } from './frames.ts';
 import type { Hello } from './hello.ts';
 import type { Refuse, RefuseCode, Welcome } from './welcome.ts';
 
-export class RefusedByPrimary extends HandshakeRefused {
-  override readonly name = 'RefusedByPrimary';
+export class DrRefusal extends RefusedByPrimary {
   readonly code: RefuseCode;
   readonly successor: Refuse['successor'];
 
   constructor(code: RefuseCode, message: string, successor?: Refuse['successor']) {
-    super(message);
+    super(message, code !== 'busy' && code !== 'fenced');
     this.code = code;
     this.successor = successor;
   }
 }
 
-export type Dialled = { readonly channel: Channel; readonly welcome: Welcome; readonly address: string };
+export type Dialled = Welcomed<Frame, Welcome>;
 
-/** Connects to the first of the primary's addresses that welcomes `hello`. Throws RefusedByPrimary or Fault. */
+/** Connects to the first of the primary's addresses that welcomes `hello`. Throws DrRefusal or Fault. */
 export function dialPrimary(
   env: Env,
   network: ReplicationNetwork,
@@ -70,20 +67,18 @@ export function withAddressesOf(
   return { ...link, knownAddresses, primaryApiAddress: advertised.apiAddress, successorsAt };
 }
 
-function protocolOf(hello: Hello): ClientProtocol<Frame, Dialled> {
+function protocolOf(hello: Hello): ClientProtocol<Frame, Welcome> {
   return {
     alpn: ALPN_DR,
     codec: DR_CODEC,
-    async handshake(channel, address) {
-      await channel.send(hello);
-      const response = await channel.receiveWithin(CONNECT_MS_MAX);
-      if (response?.kind === 'refuse')
-        throw new RefusedByPrimary(response.code, response.text, response.successor);
+    hello: () => hello,
+    welcomeIn(response) {
+      if (response?.kind === 'refuse') throw new DrRefusal(response.code, response.text, response.successor);
       const welcome = expectFrame(response, 'welcome');
       if (welcome.version > PROTOCOL_VERSION || welcome.version < PROTOCOL_VERSION_MIN) {
-        throw new RefusedByPrimary('version', `the primary uses protocol version ${welcome.version}`);
+        throw new DrRefusal('version', `the primary uses protocol version ${welcome.version}`);
       }
-      return { channel, welcome, address };
+      return welcome;
     },
   };
 }

@@ -14,13 +14,13 @@ import { createScope, orAborted, type Scope, ScopeEnded } from '../../../base/sc
 import type { Entry } from '../../../storage/engine/engine.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
+import { RefusedByPrimary } from '../../link/dial.ts';
 import type { Identity } from '../../link/identity.ts';
 import { sealRowsFor } from '../../skeleton/own-seal.ts';
 import { putOwn } from '../../skeleton/rows.ts';
 import { NotConverging } from '../../sync/run.ts';
 import type { DrParts } from '../parts.ts';
 import type { ChangeRole } from '../plan.ts';
-import { RefusedByPrimary } from '../protocol/dial.ts';
 import { type BootstrapRow, DISABLED, type Link } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { carryOwnRows } from './carry-own-rows.ts';
@@ -92,7 +92,7 @@ export class Bootstrap {
         // The primary may have rotated its root key.
         this.#wipeRootKey();
         this.#tracker.disconnected(error);
-        const final = error instanceof RefusedByPrimary && error.code !== 'busy' && error.code !== 'fenced';
+        const final = error instanceof RefusedByPrimary && error.isFinal;
         if (error instanceof NotConverging || error instanceof Unopenable || final)
           return this.#abandon(error);
         log.write('warn', 'could not finish the initial sync; retrying', { error: messageOf(error) });

@@ -11,7 +11,7 @@ import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { findFork } from '../../sync/fork.ts';
 import { runSync } from '../../sync/run.ts';
-import { type Dialled, RefusedByPrimary } from '../protocol/dial.ts';
+import { type Dialled, DrRefusal } from '../protocol/dial.ts';
 import { keepStranded } from '../stranded/own-writes.ts';
 import { decideCatchUp } from './decide-catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
@@ -36,10 +36,10 @@ export async function catchUp(
     mustCompare: context.divergences.needSync,
   });
   if (plan.way === 'outdated') {
-    throw new RefusedByPrimary('fenced', `the cluster at ${address} is not the latest primary of this set`);
+    throw new DrRefusal('fenced', `the cluster at ${address} is not the latest primary of this set`);
   }
   if (plan.way === 'stranger') {
-    throw new RefusedByPrimary('set', 'the data of this cluster has no history in common with the primary');
+    throw new DrRefusal('set', 'the data of this cluster has no history in common with the primary');
   }
   let stranded: StrandedSet | undefined;
   if (plan.way === 'strand') {

@@ -9,7 +9,7 @@ import { expectFrame } from '../../link/frames/channel.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';
 import type { History } from '../../sync/lineage.ts';
-import { dialPrimary, RefusedByPrimary, withAddressesOf } from '../protocol/dial.ts';
+import { DrRefusal, dialPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Link } from '../rows.ts';
 
@@ -26,7 +26,7 @@ export type BootstrapPackage = {
   readonly history: History;
 };
 
-/** Throws RefusedByPrimary or Fault. */
+/** Throws DrRefusal or Fault. */
 export async function fetchPackage(
   env: Env,
   network: ReplicationNetwork,
@@ -43,7 +43,7 @@ export async function fetchPackage(
     const pair = loadPair(link.packageKey);
     await channel.send({ kind: 'bootstrap-request', publicKey: pair.publicKey });
     const response = await channel.receiveWithin(CONNECT_MS_MAX);
-    if (response?.kind === 'refuse') throw new RefusedByPrimary(response.code, response.text);
+    if (response?.kind === 'refuse') throw new DrRefusal(response.code, response.text);
     const { sealed, strict = false } = expectFrame(response, 'bootstrap-package');
     const rootKey = openBox(env.crypto, pair, 'bootstrap', sealed);
     if (rootKey?.length !== ROOT_KEY_BYTES) throw new Fault('the bootstrap package could not be decrypted');

@@ -1,30 +1,28 @@
 /**
- * One connection to the primary, seen from a secondary. One task reads and dispatches frames, another sends pings. What
- * the frames mean for the secondary's data is up to a `FrameHandler`.
+ * The secondary's side of the DR protocol on one session: which frame answers which. What the frames mean for the secondary's
+ * data is up to a `FrameHandler`.
  */
 
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
-import { CONNECT_MS_MAX, HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
-import { Fault } from '../../../base/refusal.ts';
-import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
+import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { Session } from '../../skeleton/session.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
-import { type SyncClient, SyncRequests } from '../../sync/client.ts';
+import { SyncRequests } from '../../sync/client.ts';
 import type { FileRequest } from '../../sync/file-frames.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
 import { serveTrieRequest } from '../../sync/server.ts';
-import { RefusedByPrimary } from '../protocol/dial.ts';
-import type { Channel, Frame, FrameOf } from '../protocol/frames.ts';
+import { DrRefusal } from '../protocol/dial.ts';
+import type { Channel, Frame, FrameKind, FrameOf } from '../protocol/frames.ts';
 import type { Ping, Pong } from '../protocol/heartbeat.ts';
 import type { FollowAnswer, Records } from '../protocol/stream.ts';
 import { RecordBatch } from './record-batch.ts';
 
 /** How many unanswered pings are remembered: more than are sent before a silent connection is closed. */
 const PINGS_MAX: number = (2 * LINK_SILENCE_MS_MAX) / HEARTBEAT_MS;
-const CLOSED = 'the connection to the primary ended';
 
 export type PingFacts = Omit<Ping, 'kind' | 'sequence' | 'time'>;
 
@@ -35,10 +33,7 @@ export interface FrameHandler {
   onBytes(bytesReceived: number): void;
   /** Resolves with whether the write lease that the pong requests is granted. */
   onPong(pong: Pong, roundTripMs: number): Promise<boolean>;
-  /**
-   * Resolves when the records are durable, with the number of records that are not yet applied. Since the reader waits, TCP
-   * slows the primary down (R20).
-   */
+  /** Resolves when the WAL entries are durable, with the number of those that are not yet applied. */
   onRecords(frame: Records): Promise<number>;
   /** The primary was demoted at `head`. Resolves when that is durable. */
   onSealed(head: Head): Promise<void>;
@@ -47,64 +42,46 @@ export interface FrameHandler {
   readonly entries: Pick<Ledger, 'node' | 'fetch'>;
 }
 
-/** Responses that carry no request ID. At most one of each kind is outstanding. */
-type UnnumberedResponse = FrameOf<'follow-answer' | 'bootstrap-package'>;
-
 export class PrimaryConnection {
+  readonly sync: SyncRequests<SyncRequest | FileRequest>;
   readonly #env: Env;
-  readonly #channel: Channel;
+  readonly #session: Session<Frame>;
   readonly #handler: FrameHandler;
-  readonly #scope: Scope;
-  readonly #syncRequests = new SyncRequests<SyncRequest | FileRequest>((request) => this.#send(request));
-  readonly #awaited = new Map<UnnumberedResponse['kind'], (response: never) => void>();
-  /** When each unanswered ping was sent. A pong that is queued behind records may arrive after the next ping. */
+  readonly #batch = new RecordBatch();
+  /** When each unanswered ping was sent. A pong that is queued behind WAL entries may arrive after the next ping. */
   readonly #pings = new Map<number, number>();
-  readonly #ended = Promise.withResolvers<void>();
+  #ended: Promise<void> = Promise.resolve();
 
   constructor(env: Env, channel: Channel, handler: FrameHandler, parent: Signal) {
     this.#env = env;
-    this.#channel = channel;
+    this.#session = new Session(env, channel, 'primary', parent);
     this.#handler = handler;
-    this.#scope = createScope(parent);
-    // A failure reaches whoever awaits `ended`, but nobody has to.
-    this.#ended.promise.catch(() => undefined);
+    this.sync = this.#session.own(
+      new SyncRequests<SyncRequest | FileRequest>((request) => this.#session.send(request)),
+    );
   }
 
-  get sync(): SyncClient<(SyncRequest | FileRequest)['kind']> {
-    return this.#syncRequests;
-  }
-
-  /** Resolves when the primary closes the connection, and rejects with the reason when this side does. */
+  /** As `Session.run`. */
   get ended(): Promise<void> {
-    return this.#ended.promise;
+    return this.#ended;
   }
 
   start(): void {
-    const close = () => this.#channel.close();
-    this.#scope.signal.addEventListener('abort', close, { once: true });
-    const read = async () => {
-      let refusal: RefusedByPrimary | undefined;
-      try {
-        await this.#read();
-      } catch (error) {
-        if (error instanceof RefusedByPrimary) refusal = error;
-        throw error;
-      } finally {
-        close();
-        this.#syncRequests.close(refusal ?? new Fault(CLOSED));
-      }
-    };
-    this.#scope.run(() => read().then(this.#ended.resolve, this.#ended.reject), close);
-    this.#scope.run((signal) => this.#ping(signal), close);
+    this.#ended = this.#session.run(
+      (frame) => this.#take(frame),
+      () => this.#session.heartbeat((sequence) => this.#ping(sequence)),
+    );
+    // A failure reaches whoever awaits `ended`, but nobody has to.
+    this.#ended.catch(() => undefined);
   }
 
   /** Closes the connection and waits for its tasks. */
   async close(): Promise<void> {
-    this.#channel.close();
-    await this.#scope.end();
+    this.#session.close();
+    await this.#ended.catch(() => undefined);
   }
 
-  /** Requests the records after (`index`, `hash`). They go to `onRecords` if the result is `following`. */
+  /** Requests the WAL entries after (`index`, `hash`). They go to `onRecords` if the result is `following`. */
   follow(index: number, hash: string): Promise<FollowAnswer> {
     return this.#request({ kind: 'follow', index, hash }, 'follow-answer');
   }
@@ -114,79 +91,57 @@ export class PrimaryConnection {
     return (await this.#request({ kind: 'bootstrap-request', publicKey }, 'bootstrap-package')).sealed;
   }
 
-  /** Bounded: a primary that is gone reads nothing, and an unbounded send would prevent the reconnect. */
-  #send(frame: Frame): Promise<void> {
-    return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
-  }
-
-  async #request<K extends UnnumberedResponse['kind']>(request: Frame, kind: K): Promise<FrameOf<K>> {
-    const response = new Promise<FrameOf<K>>((resolve) => this.#awaited.set(kind, resolve));
-    await orAborted(this.#send(request), this.#scope.signal);
-    const deadline = createScope(this.#scope.signal);
-    const timeout = this.#env.timers.sleep(CONNECT_MS_MAX, deadline.signal).then(() => {
-      throw new Fault('the primary did not respond');
+  /** Throws what ended the session, such as a Divergence. */
+  #request<K extends FrameKind>(request: Frame, kind: K): Promise<FrameOf<K>> {
+    return this.#session.request(request, kind).catch(async (error: unknown) => {
+      if (this.#session.signal.aborted) await this.#ended;
+      throw error;
     });
-    const closed = this.ended.then(() => {
-      throw new Fault(CLOSED);
-    });
-    try {
-      return await Promise.race([response, timeout, closed]);
-    } finally {
-      await deadline.end();
-    }
   }
 
-  async #ping(signal: Signal): Promise<void> {
-    const { clock, timers } = this.#env;
-    for (let sequence = 1; ; sequence++) {
-      this.#pings.set(sequence, clock.monotonic());
-      this.#pings.delete(sequence - PINGS_MAX);
-      assert(this.#pings.size <= PINGS_MAX, 'unanswered pings are bounded');
-      await this.#send({ kind: 'ping', sequence, time: clock.now(), ...this.#handler.pingFacts() });
-      await timers.sleep(HEARTBEAT_MS, signal);
-    }
+  #ping(sequence: number): Promise<void> {
+    const { clock } = this.#env;
+    this.#pings.set(sequence, clock.monotonic());
+    this.#pings.delete(sequence - PINGS_MAX);
+    assert(this.#pings.size <= PINGS_MAX, 'unanswered pings are bounded');
+    return this.#session.send({ kind: 'ping', sequence, time: clock.now(), ...this.#handler.pingFacts() });
   }
 
-  /** Records that arrive during a commit share the next one, so a slow disk builds no queue. */
-  async #read(): Promise<void> {
-    const batch = new RecordBatch();
-    for (;;) {
-      const frame = await this.#channel.receiveWithin(LINK_SILENCE_MS_MAX);
-      if (frame?.kind === 'records') {
-        batch.add(frame);
-        if (!batch.isFull && this.#channel.connection.hasFrame()) continue;
-      }
-      const records = batch.take();
-      if (records !== undefined) await this.#dispatch(records);
-      if (frame === undefined) return;
-      if (frame.kind !== 'records') await this.#dispatch(frame);
+  /** WAL entries that arrive during a commit share the next one, so a slow disk builds no queue. */
+  async #take(frame: Frame): Promise<void> {
+    if (frame.kind === 'records') {
+      this.#batch.add(frame);
+      if (!this.#batch.isFull && this.#session.connection.hasFrame()) return;
     }
+    const records = this.#batch.take();
+    if (records !== undefined) await this.#dispatch(records);
+    if (frame.kind !== 'records') await this.#dispatch(frame);
   }
 
   async #dispatch(frame: Frame): Promise<void> {
     const handler = this.#handler;
-    handler.onBytes(this.#channel.connection.bytesReceived);
+    handler.onBytes(this.#session.connection.bytesReceived);
     switch (frame.kind) {
       case 'pong':
         return this.#onPong(frame);
       case 'records': {
         const unapplied = await handler.onRecords(frame);
-        return this.#send({ kind: 'ack', index: frame.records.at(-1)?.index ?? 0, unapplied });
+        return this.#session.send({ kind: 'ack', index: frame.records.at(-1)?.index ?? 0, unapplied });
       }
       case 'sealed':
         await handler.onSealed(frame.head);
         // The primary waits for this ack before it reports its demotion, because a promotion may follow at once.
-        return this.#send({ kind: 'ack', index: frame.head.index });
+        return this.#session.send({ kind: 'ack', index: frame.head.index });
       case 'stranded-request':
-        return this.#send({
+        return this.#session.send({
           kind: 'stranded-answer',
           rows: await handler.strandedRows(frame.prefix, frame.after),
         });
       case 'fetch-request':
-        return serveTrieRequest(handler.entries, frame, (response) => this.#send(response));
+        return serveTrieRequest(handler.entries, frame, (response) => this.#session.send(response));
       case 'follow-answer':
       case 'bootstrap-package':
-        return this.#onResponse(frame);
+        return this.#session.deliver(frame);
       case 'head-answer':
       case 'nodes-answer':
       case 'entries-answer':
@@ -194,9 +149,9 @@ export class PrimaryConnection {
       case 'hash-answer':
       case 'checkpoint-answer':
       case 'piece-answer':
-        return this.#syncRequests.deliver(frame);
+        return this.sync.deliver(frame);
       case 'refuse':
-        throw new RefusedByPrimary(frame.code, frame.text);
+        throw new DrRefusal(frame.code, frame.text);
       default:
         throw new MalformedFrame(`a primary does not send ${frame.kind}`);
     }
@@ -207,14 +162,6 @@ export class PrimaryConnection {
     if (sent === undefined) return;
     this.#pings.delete(pong.sequence);
     const granted = await this.#handler.onPong(pong, this.#env.clock.monotonic() - sent);
-    if (granted) await this.#send({ kind: 'grant', sequence: pong.sequence });
-  }
-
-  #onResponse(response: UnnumberedResponse): void {
-    const resolve = this.#awaited.get(response.kind);
-    if (resolve === undefined) throw new MalformedFrame(`unsolicited ${response.kind}`);
-    this.#awaited.delete(response.kind);
-    // `resolve` was stored under the kind that it takes.
-    resolve(response as never);
+    if (granted) await this.#session.send({ kind: 'grant', sequence: pong.sequence });
   }
 }

@@ -22,7 +22,7 @@ import { sealReportOf } from '../protocol/seal-report.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
 import { CONTACT_KEY, type Contact, type Link, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
-import { Follower } from './follower.ts';
+import { DrFollower } from './follower.ts';
 import { SecondaryTracker } from './tracker.ts';
 import { isSaveDue, type SecondaryView } from './view.ts';
 
@@ -35,7 +35,7 @@ export class SecondaryRole {
   readonly #scope: Scope;
   readonly #tracker: SecondaryTracker;
   /** Undefined without a primary. */
-  readonly #follower: Follower | undefined;
+  readonly #follower: DrFollower | undefined;
   #saved: Contact | undefined;
 
   /** `known` is what this cluster knew of its primary before this start. Errors of that time are dropped. */
@@ -133,10 +133,10 @@ export class SecondaryRole {
     );
   }
 
-  #createFollower(setId: string, link: Link): Follower {
+  #createFollower(setId: string, link: Link): DrFollower {
     const { deps, self, store, grantor, forwarding, stranded, copy } = this.#parts;
     const { env, barrier, network, keyProofs } = deps;
-    return new Follower({
+    return new DrFollower({
       env,
       barrier,
       network,

@@ -6,7 +6,7 @@ import { OUTAGE_STATUS, statusAfterCheck } from '../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
-import { HandshakeRefused } from '../dial.ts';
+import { RefusedByPrimary } from '../dial.ts';
 import type { PrimaryLink } from '../primary-link.ts';
 import { addressOfJwt, isJwt, linkOfPayload, openActivation } from './activation.ts';
 import { loadKeyPair } from './public-key.ts';
@@ -37,7 +37,7 @@ export async function resolveActivation(
 /** The refusal for a primary that could not be reached or refused on its cluster port. */
 export function connectRefusal(error: unknown): unknown {
   if (error instanceof Refusal) return error;
-  if (error instanceof HandshakeRefused) return badRequest(ENROLL_TEXT.refusedByPrimary(error.message));
+  if (error instanceof RefusedByPrimary) return badRequest(ENROLL_TEXT.refusedByPrimary(error.message));
   return badRequest(ENROLL_TEXT.unreachable(error instanceof Error ? error.message : 'connection failed'));
 }
 

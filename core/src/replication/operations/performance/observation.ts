@@ -1,6 +1,6 @@
 /** Samples of the performance role for the history, and the events between two of them. */
 import { promotedText } from '../../performance/fencing/newer-primary.ts';
-import { lagMsOf } from '../../performance/primary/session.ts';
+import { lagMsOf } from '../../performance/primary/change-sender.ts';
 import type { RoleMachine } from '../../performance/role-machine.ts';
 import type { SecondaryRole } from '../../performance/secondary/secondary-role.ts';
 import { shownSeconds } from '../facts/lag.ts';
@@ -29,7 +29,7 @@ export function observe(roles: RoleMachine, last: Observation): Observation {
   if (role === undefined) return { role: 'disabled', ...NOTHING };
   if (role.kind === 'bootstrapping') return { role: role.kind, ...NOTHING };
   if (role.kind === 'secondary') return ofSecondary(role, roles.deps.identity('').clusterName ?? '', time);
-  const lags = role.sessions().map((session) => ({
+  const lags = role.server.sessions.views().map((session) => ({
     time,
     standby: session.hello.secondaryId,
     seconds: shownSeconds(lagMsOf(session, time)),

@@ -42,7 +42,7 @@ export async function membersOf(roles: RoleMachine): Promise<readonly Member[]> 
   if (role?.kind === 'secondary') return aroundSecondary(roles, role);
   if (role?.kind !== 'primary') return stored ?? [{ ...ownMember(deps, ''), mode: 'disabled', isOwn: true }];
   const enrolled = await deps.barrier.read((tx) => SECONDARIES.list(tx));
-  const known = role.members();
+  const known = role.server.members();
   const secondaries = enrolled.map(
     ({ id }): Member => ({
       ...(known.find(({ secondaryId }) => secondaryId === id) ?? {

@@ -66,7 +66,7 @@ export function demote(roles: RoleMachine): Promise<Response> {
       await refuseWhileMigrating(tx);
       await stopWriting(barrier, tx);
     });
-    await primary.drain();
+    await primary.server.drain();
     await roles.change('demoted to performance secondary', await primary.retire());
     return accepted(WARNING.demote);
   });
@@ -113,7 +113,7 @@ export async function revokeSecondary(roles: RoleMachine, tx: Tx, id: string): P
   const isFormer = (await FORMER_SECONDARIES.find(tx, id)) !== undefined;
   if (isFormer) await FORMER_SECONDARIES.remove(tx, id);
   if (!isFormer || (await SECONDARIES.find(tx, id)) !== undefined) await SECONDARIES.remove(tx, id);
-  tx.afterCommit(() => primary.disconnect(id));
+  tx.afterCommit(() => primary.server.sessions.remove(id));
   return accepted(PERFORMANCE_TEXT.revokedKeepsKeys, await unreplicatedWarning(roles.deps));
 }
 

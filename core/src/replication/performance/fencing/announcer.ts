@@ -5,14 +5,14 @@
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
-import { ANNOUNCE_MS, ANNOUNCEMENTS_MAX, CONNECT_MS_MAX, RECONNECT_MS_MAX } from '../../../base/limits.ts';
+import { ANNOUNCE_MS, ANNOUNCEMENTS_MAX, RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import type { Scope } from '../../../base/scope.ts';
 import { dial } from '../../link/dial.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
 import { addressesOf, type PrimaryLink } from '../../link/primary-link.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { type Channel, CODEC } from '../frames.ts';
+import { CODEC, type Frame } from '../frames.ts';
 import type { Fencer, Standing } from './fencer.ts';
 
 export type AnnouncerParts = {
@@ -55,17 +55,18 @@ export class Announcer {
     if ((this.#attempts.get(address) ?? 0) >= ANNOUNCEMENTS_MAX) return;
     const count = (change: number) =>
       this.#attempts.set(address, (this.#attempts.get(address) ?? 0) + change);
-    const handshake = async (channel: Channel) => {
+    const hello = async (): Promise<Frame> => {
       const { claim } = (await fencer.standing()).report;
-      await channel.sendWithin({ kind: 'announce', secondaryId: link.secondaryId, claim }, CONNECT_MS_MAX);
-      const report = expectFrame(await channel.receiveWithin(CONNECT_MS_MAX), 'epoch-report');
-      channel.close();
-      return report;
+      return { kind: 'announce', secondaryId: link.secondaryId, claim };
     };
+    const welcomeIn = (response: Frame | undefined) => expectFrame(response, 'epoch-report').claim;
     count(1);
     try {
-      const protocol = { alpn: PERFORMANCE_ALPN, codec: CODEC, handshake };
-      const { claim } = await dial(deps.env, deps.network, link, protocol, signal, [address]);
+      const protocol = { alpn: PERFORMANCE_ALPN, codec: CODEC, hello, welcomeIn };
+      const { channel, welcome: claim } = await dial(deps.env, deps.network, link, protocol, signal, [
+        address,
+      ]);
+      channel.close();
       this.#hasAnswered = true;
       const standing = await fencer.learn(claim);
       answered?.(standing);

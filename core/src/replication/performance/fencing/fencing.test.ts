@@ -5,7 +5,7 @@ import { performanceStatus, Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { dial } from '../../link/dial.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
-import { type Channel, CODEC } from '../frames.ts';
+import { CODEC, type Frame } from '../frames.ts';
 import { loadRole } from '../rows.ts';
 import { UNNAMED } from './claim.ts';
 
@@ -107,13 +107,13 @@ test('neither a certificate alone nor a revoked secondary fences', async () => {
     ...UNNAMED,
     proof: new Uint8Array(32),
   };
-  const handshake = async (channel: Channel) => {
-    await channel.sendWithin({ kind: 'announce', secondaryId: 'b', claim }, 1000);
-    return channel.receiveWithin(1000).finally(() => channel.close());
-  };
-  const protocol = { alpn: PERFORMANCE_ALPN, codec: CODEC, handshake };
+  const hello = (): Frame => ({ kind: 'announce', secondaryId: 'b', claim });
+  const protocol = { alpn: PERFORMANCE_ALPN, codec: CODEC, hello, welcomeIn: (frame?: Frame) => frame };
   const network = regions.network.at('elsewhere.test:8201');
-  const answer = await regions.settle(dial(regions.env, network, row.link, protocol, createScope().signal));
+  const { channel, welcome: answer } = await regions.settle(
+    dial(regions.env, network, row.link, protocol, createScope().signal),
+  );
+  channel.close();
   assert.equal(answer?.kind === 'epoch-report' && answer.claim.epoch.counter, 1);
   await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'b' });
   await regions.settle(b.write(PROMOTE));

@@ -1,7 +1,6 @@
 /** Whether a primary accepts a hello. The first one that it accepts binds the activation token to that secondary. */
 
 import { toBase64 } from '../../../base/bytes.ts';
-import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { loadMigration } from '../../../model/mounts/layout.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
@@ -10,10 +9,6 @@ import type { PerformanceDeps } from '../deps.ts';
 import type { Hello, Refuse } from '../frames.ts';
 import { compareEpochs, currentEpoch, NO_EPOCH, type PrimaryRow, SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT as TEXT } from '../texts.ts';
-import type { SessionView } from './session.ts';
-
-/** A second process of one secondary is admitted once the first has been silent for this long, ms. */
-const ELSEWHERE_MS: number = 3 * HEARTBEAT_MS;
 
 /** `pin` is that of the peer's certificate. Undefined when the secondary is admitted. */
 export async function admit(
@@ -47,21 +42,17 @@ export async function admit(
   return undefined;
 }
 
-/** The refusals that depend on no stored row. `session` is the latest of the same secondary. */
+/** The refusals that depend on no stored row. `elsewhere` is the hello of another connected process of the same secondary. */
 export function obstacleTo(
   deps: PerformanceDeps,
   hello: Hello,
-  session: SessionView | undefined,
+  elsewhere: Hello | undefined,
 ): Refuse | undefined {
   const lacking = unsupportedInSet(deps.barrier.ledger.features(), hello.features);
   if (lacking.length > 0) return refuse(tooOldText('the secondary', lacking));
   if (deps.dr.service() !== 'serving') return { ...refuse(TEXT.outOfService), isFinal: false };
-  // Two clones of one secondary must not take turns.
-  const isClone =
-    session?.connected &&
-    session.hello.instanceId !== hello.instanceId &&
-    compareEpochs(session.hello.walEpoch, hello.walEpoch) === 0 &&
-    deps.env.clock.monotonic() - session.lastHeardMonotonic < ELSEWHERE_MS;
+  // Its promoted DR secondary is no clone.
+  const isClone = elsewhere !== undefined && compareEpochs(elsewhere.walEpoch, hello.walEpoch) === 0;
   return isClone ? { ...refuse(TEXT.connectedElsewhere), isFinal: false } : undefined;
 }
 

@@ -1,49 +1,26 @@
-/** A performance primary: it listens on the cluster port, admits secondaries, and runs one session for each. */
+/** A performance primary, from its start to its stop. It serves its secondaries until it is demoted or fenced. */
 
 import { messageOf } from '@holdfast/api/values';
-import { EMPTY, wipe } from '../../../base/bytes.ts';
-import type { Log, Signal } from '../../../base/env.ts';
-import {
-  CONNECT_MS_MAX,
-  DEMOTE_DRAIN_MS_MAX,
-  HEARTBEAT_MS,
-  LINK_SILENCE_MS_MAX,
-} from '../../../base/limits.ts';
-import { Fault } from '../../../base/refusal.ts';
+import type { Log } from '../../../base/env.ts';
+import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { heldMounts } from '../../../model/mounts/mount-set.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
-import { sealTo } from '../../link/enroll/sealed-box.ts';
-import { expectFrame } from '../../link/frames/channel.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
-import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
-import { type Follower, followerOf } from '../../sync/retention.ts';
-import { ClusterPort, sendLast } from '../cluster-port.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import { Announcer } from '../fencing/announcer.ts';
 import { EpochCheck } from '../fencing/epoch-check.ts';
 import type { Fencer, Standing } from '../fencing/fencer.ts';
 import { loadPromotion, recordRejoin } from '../fencing/promotion.ts';
-import {
-  ADDRESSES_MAX,
-  type Announce,
-  type Channel,
-  type Hello,
-  type Ping,
-  type Welcome,
-} from '../frames.ts';
-import { greetingOf } from '../greeting.ts';
-import { keepReportedFilters } from '../lost-filters.ts';
-import { ownMember, remembered, type SetMember } from '../members.ts';
+import { ADDRESSES_MAX, type Follow, type Hello, type Ping } from '../frames.ts';
 import { detectRollback, reviewPause, settleFormerId } from '../paused-links.ts';
-import { currentEpoch, NO_PROGRESS, type PrimaryRow, SECONDARIES, storeProgress } from '../rows.ts';
+import { NO_PROGRESS, type PrimaryRow, SECONDARIES, storeProgress } from '../rows.ts';
 import { Absences } from './absences.ts';
-import { admit, obstacleTo } from './admission.ts';
+import type { SessionView } from './change-sender.ts';
 import { DrAddresses } from './dr-addresses.ts';
-import { lagMsOf, Session, type SessionView } from './session.ts';
+import { PerformanceServer } from './server.ts';
 import { Source } from './source.ts';
 
 /** The Merkle index of a filter that no secondary has used for this long is dropped, ms. */
@@ -60,17 +37,14 @@ export class PrimaryRole {
   readonly kind = 'primary';
   readonly row: PrimaryRow;
   readonly absences: Absences;
+  readonly server: PerformanceServer;
   readonly #deps: PerformanceDeps;
   readonly #log: Log;
   readonly #scope: Scope = createScope();
   readonly #source: Source;
   readonly #drAddresses: DrAddresses;
   readonly #parts: PrimaryParts;
-  readonly #port: ClusterPort;
   readonly #check: EpochCheck;
-  /** The latest of each secondary, connected or not. */
-  readonly #sessions = new Map<string, Session>();
-  readonly #started: number;
   /** The former primary, until it has rejoined. */
   #awaitedMemberId: string | undefined;
   #isEnding = false;
@@ -85,9 +59,17 @@ export class PrimaryRole {
     this.#source = new Source(deps.env, deps.barrier.ledger);
     this.#drAddresses = new DrAddresses(deps);
     this.absences = new Absences(deps, row.memberId, (id) => this.session(id)?.connected);
-    this.#port = new ClusterPort(deps, row, this.#scope, (...peer) => this.#greet(...peer));
+    this.server = new PerformanceServer(deps, row, this.#scope, {
+      source: this.#source,
+      fencer: parts.fencer,
+      addresses: () => this.addresses(),
+      successors: () => this.#drAddresses.list(),
+      reported: (standing) => this.#endIfFenced(standing),
+      connected: (hello, follow) => this.#connected(hello, follow),
+      pinged: (hello, ping) => this.#pinged(hello, ping),
+      disconnected: () => this.#recordAbsences(),
+    });
     this.#check = new EpochCheck(deps.env, this.#scope.signal);
-    this.#started = deps.env.clock.monotonic();
   }
 
   async start(): Promise<void> {
@@ -101,7 +83,7 @@ export class PrimaryRole {
     await this.#drAddresses.load();
     this.absences.watch(this.#scope.signal, () => void this.#recordAbsences());
     await this.#recordAbsences();
-    await this.#port.open();
+    await this.server.port.open();
     if (this.row.formerly !== undefined) this.#announce(this.row.formerly, promotion?.formerMemberId);
     const failed = this.#failed('a task of the performance primary failed; retrying');
     repeat(this.#scope, env.timers, INDEX_IDLE_MS, { run: async () => this.#source.sweep(), failed });
@@ -115,17 +97,12 @@ export class PrimaryRole {
     const ended = this.#scope.end();
     this.#source.close();
     await ended;
-    await this.#port.close();
+    await this.server.port.close();
   }
 
   /** What requests wait for after a process pause. */
   settled(): Promise<void> | undefined {
-    return this.#check.pending(() => [...this.#sessions.keys()]);
-  }
-
-  /** Why the cluster port is not served. */
-  problem(): string | undefined {
-    return this.#port.problem;
+    return this.#check.pending(() => this.server.sessions.views().map(({ hello }) => hello.secondaryId));
   }
 
   resetIndexes(): void {
@@ -142,54 +119,7 @@ export class PrimaryRole {
   }
 
   session(id: string): SessionView | undefined {
-    return this.#sessions.get(id)?.view();
-  }
-
-  /** The latest of each secondary that has connected since the start. */
-  sessions(): readonly SessionView[] {
-    return [...this.#sessions.values()].map((session) => session.view());
-  }
-
-  disconnect(id: string): void {
-    this.#sessions.get(id)?.close();
-    this.#sessions.delete(id);
-  }
-
-  /** Waits a bounded time until the connected secondaries have every shared write. */
-  async drain(): Promise<void> {
-    const { timers } = this.#deps.env;
-    const index = this.lastShared();
-    await Promise.all(
-      [...this.#sessions.values()].map(({ applied, signal }) =>
-        applied.reachedWithin(index, DEMOTE_DRAIN_MS_MAX, timers, signal),
-      ),
-    );
-  }
-
-  /** The IDs of the activated secondaries that lack a shared write, after up to `waitMs` for the connected ones. */
-  async behind(waitMs: number): Promise<readonly string[]> {
-    const { barrier, env } = this.#deps;
-    const activated = (await barrier.read((tx) => SECONDARIES.list(tx))).filter(
-      ({ usedBy }) => usedBy !== undefined,
-    );
-    const index = this.lastShared();
-    const hasAll = await Promise.all(
-      activated.map(async ({ id }) => {
-        const session = this.#sessions.get(id);
-        if (session === undefined || session.signal.aborted) return false;
-        return session.applied.reachedWithin(index, waitMs, env.timers, session.signal);
-      }),
-    );
-    return activated.filter((_, at) => !hasAll[at]).map(({ id }) => id);
-  }
-
-  /** For WAL retention. */
-  async followers(): Promise<readonly Follower[]> {
-    const now = this.#deps.env.clock.monotonic();
-    const enrolled = await this.#deps.barrier.read((tx) => SECONDARIES.list(tx));
-    return enrolled
-      .filter(({ usedBy }) => usedBy !== undefined)
-      .map(({ id }) => followerOf(this.session(id), this.#started, now));
+    return this.server.sessions.view(id);
   }
 
   /** What secondaries dial: the configured address, this cluster's nodes, then those of its DR secondaries. */
@@ -201,34 +131,13 @@ export class PrimaryRole {
     return [...new Set(all)].slice(0, ADDRESSES_MAX);
   }
 
-  /** This cluster first, then each secondary that has connected since the start. */
-  members(): readonly SetMember[] {
-    const now = this.#deps.env.clock.now();
-    const secondaries = this.sessions().map((view): SetMember => {
-      const { connected, drSecondaries, hello } = view;
-      const lagMs = lagMsOf(view, now);
-      const { secondaryId, clusterName, apiAddress } = hello;
-      const member = { secondaryId, clusterName, apiAddress, connected, lagSeconds: null, drSecondaries };
-      const lagSeconds = lagMs === undefined ? null : Math.round(lagMs / 1000);
-      return { ...(connected ? member : remembered(member)), connected, lagSeconds };
-    });
-    return [ownMember(this.#deps, ''), ...secondaries];
-  }
-
-  /** The stranded sets that the secondary `id` keeps. Reading them throws Fault while it is not connected. */
-  strandedRows(id: string): StrandedRows {
-    return async (prefix, after) => {
-      const session = this.#sessions.get(id);
-      if (!session?.view().connected) throw new Fault('it is not connected');
-      return session.stranded.request(prefix, after);
-    };
-  }
-
   /** Once this cluster is stored as a former primary: tells the secondaries, and returns the commit of the role change. */
   async retire(): Promise<(tx: Tx) => Promise<void>> {
     const stoppedAt = { epoch: this.#deps.barrier.ledger.head().epoch, index: this.lastShared() };
     const { report } = await this.#parts.fencer.standing();
-    await Promise.all([...this.#sessions.values()].map((one) => one.tellStopped({ ...report, stoppedAt })));
+    await Promise.all(
+      this.server.sessions.allConnected().map((one) => one.tellStopped({ ...report, stoppedAt })),
+    );
     return async (tx) => storeProgress(tx, { ...NO_PROGRESS, stoppedAt });
   }
 
@@ -252,13 +161,25 @@ export class PrimaryRole {
 
   #announce(link: PrimaryLink, formerMemberId: string | undefined): void {
     const isFollowing = () =>
-      [...this.#sessions.values()].some(
-        ({ hello, signal }) => hello.memberId === formerMemberId && !signal.aborted,
-      );
+      this.server.sessions.allConnected().some(({ hello }) => hello.memberId === formerMemberId);
     const answered = (standing: Standing) => this.#endIfFenced(standing);
     new Announcer({ deps: this.#deps, fencer: this.#parts.fencer, link, isFollowing, answered }).start(
       this.#scope,
     );
+  }
+
+  async #connected(hello: Hello, follow: Follow): Promise<void> {
+    const deps = this.#deps;
+    await this.absences.record();
+    await detectRollback(deps, this.row.memberId, hello, follow);
+    await deps.barrier.transact(async (tx) => {
+      await reviewPause(deps, tx, hello, follow);
+      if (this.row.formerly !== undefined && hello.memberId === this.#awaitedMemberId)
+        await settleFormerId(tx, this.row.formerly.secondaryId, hello, follow);
+    });
+    this.#check.heard(hello.secondaryId);
+    // Only another secondary's report may show that this cluster has started on an old disk.
+    await this.#checked;
   }
 
   async #pinged({ secondaryId, memberId }: Hello, { root }: Ping): Promise<void> {
@@ -282,69 +203,5 @@ export class PrimaryRole {
 
   #failed(message: string): (error: unknown) => void {
     return (error) => this.#log.write('error', message, { error: messageOf(error) });
-  }
-
-  async #greet(channel: Channel, first: Hello | Announce, pin: string, signal: Signal): Promise<void> {
-    const standing = await this.#parts.fencer.hear(first, pin);
-    if (standing.isPrimary && first.kind === 'hello') return this.#serve(channel, first, pin, signal);
-    await sendLast(channel, standing.report).finally(() => this.#endIfFenced(standing));
-  }
-
-  async #serve(channel: Channel, hello: Hello, pin: string, signal: Signal): Promise<void> {
-    const deps = this.#deps;
-    const id = hello.secondaryId;
-    const refusal =
-      obstacleTo(deps, hello, this.session(id)) ??
-      (await deps.barrier.transact((tx) => admit(deps, tx, this.row, hello, pin)));
-    if (refusal !== undefined) {
-      this.#log.write('warn', 'refused a performance secondary', { secondary: id, reason: refusal.reason });
-      return sendLast(channel, refusal);
-    }
-    await channel.sendWithin(await this.#welcome(hello), CONNECT_MS_MAX);
-    const first = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
-    // A connection that only tries the link, or fetches the root key, leaves the secondary's session alone.
-    if (first === undefined) return;
-    const follow = expectFrame(first, 'follow');
-    await keepReportedFilters(deps, hello, follow);
-    const parts = {
-      deps,
-      source: this.#source,
-      addresses: () => this.addresses(),
-      successors: () => this.#drAddresses.list(),
-      members: () => this.members(),
-      connected: async () => {
-        await this.absences.record();
-        await detectRollback(deps, this.row.memberId, hello, follow);
-        await deps.barrier.transact(async (tx) => {
-          await reviewPause(deps, tx, hello, follow);
-          if (this.row.formerly !== undefined && hello.memberId === this.#awaitedMemberId)
-            await settleFormerId(tx, this.row.formerly.secondaryId, hello, follow);
-        });
-        this.#check.heard(id);
-        // Only another secondary's report may show that this cluster has started on an old disk.
-        await this.#checked;
-      },
-      pinged: (ping: Ping) => this.#pinged(hello, ping),
-    };
-    const session = new Session(parts, channel, hello, signal);
-    this.disconnect(id);
-    this.#sessions.set(id, session);
-    // A revocation that committed since the admission found no session to close.
-    if ((await deps.barrier.read((tx) => SECONDARIES.find(tx, id)))?.pin !== pin) session.close();
-    await session.run(follow).finally(() => this.#recordAbsences());
-  }
-
-  async #welcome({ wantsRootKey, packageKey }: Hello): Promise<Welcome> {
-    const { barrier, env } = this.#deps;
-    const greeting = greetingOf(this.#deps, this.row, await barrier.read(currentEpoch));
-    const strict = (await readSealConfig(barrier.ledger))?.strict === true;
-    const key = barrier.rootKey();
-    try {
-      const rootKey = wantsRootKey ? sealTo(env.crypto, packageKey, 'bootstrap', key) : EMPTY;
-      const head = barrier.ledger.head();
-      return { kind: 'welcome', ...greeting, head, addresses: this.addresses(), rootKey, strict };
-    } finally {
-      wipe(key);
-    }
   }
 }

@@ -5,7 +5,7 @@ import type { MountSet } from '../../../model/mounts/mount-set.ts';
 import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { PartialIndex } from '../../../storage/ledger/merkle/partial-index.ts';
-import { RisingIndex } from '../rising-index.ts';
+import { RisingIndex } from '../../skeleton/rising-index.ts';
 import { selectionOf } from '../selection.ts';
 
 export class Source {

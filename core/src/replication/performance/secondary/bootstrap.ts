@@ -15,6 +15,7 @@ import { mountSet, storeHeldMounts } from '../../../model/mounts/mount-set.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { carryOwnRows } from '../../dr/secondary/carry-own-rows.ts';
+import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
 import { openBox } from '../../link/enroll/sealed-box.ts';
@@ -34,8 +35,8 @@ import {
 } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { Applier } from './applier.ts';
-import { connect, type Member, NOTHING_FOLLOWED, RefusedByPrimary } from './connect.ts';
-import { Follower } from './follower.ts';
+import { connect, type Member, NOTHING_FOLLOWED } from './connect.ts';
+import { PerformanceFollower } from './follower.ts';
 
 /**
  * Wipe the key after use. `link` has the addresses that the primary advertises, which include those of its DR secondaries.
@@ -62,7 +63,7 @@ export class Bootstrap {
   readonly #change: ChangeRole;
   readonly #log: Log;
   readonly #scope: Scope = createScope();
-  #follower: Follower | undefined;
+  #follower: PerformanceFollower | undefined;
   #problem: string | undefined;
 
   constructor(deps: PerformanceDeps, row: BootstrapRow, change: ChangeRole) {
@@ -72,7 +73,7 @@ export class Bootstrap {
     this.#log = deps.env.log.named('replication');
   }
 
-  get follower(): Follower | undefined {
+  get follower(): PerformanceFollower | undefined {
     return this.#follower;
   }
 
@@ -159,7 +160,7 @@ export class Bootstrap {
     const copying = createScope(signal);
     const verified = () => void copying.end();
     const applier = await Applier.load(beside);
-    this.#follower = new Follower(
+    this.#follower = new PerformanceFollower(
       { deps, barrier: beside, applier, storeLink, verified, givesUp: true },
       this.row,
     );

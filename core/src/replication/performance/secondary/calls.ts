@@ -1,10 +1,12 @@
 /** The calls that a secondary has made over one connection. None is ever sent twice. */
 import { isObject } from '@holdfast/api/values';
+import type { Env, Signal } from '../../../base/env.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { MalformedFrame } from '../../link/frames/wire.ts';
-import type { CallBodies } from '../call-bodies.ts';
-import type { Part, Reply } from '../frames.ts';
+import { Requests } from '../../link/requests.ts';
+import type { Session } from '../../skeleton/session.ts';
+import { CallBodies } from '../call-bodies.ts';
+import type { Frame, Part, Reply } from '../frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 /** There is no connection, so the primary has not seen the call. */
@@ -25,45 +27,32 @@ export class OutcomeUnknown extends Refusal {
 }
 
 /** A reply with its body decoded. */
-export type Outcome = Pick<Reply, 'status' | 'index'> & { readonly body: Json };
+export type Outcome = Omit<Reply, 'body'> & { readonly body: Json };
 
 export class Calls {
   readonly #bodies: CallBodies;
-  readonly #waiting = new Map<number, PromiseWithResolvers<Outcome>>();
+  readonly #signal: Signal;
+  readonly #replies: Requests<Outcome>;
   #nextId = 1;
-  #isClosed = false;
 
-  constructor(bodies: CallBodies) {
-    this.#bodies = bodies;
+  constructor(env: Env, session: Session<Frame>) {
+    this.#bodies = new CallBodies(env, (frame) => session.send(frame));
+    this.#signal = session.signal;
+    this.#replies = session.own(new Requests<Outcome>());
   }
 
   /** Rejects with NoPrimary or OutcomeUnknown. */
   async make(name: string, document: Json): Promise<Outcome> {
     const body = await this.#bodies.encode(document);
-    if (this.#isClosed) throw new NoPrimary();
+    if (this.#signal.aborted) throw new NoPrimary();
     const id = this.#nextId++;
-    const reply = Promise.withResolvers<Outcome>();
-    this.#waiting.set(id, reply);
-    this.#bodies.send({ kind: 'call', id, name, body }).catch(() => {
-      if (this.#waiting.delete(id)) reply.reject(new OutcomeUnknown());
-    });
-    return reply.promise;
+    const send = () => this.#bodies.send({ kind: 'call', id, name, body });
+    return this.#replies.ask({ kind: 'reply', id }, send).catch(() => Promise.reject(new OutcomeUnknown()));
   }
 
   async take(frame: Reply | Part): Promise<void> {
     if (frame.kind === 'part') return this.#bodies.takePart(frame);
-    const { id, status, index } = frame;
-    const body = await this.#bodies.decode(frame);
-    const waiting = this.#waiting.get(id);
-    if (waiting === undefined) throw new MalformedFrame('unsolicited reply');
-    this.#waiting.delete(id);
-    waiting.resolve({ status, index, body });
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    for (const { reject } of this.#waiting.values()) reject(new OutcomeUnknown());
-    this.#waiting.clear();
+    return this.#replies.deliver({ ...frame, body: await this.#bodies.decode(frame) });
   }
 }
 

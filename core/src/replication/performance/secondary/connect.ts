@@ -1,10 +1,9 @@
 /** The secondary's side of the handshake. */
 
 import type { Signal } from '../../../base/env.ts';
-import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
-import { dialStaggered, HandshakeRefused } from '../../link/dial.ts';
+import { dialStaggered, RefusedByPrimary, type Welcomed } from '../../link/dial.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
@@ -14,13 +13,13 @@ import { mayBecomeStrict } from '../../skeleton/own-seal.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { proofOf } from '../fencing/claim.ts';
 import { followedEpoch, loadNewerPrimary, promotedText } from '../fencing/newer-primary.ts';
-import { type Channel, CODEC, type EpochReport, type Refuse, type Welcome } from '../frames.ts';
+import { CODEC, type EpochReport, type Frame, type Hello, type Refuse, type Welcome } from '../frames.ts';
 import { greetingOf } from '../greeting.ts';
 import { compareEpochs, loadProgress, NO_EPOCH, type Progress, type SetEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 export type Member = { readonly setId: string; readonly memberId: string; readonly link: PrimaryLink };
-export type Connected = { readonly channel: Channel; readonly welcome: Welcome; readonly address: string };
+export type Connected = Welcomed<Frame, Welcome>;
 
 /** What a secondary has followed so far, or a newer epoch that it has learned of. It follows nothing older. */
 export type Followed = {
@@ -31,14 +30,6 @@ export type Followed = {
 };
 
 export const NOTHING_FOLLOWED: Followed = { epoch: NO_EPOCH, position: undefined, walEpoch: NO_EPOCH };
-
-export class RefusedByPrimary extends HandshakeRefused {
-  readonly isFinal: boolean;
-  constructor(reason: string, isFinal: boolean) {
-    super(reason);
-    this.isFinal = isFinal;
-  }
-}
 
 /** The cluster at the other end was demoted or fenced. */
 export class PrimaryStopped extends RefusedByPrimary {
@@ -77,21 +68,19 @@ export function connect(
   } = {},
 ): Promise<Connected> {
   const { link } = member;
-  const handshake = async (channel: Channel, address: string): Promise<Connected> => {
-    const hello = {
-      kind: 'hello',
-      ...greetingOf(deps, member, followed.epoch),
-      secondaryId: link.secondaryId,
-      packageKey: loadPair(link.packageKey).publicKey,
-      wantsRootKey: options.wantsRootKey === true,
-      features: ABILITIES.features,
-      walEpoch: followed.walEpoch,
-      instanceId: deps.identity(member.setId).instanceId,
-      proof: proofOf(deps.barrier, member.setId, followed.epoch),
-      isRevoked: link.isRevoked === true,
-    } as const;
-    await channel.sendWithin(hello, CONNECT_MS_MAX);
-    const answer = await channel.receiveWithin(CONNECT_MS_MAX);
+  const hello = (): Hello => ({
+    kind: 'hello',
+    ...greetingOf(deps, member, followed.epoch),
+    secondaryId: link.secondaryId,
+    packageKey: loadPair(link.packageKey).publicKey,
+    wantsRootKey: options.wantsRootKey === true,
+    features: ABILITIES.features,
+    walEpoch: followed.walEpoch,
+    instanceId: deps.identity(member.setId).instanceId,
+    proof: proofOf(deps.barrier, member.setId, followed.epoch),
+    isRevoked: link.isRevoked === true,
+  });
+  const welcomeIn = async (answer: Frame | undefined): Promise<Welcome> => {
     if (answer?.kind === 'refuse' && isRevocation(answer, followed)) options.revoked?.();
     if (answer?.kind === 'refuse') throw new RefusedByPrimary(answer.reason, answer.isFinal);
     if (answer?.kind === 'epoch-report') throw new PrimaryStopped(answer, followed.epoch);
@@ -102,9 +91,9 @@ export function connect(
     // `fetchRootKey` has its own refusal, which is final.
     if (welcome.strict && !options.wantsRootKey && !(await mayTakeStrictShares(deps)))
       throw new RefusedByPrimary(PERFORMANCE_TEXT.strictShares, false);
-    return { channel, welcome, address };
+    return welcome;
   };
-  const protocol = { alpn: PERFORMANCE_ALPN, codec: CODEC, handshake };
+  const protocol = { alpn: PERFORMANCE_ALPN, codec: CODEC, hello, welcomeIn };
   return dialStaggered(deps.env, deps.network, link, protocol, signal, options.addresses);
 }
 

@@ -1,17 +1,20 @@
-/** Keeps one connection to the primary, for a secondary or for its initial sync. */
+/** How a performance secondary connects to its primary, and what each failure means for it. */
 
-import { messageOf } from '@holdfast/api/values';
 import type { Log, Signal } from '../../../base/env.ts';
-import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
-import { createScope } from '../../../base/scope.ts';
+import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
+import { Follower } from '../../skeleton/follower.ts';
+import type { Next } from '../../skeleton/reconnect.ts';
+import { Session } from '../../skeleton/session.ts';
 import { NotConverging } from '../../sync/run.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { EpochReport } from '../frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { Applier } from './applier.ts';
+import { ChangeReceiver } from './change-receiver.ts';
 import {
   type Connected,
   connect,
@@ -19,9 +22,7 @@ import {
   followedIn,
   type Member,
   PrimaryStopped,
-  RefusedByPrimary,
 } from './connect.ts';
-import { FollowerSession } from './follower-session.ts';
 import { findSuccessor } from './successor-search.ts';
 
 /** Pause after a sync that did not converge, ms. `recover` ends it. */
@@ -39,18 +40,15 @@ export type FollowerParts = {
   readonly givesUp: boolean;
 };
 
-export class Follower {
+export class PerformanceFollower extends Follower<ChangeReceiver> {
   readonly #parts: FollowerParts;
   readonly #log: Log;
   #member: Member;
-  /** The latest, connected or not. */
-  #session: FollowerSession | undefined;
-  /** Why the last connection or attempt failed. */
-  #problem: string | undefined;
   /** The only address of the next attempt: the former primary could answer first. */
   #successor: string | undefined;
 
   constructor(parts: FollowerParts, member: Member) {
+    super(parts.deps.env, 'no connection to the performance primary; retrying');
     this.#parts = parts;
     this.#member = member;
     this.#log = parts.deps.env.log.named('replication');
@@ -60,46 +58,39 @@ export class Follower {
     return this.#member.link;
   }
 
-  get lastSession(): FollowerSession | undefined {
-    return this.#session;
+  override get problem(): string | undefined {
+    return this.session?.isPaused ? PERFORMANCE_TEXT.pausedByPrimary : super.problem;
   }
 
-  /** Undefined while there is no connection. */
-  get session(): FollowerSession | undefined {
-    return this.#session?.signal.aborted ? undefined : this.#session;
+  protected override async connect(signal: Signal): Promise<ChangeReceiver> {
+    const { deps, barrier, applier, verified } = this.#parts;
+    const followed = await followedIn(barrier);
+    const connected = await this.#dial(followed, signal);
+    this.#log.write('info', 'connected to the performance primary', { primary: connected.address });
+    const advertised = (addresses: readonly string[]) => this.#remember(connected, addresses);
+    const parts = { deps, barrier, applier, advertised, verified, secondaryId: this.link.secondaryId };
+    const session = new Session(deps.env, connected.channel, 'primary', signal);
+    const receiver = new ChangeReceiver(parts, connected, session);
+    session.spawn(async (searching) => {
+      const primary = await findSuccessor(deps, this.#member, followed, receiver, searching);
+      this.#log.write('warn', 'a DR secondary has replaced the performance primary', { primary });
+      this.#successor = primary;
+      session.close();
+    });
+    return receiver;
   }
 
-  get problem(): string | undefined {
-    return this.session?.isPaused ? PERFORMANCE_TEXT.pausedByPrimary : this.#problem;
+  protected override async disconnected(error: unknown): Promise<Next> {
+    // The report comes again with the next attempt.
+    if (error instanceof PrimaryStopped)
+      await this.#parts.primaryStopped?.(error.report).catch(() => undefined);
+    const isRefused = error instanceof RefusedByPrimary && error.isFinal;
+    if (!isRefused && !(error instanceof NotConverging)) return 'back-off';
+    if (this.#parts.givesUp) throw error;
+    return { pauseMs: isRefused ? RECONNECT_REFUSED_MS : NOT_CONVERGING_MS };
   }
 
-  /** Until `signal` is aborted, or until it gives up and throws the reason. */
-  async run(signal: Signal): Promise<void> {
-    const { deps, barrier, givesUp } = this.#parts;
-    for (let waitMs = RECONNECT_MS_MIN; ; waitMs = Math.min(2 * waitMs, RECONNECT_MS_MAX)) {
-      let pauseMs = waitMs;
-      try {
-        const followed = await followedIn(barrier);
-        await this.#follow(await this.#connect(followed, signal), followed, signal);
-        waitMs = RECONNECT_MS_MIN;
-        pauseMs = waitMs;
-        if (!signal.aborted) this.#report('the primary closed the connection');
-      } catch (error) {
-        if (signal.aborted) return;
-        this.#report(messageOf(error));
-        // The report comes again with the next attempt.
-        if (error instanceof PrimaryStopped)
-          await this.#parts.primaryStopped?.(error.report).catch(() => undefined);
-        const isRefused = error instanceof RefusedByPrimary && error.isFinal;
-        if (givesUp && (isRefused || error instanceof NotConverging)) throw error;
-        if (isRefused) pauseMs = RECONNECT_REFUSED_MS;
-        if (error instanceof NotConverging) pauseMs = NOT_CONVERGING_MS;
-      }
-      await deps.env.timers.sleep(pauseMs, signal);
-    }
-  }
-
-  async #connect(followed: Followed, signal: Signal): Promise<Connected> {
+  async #dial(followed: Followed, signal: Signal): Promise<Connected> {
     const only = this.#successor === undefined ? {} : { addresses: [this.#successor] };
     this.#successor = undefined;
     let isRevoked = false;
@@ -111,35 +102,6 @@ export class Follower {
     } catch (error) {
       if (isRevoked) await this.#store({ ...this.link, isRevoked });
       throw error;
-    }
-  }
-
-  async #follow(connected: Connected, followed: Followed, signal: Signal): Promise<void> {
-    const { deps, barrier, applier, verified } = this.#parts;
-    const advertised = (addresses: readonly string[]) => this.#remember(connected, addresses);
-    const parts = { deps, barrier, applier, advertised, verified, secondaryId: this.link.secondaryId };
-    const session = new FollowerSession(parts, connected, signal);
-    this.#session = session;
-    this.#problem = undefined;
-    this.#log.write('info', 'connected to the performance primary', { primary: connected.address });
-    const search = createScope(signal);
-    search.run(
-      async (searching) => {
-        this.#successor = await findSuccessor(deps, this.#member, followed, session, searching);
-        this.#log.write('warn', 'a DR secondary has replaced the performance primary', {
-          primary: this.#successor,
-        });
-        session.close();
-      },
-      (error) =>
-        this.#log.write('error', 'the search for a new primary stopped', { error: messageOf(error) }),
-    );
-    try {
-      await session.run();
-    } finally {
-      await search.end();
-      // A restart then knows how stale the data is. The node may be stopping because it has lost its storage.
-      await applier.flush(true).catch(() => undefined);
     }
   }
 
@@ -159,11 +121,5 @@ export class Follower {
     if (JSON.stringify(link) === JSON.stringify(this.link)) return;
     await this.#parts.storeLink(link);
     this.#member = { ...this.#member, link };
-  }
-
-  #report(problem: string): void {
-    if (problem !== this.#problem)
-      this.#log.write('warn', 'no connection to the performance primary; retrying', { error: problem });
-    this.#problem = problem;
   }
 }

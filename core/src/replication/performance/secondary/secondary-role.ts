@@ -5,7 +5,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS } from '../../../model/mounts/mount-set.ts';
 import { PartialIndex } from '../../../storage/ledger/merkle/partial-index.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
-import { ClusterPort, type ServePeer, sendLast } from '../cluster-port.ts';
+import { type PerformancePort, performancePort, type ServePeer, sendLast } from '../cluster-port.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { Announcer } from '../fencing/announcer.ts';
 import type { Fencer } from '../fencing/fencer.ts';
@@ -25,7 +25,7 @@ import { selectionOf } from '../selection.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { Applier } from './applier.ts';
 import { NoPrimary, refusalIn } from './calls.ts';
-import { Follower } from './follower.ts';
+import { PerformanceFollower } from './follower.ts';
 
 export type CallResult = {
   readonly body: Json;
@@ -41,7 +41,7 @@ export class SecondaryRole {
   readonly kind = 'secondary';
   readonly row: SecondaryRow;
   readonly applier: Applier;
-  readonly follower: Follower | undefined;
+  readonly follower: PerformanceFollower | undefined;
   /** Unix time in ms. */
   readonly started: number;
   readonly #deps: PerformanceDeps;
@@ -49,7 +49,7 @@ export class SecondaryRole {
   readonly #index: PartialIndex;
   readonly #fencer: Fencer;
   /** Of a former primary, which tells every caller the newest epoch. */
-  readonly #port: ClusterPort | undefined;
+  readonly #port: PerformancePort | undefined;
   /** The last shared write of this secondary's primary, once that has stopped. */
   #primaryStoppedAt: WalPoint | undefined;
 
@@ -61,7 +61,7 @@ export class SecondaryRole {
     this.#fencer = fencer;
     const answer: ServePeer = async (channel, first, pin) =>
       sendLast(channel, (await fencer.hear(first, pin)).report);
-    this.#port = row.former && new ClusterPort(deps, row.former, this.#scope, answer);
+    this.#port = row.former && performancePort(deps, row.former, this.#scope, answer);
     const { barrier } = deps;
     this.#index = new PartialIndex(barrier.ledger, deps.env, selectionOf(ALL_MOUNTS));
     const storeLink = (link: PrimaryLink) =>
@@ -82,7 +82,7 @@ export class SecondaryRole {
       verified: () => undefined,
       givesUp: false,
     };
-    this.follower = row.link && new Follower(parts, { ...row, link: row.link });
+    this.follower = row.link && new PerformanceFollower(parts, { ...row, link: row.link });
   }
 
   async start(): Promise<void> {

@@ -1,16 +1,15 @@
 /**
- * The secondary's side of one connection. One reader takes every frame in order, and is the only writer of shared data.
+ * A performance secondary's work on one connection. The session's reader is the only writer of shared data.
  *
  * A Merkle root that differs starts a repair. One that matches ends a partial state, and adds the mounts that the primary
  * sends to those that this cluster holds. So a mount appears only when all its data is here.
  */
 
+import { assert } from '../../../base/assert.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
-import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX, SYNC_ROUNDS_MAX } from '../../../base/limits.ts';
+import { HEARTBEAT_MS, SYNC_ROUNDS_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { Fault } from '../../../base/refusal.ts';
-import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { complement, intersection, type MountSet, mountSet, union } from '../../../model/mounts/mount-set.ts';
 import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
@@ -19,38 +18,36 @@ import {
   PartialIndex,
   type Selection,
 } from '../../../storage/ledger/merkle/partial-index.ts';
+import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
+import type { Receiver } from '../../skeleton/follower.ts';
+import { RisingIndex } from '../../skeleton/rising-index.ts';
+import type { Session } from '../../skeleton/session.ts';
 import { SyncRequests } from '../../sync/client.ts';
 import type { TrieRequest } from '../../sync/frames.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { NotConverging } from '../../sync/run.ts';
-import { CallBodies } from '../call-bodies.ts';
 import { unorderedDepartures } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Check, Frame, Mark, Mounts, Pong } from '../frames.ts';
 import { mayLackFilter, timelineOf } from '../gap.ts';
 import { reportedFilters } from '../lost-filters.ts';
 import { MemberExchange, ownMember } from '../members.ts';
-import { RisingIndex } from '../rising-index.ts';
 import { stalenessOf } from '../rows.ts';
 import { selectionOf } from '../selection.ts';
 import { filterStrandedSets } from '../stranded/apply-filter.ts';
 import { StrandedKeeper, strandedRows } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
 import { Calls, type Outcome } from './calls.ts';
-import { type Connected, PrimaryStopped, RefusedByPrimary } from './connect.ts';
+import { type Connected, PrimaryStopped } from './connect.ts';
 import { Repair } from './repair.ts';
-
-/** Pongs whose `lastShared` has not been reached. A secondary that is further behind keeps the oldest. */
-const AWAITED_PONGS_MAX = 600;
 
 /** Requests for damaged entries count from here, and those of a Merkle sync from 1. */
 const FIRST_HEAL_ID: number = 2 ** 30;
 
-const SILENT_MS = 3 * HEARTBEAT_MS;
-
-export type SessionParts = {
+export type ReceiverParts = {
   readonly deps: PerformanceDeps;
   /** Of the staged data during the initial sync. */
   readonly barrier: BarrierControl;
@@ -70,49 +67,62 @@ type Offer = {
   readonly selection: Selection;
   /** Over all shared data here, but for the mounts that the primary itself lacks. */
   readonly index: PartialIndex;
+  /** Repairs since the last match. */
+  rounds: number;
 };
 
-export class FollowerSession {
+type Stage =
+  /** The primary has not named its mounts yet, or has said that it will not. */
+  | { readonly kind: 'waiting' | 'paused' }
+  /** Until the first mark, the stored position may be in another WAL than this primary's. */
+  | { readonly kind: 'offered'; readonly offer: Offer }
+  | { readonly kind: 'unverified'; readonly offer: Offer }
+  | { readonly kind: 'repairing'; readonly offer: Offer; readonly repair: Repair }
+  | { readonly kind: 'verified'; readonly offer: Offer; readonly check: Check };
+
+const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } = {
+  waiting: ['paused', 'offered'],
+  paused: ['waiting', 'offered'],
+  offered: ['unverified'],
+  unverified: ['repairing', 'verified'],
+  repairing: ['unverified'],
+  verified: ['unverified', 'repairing'],
+};
+
+export class ChangeReceiver implements Receiver {
   readonly connected: Connected;
   /** In the WAL of this connection's primary. It rises only while the data is in step. */
   readonly applied: RisingIndex = new RisingIndex(-1);
   readonly members: MemberExchange = new MemberExchange();
   /** Fetches intact copies of damaged entries. */
   readonly entries: SyncRequests<TrieRequest> = new SyncRequests(
-    (request) => this.#send(request),
+    (request) => this.#session.send(request),
     FIRST_HEAL_ID,
   );
   readonly #stranded: StrandedKeeper;
-  readonly #parts: SessionParts;
-  readonly #scope: Scope;
+  readonly #parts: ReceiverParts;
+  readonly #session: Session<Frame>;
   readonly #calls: Calls;
-  readonly #awaited: { readonly index: number; readonly asked: number }[] = [];
-  #offer: Offer | undefined;
-  #repair: Repair | undefined;
-  /** Repairs since the last match or change of the filter. */
-  #rounds = 0;
-  /** The last check, if it matched. */
-  #matched: Check | undefined;
+  /** By Unix time in ms. */
+  readonly #announced = new AnnouncedHeads<number>();
+  #stage: Stage = { kind: 'waiting' };
   #heartbeat: Heartbeat | undefined;
   #successors: readonly string[] = [];
-  /** Monotonic time since which the reader waits for a frame; undefined while it handles one. */
-  #waitingSince: number | undefined;
   /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
   #unordered = mountSet('only', []);
-  #hasMark = false;
-  #isPaused = false;
-  #failure: unknown;
 
-  constructor(parts: SessionParts, connected: Connected, parent: Signal) {
+  constructor(parts: ReceiverParts, connected: Connected, session: Session<Frame>) {
     this.connected = connected;
     this.#parts = parts;
-    this.#scope = createScope(parent);
+    this.#session = session;
     this.#stranded = new StrandedKeeper(parts.deps, parts.barrier);
-    this.#calls = new Calls(new CallBodies(parts.deps.env, (frame) => this.#send(frame)));
+    this.#calls = new Calls(parts.deps.env, session);
+    session.own(this.entries);
+    session.own({ close: () => this.#offer?.index.close() });
   }
 
   get signal(): Signal {
-    return this.#scope.signal;
+    return this.#session.signal;
   }
 
   get heartbeat(): Heartbeat | undefined {
@@ -130,61 +140,32 @@ export class FollowerSession {
 
   /** The primary has missed several heartbeats. A call that was sent now would probably have an unknown outcome. */
   get isSilent(): boolean {
-    const now = this.#parts.deps.env.clock.monotonic();
-    return now - (this.#waitingSince ?? now) > SILENT_MS;
+    return this.#session.isSilent;
   }
 
   /** As the primary has last said. */
   get isPaused(): boolean {
-    return this.#isPaused && this.#offer === undefined;
+    return this.#stage.kind === 'paused';
   }
 
   /** Whether the last check matched. */
   get isVerified(): boolean {
-    return this.#matched !== undefined;
+    return this.#stage.kind === 'verified';
   }
 
-  /** Ends with the connection, and throws what ended it. */
   async run(): Promise<void> {
-    const { applier, barrier, deps } = this.#parts;
-    const { channel } = this.connected;
-    this.#scope.signal.addEventListener('abort', () => channel.close(), { once: true });
+    const { applier } = this.#parts;
+    const take = async (frame: Frame) => {
+      await this.#take(frame);
+      if (!this.#session.connection.hasFrame()) await this.#flush();
+    };
     try {
-      if (this.#scope.signal.aborted) return;
-      await this.#stranded.load(this.connected.welcome.clusterId, applier.progress.position?.index ?? 0);
-      const keyring = (await barrier.read((tx) => tx.get(SET_KEYRING_KEY))) ?? EMPTY;
-      const filters = await barrier.read((tx) => reportedFilters(tx, this.#parts.secondaryId));
-      await this.#send({
-        kind: 'follow',
-        position: applier.progress.position,
-        keyring,
-        ...filters,
-        mayLackFilter: mayLackFilter({ barrier, raft: deps.raft }, applier.progress),
-        epochId: applier.progress.epoch?.id ?? '',
-      });
-      this.#spawn((signal) => this.#pingRegularly(signal));
-      this.#spawn((signal) => this.#acknowledge(signal));
-      for (;;) {
-        this.#waitingSince = deps.env.clock.monotonic();
-        const frame = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
-        this.#waitingSince = undefined;
-        if (frame === undefined) break;
-        await this.#take(frame);
-        if (!channel.connection.hasFrame()) await this.#flush();
-      }
-      if (this.#failure !== undefined) throw this.#failure;
+      await this.#session.run(take, () => this.#follow());
     } finally {
-      channel.close();
-      this.#calls.close();
-      this.entries.close(new Fault('the connection to the primary ended'));
-      this.#offer?.index.close();
-      await this.#scope.end();
       applier.reset();
+      // A restart then knows how stale the data is. The node may be stopping because it has lost its storage.
+      await applier.flush(true).catch(() => undefined);
     }
-  }
-
-  close(): void {
-    this.connected.channel.close();
   }
 
   resetIndex(): void {
@@ -203,6 +184,46 @@ export class FollowerSession {
   /** The primary's own Merkle root for the state whose root under the filter is `root`, if that is known. */
   unfiltered(root: string): string | undefined {
     return this.#matched?.root === root ? this.#matched.unfilteredRoot : undefined;
+  }
+
+  get #offer(): Offer | undefined {
+    return 'offer' in this.#stage ? this.#stage.offer : undefined;
+  }
+
+  get #repair(): Repair | undefined {
+    return this.#stage.kind === 'repairing' ? this.#stage.repair : undefined;
+  }
+
+  get #matched(): Check | undefined {
+    return this.#stage.kind === 'verified' ? this.#stage.check : undefined;
+  }
+
+  #offered(): Offer {
+    if (this.#offer === undefined) throw new MalformedFrame('data came before the mounts');
+    return this.#offer;
+  }
+
+  #enter(next: Stage): void {
+    const { kind } = this.#stage;
+    assert(kind === next.kind || NEXT_STAGES[kind].includes(next.kind), `no ${next.kind} after ${kind}`);
+    this.#stage = next;
+  }
+
+  async #follow(): Promise<void> {
+    const { applier, barrier, deps } = this.#parts;
+    await this.#stranded.load(this.connected.welcome.clusterId, applier.progress.position?.index ?? 0);
+    const keyring = (await barrier.read((tx) => tx.get(SET_KEYRING_KEY))) ?? EMPTY;
+    const filters = await barrier.read((tx) => reportedFilters(tx, this.#parts.secondaryId));
+    await this.#session.send({
+      kind: 'follow',
+      position: applier.progress.position,
+      keyring,
+      ...filters,
+      mayLackFilter: mayLackFilter({ barrier, raft: deps.raft }, applier.progress),
+      epochId: applier.progress.epoch?.id ?? '',
+    });
+    this.#session.heartbeat(() => this.#ping());
+    this.#session.spawn((signal) => this.#acknowledge(signal));
   }
 
   async #take(frame: Frame): Promise<void> {
@@ -235,7 +256,7 @@ export class FollowerSession {
         return this.members.take(frame);
       }
       case 'stranded-request':
-        return this.#send({ kind: 'stranded-answer', rows: await strandedRows(barrier, frame) });
+        return this.#session.send({ kind: 'stranded-answer', rows: await strandedRows(barrier, frame) });
       case 'mounts':
         await filterStrandedSets(barrier, frame.filter, paceOf(this.#parts.deps.env));
         return this.#takeMounts(frame);
@@ -258,8 +279,7 @@ export class FollowerSession {
 
   /** The mounts whose data is complete here, and will be the primary's. What a filter removes is not stranded. */
   #replacedMounts(): MountSet {
-    if (this.#offer === undefined) throw new MalformedFrame('entries came before the mounts');
-    return intersection(this.#parts.applier.held, this.#offer.mounts);
+    return intersection(this.#parts.applier.held, this.#offered().mounts);
   }
 
   #strandedMounts(): MountSet {
@@ -269,7 +289,7 @@ export class FollowerSession {
   #advance(mark: Mark): void {
     const { counter, id } = this.connected.welcome.epoch;
     this.#parts.applier.advance(mark, { counter, id });
-    this.#hasMark = true;
+    if (this.#stage.kind === 'offered') this.#enter({ ...this.#stage, kind: 'unverified' });
   }
 
   async #takeMounts({ filter, held, stored }: Mounts): Promise<void> {
@@ -280,9 +300,10 @@ export class FollowerSession {
     const compared = union(held, complement(filter));
     this.#offer?.index.close();
     const index = new PartialIndex(barrier.ledger, deps.env, selectionOf(compared));
-    this.#offer = { mounts, selection: selectionOf(mounts), index };
-    this.#rounds = 0;
-    this.#matched = undefined;
+    const offer = { mounts, selection: selectionOf(mounts), index, rounds: 0 };
+    const stage = this.#stage;
+    if (stage.kind === 'verified') this.#enter({ kind: 'unverified', offer });
+    else this.#enter('offer' in stage ? { ...stage, offer } : { kind: 'offered', offer });
     if (filter.kind !== 'only') return;
     await applier.flush();
     this.#unordered = await barrier.read((tx) => unorderedDepartures(tx, paceOf(deps.env)));
@@ -290,15 +311,14 @@ export class FollowerSession {
 
   async #takeCheck(check: Check): Promise<void> {
     const { applier, barrier, deps, verified } = this.#parts;
-    const offer = this.#offer;
-    if (offer === undefined) throw new MalformedFrame('a check came before the mounts');
+    const offer = this.#offered();
     this.#advance(check);
     await this.#flush();
     if (this.#repair !== undefined) return;
     const mine = await offer.index.snapshot();
-    this.#matched = mine.root === check.root ? check : undefined;
-    if (this.#matched === undefined) return this.#beginRepair(mine);
-    this.#rounds = 0;
+    if (mine.root !== check.root) return this.#beginRepair(offer, mine);
+    this.#enter({ kind: 'verified', offer, check });
+    offer.rounds = 0;
     await this.#stranded.finish(check.position.index);
     applier.verified(timelineOf({ barrier, raft: deps.raft }));
     applier.hold(union(applier.held, offer.mounts));
@@ -306,9 +326,9 @@ export class FollowerSession {
     verified();
   }
 
-  #beginRepair(mine: IndexSnapshot): void {
+  #beginRepair(offer: Offer, mine: IndexSnapshot): void {
     const { deps, barrier } = this.#parts;
-    if (++this.#rounds > SYNC_ROUNDS_MAX)
+    if (++offer.rounds > SYNC_ROUNDS_MAX)
       throw new NotConverging(
         `${SYNC_ROUNDS_MAX} rounds of synchronization did not reach the state of the primary`,
       );
@@ -318,36 +338,28 @@ export class FollowerSession {
       mine,
       isOffered: (key) => this.#offer?.selection.includes(key) === true,
       bytesPerSecond: deps.config.syncBytesPerSecond ?? 0,
-      send: (request) => this.#send(request),
+      send: (request) => this.#session.send(request),
     });
-    repair.progress.round = this.#rounds;
-    this.#repair = repair;
-    this.#spawn(async (signal) => {
+    repair.progress.round = offer.rounds;
+    this.#enter({ kind: 'repairing', offer, repair });
+    this.#session.spawn(async (signal) => {
       await repair.run(signal);
-      this.#repair = undefined;
-      await this.#send({ kind: 'check-request' });
+      this.#enter({ kind: 'unverified', offer: this.#offered() });
+      await this.#session.send({ kind: 'check-request' });
     });
   }
 
-  async #takePong({
-    sent,
-    time,
-    lastShared,
-    addresses,
-    successors,
-    verified,
-    isPaused,
-  }: Pong): Promise<void> {
-    this.#isPaused = isPaused;
+  async #takePong(pong: Pong): Promise<void> {
+    const { sent, time, lastShared, addresses, successors, verified, isPaused } = pong;
+    if (this.#offer === undefined) this.#enter({ kind: isPaused ? 'paused' : 'waiting' });
     if (verified !== undefined)
-      this.#spawn(async (signal) => this.#stranded.quarantine?.verified(verified, signal));
+      this.#session.spawn(async (signal) => this.#stranded.quarantine?.verified(verified, signal));
     this.#successors = successors.flatMap((address) => dialAddress(address) ?? []);
     const { clock } = this.#parts.deps.env;
     const roundTripMs = Math.max(0, Math.round(clock.monotonic() - sent));
     const now = clock.now();
     this.#heartbeat = { time: now, roundTripMs, clockSkewMs: Math.round(time + roundTripMs / 2 - now) };
-    if (this.#awaited.length < AWAITED_PONGS_MAX)
-      this.#awaited.push({ index: lastShared, asked: now - roundTripMs });
+    this.#announced.add(lastShared, now - roundTripMs);
     await this.#parts.advertised(addresses);
   }
 
@@ -356,12 +368,11 @@ export class FollowerSession {
     const { applier } = this.#parts;
     await applier.flush();
     const { position } = applier.progress;
-    // Until the first mark, the stored position may be in another WAL than this primary's.
-    if (!this.#hasMark || !applier.isInStep || position === undefined) return;
+    const hasMark = this.#offer !== undefined && this.#stage.kind !== 'offered';
+    if (!hasMark || !applier.isInStep || position === undefined) return;
     this.applied.raise(position.index);
-    const behind = this.#awaited.findIndex(({ index }) => index > position.index);
-    const reached = this.#awaited.splice(0, behind < 0 ? this.#awaited.length : behind).at(-1);
-    if (reached !== undefined) applier.completeAt(Math.floor(reached.asked));
+    const reached = this.#announced.takeReached(position.index);
+    if (reached !== undefined) applier.completeAt(Math.floor(reached));
   }
 
   /** Not in the reader: the primary's reader waits to send its pongs, so a link that is full both ways would deadlock. */
@@ -369,30 +380,26 @@ export class FollowerSession {
     for (let index = -1; ; ) {
       await this.applied.reached(index + 1, signal);
       index = this.applied.value;
-      await this.#send({ kind: 'ack', index });
+      await this.#session.send({ kind: 'ack', index });
     }
   }
 
-  async #pingRegularly(signal: Signal): Promise<void> {
+  async #ping(): Promise<void> {
     const { deps, secondaryId } = this.#parts;
-    const { clock, timers } = deps.env;
-    for (;;) {
-      await this.members.offer([ownMember(deps, secondaryId)], (frame) => this.#send(frame));
-      const { roundTripMs = 0, clockSkewMs = 0 } = this.#heartbeat ?? {};
-      const lagMs = this.lagMs();
-      const sent = Math.floor(clock.monotonic());
-      await this.#send({
-        kind: 'ping',
-        sent,
-        roundTripMs,
-        clockSkewMs: -clockSkewMs,
-        lagMs,
-        root: this.#matched?.root,
-        encryptions: this.#parts.barrier.takeCipherUses(),
-        verifyRequest: this.#stranded.quarantine?.verifyRequest,
-      });
-      await timers.sleep(HEARTBEAT_MS, signal);
-    }
+    await this.members.offer([ownMember(deps, secondaryId)], (frame) => this.#session.send(frame));
+    const { roundTripMs = 0, clockSkewMs = 0 } = this.#heartbeat ?? {};
+    const lagMs = this.lagMs();
+    const sent = Math.floor(deps.env.clock.monotonic());
+    await this.#session.send({
+      kind: 'ping',
+      sent,
+      roundTripMs,
+      clockSkewMs: -clockSkewMs,
+      lagMs,
+      root: this.#matched?.root,
+      encryptions: this.#parts.barrier.takeCipherUses(),
+      verifyRequest: this.#stranded.quarantine?.verifyRequest,
+    });
   }
 
   /** 0 while this cluster had everything at the last heartbeat. Otherwise the time since it last had. */
@@ -400,17 +407,6 @@ export class FollowerSession {
     const { applier, deps } = this.#parts;
     const now = deps.env.clock.now();
     const isRecent = this.#heartbeat !== undefined && now - this.#heartbeat.time <= 2 * HEARTBEAT_MS;
-    return isRecent && this.#awaited.length === 0 ? 0 : stalenessOf(applier.progress, now);
-  }
-
-  #send(frame: Frame): Promise<void> {
-    return this.connected.channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
-  }
-
-  #spawn(task: (signal: Signal) => Promise<void>): void {
-    this.#scope.run(task, (error) => {
-      this.#failure ??= error;
-      this.close();
-    });
+    return isRecent && this.#announced.areAllReached ? 0 : stalenessOf(applier.progress, now);
   }
 }

@@ -1,49 +1,43 @@
 /**
- * One admitted secondary, seen from the primary. One task reads frames and responds to each in order. Once the secondary's
- * position is accepted, a `Shipper` runs beside it. The session ends when the secondary stops sending or stops reading.
+ * A DR primary's work on the connection of one secondary. It serves a sync or a file copy until it accepts the secondary's position,
+ * and ships whole WAL entries from then on.
  *
  * A primary that knows of damage in its data serves no sync and no copy. It still streams its WAL, whose entries have their own
  * hashes, unless its Merkle index is lost too.
  */
 
-import { AssertionError, assert } from '../../../base/assert.ts';
+import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
-import type { Env, Log } from '../../../base/env.ts';
-import { DEMOTE_DRAIN_MS_MAX, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
+import type { Env } from '../../../base/env.ts';
+import { DEMOTE_DRAIN_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
+import { createScope, orAborted } from '../../../base/scope.ts';
 import { unsupported } from '../../../storage/ledger/features.ts';
 import { DamagedEntry, type Head, type Ledger } from '../../../storage/ledger/ledger.ts';
 import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
-import { StrandedRequests } from '../../skeleton/stranded/requests.ts';
+import { RisingIndex } from '../../skeleton/rising-index.ts';
+import type { Session } from '../../skeleton/session.ts';
+import type { Sender } from '../../skeleton/session-table.ts';
+import { type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { SyncRequests } from '../../sync/client.ts';
 import type { CheckpointRequest } from '../../sync/file-frames.ts';
 import { FileServer } from '../../sync/file-server.ts';
-import { hashAt } from '../../sync/fork.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
 import { healFrom, intactEntriesOf, reportHealed } from '../../sync/intact-copies.ts';
 import { serveSyncRequest, serveTrieRequest } from '../../sync/server.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
-import {
-  type Channel,
-  type Frame,
-  type FrameKind,
-  HEAL_VERSION,
-  STRANDED_VERSION,
-} from '../protocol/frames.ts';
+import { type Frame, type FrameKind, HEAL_VERSION, STRANDED_VERSION } from '../protocol/frames.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { Hello } from '../protocol/hello.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
-import type { Ack, Follow } from '../protocol/stream.ts';
+import type { Ack, Follow, Records } from '../protocol/stream.ts';
 import type { SaidSuccessor } from '../protocol/successor.ts';
-import { Waiters } from '../safety/waiters.ts';
 import { TEXT } from '../texts.ts';
 import { LeaseRequests } from './lease-requests.ts';
 import type { Heartbeat, Moment, SessionView } from './session-view.ts';
-import { Shipper } from './shipper.ts';
 
 /** Vault's metric for the RPC that each request corresponds to. */
 const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
@@ -59,10 +53,10 @@ const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
 
 const HEAL_MS_MAX = 60_000;
 
-export type SessionDeps = {
+export type WalSenderDeps = {
   readonly env: Env;
   readonly ledger: Ledger;
-  readonly channel: Channel;
+  readonly session: Session<Frame>;
   readonly hello: Hello;
   /** Length of the write lease to request; undefined when none is configured. */
   readonly leaseMs: number | undefined;
@@ -71,7 +65,8 @@ export type SessionDeps = {
   readonly keyProofs?: KeyProofs | undefined;
   readonly isStrict: () => boolean;
   readonly sealReport: () => SealReport | undefined;
-  /** The secondary has acknowledged records or granted the lease. */
+  readonly connected: () => void;
+  /** The secondary has acknowledged WAL entries or granted the lease. */
   readonly confirmed: () => void;
   readonly self: () => { readonly apiAddress: string; readonly clusterAddresses: readonly string[] };
   /** Where the other secondaries will listen if they are promoted. */
@@ -83,51 +78,48 @@ export type SessionDeps = {
 };
 
 type Stage =
-  /** `pinned`: the first record that its sync will replay; undefined before a sync starts. */
+  /** `pinned`: the first WAL entry that its sync will replay; undefined before a sync starts. */
   | { readonly kind: 'comparing'; readonly pinned: number | undefined }
-  | { readonly kind: 'shipping'; readonly shipper: Shipper };
+  /** `applied` trails the acknowledged index during a backlog. */
+  | { readonly kind: 'shipping'; phase: 'backfill' | 'stream'; applied: number };
 
-export class Session {
-  readonly id: string;
-  readonly #deps: SessionDeps;
-  readonly #log: Log;
-  readonly #scope: Scope = createScope();
+export class WalSender implements Sender<SessionView> {
+  readonly hello: Hello;
+  readonly session: Session<Frame>;
+  readonly #deps: WalSenderDeps;
+  readonly #shipper: Shipper<Records>;
   readonly #peer: Pick<
     SessionView,
     'id' | 'clusterId' | 'clusterName' | 'instanceId' | 'software' | 'abilities'
   >;
   readonly #lease: LeaseRequests;
-  readonly #stranded: StrandedRequests;
   readonly #files: FileServer;
   readonly #entries = new SyncRequests((request) => this.#send(request));
   readonly #verification: VerificationRequests;
+  /** Counts the acknowledgements. */
+  readonly #acks = new RisingIndex(0);
   #isRefusing = false;
-  /** Woken by each acknowledgement, and by the end of the session. */
-  readonly #waiters: Waiters;
   #stage: Stage = { kind: 'comparing', pinned: undefined };
   #heartbeat: Heartbeat;
-  #lastHeardMonotonic: number;
-  #acknowledgements = 0;
 
-  constructor(deps: SessionDeps) {
-    const { env, hello } = deps;
+  constructor(deps: WalSenderDeps) {
+    const { env, ledger, hello, session } = deps;
     const { secondaryId: id, clusterId, clusterName, instanceId, apiAddress, clusterAddresses } = hello;
     const build = { software: softwareOf(hello), abilities: abilitiesOf(hello) };
-    this.id = id;
+    this.hello = hello;
+    this.session = session;
     this.#deps = deps;
-    this.#log = env.log.named('replication');
+    this.#shipper = new Shipper(env, ledger, this.#feed(), session.signal);
     this.#peer = { id, clusterId, clusterName, instanceId, ...build };
     this.#lease = new LeaseRequests(env.clock, deps.leaseAsked);
-    this.#stranded = new StrandedRequests((frame) => this.#send(frame), env.timers, this.#scope.signal);
+    session.own(this.#entries);
     this.#files = new FileServer({
       clock: env.clock,
-      log: this.#log,
-      copies: deps.ledger.fileCopies(),
+      log: env.log.named('replication'),
+      copies: ledger.fileCopies(),
       secondary: id,
     });
-    this.#verification = new VerificationRequests(deps.ledger.integrity);
-    this.#waiters = new Waiters(env.timers);
-    this.#lastHeardMonotonic = env.clock.monotonic();
+    this.#verification = new VerificationRequests(ledger.integrity);
     const unmeasured = { clockSkewMs: 0, roundTripMs: 0, canaryAgeMs: 0, strandedRecords: 0 };
     this.#heartbeat = {
       lastHeartbeat: undefined,
@@ -140,58 +132,39 @@ export class Session {
 
   view(): SessionView {
     const stage = this.#stage;
-    const shipper = stage.kind === 'shipping' ? stage.shipper : undefined;
+    const shipping = stage.kind === 'shipping' ? stage : undefined;
     return {
       ...this.#peer,
       ...this.#heartbeat,
-      phase: shipper?.phase ?? 'compare',
-      durable: shipper?.acknowledged,
-      applied: shipper?.applied,
+      phase: shipping?.phase ?? 'compare',
+      durable: this.#shipper.acknowledged,
+      applied: shipping?.applied,
       pinned: stage.kind === 'comparing' ? stage.pinned : undefined,
-      connected: !this.#ended,
-      lastHeardMonotonic: this.#lastHeardMonotonic,
-      bytesSent: this.#deps.channel.connection.bytesSent,
+      connected: !this.session.signal.aborted,
+      lastHeardMonotonic: this.session.lastHeardMonotonic,
+      bytesSent: this.session.connection.bytesSent,
       leaseAsked: this.#lease.lastGranted,
     };
   }
 
-  /** Serves until the connection ends. Never rejects for anything the secondary does. */
-  async run(): Promise<void> {
-    try {
-      await this.#read();
-      this.#log.write('info', 'a secondary disconnected', { secondary: this.id });
-    } catch (error) {
-      this.#log.write('warn', 'lost the connection to a secondary', {
-        secondary: this.id,
-        error: String(error),
-      });
-    } finally {
-      this.close();
-      this.#entries.close(new Fault('the secondary has disconnected'));
-      const ending = this.#scope.end();
-      this.#waiters.wake();
-      await ending;
-      await this.#files.release();
-    }
+  run(): Promise<void> {
+    return this.session
+      .run((frame) => this.#take(frame), this.#deps.connected)
+      .finally(() => this.#files.release());
   }
 
-  close(): void {
-    this.#deps.channel.close();
-  }
-
-  /** Throws Fault when the secondary's release cannot serve its stranded sets. */
-  strandedRows(): StrandedRows {
-    if (this.#deps.hello.version < STRANDED_VERSION) throw new Fault('it runs an earlier release');
-    return (prefix, after) => this.#stranded.request(prefix, after);
-  }
+  readonly strandedRows: StrandedRows = async (prefix, after) => {
+    if (this.hello.version < STRANDED_VERSION) throw new Fault('it runs an earlier release');
+    return (await this.session.request({ kind: 'stranded-request', prefix, after }, 'stranded-answer')).rows;
+  };
 
   /** Repairs damaged entries with the secondary's copies, and returns how many. One that does not respond is disconnected. */
   async heal(): Promise<number> {
     const { env, ledger, hello } = this.#deps;
     if (hello.version < HEAL_VERSION) return 0;
-    const deadline = createScope(this.#scope.signal);
+    const deadline = createScope(this.session.signal);
     env.timers.sleep(HEAL_MS_MAX, deadline.signal).then(
-      () => this.close(),
+      () => this.session.close(),
       () => undefined,
     );
     return healFrom(ledger, this.#entries).finally(() => deadline.end());
@@ -199,12 +172,9 @@ export class Session {
 
   /** Waits, bounded, until the secondary has acknowledged `head`. Returns whether it has. */
   async drain(head: Head): Promise<boolean> {
-    if (this.#stage.kind === 'comparing') {
-      this.close();
-      return false;
-    }
-    await this.#waiters.until(() => this.#holds(head) || this.#ended, DEMOTE_DRAIN_MS_MAX);
-    return this.#holds(head);
+    if (this.#stage.kind === 'shipping') return this.#shipper.holds(head.index, DEMOTE_DRAIN_MS_MAX);
+    this.session.close();
+    return false;
   }
 
   /**
@@ -212,44 +182,51 @@ export class Session {
    * the secondary has stored this. A secondary that does not respond in time is disconnected.
    */
   async seal(head: Head): Promise<void> {
-    if (!this.#holds(head) || this.#ended) return;
-    const before = this.#acknowledgements;
-    const settled = () => this.#acknowledgements > before || this.#ended;
-    void this.#deps.channel.send({ kind: 'sealed', head }).catch(() => undefined);
-    await this.#waiters.until(settled, DEMOTE_DRAIN_MS_MAX);
-    if (!settled()) this.close();
+    const { session } = this;
+    const { timers } = this.#deps.env;
+    if ((this.#shipper.acknowledged ?? 0) < head.index || session.signal.aborted) return;
+    const confirmed = this.#acks.reachedWithin(
+      this.#acks.value + 1,
+      DEMOTE_DRAIN_MS_MAX,
+      timers,
+      session.signal,
+    );
+    session.spawn(() => session.send({ kind: 'sealed', head }));
+    if (!(await confirmed)) session.close();
   }
 
-  get #ended(): boolean {
-    return this.#scope.signal.aborted;
+  #feed(): Feed<Records> {
+    const { env, ledger } = this.#deps;
+    return {
+      lastIndex: () => ledger.head().index,
+      advanced: (index, signal) => ledger.advanced(index, signal),
+      batchOf(records, index) {
+        const head = ledger.head();
+        return { frame: { kind: 'records', records, head: index === head.index ? head : undefined }, index };
+      },
+      send: async (frame) => {
+        if (ledger.integrity.isIndexLost) throw new Fault(TEXT.primaryDamaged);
+        await this.#send(frame);
+        assert(this.#stage.kind === 'shipping', 'WAL entries follow an accepted position');
+        if (frame.head !== undefined) this.#stage.phase = 'stream';
+        env.metrics.sample('vault.logshipper.streamWALs.scanned_entries', frame.records.length);
+      },
+    };
   }
 
-  #holds(head: Head): boolean {
-    return this.#stage.kind === 'shipping' && this.#stage.shipper.acknowledged >= head.index;
-  }
-
-  /** Bounded: a secondary that sends requests and never reads would hold its slot and the response forever. */
   #send(frame: Frame): Promise<void> {
     // The feature may have come into use since the handshake, and the frame may hold its data.
     const lacking = unsupported(this.#deps.ledger.features(), this.#peer.abilities.features);
     if (lacking.length > 0) return Promise.reject(new Fault(tooOldText('the secondary', lacking)));
-    if (frame.kind === 'records' && this.#deps.ledger.integrity.isIndexLost)
-      return Promise.reject(new Fault(TEXT.primaryDamaged));
-    return this.#deps.channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
+    return this.session.send(frame);
   }
 
-  async #read(): Promise<void> {
-    const { env, channel } = this.#deps;
-    for (;;) {
-      const frame = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
-      if (frame === undefined) return;
-      const received = env.clock.monotonic();
-      this.#lastHeardMonotonic = received;
-      await this.#dispatch(frame);
-      if (frame.kind === 'ping') await this.#files.releaseIfIdle();
-      const metric = METRIC_OF[frame.kind];
-      if (metric !== undefined) env.metrics.sample(metric, env.clock.monotonic() - received);
-    }
+  async #take(frame: Frame): Promise<void> {
+    const { metrics, clock } = this.#deps.env;
+    await this.#dispatch(frame);
+    if (frame.kind === 'ping') await this.#files.releaseIfIdle();
+    const metric = METRIC_OF[frame.kind];
+    if (metric !== undefined) metrics.sample(metric, clock.monotonic() - this.session.lastHeardMonotonic);
   }
 
   #dispatch(frame: Frame): Promise<void> | void {
@@ -262,7 +239,7 @@ export class Session {
         this.#lease.granted(frame.sequence);
         return this.#deps.confirmed();
       case 'stranded-answer':
-        return this.#stranded.deliver(frame.rows);
+        return this.session.deliver(frame);
       case 'entries-answer':
         return this.#entries.deliver(frame);
       case 'follow':
@@ -294,7 +271,7 @@ export class Session {
     const now = env.clock.now();
     const head = ledger.head();
     const held = ping.syncing ? undefined : ping.head;
-    if (held !== undefined && this.#stage.kind === 'shipping') this.#stage.shipper.noteApplied(held.index);
+    if (held !== undefined) this.#noteApplied(held.index);
     const provedEqual = held?.root === head.root ? now : this.#heartbeat.provedEqual;
     const reported = { apiAddress, clusterAddresses, clockSkewMs, roundTripMs, canaryAgeMs, strandedRecords };
     this.#heartbeat = {
@@ -325,52 +302,36 @@ export class Session {
   }
 
   #onAck({ index, unapplied = 0 }: Ack): void {
-    if (this.#stage.kind !== 'shipping') throw new MalformedFrame('acknowledged what was not sent');
-    this.#stage.shipper.acknowledge(index);
-    this.#stage.shipper.noteApplied(index - unapplied);
-    this.#acknowledgements += 1;
+    this.#shipper.acknowledge(index);
+    this.#noteApplied(index - unapplied);
     this.#deps.confirmed();
-    this.#waiters.wake();
+    this.#acks.raise(this.#acks.value + 1);
+  }
+
+  /** A ping may report a WAL entry as applied before its acknowledgement arrives. */
+  #noteApplied(index: number): void {
+    if (this.#stage.kind !== 'shipping') return;
+    this.#stage.applied = Math.max(this.#stage.applied, Math.min(index, this.#shipper.acknowledged ?? 0));
   }
 
   async #onFollow(request: Follow): Promise<void> {
     if (this.#stage.kind !== 'comparing') throw new MalformedFrame('requested the stream twice');
     const { env, ledger } = this.#deps;
     const head = ledger.head();
-    const retained = request.index + 1 >= ledger.unbrokenFrom();
-    const mine = await hashAt(ledger, request.index);
-    const fits = request.index <= head.index && (mine === undefined || mine === request.hash);
-    const result = !fits ? 'diverged' : !retained || mine === undefined ? 'behind' : 'following';
+    const result = await locate(ledger, request);
     const { isDamaged, isIndexLost } = ledger.integrity;
     if (result === 'following' ? isIndexLost : isDamaged) return this.#refuseWhileDamaged();
     env.metrics.increment(
       `vault.logshipper.streamWALs.${result === 'following' ? 'guard_found' : 'missing_guard'}`,
     );
     await this.#send({ kind: 'follow-answer', result, oldest: ledger.unbrokenFrom() });
-    if (result === 'following') this.#startShipping(request.index, head.index);
-  }
-
-  #startShipping(index: number, headIndex: number): void {
-    assert(this.#stage.kind === 'comparing', 'a session ships at most one stream');
-    const { env, ledger, confirmed } = this.#deps;
-    const shipper = new Shipper(
-      { ledger, metrics: env.metrics, send: (frame) => this.#send(frame) },
-      index,
-      headIndex,
-    );
-    this.#stage = { kind: 'shipping', shipper };
-    confirmed();
-    this.#scope.run(
-      (signal) => shipper.run(signal),
-      (error) => {
-        const level = error instanceof AssertionError ? 'error' : 'debug';
-        this.#log.write(level, 'stopped streaming WAL to a secondary', {
-          secondary: this.id,
-          error: String(error),
-        });
-        this.close();
-      },
-    );
+    if (result !== 'following') return;
+    const { index } = request;
+    this.#stage = { kind: 'shipping', phase: index === head.index ? 'stream' : 'backfill', applied: index };
+    this.#shipper.startAfter(index);
+    this.#shipper.acknowledge(index);
+    this.#deps.confirmed();
+    this.session.spawn(() => this.#shipper.stream());
   }
 
   async #onSyncRequest(request: SyncRequest): Promise<void> {
@@ -394,24 +355,19 @@ export class Session {
     if (this.#isRefusing) return;
     this.#isRefusing = true;
     const { env, ledger } = this.#deps;
-    const refuse = async () => {
-      reportHealed(env, await this.heal(), `the DR secondary ${this.id}`);
+    this.session.spawn(async () => {
+      reportHealed(env, await this.heal(), `the DR secondary ${this.#peer.id}`);
       if (ledger.integrity.isDamaged)
         await this.#send({ kind: 'refuse', code: 'busy', text: TEXT.primaryDamaged });
-      this.close();
-    };
-    this.#scope.run(refuse, () => this.close());
+      this.session.close();
+    });
   }
 
   /** Beside the reader, which goes on responding to pings. */
   #onCheckpointRequest(request: CheckpointRequest): void {
     this.#pinLog();
-    this.#scope.run(
-      async (signal) => this.#send(await orAborted(this.#files.checkpoint(request), signal)),
-      (error) => {
-        this.#log.write('warn', 'could not send a checkpoint', { secondary: this.id, error: String(error) });
-        this.close();
-      },
+    this.session.spawn(async (signal) =>
+      this.#send(await orAborted(this.#files.checkpoint(request), signal)),
     );
   }
 

@@ -1,31 +1,28 @@
-/** The primary's side of one admitted connection. */
+/**
+ * A performance primary's work on the connection of one secondary: its heartbeats, its calls, and its requests for data.
+ *
+ * Invariant: a paused link carries no data. Requests queue behind the opening of the link, and calls are refused.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../../../base/bytes.ts';
-import type { Signal } from '../../../base/env.ts';
-import {
-  HEARTBEAT_MS,
-  HTTP_REQUESTS_IN_FLIGHT_MAX,
-  LINK_SILENCE_MS_MAX,
-  SYNC_QUESTIONS_MAX,
-} from '../../../base/limits.ts';
-import { Mutex } from '../../../base/mutex.ts';
+import { HEARTBEAT_MS, HTTP_REQUESTS_IN_FLIGHT_MAX, SYNC_QUESTIONS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../model/mounts/mount-set.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import { StrandedRequests } from '../../skeleton/stranded/requests.ts';
+import type { Session } from '../../skeleton/session.ts';
+import type { Sender } from '../../skeleton/session-table.ts';
+import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
 import { CallBodies } from '../call-bodies.ts';
 import type { LinkedCluster, PerformanceDeps } from '../deps.ts';
 import { mountsFor } from '../filters.ts';
-import type { Call, Channel, EpochReport, Follow, Frame, Hello, Ping } from '../frames.ts';
+import type { Call, EpochReport, Follow, Frame, Hello, Ping } from '../frames.ts';
 import { MemberExchange, type SetMember } from '../members.ts';
 import { isPaused, openLink } from '../paused-links.ts';
-import { RisingIndex } from '../rising-index.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
-import { Shipper } from './shipper.ts';
+import { FilteredFeed } from './filtered-feed.ts';
 import type { Source } from './source.ts';
 
 /** Repair requests and check requests that may wait. A secondary sends no more. */
@@ -33,7 +30,7 @@ const QUEUED_REQUESTS_MAX = 2 * SYNC_QUESTIONS_MAX;
 
 const PAUSE_POLL_MS = 250;
 
-export type SessionParts = {
+export type SenderParts = {
   readonly deps: PerformanceDeps;
   readonly source: Source;
   readonly addresses: () => readonly string[];
@@ -56,87 +53,59 @@ export type SessionView = {
   readonly drSecondaries: readonly LinkedCluster[];
 };
 
-export class Session {
+export class ChangeSender implements Sender<SessionView> {
   readonly hello: Hello;
-  readonly applied: RisingIndex = new RisingIndex(-1);
-  readonly stranded: StrandedRequests;
+  readonly session: Session<Frame>;
   readonly #members = new MemberExchange();
-  readonly #parts: SessionParts;
-  readonly #channel: Channel;
-  readonly #scope: Scope;
-  readonly #shipper: Shipper;
+  readonly #parts: SenderParts;
+  readonly #follow: Follow;
+  readonly #feed: FilteredFeed;
   readonly #bodies: CallBodies;
   readonly #verification: VerificationRequests;
-  readonly #requests = new Mutex();
+  #lastQueued: Promise<void> = Promise.resolve();
   #queued = 0;
   #calls = 0;
-  #isPaused = true;
   #heartbeat: SessionView['heartbeat'];
-  #lastHeard: number;
-  #failure: unknown;
 
-  constructor(parts: SessionParts, channel: Channel, hello: Hello, parent: Signal) {
+  constructor(parts: SenderParts, session: Session<Frame>, hello: Hello, follow: Follow) {
     this.hello = hello;
+    this.session = session;
     this.#parts = parts;
-    this.#channel = channel;
-    this.#scope = createScope(parent);
-    this.#shipper = new Shipper(parts.deps, parts.source, channel, hello, this.#scope.signal);
-    this.stranded = new StrandedRequests((frame) => this.#send(frame), parts.deps.env.timers, this.signal);
-    this.#bodies = new CallBodies(parts.deps.env, (frame) => this.#send(frame));
+    this.#follow = follow;
+    this.#feed = new FilteredFeed(parts.deps, parts.source, session, hello);
+    this.#bodies = new CallBodies(parts.deps.env, (frame) => session.send(frame));
     this.#verification = new VerificationRequests(parts.deps.barrier.ledger.integrity);
-    this.#lastHeard = parts.deps.env.clock.monotonic();
   }
 
-  get signal(): Signal {
-    return this.#scope.signal;
-  }
-
-  /** Ends with the connection, and throws what ended it. */
-  async run(follow: Follow): Promise<void> {
-    const { position, keyring } = follow;
-    try {
+  run(): Promise<void> {
+    const begin = async () => {
       await this.#parts.connected();
-      await this.#open(follow);
-      this.#queue(async () => {
-        while (this.#isPaused) {
-          await this.#parts.deps.env.timers.sleep(PAUSE_POLL_MS, this.signal);
-          await this.#open(follow);
-        }
-        await this.#keepKeys(keyring);
-        await this.#shipper.begin(position);
-        this.#spawn((signal) => this.#shipper.stream(signal));
-        this.#spawn((signal) => this.#checkRegularly(signal));
-      });
-      for (;;) {
-        const frame = await this.#channel.receiveWithin(LINK_SILENCE_MS_MAX);
-        if (frame === undefined) break;
-        await this.#take(frame);
-      }
-      if (this.#failure !== undefined) throw this.#failure;
-    } finally {
-      this.close();
-      await this.#scope.end();
-    }
+      this.#queue(() => this.#open());
+    };
+    return this.session.run((frame) => this.#take(frame), begin);
   }
 
-  close(): void {
-    this.#channel.close();
+  readonly strandedRows: StrandedRows = async (prefix, after) =>
+    (await this.session.request({ kind: 'stranded-request', prefix, after }, 'stranded-answer')).rows;
+
+  /** Whether the secondary acknowledges `index` within `ms`. */
+  holds(index: number, ms: number): Promise<boolean> {
+    return this.#feed.shipper.holds(index, ms);
   }
 
   /** This cluster has stopped being the primary. The secondary closes the connection when it has read that. */
   async tellStopped(report: EpochReport): Promise<void> {
-    if (this.signal.aborted) return;
-    this.#spawn(() => this.#send(report));
-    await this.#parts.deps.env.timers.sleep(HEARTBEAT_MS, this.signal).catch(() => undefined);
+    this.session.spawn(() => this.session.send(report));
+    await this.#parts.deps.env.timers.sleep(HEARTBEAT_MS, this.session.signal).catch(() => undefined);
   }
 
   view(): SessionView {
     return {
       hello: this.hello,
-      connected: !this.#scope.signal.aborted,
+      connected: !this.session.signal.aborted,
       heartbeat: this.#heartbeat,
-      lastHeardMonotonic: this.#lastHeard,
-      applied: this.applied.value < 0 ? undefined : this.applied.value,
+      lastHeardMonotonic: this.session.lastHeardMonotonic,
+      applied: this.#feed.shipper.acknowledged,
       pinned: undefined,
       drSecondaries: this.#members.received[0]?.drSecondaries ?? [],
     };
@@ -144,11 +113,9 @@ export class Session {
 
   async #take(frame: Frame): Promise<void> {
     const { deps, source, addresses, successors, members, pinged } = this.#parts;
-    const { clock } = deps.env;
-    this.#lastHeard = clock.monotonic();
     switch (frame.kind) {
       case 'ping': {
-        const time = Math.floor(clock.now());
+        const time = Math.floor(deps.env.clock.now());
         this.#heartbeat = { ...frame, time };
         deps.barrier.addEncryptions(frame.encryptions);
         const facts = {
@@ -157,38 +124,49 @@ export class Session {
           addresses: addresses(),
           successors: successors(),
           verified: this.#verification.answer(frame.verifyRequest),
-          isPaused: this.#isPaused,
+          isPaused: !this.#feed.shipper.hasStarted && (await this.#isPaused()),
         };
-        await this.#send({ kind: 'pong', sent: frame.sent, ...facts });
-        await this.#members.offer(members(), (changed) => this.#send(changed));
+        await this.session.send({ kind: 'pong', sent: frame.sent, ...facts });
+        await this.#members.offer(members(), (changed) => this.session.send(changed));
         return pinged(frame);
       }
       case 'members':
         return this.#members.take(frame);
       case 'stranded-answer':
-        return this.stranded.deliver(frame.rows);
+        return this.session.deliver(frame);
       case 'ack':
-        this.applied.raise(Math.min(frame.index, deps.barrier.ledger.head().index));
+        this.#feed.shipper.acknowledge(frame.index);
         // The writer of a filter waits there for secondaries of both kinds.
         return deps.dr.wake();
       case 'part':
         return this.#bodies.takePart(frame);
       case 'call':
-        // The call waits at the node's gate during a role change, which waits for this session. So it is no task of the scope.
-        return void this.#answer(frame).catch((error: unknown) => this.#fail(error));
+        // The call waits at the node's gate during a role change, which waits for this session. So it is none of its tasks.
+        return void this.#answer(frame).catch((error: unknown) => this.session.fail(error));
       case 'check-request':
-        return this.#queue(() => this.#shipper.check());
+        return this.#queue(() => this.#feed.check());
       case 'nodes-request':
       case 'fetch-request':
       case 'range-request':
-        return this.#queue(() => this.#shipper.serve(frame));
+        return this.#queue(() => this.#feed.serve(frame));
       default:
         throw new MalformedFrame(`unexpected ${frame.kind}`);
     }
   }
 
-  async #open(follow: Follow): Promise<void> {
-    this.#isPaused = !(await openLink(this.#parts.deps, this.hello, follow));
+  /** Waits while the link is paused, and starts the stream. */
+  async #open(): Promise<void> {
+    const { deps } = this.#parts;
+    while ((await this.#isPaused()) || !(await openLink(deps, this.hello, this.#follow)))
+      await deps.env.timers.sleep(PAUSE_POLL_MS, this.session.signal);
+    await this.#keepKeys(this.#follow.keyring);
+    await this.#feed.begin(this.#follow.position);
+    this.session.spawn(() => this.#feed.shipper.stream());
+    this.session.heartbeat(() => this.#feed.check());
+  }
+
+  #isPaused(): Promise<boolean> {
+    return this.#parts.deps.barrier.read((tx) => isPaused(tx, this.hello.secondaryId));
   }
 
   /** The secondary is about to take this cluster's set keyring, and keeps its data of the mounts that this cluster lacks. */
@@ -196,13 +174,6 @@ export class Session {
     const { barrier } = this.#parts.deps;
     if (keyring.length === 0 || sameMounts(await barrier.read(heldMounts), ALL_MOUNTS)) return;
     await barrier.transact((tx) => barrier.adoptSetKeys(tx, keyring));
-  }
-
-  async #checkRegularly(signal: Signal): Promise<void> {
-    for (;;) {
-      await this.#shipper.check();
-      await this.#parts.deps.env.timers.sleep(HEARTBEAT_MS, signal);
-    }
   }
 
   async #answer(call: Call): Promise<void> {
@@ -225,8 +196,7 @@ export class Session {
     const { barrier, env, performanceHooks } = this.#parts.deps;
     const { secondaryId } = this.hello;
     try {
-      if (await barrier.read((tx) => isPaused(tx, secondaryId)))
-        throw new Refusal(503, PERFORMANCE_TEXT.pausedByPrimary);
+      if (await this.#isPaused()) throw new Refusal(503, PERFORMANCE_TEXT.pausedByPrimary);
       if (this.#calls > HTTP_REQUESTS_IN_FLIGHT_MAX) throw new Refusal(503, PERFORMANCE_TEXT.tooManyCalls);
       if (performanceHooks === undefined) throw new Refusal(501, 'this primary serves no calls');
       const mounts = await barrier.read(async (tx) =>
@@ -245,27 +215,14 @@ export class Session {
     }
   }
 
-  #send(frame: Frame): Promise<void> {
-    return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
-  }
-
+  /** Runs `work` beside the reader, once all earlier work has succeeded. */
   #queue(work: () => Promise<void>): void {
     if (++this.#queued > QUEUED_REQUESTS_MAX) throw new MalformedFrame('too many requests at once');
-    this.#spawn(async (signal) => {
-      await this.#requests.run(async () => {
-        this.#queued -= 1;
-        if (!signal.aborted && this.#failure === undefined) await work().catch((error) => this.#fail(error));
-      });
+    this.#lastQueued = this.#lastQueued.then(() => {
+      this.#queued -= 1;
+      return this.session.signal.aborted ? undefined : work();
     });
-  }
-
-  #spawn(task: (signal: Signal) => Promise<void>): void {
-    this.#scope.run(task, (error) => this.#fail(error));
-  }
-
-  #fail(error: unknown): void {
-    this.#failure ??= error;
-    this.close();
+    this.session.spawn(() => this.#lastQueued);
   }
 }
 

@@ -1,4 +1,4 @@
-/** A secondary's work on one connection: catches up, applies the stream, and checks its Merkle root against the primary's. */
+/** A DR secondary's work on one connection: catches up, applies the stream, and checks its Merkle root against the primary's. */
 
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
@@ -7,6 +7,8 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import { Divergence, type Head, type Ledger } from '../../../storage/ledger/ledger.ts';
 import { abilitiesOf, softwareOf } from '../../link/program.ts';
+import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
+import type { Receiver } from '../../skeleton/follower.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { ownStrandedRows, type StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
@@ -16,15 +18,15 @@ import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
 import type { Records } from '../protocol/stream.ts';
 import { keyringOf } from '../stranded/own-writes.ts';
-import { AnnouncedHeads } from './announced-heads.ts';
 import { catchUp } from './catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import { type FrameHandler, type PingFacts, PrimaryConnection } from './primary-connection.ts';
+import type { Freshness } from './view.ts';
 
 /** A secondary that is at most one group commit behind keeps up: it applies what arrives at once, with a single sync. */
 const DIRECT_RECORDS_MAX: number = GROUP_COMMIT_TRANSACTIONS_MAX;
 
-export class FollowerSession implements FrameHandler {
+export class WalReceiver implements Receiver, FrameHandler {
   readonly strandedRows: StrandedRows;
   readonly entries: FrameHandler['entries'];
   readonly #quarantine: Quarantine;
@@ -34,20 +36,24 @@ export class FollowerSession implements FrameHandler {
   readonly #software: string;
   readonly #scope: Scope;
   readonly #connection: PrimaryConnection;
-  readonly #announced: AnnouncedHeads;
+  readonly #announced = new AnnouncedHeads<Freshness>();
   /** The primary has accepted our position, so equal indexes must have equal Merkle roots from here on. */
   #onSameLog = false;
   /** The primary has announced its demotion. If it is promoted again, that is learned on another connection. */
   #primaryDemoted = false;
 
-  constructor(context: FollowerContext, dialled: Dialled, parent: Signal) {
+  /** `helloMonotonic` is a time before the hello was sent. */
+  constructor(context: FollowerContext, dialled: Dialled, helloMonotonic: number, parent: Signal) {
     this.#context = context;
     this.#ledger = context.barrier.ledger;
     this.#dialled = dialled;
     this.#software = softwareOf(dialled.welcome);
     this.#scope = createScope(parent);
     this.#connection = new PrimaryConnection(context.env, dialled.channel, this, parent);
-    this.#announced = new AnnouncedHeads(this.#ledger);
+    this.#announced.add(dialled.welcome.head.index, {
+      primaryTime: dialled.welcome.time,
+      monotonic: helloMonotonic,
+    });
     this.strandedRows = ownStrandedRows(context.barrier);
     this.entries = intactEntriesOf(this.#ledger);
     this.#quarantine = new Quarantine({
@@ -65,8 +71,11 @@ export class FollowerSession implements FrameHandler {
     return this.#connection.sync;
   }
 
-  /** Runs from the welcome until the connection ends. `helloMonotonic` is a time before the hello was sent. */
-  async run(helloMonotonic: number): Promise<void> {
+  get signal(): Signal {
+    return this.#scope.signal;
+  }
+
+  async run(): Promise<void> {
     const { tracker, link, linked } = this.#context;
     const { welcome } = this.#dialled;
     try {
@@ -75,7 +84,6 @@ export class FollowerSession implements FrameHandler {
         primaryClusterName: welcome.clusterName,
         primaryAbilities: abilitiesOf(welcome),
       });
-      this.#announced.add(welcome.head.index, { primaryTime: welcome.time, monotonic: helloMonotonic });
       this.#noteContact(welcome.head);
       linked();
       this.#connection.start();
@@ -126,7 +134,7 @@ export class FollowerSession implements FrameHandler {
     await (inbox && this.#appliesLater(frame) ? inbox.receive(records, head) : this.#ledger.apply(records));
     inbox?.throwDivergence();
     const index = durableIndex(this.#ledger);
-    assert(index >= (records.at(-1)?.index ?? 0), 'a record is durable before it is acknowledged');
+    assert(index >= (records.at(-1)?.index ?? 0), 'a WAL entry is durable before it is acknowledged');
     tracker.streamed(index);
     if (head !== undefined) {
       this.#checkRoot(head);
@@ -168,7 +176,7 @@ export class FollowerSession implements FrameHandler {
     log.write('info', 'the primary was demoted; this secondary has all its writes', { index: head.index });
   }
 
-  /** The connection's reader applies the records. This only waits for its end. */
+  /** The connection's reader applies the WAL entries. This only waits for its end. */
   async #stream(): Promise<void> {
     const { log, tracker, keyring, saveContact } = this.#context;
     this.#onSameLog = true;
@@ -190,7 +198,7 @@ export class FollowerSession implements FrameHandler {
     );
   }
 
-  /** Whether `records` are part of a backlog, and the primary tells durable records from applied ones. */
+  /** Whether `records` are part of a backlog, and the primary tells durable WAL entries from applied ones. */
   #appliesLater({ records, head }: Records): boolean {
     const { welcome } = this.#dialled;
     if (welcome.version < UNAPPLIED_ACK_VERSION) return false;
@@ -226,7 +234,10 @@ export class FollowerSession implements FrameHandler {
     const previous = tracker.snapshot().contact;
     const mine = this.#ledger.head();
     const matches = !this.#ledger.repairing() && mine.hash === head.hash && mine.root === head.root;
-    const fresh = this.#announced.takeReached();
+    // During a sync the head's index does not describe the data.
+    const fresh = this.#ledger.repairing()
+      ? undefined
+      : this.#announced.takeReached(durableIndex(this.#ledger));
     const contact = {
       time: now,
       head,

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createScope } from '../../../base/scope.ts';
+import { Session } from '../../skeleton/session.ts';
 import { World } from '../../testing/world.ts';
 import { channelOver, decodeFrame, encodeFrame, type Frame } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
-import { Session } from './session.ts';
+import { WalSender } from './wal-sender.ts';
 
 for (const first of [
   { kind: 'head-request', id: 1 },
@@ -42,7 +44,7 @@ async function keepsLog(first: Frame): Promise<void> {
     },
     close: () => undefined,
   };
-  const session = new Session({
+  const sender = new WalSender({
     env: a.env,
     ledger: a.ledger,
     leaseMs: undefined,
@@ -50,7 +52,8 @@ async function keepsLog(first: Frame): Promise<void> {
     isStrict: () => false,
     sealReport: () => undefined,
     confirmed: () => undefined,
-    channel: channelOver(connection, a.env),
+    connected: () => undefined,
+    session: new Session(a.env, channelOver(connection, a.env), 'secondary', createScope().signal),
     hello: {
       kind: 'hello',
       version: 1,
@@ -71,12 +74,12 @@ async function keepsLog(first: Frame): Promise<void> {
     successor: () => undefined,
     encryptedRootKey: async () => undefined,
   });
-  await session.run();
+  await sender.run();
   assert.deepEqual(
     responses.map((frame) => frame.kind === 'head-answer' && frame.head.index),
     [first.kind === 'head-request' && begin, begin + 1],
   );
-  assert.equal(session.view().pinned, begin + 1);
-  assert.equal(session.view().connected, false);
+  assert.equal(sender.view().pinned, begin + 1);
+  assert.equal(sender.view().connected, false);
   await world.close();
 }

@@ -1,0 +1,137 @@
+/** A DR primary on the cluster port: a handshake and a `WalSender` for each connection. Ends with the role. */
+import type { Signal } from '../../../base/env.ts';
+import { createScope, type Scope } from '../../../base/scope.ts';
+import type { Head } from '../../../storage/ledger/ledger.ts';
+import { dialAddress } from '../../link/enroll/address.ts';
+import { type Caller, ClusterPort } from '../../skeleton/cluster-port.ts';
+import { Session } from '../../skeleton/session.ts';
+import { SessionTable } from '../../skeleton/session-table.ts';
+import { seekSuccessor } from '../fencing/seek-successor.ts';
+import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
+import { ALPN_DR, DR_CODEC, type Frame } from '../protocol/frames.ts';
+import { SIBLING_ADDRESSES_MAX } from '../protocol/heartbeat.ts';
+import type { Hello } from '../protocol/hello.ts';
+import type { PrimaryDeps } from './deps.ts';
+import { type Admitted, encryptedRootKey, secondaryByPin } from './enrolment.ts';
+import { Handshake } from './handshake.ts';
+import type { SessionView } from './session-view.ts';
+import { WalSender } from './wal-sender.ts';
+
+/** A load balancer, and the node behind it. */
+const ADDRESSES_PER_SIBLING = 2;
+
+export class DrServer {
+  readonly sessions: SessionTable<WalSender, SessionView>;
+  readonly port: ClusterPort<Frame>;
+  readonly #deps: PrimaryDeps;
+  readonly #scope: Scope = createScope();
+
+  constructor(deps: PrimaryDeps) {
+    this.#deps = deps;
+    this.sessions = new SessionTable(deps.env, 'a secondary');
+    this.port = new ClusterPort(deps, this.#scope, {
+      alpn: ALPN_DR,
+      codec: DR_CODEC,
+      certificates: deps.row,
+      alternate: deps.alternate,
+      serve: (caller, signal) => this.#serve(caller, signal),
+    });
+  }
+
+  start(): void {
+    const log = this.#deps.env.log.named('replication');
+    void this.port.open();
+    this.#scope.run(
+      (signal) => this.#seekSuccessor(signal),
+      (error) => log.write('error', 'the search for a successor ended', { error: String(error) }),
+    );
+  }
+
+  async stop(): Promise<void> {
+    await this.#scope.end();
+    await this.port.close();
+  }
+
+  /** Waits, bounded, until the secondaries have acknowledged `head`. Returns the IDs of those that have not. */
+  async drain(head: Head): Promise<readonly string[]> {
+    const known = await this.#knownSecondaries();
+    const holds = (id: string) =>
+      this.sessions.connected(id)?.drain(head) ?? (this.sessions.view(id)?.durable ?? 0) >= head.index;
+    const acknowledged = await Promise.all(known.map(({ id }) => holds(id)));
+    return known.filter((_, at) => acknowledged[at] !== true).map(({ id }) => id);
+  }
+
+  /** Tells the secondaries that hold `head` that it is this primary's last. Call it only once the demotion is durable. */
+  async seal(head: Head): Promise<void> {
+    await Promise.all(this.sessions.allConnected().map((sender) => sender.seal(head)));
+  }
+
+  #seekSuccessor(signal: Signal): Promise<void> {
+    const { env, network, row, self, fenced } = this.#deps;
+    return seekSuccessor(
+      {
+        env,
+        network,
+        material: () => this.port.material,
+        addresses: () => [...new Set([...self().clusterAddresses, ...(row.successorsAt ?? [])])],
+        open: async () => !fenced() && (await this.#couldBeReplaced()),
+        accept: (connection) => this.port.accept(connection),
+      },
+      signal,
+    );
+  }
+
+  /** Only a cluster that has used its activation token holds data that can be promoted. */
+  async #couldBeReplaced(): Promise<boolean> {
+    const secondaries = [...(await this.#knownSecondaries()), ...(this.#deps.row.formerSecondaries ?? [])];
+    return secondaries.some(({ usedBy }) => usedBy !== undefined);
+  }
+
+  async #serve(caller: Caller<Frame>, signal: Signal): Promise<void> {
+    const { env, barrier } = this.#deps;
+    const isConnectedElsewhere = (hello: Hello) => this.sessions.elsewhere(hello) !== undefined;
+    const admitted = await new Handshake(this.#deps, { ...caller, isConnectedElsewhere }).run(signal);
+    if (admitted === undefined) return;
+    const { id, pin } = admitted.secondary;
+    const sender = this.#senderOf(new Session(env, caller.channel, 'secondary', signal), admitted);
+    await this.sessions.serve(sender, async () => (await secondaryByPin(barrier, pin))?.id === id);
+  }
+
+  #senderOf(session: Session<Frame>, admitted: Admitted): WalSender {
+    const { env, barrier, guard, keys, keyProofs, sealReport, isStrict, self, successor } = this.#deps;
+    const { id } = admitted.secondary;
+    return new WalSender({
+      env,
+      ledger: barrier.ledger,
+      session,
+      hello: admitted.hello,
+      leaseMs: guard.settings.writeLease?.ttlMs,
+      // A grant of the write lease outlives its connection.
+      leaseAsked: this.sessions.view(id)?.leaseAsked,
+      keyProofs,
+      sealReport,
+      isStrict,
+      connected: this.#deps.connected,
+      confirmed() {
+        guard.wake();
+        keys.wake();
+      },
+      self,
+      successorsAt: () => this.#siblingAddresses(id),
+      successor,
+      encryptedRootKey: (publicKey) => encryptedRootKey(this.#deps, admitted, publicKey),
+    });
+  }
+
+  /** Where the secondaries other than `id` will listen if they are promoted. */
+  #siblingAddresses(id: string): readonly string[] {
+    const siblings = this.sessions.views().filter((view) => view.id !== id);
+    const advertised = siblings.flatMap((view) => view.clusterAddresses.slice(0, ADDRESSES_PER_SIBLING));
+    const valid = advertised.map(dialAddress).filter((address) => address !== undefined);
+    return [...new Set(valid)].sort().slice(0, SIBLING_ADDRESSES_MAX);
+  }
+
+  #knownSecondaries(): Promise<readonly KnownSecondary[]> {
+    return this.#deps.barrier.read(listSecondaries);
+  }
+}

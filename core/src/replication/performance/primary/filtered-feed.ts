@@ -1,0 +1,204 @@
+/**
+ * Everything with data in it that a performance primary sends to one secondary, in the order of its `Shipper`.
+ *
+ * Invariants
+ *   -    Nothing outside the secondary's filter is sent. The filter is read after the data, and a mount's entry in a filter is
+ *        committed with the mount, so the filter knows every mount that the data belongs to.
+ *   -    A check, and the entries of a repair, follow all changes up to the moment at which they were read.
+ *   -    Changes, and a restart of the stream, wait for DR (`dr-cover.ts`). All other data follows them.
+ *   -    Damaged data serves no repair. If its Merkle index is lost too, nothing is sent.
+ */
+
+import { assert } from '../../../base/assert.ts';
+import type { Signal } from '../../../base/env.ts';
+import { RECORD_OPS_MAX } from '../../../base/limits.ts';
+import { Fault } from '../../../base/refusal.ts';
+import {
+  ALL_MOUNTS,
+  heldMounts,
+  intersection,
+  type MountSet,
+  sameMounts,
+} from '../../../model/mounts/mount-set.ts';
+import { findFilter } from '../../../model/mounts/paths-filter.ts';
+import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { unsupportedInSet } from '../../../storage/ledger/features.ts';
+import type { EncodedRecord, Head, Position, Reading } from '../../../storage/ledger/ledger.ts';
+import type { Selection } from '../../../storage/ledger/merkle/partial-index.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
+import { MalformedFrame } from '../../link/frames/wire.ts';
+import { tooOldText } from '../../link/program.ts';
+import type { Session } from '../../skeleton/session.ts';
+import { type Batch, type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
+import type { TrieRequest, TrieResponse } from '../../sync/frames.ts';
+import { serveTrieRequest } from '../../sync/server.ts';
+import type { PerformanceDeps } from '../deps.ts';
+import type { Frame, Hello, Mark } from '../frames.ts';
+import { loadEpochs } from '../rows.ts';
+import { selectionOf } from '../selection.ts';
+import { historyOf } from '../stranded/history.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
+import { awaitDrCover, awaitService } from './dr-cover.ts';
+import type { Source } from './source.ts';
+
+/** Writes of several WAL entries in one frame. The secondary commits a frame at once. */
+const BATCH_WRITES_MAX = RECORD_OPS_MAX / 2;
+
+/** What the secondary was last told that it gets. */
+type Offer = {
+  readonly revision: string | undefined;
+  readonly filter: MountSet;
+  readonly held: MountSet;
+  readonly mounts: MountSet;
+  readonly selection: Selection;
+};
+
+export class FilteredFeed implements Feed<Frame> {
+  readonly shipper: Shipper<Frame>;
+  readonly #deps: PerformanceDeps;
+  readonly #ledger: Reading;
+  readonly #source: Source;
+  readonly #session: Session<Frame>;
+  readonly #hello: Hello;
+  #offer: Offer | undefined;
+
+  constructor(deps: PerformanceDeps, source: Source, session: Session<Frame>, hello: Hello) {
+    this.#deps = deps;
+    this.#ledger = deps.barrier.ledger;
+    this.#source = source;
+    this.#session = session;
+    this.#hello = hello;
+    this.shipper = new Shipper(deps.env, this.#ledger, this, session.signal);
+  }
+
+  /** Starts the shipper at `position`, or with a restart when the WAL does not continue it. Must end before any other call. */
+  async begin(position: Position | undefined): Promise<void> {
+    const ledger = this.#ledger;
+    if (position !== undefined && (await locate(ledger, position)) === 'following') {
+      await this.#currentOffer();
+      return this.shipper.startAfter(position.index);
+    }
+    // The secondary has WAL entries of the current epoch that this cluster has lost, as after a reset to an old disk.
+    const isRolledBack =
+      position?.epoch.id === ledger.head().epoch.id && position.index + 1 >= ledger.unbrokenFrom();
+    await this.check((index) => this.#restartAt(index, isRolledBack ? this.#source.startIndex : index));
+  }
+
+  lastIndex(): number {
+    return this.#source.lastShared.value;
+  }
+
+  advanced(index: number, signal: Signal): Promise<void> {
+    return this.#source.lastShared.reached(index + 1, signal);
+  }
+
+  async batchOf(entries: readonly EncodedRecord[]): Promise<Batch<Frame>> {
+    const { selection } = await this.#currentOffer();
+    const writes: StoredWrite[] = [];
+    let position: Position | undefined;
+    let lastWrite: Pick<Head, 'index' | 'time'> | undefined;
+    for (const { index, hash, bytes } of entries) {
+      const { epoch, ops, time } = decodeRecord(bytes);
+      const passing = ops.filter(({ key }) => selection.includes(key));
+      if (writes.length > 0 && writes.length + passing.length > BATCH_WRITES_MAX) break;
+      writes.push(...passing);
+      position = { epoch, index, hash };
+      if (passing.length > 0) lastWrite = { index, time };
+    }
+    assert(position !== undefined, 'the first WAL entry always fits');
+    const keys = writes.map(({ key }) => key);
+    if (lastWrite !== undefined) await awaitDrCover(this.#deps, keys, lastWrite, this.#session.signal);
+    return { frame: { kind: 'changes', ...this.#markAt(position), writes }, index: position.index };
+  }
+
+  send(frame: Frame): Promise<void> {
+    // The feature may have come into use since the handshake, and the frame may hold its data.
+    const lacking = unsupportedInSet(this.#ledger.features(), this.#hello.features);
+    if (lacking.length > 0) return Promise.reject(new Fault(tooOldText('the secondary', lacking)));
+    if (this.#ledger.integrity.isIndexLost) return this.#refuseDamaged();
+    return this.#session.send(frame);
+  }
+
+  /** Sends the Merkle root under the filter, unless the filter changes meanwhile. `restartAt` replaces the changes before it. */
+  async check(restartAt?: (index: number) => Promise<void>): Promise<void> {
+    await awaitService(this.#deps, this.#session.signal);
+    // Deriving a Merkle index may take long, and must not hold up the changes.
+    await this.#snapshot(await this.shipper.inOrder(() => this.#currentOffer()));
+    await this.shipper.inOrder(async (shipUntil) => {
+      const offer = await this.#currentOffer();
+      const whole = await this.#source.indexOf(offer.held).snapshot();
+      const { head, root } = await this.#snapshot(offer);
+      const unfilteredRoot = this.lastIndex() <= whole.head.index ? whole.root : undefined;
+      await (restartAt ?? shipUntil)(head.index);
+      if (this.#offer === offer)
+        await this.send({ kind: 'check', ...this.#markAt(head), root, unfilteredRoot });
+    });
+  }
+
+  async serve(request: TrieRequest): Promise<void> {
+    if (request.class !== 'shared') throw new MalformedFrame('only shared entries are replicated');
+    if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
+    const snapshot = await this.#snapshot(await this.shipper.inOrder(() => this.#currentOffer()));
+    const source = {
+      node: (_: unknown, path: string) => snapshot.node(path),
+      fetch: (_: unknown, keyHashes: readonly string[]) => this.#ledger.fetch('shared', keyHashes),
+    };
+    await serveTrieRequest(source, request, (response) => this.#respond(response));
+  }
+
+  #respond(response: TrieResponse): Promise<void> {
+    return this.shipper.inOrder(async (shipUntil) => {
+      if (response.kind === 'nodes-answer') return this.send(response);
+      await shipUntil(this.#ledger.head().index);
+      const { selection } = await this.#currentOffer();
+      return this.send({
+        ...response,
+        entries: response.entries.filter(({ key }) => selection.includes(key)),
+      });
+    });
+  }
+
+  async #refuseDamaged(): Promise<never> {
+    await this.#session.send({ kind: 'refuse', isFinal: false, reason: REPLICATION_TEXT.primaryDamaged });
+    throw new Fault(REPLICATION_TEXT.primaryDamaged);
+  }
+
+  async #restartAt(index: number, lastCommon: number): Promise<void> {
+    // Changes after a restart leave the secondary partially synced until its repair.
+    if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
+    const keyring = await this.#ledger.begin().get(SET_KEYRING_KEY);
+    assert(keyring !== undefined, 'a performance primary has a set keyring');
+    await awaitDrCover(this.#deps, undefined, this.#ledger.head(), this.#session.signal);
+    const history = historyOf(await this.#deps.barrier.read(loadEpochs), this.#ledger.epochs(), lastCommon);
+    await this.send({ kind: 'restart', keyring, history });
+    this.shipper.startAfter(index);
+  }
+
+  /** Reads the filter, and announces it if it has changed. The caller holds the order. */
+  async #currentOffer(): Promise<Offer> {
+    const { stored, held } = await this.#deps.barrier.read(async (tx) => ({
+      stored: await findFilter(tx, this.#hello.secondaryId),
+      held: await heldMounts(tx),
+    }));
+    // The secondary reconnects, and its next session waits.
+    if (stored?.undecided?.pause) throw new Fault(PERFORMANCE_TEXT.pausedByPrimary);
+    const { mounts: filter = ALL_MOUNTS, revision } = stored ?? {};
+    const last = this.#offer;
+    const isSame = last !== undefined && sameMounts(last.filter, filter) && sameMounts(last.held, held);
+    if (isSame && last.revision === revision) return last;
+    const mounts = intersection(filter, held);
+    const offer = { revision, filter, held, mounts, selection: selectionOf(mounts) };
+    this.#offer = offer;
+    await this.send({ kind: 'mounts', filter, held, stored });
+    return offer;
+  }
+
+  #snapshot({ mounts }: Offer) {
+    return this.#source.indexOf(mounts).snapshot();
+  }
+
+  #markAt({ epoch, index, hash }: Position): Mark {
+    return { position: { epoch, index, hash }, lastShared: Math.min(index, this.lastIndex()) };
+  }
+}

@@ -1,0 +1,136 @@
+/** A performance primary on the cluster port: a handshake and a `ChangeSender` for each connection. Ends with the role. */
+
+import { EMPTY, wipe } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import { CONNECT_MS_MAX, DEMOTE_DRAIN_MS_MAX, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
+import type { Scope } from '../../../base/scope.ts';
+import { readSealConfig } from '../../../storage/seal/seal-config.ts';
+import { sealTo } from '../../link/enroll/sealed-box.ts';
+import { expectFrame } from '../../link/frames/channel.ts';
+import { Session } from '../../skeleton/session.ts';
+import { SessionTable } from '../../skeleton/session-table.ts';
+import type { Follower } from '../../sync/retention.ts';
+import { type PerformancePort, performancePort, sendLast } from '../cluster-port.ts';
+import type { PerformanceDeps } from '../deps.ts';
+import type { Fencer, Standing } from '../fencing/fencer.ts';
+import type { Announce, Channel, Follow, Hello, Ping, Welcome } from '../frames.ts';
+import { greetingOf } from '../greeting.ts';
+import { keepReportedFilters } from '../lost-filters.ts';
+import { ownMember, remembered, type SetMember } from '../members.ts';
+import { currentEpoch, type PrimaryRow, SECONDARIES } from '../rows.ts';
+import { admit, obstacleTo } from './admission.ts';
+import { ChangeSender, lagMsOf, type SenderParts, type SessionView } from './change-sender.ts';
+
+/** What the server needs from its role. */
+export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors'> & {
+  readonly fencer: Fencer;
+  /** A caller was told this standing in place of a welcome. */
+  reported(standing: Standing): void;
+  /** Ends before the session sends anything. */
+  connected(hello: Hello, follow: Follow): Promise<void>;
+  pinged(hello: Hello, ping: Ping): Promise<void>;
+  disconnected(): Promise<void>;
+};
+
+export class PerformanceServer {
+  readonly sessions: SessionTable<ChangeSender, SessionView>;
+  readonly port: PerformancePort;
+  readonly #deps: PerformanceDeps;
+  readonly #row: PrimaryRow;
+  readonly #parts: ServerParts;
+
+  constructor(deps: PerformanceDeps, row: PrimaryRow, scope: Scope, parts: ServerParts) {
+    this.#deps = deps;
+    this.#row = row;
+    this.#parts = parts;
+    this.sessions = new SessionTable(deps.env, 'a performance secondary');
+    this.port = performancePort(deps, row, scope, (...peer) => this.#greet(...peer));
+  }
+
+  /** The IDs of the activated secondaries that lack a shared write, after up to `waitMs` for the connected ones. */
+  async drain(waitMs: number = DEMOTE_DRAIN_MS_MAX): Promise<readonly string[]> {
+    const ids = (await this.#activated()).map(({ id }) => id);
+    const index = this.#parts.source.lastShared.value;
+    const hasAll = await Promise.all(ids.map((id) => this.sessions.connected(id)?.holds(index, waitMs)));
+    return ids.filter((_, at) => !hasAll[at]);
+  }
+
+  /** For WAL retention. */
+  async followers(): Promise<readonly Follower[]> {
+    return this.sessions.followers(await this.#activated());
+  }
+
+  /** This cluster first, then each secondary that has connected since the start. */
+  members(): readonly SetMember[] {
+    const now = this.#deps.env.clock.now();
+    const secondaries = this.sessions.views().map((view): SetMember => {
+      const { connected, drSecondaries, hello } = view;
+      const lagMs = lagMsOf(view, now);
+      const { secondaryId, clusterName, apiAddress } = hello;
+      const member = { secondaryId, clusterName, apiAddress, connected, lagSeconds: null, drSecondaries };
+      const lagSeconds = lagMs === undefined ? null : Math.round(lagMs / 1000);
+      return { ...(connected ? member : remembered(member)), connected, lagSeconds };
+    });
+    return [ownMember(this.#deps, ''), ...secondaries];
+  }
+
+  async #activated(): Promise<readonly { readonly id: string }[]> {
+    const enrolled = await this.#deps.barrier.read((tx) => SECONDARIES.list(tx));
+    return enrolled.filter(({ usedBy }) => usedBy !== undefined);
+  }
+
+  async #greet(channel: Channel, first: Hello | Announce, pin: string, signal: Signal): Promise<void> {
+    const standing = await this.#parts.fencer.hear(first, pin);
+    if (standing.isPrimary && first.kind === 'hello') return this.#serve(channel, first, pin, signal);
+    await sendLast(channel, standing.report).finally(() => this.#parts.reported(standing));
+  }
+
+  async #serve(channel: Channel, hello: Hello, pin: string, signal: Signal): Promise<void> {
+    const deps = this.#deps;
+    const id = hello.secondaryId;
+    const refusal =
+      obstacleTo(deps, hello, this.sessions.elsewhere(hello)?.hello) ??
+      (await deps.barrier.transact((tx) => admit(deps, tx, this.#row, hello, pin)));
+    if (refusal !== undefined) {
+      const fields = { secondary: id, reason: refusal.reason };
+      deps.env.log.named('replication').write('warn', 'refused a performance secondary', fields);
+      return sendLast(channel, refusal);
+    }
+    await channel.sendWithin(await this.#welcome(hello), CONNECT_MS_MAX);
+    const first = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
+    // A connection that only tries the link, or fetches the root key, leaves the secondary's session alone.
+    if (first === undefined) return;
+    const follow = expectFrame(first, 'follow');
+    await keepReportedFilters(deps, hello, follow);
+    const parts = {
+      ...this.#parts,
+      deps,
+      members: () => this.members(),
+      connected: () => this.#parts.connected(hello, follow),
+      pinged: (ping: Ping) => this.#parts.pinged(hello, ping),
+    };
+    const sender = new ChangeSender(
+      parts,
+      new Session(deps.env, channel, 'secondary', signal),
+      hello,
+      follow,
+    );
+    const isEnrolled = async () => (await deps.barrier.read((tx) => SECONDARIES.find(tx, id)))?.pin === pin;
+    await this.sessions.serve(sender, isEnrolled);
+    await this.#parts.disconnected();
+  }
+
+  async #welcome({ wantsRootKey, packageKey }: Hello): Promise<Welcome> {
+    const { barrier, env } = this.#deps;
+    const greeting = greetingOf(this.#deps, this.#row, await barrier.read(currentEpoch));
+    const strict = (await readSealConfig(barrier.ledger))?.strict === true;
+    const key = barrier.rootKey();
+    try {
+      const rootKey = wantsRootKey ? sealTo(env.crypto, packageKey, 'bootstrap', key) : EMPTY;
+      const head = barrier.ledger.head();
+      return { kind: 'welcome', ...greeting, head, addresses: this.#parts.addresses(), rootKey, strict };
+    } finally {
+      wipe(key);
+    }
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Serves one protocol on the cluster port, for as long as a role runs.
+ *
+ * Invariants
+ *   -    Connections are bounded in total and per certificate. One secondary, even a revoked one, cannot take the slots of the others.
+ *   -    A port that cannot be bound does not keep the cluster from serving clients.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Env, Log, Signal } from '../../base/env.ts';
+import { CONNECT_MS_MAX, LINKS_MAX, LINKS_PER_CERTIFICATE_MAX } from '../../base/limits.ts';
+import type { Scope } from '../../base/scope.ts';
+import { peerPin } from '../link/dial.ts';
+import { loadBytes, loadCertificate, type StoredCertificate } from '../link/enroll/credentials.ts';
+import { FrameChannel } from '../link/frames/channel.ts';
+import type { AnyFrame, FrameCodec } from '../link/frames/codec.ts';
+import type {
+  AlternateIdentity,
+  Connection,
+  Listener,
+  ReplicationNetwork,
+  TlsMaterial,
+} from '../link/network.ts';
+
+const LISTEN_RETRY_MS = 2000;
+
+export type Caller<F extends AnyFrame> = {
+  readonly channel: FrameChannel<F>;
+  /** Undefined when it closed the connection without a frame. */
+  readonly first: F | undefined;
+  /** Of its certificate. */
+  readonly pin: string;
+  /** False after `hangUp`. */
+  readonly isCurrent: () => boolean;
+};
+
+export type ServerProtocol<F extends AnyFrame> = {
+  readonly alpn: string;
+  readonly codec: FrameCodec<F>;
+  readonly certificates: { readonly authority: StoredCertificate; readonly server: StoredCertificate };
+  readonly alternate?: AlternateIdentity | undefined;
+  /** The connection is closed afterwards. */
+  serve(caller: Caller<F>, signal: Signal): Promise<void>;
+};
+
+type Deps = { readonly env: Env; readonly network: ReplicationNetwork };
+
+export class ClusterPort<F extends AnyFrame> {
+  readonly material: TlsMaterial;
+  readonly #deps: Deps;
+  readonly #protocol: ServerProtocol<F>;
+  readonly #scope: Scope;
+  readonly #log: Log;
+  /** The pin of every connection that is being served. */
+  readonly #served = new Map<Connection, string>();
+  #hangUps = 0;
+  #listener: Listener | undefined;
+  #problem: string | undefined;
+
+  /** Connections are tasks of `scope`. */
+  constructor(deps: Deps, scope: Scope, protocol: ServerProtocol<F>) {
+    const { server, authority } = protocol.certificates;
+    this.material = { identity: loadCertificate(server), authority: loadBytes(authority.certificate) };
+    this.#deps = deps;
+    this.#protocol = protocol;
+    this.#scope = scope;
+    this.#log = deps.env.log.named('replication');
+    scope.signal.addEventListener('abort', () => this.hangUp(), { once: true });
+  }
+
+  /** Why the port is not served. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** Resolves after the first attempt. Further ones run in the background. */
+  open(): Promise<void> {
+    return new Promise((tried, failed) =>
+      this.#scope.run(async (signal) => {
+        await this.#listen().then(tried);
+        while (this.#listener === undefined) {
+          await this.#deps.env.timers.sleep(LISTEN_RETRY_MS, signal);
+          await this.#listen();
+        }
+      }, failed),
+    );
+  }
+
+  /** After the end of the scope, in which the listener may be about to open. */
+  async close(): Promise<void> {
+    await this.#listener?.close();
+  }
+
+  /** Closes every connection, including those in their handshake. The secondaries reconnect. */
+  hangUp(): void {
+    this.#hangUps += 1;
+    for (const connection of this.#served.keys()) connection.close();
+  }
+
+  accept(connection: Connection): void {
+    const pin = peerPin(this.#deps.env, connection);
+    const held = [...this.#served.values()].filter((other) => other === pin).length;
+    if (this.#scope.signal.aborted || this.#served.size >= LINKS_MAX || held >= LINKS_PER_CERTIFICATE_MAX) {
+      connection.close();
+      return;
+    }
+    this.#scope.run(
+      (signal) => this.#serve(connection, pin, signal),
+      (error) => {
+        const fields = {
+          protocol: this.#protocol.alpn,
+          address: connection.remoteAddress,
+          error: String(error),
+        };
+        this.#log.write(
+          this.#scope.signal.aborted ? 'debug' : 'warn',
+          'a replication connection failed',
+          fields,
+        );
+      },
+    );
+  }
+
+  async #listen(): Promise<void> {
+    const { alpn, alternate } = this.#protocol;
+    const material = () => (this.#scope.signal.aborted ? undefined : this.material);
+    const accept = (connection: Connection) => this.accept(connection);
+    try {
+      this.#listener = await this.#deps.network.listen({ alpn, material, accept, alternate });
+      this.#problem = undefined;
+    } catch (error) {
+      this.#problem = messageOf(error);
+      const fields = { protocol: alpn, error: String(error) };
+      this.#log.write('error', 'could not open the cluster port; trying again', fields);
+    }
+  }
+
+  async #serve(connection: Connection, pin: string, signal: Signal): Promise<void> {
+    const channel = new FrameChannel(connection, this.#protocol.codec, this.#deps.env);
+    const hangUps = this.#hangUps;
+    this.#served.set(connection, pin);
+    try {
+      const first = await channel.receiveWithin(CONNECT_MS_MAX);
+      await this.#protocol.serve({ channel, first, pin, isCurrent: () => this.#hangUps === hangUps }, signal);
+    } finally {
+      this.#served.delete(connection);
+      connection.close();
+    }
+  }
+}

@@ -1,0 +1,27 @@
+/** The loop in which a secondary tries to reach its primary. One attempt runs at a time. */
+import type { Env, Signal } from '../../base/env.ts';
+import { RECONNECT_MS_MAX, RECONNECT_MS_MIN } from '../../base/limits.ts';
+
+/** What follows an attempt. */
+export type Next = 'stop' | 'back-off' | { readonly pauseMs: number };
+
+export type Attempts = {
+  attempt(signal: Signal): Promise<Next>;
+  /** What this throws ends the loop. */
+  failed(error: unknown): Next | Promise<Next>;
+};
+
+/**
+ * Resolves on `stop`, or when `signal` is aborted. Only an attempt that lasted resets the backoff, however it ended: a primary
+ * that accepts each connection and drops it is not dialled ten times a second.
+ */
+export async function reconnect({ clock, timers }: Env, attempts: Attempts, signal: Signal): Promise<void> {
+  const failed = async (error: unknown): Promise<Next> => (signal.aborted ? 'stop' : attempts.failed(error));
+  for (let waitMs = RECONNECT_MS_MIN; !signal.aborted; waitMs = Math.min(2 * waitMs, RECONNECT_MS_MAX)) {
+    const started = clock.monotonic();
+    const next = await attempts.attempt(signal).catch(failed);
+    if (next === 'stop') return;
+    if (clock.monotonic() - started > RECONNECT_MS_MAX) waitMs = RECONNECT_MS_MIN;
+    await timers.sleep(next === 'back-off' ? waitMs : next.pauseMs, signal).catch(() => undefined);
+  }
+}

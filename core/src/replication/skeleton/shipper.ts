@@ -1,0 +1,126 @@
+/**
+ * Streams the WAL to one secondary, at the pace of its connection. A `Feed` turns WAL entries into the frames of its protocol.
+ *
+ * Invariants
+ *   -    acknowledged ≤ sent ≤ the durable head, and neither index decreases.
+ *   R20  One batch is in memory at a time. A slow secondary lags, and never makes the primary buffer WAL entries for it.
+ */
+import { assert } from '../../base/assert.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../base/limits.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { paceOf } from '../../base/pace.ts';
+import { Fault } from '../../base/refusal.ts';
+import { orAborted } from '../../base/scope.ts';
+import type { EncodedRecord, Position, Reading } from '../../storage/ledger/ledger.ts';
+import { MalformedFrame } from '../link/frames/wire.ts';
+import { hashAt } from '../sync/fork.ts';
+import { RisingIndex } from './rising-index.ts';
+
+const NONE = -1;
+
+/** A frame that covers the WAL up to `index`. */
+export type Batch<F> = { readonly frame: F; readonly index: number };
+
+export interface Feed<F> {
+  /** No WAL entry after this index concerns the secondary. */
+  lastIndex(): number;
+  /** Resolves when `lastIndex` is above `index`. */
+  advanced(index: number, signal: Signal): Promise<unknown>;
+  /** Of the first of `entries`, and as many more as fit. The last of them is at `index`. */
+  batchOf(entries: readonly EncodedRecord[], index: number): Batch<F> | Promise<Batch<F>>;
+  send(frame: F): Promise<void>;
+}
+
+/** Whether the WAL continues a secondary's position, no longer reaches back to it, or has another history. */
+export async function locate(
+  ledger: Reading,
+  { index, hash }: Pick<Position, 'index' | 'hash'>,
+): Promise<'following' | 'behind' | 'diverged'> {
+  if (index > ledger.head().index) return 'diverged';
+  const mine = await hashAt(ledger, index);
+  if (mine !== undefined && mine !== hash) return 'diverged';
+  return mine === undefined || index + 1 < ledger.unbrokenFrom() ? 'behind' : 'following';
+}
+
+export class Shipper<F> {
+  readonly #env: Env;
+  readonly #ledger: Reading;
+  readonly #feed: Feed<F>;
+  readonly #signal: Signal;
+  readonly #order = new Mutex();
+  readonly #acknowledged = new RisingIndex(NONE);
+  #sent = NONE;
+
+  constructor(env: Env, ledger: Reading, feed: Feed<F>, signal: Signal) {
+    this.#env = env;
+    this.#ledger = ledger;
+    this.#feed = feed;
+    this.#signal = signal;
+  }
+
+  get hasStarted(): boolean {
+    return this.#sent !== NONE;
+  }
+
+  /** The secondary has the stream up to this index durably; undefined before it has said so. */
+  get acknowledged(): number | undefined {
+    return this.#acknowledged.value === NONE ? undefined : this.#acknowledged.value;
+  }
+
+  startAfter(index: number): void {
+    assert(!this.hasStarted, 'a session ships one stream');
+    assert(index <= this.#ledger.head().index, 'a stream starts at or before the head');
+    this.#sent = index;
+  }
+
+  /** Ships WAL entries as they are committed. Throws Fault when one was truncated: the secondary reconnects, and has to sync. */
+  async stream(): Promise<void> {
+    while (!this.#signal.aborted) {
+      await this.#feed.advanced(this.#sent, this.#signal);
+      await this.#order.run(() => this.#ship(this.#ledger.head().index, Number.POSITIVE_INFINITY));
+    }
+  }
+
+  /** Holds the stream while `work` runs, so that its frames have an exact place in it. */
+  inOrder<T>(work: (shipUntil: (index: number) => Promise<void>) => Promise<T>): Promise<T> {
+    return this.#order.run(() => work((index) => this.#ship(index, index)));
+  }
+
+  /** Throws MalformedFrame for an index that would break the invariant. */
+  acknowledge(index: number): void {
+    if (index < this.#acknowledged.value || index > this.#sent)
+      throw new MalformedFrame('acknowledged what was not sent');
+    this.#acknowledged.raise(index);
+  }
+
+  /** Whether the secondary acknowledges `index` within `ms`, and before the session ends. */
+  holds(index: number, ms: number): Promise<boolean> {
+    return this.#acknowledged.reachedWithin(index, ms, this.#env.timers, this.#signal);
+  }
+
+  async #ship(indexMin: number, indexMax: number): Promise<void> {
+    assert(this.hasStarted, 'a stream has a start');
+    const pace = paceOf(this.#env);
+    while (this.#sent < indexMin) {
+      await pace();
+      if (this.#feed.lastIndex() <= this.#sent) this.#sent = indexMin;
+      else await this.#shipBatch(Math.min(SHIP_RECORDS_MAX, indexMax - this.#sent));
+    }
+  }
+
+  async #shipBatch(entriesMax: number): Promise<void> {
+    const first = this.#sent + 1;
+    const entries = (await this.#ledger.read(first, SHIP_BYTES_MAX)).slice(0, entriesMax);
+    if (entries[0]?.index !== first)
+      throw new Fault('the WAL that this secondary needs is no longer retained');
+    const last = this.#sent + entries.length;
+    assert(entries.at(-1)?.index === last, 'shipped WAL entries are consecutive');
+    assert(last <= this.#ledger.head().index, 'only durable WAL entries are shipped');
+    const batch = await this.#feed.batchOf(entries, last);
+    assert(first <= batch.index && batch.index <= last, 'a batch covers some of its WAL entries');
+    // The acknowledgement may arrive before `send` resolves.
+    this.#sent = batch.index;
+    await orAborted(this.#feed.send(batch.frame), this.#signal);
+  }
+}
