@@ -4,9 +4,6 @@ import type { Access, NodeState } from '@holdfast/api';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { declared, misplaced, placeOf, tiedIn } from './endpoints.ts';
 
-/** A family that refuses every call is one list, tied by one line (core/src/requests/system/replication/performance). */
-const LISTS: readonly string[] = ['sysReplicationPerformanceCommands'];
-
 const all = await declared();
 const title = (endpoint: { readonly backend: string; readonly path: string }) =>
   `${endpoint.backend} ${endpoint.path}`;
@@ -17,6 +14,7 @@ test('a path leads to one file', () => {
     sys('replication/dr/secondary/promote'),
     'core/src/requests/system/replication/dr/secondary/promote.ts',
   );
+  assert.equal(sys('replication/performance/lag'), 'core/src/requests/system/replication/lag.ts');
   assert.equal(sys('policies/acl/{name}'), 'core/src/requests/system/policies/acl.ts');
   assert.equal(sys('mounts/{path...}/tune'), 'core/src/requests/system/mounts/tune.ts');
   assert.equal(sys('renew/{url_lease_id...}'), 'core/src/requests/system/leases/renew.ts');
@@ -31,13 +29,7 @@ test('every declaration has its handlers in the file its path names', () => {
     misplaced(some, new Map([['sysPoliciesAcl', ['core/src/requests/system/policy.ts']]])).length,
     1,
   );
-  assert.deepEqual(
-    misplaced(
-      all.filter(({ name }) => !LISTS.includes(name)),
-      tiedIn(),
-    ),
-    [],
-  );
+  assert.deepEqual(misplaced(all, tiedIn()), []);
 });
 
 test('what is declared is served, and nothing else is', () => {

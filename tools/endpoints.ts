@@ -31,6 +31,10 @@ const ALIASES: Readonly<Record<string, string>> = {
   'revoke-prefix': 'leases/revoke-prefix',
 };
 
+/** What both kinds of replication serve alike is in one file, directly in `replication/`. */
+const OF_BOTH_KINDS =
+  /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|recover|reindex|revived|status|stranded|verdict)/;
+
 /**
  * The file of an endpoint's handlers, or the folder (with a slash at its end) for engines and auth methods.
  * Parameters have no file of their own: `policies/acl/{name}` is served in `policies/acl.ts`.
@@ -49,7 +53,7 @@ export function placeOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
     .join('/');
   // The older paths of performance replication.
   const current = literal.replace(/^replication\/(?=primary\/|secondary\/)/, 'replication/performance/');
-  return `core/src/requests/system/${ALIASES[literal] ?? current}.ts`;
+  return `core/src/requests/system/${ALIASES[literal] ?? current.replace(OF_BOTH_KINDS, 'replication/')}.ts`;
 }
 
 function isEndpoint(value: unknown): value is Endpoint {
@@ -80,9 +84,8 @@ export function tiedIn(): ReadonlyMap<string, readonly string[]> {
   );
   for (const path of files) {
     const text = readFileSync(join(ROOT, path), 'utf8');
-    for (const found of text.matchAll(/\b(?:systemRoutes?|routes?)\(\s*(\w+)/g)) {
-      const name = found[1] as string;
-      tied.set(name, [...(tied.get(name) ?? []), path]);
+    for (const found of text.matchAll(/\b(?:systemRoutes?|routes?)\(\s*(\w+|\[[\w\s,]*\])/g)) {
+      for (const name of found[1]?.match(/\w+/g) ?? []) tied.set(name, [...(tied.get(name) ?? []), path]);
     }
   }
   return tied;

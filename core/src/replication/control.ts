@@ -18,12 +18,12 @@ import type { Mode } from './dr/role.ts';
 import type { WriteGuard } from './dr/safety/write-guard.ts';
 import type { ConnectOptions } from './link/enroll/unwrap.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
-import type { ReplicationMode } from './operations/doctor/modes.ts';
 import type { ClusterHistory } from './operations/history/history.ts';
 import type { PerformanceMonitor } from './operations/performance/monitor.ts';
 import type { StrandedSurvey } from './operations/stranded-survey.ts';
 import type { Workflows } from './operations/workflows/workflows.ts';
 import type { Performance } from './performance/performance.ts';
+import type { ReplicationKind } from './skeleton/kind.ts';
 import type { StrandedChange, StrandedRecord } from './skeleton/stranded/export.ts';
 import type { StrandedSet } from './skeleton/stranded/set.ts';
 import type { VersionGate } from './version-gate.ts';
@@ -93,13 +93,9 @@ export interface ReplicationControl {
       readonly force: boolean;
     },
   ): Promise<Response>;
-  doctor(mode: ReplicationMode, options: DoctorOptions): Promise<Response>;
+  doctor(mode: ReplicationKind, options: DoctorOptions): Promise<Response>;
   recover(): Promise<Response>;
-  reindex(options: {
-    readonly diff: boolean;
-    readonly force: boolean;
-    readonly skipFlush: boolean;
-  }): Promise<Response>;
+  reindex(force: boolean): Promise<Response>;
   merkleCheck(): Promise<Response>;
 
   /** What a snapshot keeps of the role of this cluster, as it is stored. Refusal 503 while it fetches its first data. */

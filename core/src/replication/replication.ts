@@ -132,7 +132,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       await performance.recover();
       return dr.state.role() === 'disabled' ? accepted(WARNING.recover) : recover(dr);
     },
-    reindex: ({ force }) => operations.reindexer.reindex(force),
+    reindex: (force) => operations.reindexer.reindex(force),
     merkleCheck: () => operations.merkle.check(),
     ownEntries: () => ownEntries(dr),
     restore: (options) => restorer.restore(options),

@@ -9,7 +9,7 @@ import { allMounts, numberedMount, storeNumbered } from '../../model/mounts/test
 import { mountsForJob } from '../../model/mounts/walk.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
-import { storedPlaces } from './replication/dr/stranded/stored-places.ts';
+import { storedPlaces } from './replication/stranded/stored-places.ts';
 import { type Asked, systemNode } from './testing/system-node.ts';
 
 type Body = Json & { readonly data: Record<string, Json> };

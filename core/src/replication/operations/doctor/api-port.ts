@@ -4,6 +4,7 @@ import { utc } from '@holdfast/api/time';
 import type { Clock } from '../../../base/env.ts';
 import { goDuration } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
+import type { ReplicationKind } from '../../skeleton/kind.ts';
 import {
   type Finding,
   type Findings,
@@ -17,11 +18,11 @@ import {
   warn,
   wrongAddress,
 } from './hops.ts';
-import { MODES, type ReplicationMode } from './modes.ts';
+import { MODES } from './modes.ts';
 import type { ApiAccess, ApiReply, Handshake, Prober, TraceFailure } from './prober.ts';
 
 export type ApiVisit = {
-  readonly mode: ReplicationMode;
+  readonly mode: ReplicationKind;
   readonly prober: Prober;
   readonly clock: Clock;
   readonly access: ApiAccess;
@@ -41,7 +42,7 @@ export type ApiResult = {
 const SKEW_WARN_MS = 2000;
 /** A promotion would end tokens and leases that much too early or too late. */
 const SKEW_STOP_MS = 300_000;
-const ACTIVATION_PATHS: Readonly<Record<ReplicationMode, RegExp>> = {
+const ACTIVATION_PATHS: Readonly<Record<ReplicationKind, RegExp>> = {
   dr: /^sys\/replication\/dr\/primary\/secondary-token$/,
   performance: /^sys\/replication\/(?:performance\/)?primary\/secondary-token$/,
 };

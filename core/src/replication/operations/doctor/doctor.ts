@@ -14,6 +14,7 @@ import type { PrimaryLink } from '../../link/primary-link.ts';
 import type { Performance } from '../../performance/performance.ts';
 import { ENROLMENT } from '../../performance/rows.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
+import type { ReplicationKind } from '../../skeleton/kind.ts';
 import { canWrap, hasAutoSeal } from '../../skeleton/own-seal.ts';
 import { snapshotOf } from '../facts/snapshot.ts';
 import { ownSealCheck, peerSealChecks } from '../readiness/seal-checks.ts';
@@ -31,7 +32,7 @@ import {
   warn,
   wrongAddress,
 } from './hops.ts';
-import { MODES, type ReplicationMode } from './modes.ts';
+import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
 
 export type DoctorOptions = ConnectOptions & { readonly primaryClusterAddr: string };
@@ -52,7 +53,7 @@ const OF_PRIMARY: readonly Hop[] = ['role', 'version', 'clock'];
 
 export async function doctor(
   parts: DoctorParts,
-  mode: ReplicationMode,
+  mode: ReplicationKind,
   options: DoctorOptions,
 ): Promise<Response> {
   const { dr, prober } = parts;
@@ -110,7 +111,7 @@ export async function doctor(
 /** Tries this cluster's auto seal now. A cluster that is no secondary yet cannot become one while that fails. */
 async function sealChecks(
   { dr, performance }: DoctorParts,
-  mode: ReplicationMode,
+  mode: ReplicationKind,
 ): Promise<readonly Check[]> {
   const { seal } = dr.deps;
   if (hasAutoSeal(seal)) await seal?.checkNow();
@@ -126,7 +127,7 @@ async function sealChecks(
 /** The link in a sealed token, which opens without being spent; without a token or an address, that of this secondary. */
 async function knownLink(
   { dr, performance }: DoctorParts,
-  mode: ReplicationMode,
+  mode: ReplicationKind,
   options: DoctorOptions,
 ): Promise<KnownLink | undefined> {
   if (mode === 'performance') return knownPerformanceLink(performance, options);
@@ -148,7 +149,7 @@ async function knownPerformanceLink(
 }
 
 /** A cluster must join a performance replication set before it takes part in DR. */
-function joinObstacle({ dr, performance }: DoctorParts, mode: ReplicationMode, { role }: Findings): Findings {
+function joinObstacle({ dr, performance }: DoctorParts, mode: ReplicationKind, { role }: Findings): Findings {
   const isBlocked =
     mode === 'performance' && performance.mode() === 'disabled' && dr.state.role() !== 'disabled';
   if (!isBlocked || role?.state === 'stop') return {};
@@ -160,7 +161,7 @@ function joinObstacle({ dr, performance }: DoctorParts, mode: ReplicationMode, {
   };
 }
 
-function pausedLink({ performance }: DoctorParts, mode: ReplicationMode, { role }: Findings): Findings {
+function pausedLink({ performance }: DoctorParts, mode: ReplicationKind, { role }: Findings): Findings {
   const own = performance.roles.running();
   const isPaused = mode === 'performance' && own?.kind !== 'primary' && own?.follower?.session?.isPaused;
   if (!isPaused || role?.state === 'stop') return {};

@@ -9,7 +9,7 @@ export function atStart({ role }: Observation): readonly Change[] {
 export function changesBetween(before: Observation, now: Observation): readonly Change[] {
   const changes: Change[] = [];
   if (now.role !== before.role) changes.push(ofRole(before, now));
-  changes.push(...ofPrimary(before, now), ...ofSecondaries(before, now));
+  changes.push(...ofPrimary(before, now));
   if (now.strandedSets > before.strandedSets) {
     changes.push(['stranded', 'warn', 'Writes that the primary lacks were saved as a stranded set.']);
   }
@@ -49,22 +49,4 @@ function ofPrimary(before: Observation, now: Observation): readonly Change[] {
   return now.primary === 'unreachable' && wasExpected
     ? [['primary-silent', 'error', `${named(before)} is unreachable.`]]
     : [];
-}
-
-function ofSecondaries(before: Observation, now: Observation): readonly Change[] {
-  if (now.role !== 'primary') return [];
-  const were = connectedTo(before);
-  const are = connectedTo(now);
-  return [
-    ...are
-      .filter((id) => !were.includes(id))
-      .map((id): Change => ['secondary-connected', 'info', `The secondary "${id}" connected.`]),
-    ...were
-      .filter((id) => !are.includes(id))
-      .map((id): Change => ['secondary-silent', 'warn', `The secondary "${id}" disconnected.`]),
-  ];
-}
-
-function connectedTo({ role, lags }: Observation): readonly string[] {
-  return role === 'primary' ? lags.filter(({ connected }) => connected).map(({ standby }) => standby) : [];
 }

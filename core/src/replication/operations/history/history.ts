@@ -29,7 +29,13 @@ export interface ClusterHistory {
   lag(from: number, to: number, stepMs: number): Promise<readonly LagPoint[]>;
 }
 
-type Sample = { readonly role: string; readonly lags: readonly LagPoint[] };
+export type Sample = {
+  readonly role: string;
+  /** The IDs of a primary's connected secondaries. */
+  readonly secondaries: readonly string[];
+  /** A primary has one for each secondary, a secondary its own. */
+  readonly lags: readonly LagPoint[];
+};
 
 /** One kind of replication. */
 export type Observed<Observation> = {
@@ -37,6 +43,7 @@ export type Observed<Observation> = {
   readonly prefix: string;
   /** `last` is undefined at a start. */
   observe(last: Observation | undefined): Observation;
+  /** Except secondaries that connect or disconnect, which the recorder reports itself. */
   changesBetween(before: Observation, now: Observation): readonly Change[];
   atStart?(first: Observation): readonly Change[];
 };
@@ -92,6 +99,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     if (this.#lastSample === undefined) return;
     const now = this.#observed.observe(this.#lastSample);
     for (const change of this.#observed.changesBetween(this.#lastSample, now)) this.#add(...change);
+    for (const change of ofSecondaries(this.#lastSample, now)) this.#add(...change);
     const points = [...this.#unsavedPoints, ...now.lags.slice(0, SECONDARIES_SAMPLED_MAX)];
     this.#unsavedPoints = worstBy(MINUTE_MS, points).slice(-UNSAVED_POINTS_MAX);
     this.#lastSample = now;
@@ -160,4 +168,17 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     this.#unsavedEvents = this.#unsavedEvents.filter((event) => !events.includes(event));
     this.#unsavedPoints = this.#unsavedPoints.filter(({ time }) => time >= minute);
   }
+}
+
+function ofSecondaries(before: Sample, now: Sample): readonly Change[] {
+  if (now.role !== 'primary') return [];
+  const [were, are] = [before.secondaries, now.secondaries];
+  return [
+    ...are
+      .filter((id) => !were.includes(id))
+      .map((id): Change => ['secondary-connected', 'info', `The secondary "${id}" connected.`]),
+    ...were
+      .filter((id) => !are.includes(id))
+      .map((id): Change => ['secondary-silent', 'warn', `The secondary "${id}" disconnected.`]),
+  ];
 }

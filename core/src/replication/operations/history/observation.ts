@@ -1,4 +1,5 @@
 /** One sample of the running role: everything that the history compares and measures. Pure. */
+
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { lagRecords } from '../../dr/facts/outlook.ts';
 import { labelOf, servingOf, silentMs } from '../../dr/facts/serving.ts';
@@ -6,9 +7,10 @@ import type { SessionView } from '../../dr/primary/session-view.ts';
 import type { Role } from '../../dr/role.ts';
 import { lagSeconds, shownSeconds } from '../facts/lag.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
+import type { Sample } from './history.ts';
 import type { LagPoint } from './lag.ts';
 
-export type Observation = {
+export type Observation = Sample & {
   readonly role: Role;
   readonly epoch: number;
   /** The active primary, as messages name it. */
@@ -16,24 +18,20 @@ export type Observation = {
   /** Undefined on a cluster that follows no primary. */
   readonly primary: 'connecting' | 'connected' | 'unreachable' | 'demoted' | undefined;
   readonly strandedSets: number;
-  /** A primary has one for each secondary, a secondary its own. */
-  readonly lags: readonly LagPoint[];
 };
 
 export function observationOf(facts: Snapshot): Observation {
   const serving = servingOf(facts);
   const primary = primaryOf(facts);
-  const sessions = facts.role === 'primary' ? facts.sessions : [];
+  const lags = facts.role === 'primary' ? facts.sessions.map((session) => lagOf(session, facts)) : [];
   return {
     role: facts.role,
     epoch: facts.ledger.head().epoch.counter,
     serving: serving && labelOf(serving),
     primary,
     strandedSets: facts.stranded.sets,
-    lags:
-      primary === undefined
-        ? sessions.map((session) => lagOf(session, facts))
-        : ownLag(facts, primary === 'connected'),
+    secondaries: lags.filter(({ connected }) => connected).map(({ standby }) => standby),
+    lags: primary === undefined ? lags : ownLag(facts, primary === 'connected'),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Readiness, history, gauges and topology of performance replication. It only reads the roles, except in `promote`. */
+
 import type { ReplicationTopology } from '@holdfast/api/history';
 import type { PerformanceCheckName, PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
@@ -9,6 +10,7 @@ import { lackingMounts } from '../../../model/mounts/hidden.ts';
 import type { PromoteOptions } from '../../performance/commands/promote.ts';
 import type { Performance } from '../../performance/performance.ts';
 import type { OperationsDeps } from '../deps.ts';
+import { PUBLISH_INTERVAL_MS } from '../gauges.ts';
 import { HistoryRecorder } from '../history/history.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
 import { Tasks } from '../tasks.ts';
@@ -17,7 +19,6 @@ import { changesBetween, DORMANT, type Observation, observe } from './observatio
 import { readinessOf } from './readiness.ts';
 import { membersOf, storeMembers, topologyOf } from './topology.ts';
 
-const PUBLISH_INTERVAL_MS = 5000;
 /** A promotion reports these as what it may have lost. */
 const OF_LOSS: readonly PerformanceCheckName[] = ['link', 'epoch', 'lag', 'equality'];
 

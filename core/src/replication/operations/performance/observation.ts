@@ -5,20 +5,25 @@ import type { RoleMachine } from '../../performance/role-machine.ts';
 import type { SecondaryRole } from '../../performance/secondary/secondary-role.ts';
 import { shownSeconds } from '../facts/lag.ts';
 import type { Change } from '../history/events.ts';
-import type { LagPoint } from '../history/lag.ts';
+import type { Sample } from '../history/history.ts';
 
-export type Observation = {
+export type Observation = Sample & {
   /** `dormant`: no role has started since the unseal, as on a DR secondary. */
   readonly role: 'dormant' | 'disabled' | 'bootstrapping' | 'primary' | 'secondary' | 'idle' | 'fenced';
-  /** The IDs of a primary's connected secondaries, or the name of a secondary's primary. */
-  readonly peers: readonly string[];
+  /** The name of the primary that this secondary is connected to. */
+  readonly primary: string | undefined;
   readonly isPartial: boolean;
   /** What is known of a newer primary. */
   readonly replaced: string | undefined;
-  readonly lags: readonly LagPoint[];
 };
 
-const NOTHING = { peers: [], isPartial: false, replaced: undefined, lags: [] } as const;
+const NOTHING = {
+  secondaries: [],
+  primary: undefined,
+  isPartial: false,
+  replaced: undefined,
+  lags: [],
+} as const;
 export const DORMANT: Observation = { role: 'dormant', ...NOTHING };
 
 /** A role change keeps the `last` one. */
@@ -36,8 +41,8 @@ export function observe(roles: RoleMachine, last: Observation): Observation {
     records: null,
     connected: session.connected,
   }));
-  const peers = lags.filter(({ connected }) => connected).map(({ standby }) => standby);
-  return { role: 'primary', ...NOTHING, peers, lags };
+  const secondaries = lags.filter(({ connected }) => connected).map(({ standby }) => standby);
+  return { role: 'primary', ...NOTHING, secondaries, lags };
 }
 
 export function changesBetween(before: Observation, now: Observation): readonly Change[] {
@@ -45,20 +50,11 @@ export function changesBetween(before: Observation, now: Observation): readonly 
   if (now.role !== before.role) changes.push(...ofRole(before, now));
   else if (now.replaced !== undefined && before.replaced === undefined)
     changes.push(['replaced', 'error', `The primary was replaced: ${now.replaced}.`]);
-  const were = now.role === before.role ? before.peers : [];
-  const isPrimary = now.role === 'primary';
-  for (const peer of now.peers.filter((one) => !were.includes(one)))
-    changes.push(
-      isPrimary
-        ? ['secondary-connected', 'info', `The secondary "${peer}" connected.`]
-        : ['primary-heard', 'info', `Connected to the primary ${peer}.`],
-    );
-  for (const peer of were.filter((one) => !now.peers.includes(one)))
-    changes.push(
-      isPrimary
-        ? ['secondary-silent', 'warn', `The secondary "${peer}" disconnected.`]
-        : ['primary-silent', 'error', `The connection to the primary ${peer} was lost.`],
-    );
+  const was = now.role === before.role ? before.primary : undefined;
+  if (now.primary !== undefined && now.primary !== was)
+    changes.push(['primary-heard', 'info', `Connected to the primary ${now.primary}.`]);
+  if (was !== undefined && now.primary !== was)
+    changes.push(['primary-silent', 'error', `The connection to the primary ${was} was lost.`]);
   if (now.isPartial && !before.isPartial)
     changes.push([
       'synchronizing',
@@ -78,7 +74,8 @@ function ofSecondary(role: SecondaryRole, standby: string, time: number): Observ
   const unlinked = row.former !== undefined && newer !== undefined ? 'fenced' : 'idle';
   return {
     role: follower === undefined ? unlinked : 'secondary',
-    peers: primary === undefined ? [] : [primary],
+    secondaries: [],
+    primary,
     isPartial: role.applier.isPartial,
     replaced: newer && promotedText(newer),
     lags:

@@ -1,4 +1,5 @@
 /** Publishes the replication gauges that the alert rules read, and records an event when failover readiness changes. */
+
 import { CHECK_NAMES, type CheckState, type Readiness } from '@holdfast/api/failover';
 import type { Metrics, Signal } from '../../../base/env.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
@@ -12,18 +13,13 @@ import { lastPromotion, strandedKept } from '../facts/former-primary.ts';
 import { lagSeconds, shownSeconds } from '../facts/lag.ts';
 import { type Protection, protectionOf } from '../facts/protection.ts';
 import { type Snapshot, type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
+import { type GaugeValues, PUBLISH_INTERVAL_MS, publishChecks, publishValues } from '../gauges.ts';
 import type { ClusterHistory } from '../history/history.ts';
-import { CHECK_STATES, worstOf } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 import { Tasks } from '../tasks.ts';
 
-type Values = Readonly<Record<string, number | null | undefined>>;
 type Source = SnapshotSource & Pick<Dr, 'guard'>;
-
-const PUBLISH_INTERVAL_MS = 5000;
-/** The value of a gauge that is unknown, or does not apply to this role. */
-const UNKNOWN = -1;
 
 export class Gauges {
   readonly #dr: Source;
@@ -86,22 +82,12 @@ export class Gauges {
   }
 
   #publishReadiness(readiness: Readiness | undefined): void {
-    const can = readiness?.can_take_over ?? undefined;
-    this.#publish({
-      verdict: readiness && CHECK_STATES.indexOf(readiness.state),
-      can_take_over: can === undefined ? can : Number(can),
-    });
-    for (const check of CHECK_NAMES) {
-      const found = readiness?.checks.filter(({ name }) => name === check) ?? [];
-      const value = found.length === 0 ? UNKNOWN : CHECK_STATES.indexOf(worstOf(found));
-      this.#dr.deps.env.metrics.gauge('vault.replication.dr.check', value, { check });
-    }
+    this.#publish({ can_take_over: readiness?.can_take_over });
+    publishChecks(this.#dr.deps.env.metrics, 'dr', CHECK_NAMES, readiness?.checks);
   }
 
-  #publish(values: Values): void {
-    for (const [name, value] of Object.entries(values)) {
-      this.#dr.deps.env.metrics.gauge(`vault.replication.dr.${name}`, value ?? UNKNOWN);
-    }
+  #publish(values: GaugeValues): void {
+    publishValues(this.#dr.deps.env.metrics, 'dr', values);
   }
 }
 
@@ -113,7 +99,7 @@ function publishVaultGauges(metrics: Metrics, { row, ledger }: Snapshot): void {
   if (row.mode === 'secondary') metrics.gauge('vault.replication.fsm.last_remote_wal', index);
 }
 
-async function ofSafety(guard: WriteGuard, isPrimary: boolean): Promise<Values> {
+async function ofSafety(guard: WriteGuard, isPrimary: boolean): Promise<GaugeValues> {
   const required = isPrimary ? await guard.mostWanted() : 0;
   const lease = guard.lease();
   return {
@@ -150,7 +136,7 @@ const NOT_A_SECONDARY: { readonly [name in keyof ReturnType<typeof ofSecondary>]
   checks_stop: undefined,
 };
 
-function ofPrimary(protection: Protection | undefined): Values {
+function ofPrimary(protection: Protection | undefined): GaugeValues {
   return {
     protected: protection && Number(protection.caughtUp > 0),
     connected_secondaries: protection?.connected,
@@ -158,7 +144,7 @@ function ofPrimary(protection: Protection | undefined): Values {
   };
 }
 
-function ofPromotion(promotion: Promotion | undefined): Values {
+function ofPromotion(promotion: Promotion | undefined): GaugeValues {
   return {
     known_lost_records: promotion && knownLost(promotion),
     stranded_records: promotion && strandedKept(promotion),

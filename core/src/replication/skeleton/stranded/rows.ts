@@ -8,16 +8,9 @@ import type { Entry } from '../../../storage/engine/engine.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
+import type { ReplicationKind } from '../kind.ts';
 import { STRANDED_ROWS_MAX } from './frames.ts';
-import {
-  findStranded,
-  kindOf,
-  padded,
-  type ReplicationKind,
-  STRANDED_PREFIX,
-  STRANDED_VERSION,
-  type StrandedSet,
-} from './set.ts';
+import { findStranded, kindOf, padded, STRANDED_PREFIX, STRANDED_VERSION, type StrandedSet } from './set.ts';
 
 /** Serves a `StrandedRequest`. Fault when the cluster that keeps the sets cannot. */
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;

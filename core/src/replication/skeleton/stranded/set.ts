@@ -17,6 +17,7 @@ import type { MountSet } from '../../../model/mounts/mount-set.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 import type { Epoch, Position } from '../../../storage/ledger/ledger.ts';
+import type { ReplicationKind } from '../kind.ts';
 
 export type StrandedSet = {
   /** Of docs/formats/stranded-set.md. Absent in version 1. */
@@ -48,8 +49,6 @@ export type StrandedSet = {
   /** Of such a set: the paths filter that was last applied to it. */
   readonly filter?: MountSet;
 };
-
-export type ReplicationKind = 'dr' | 'performance';
 
 export const STRANDED_PREFIX = 'own/replication/dr/stranded/';
 export const STRANDED_VERSION = 2;

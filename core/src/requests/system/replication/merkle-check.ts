@@ -1,9 +1,12 @@
-import { sysReplicationMerkleCheck } from '@holdfast/api/endpoints/sys-replication';
-import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
+import {
+  sysReplicationDrSecondaryMerkleCheck,
+  sysReplicationMerkleCheck,
+} from '@holdfast/api/endpoints/sys-replication';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 
-const check: SystemHandler<typeof sysReplicationMerkleCheck> = ({ core }) => core.replication.merkleCheck();
+const check = ({ core }: Pick<SystemContext, 'core'>) => core.replication.merkleCheck();
 
-export const replicationMerkleCheckRoute = systemRoute(sysReplicationMerkleCheck, {
-  read: check,
-  update: check,
-});
+export const merkleCheckRoutes = [
+  systemRoute(sysReplicationMerkleCheck, { read: check, update: check }),
+  systemRoute(sysReplicationDrSecondaryMerkleCheck, { update: check }),
+];

@@ -1,6 +1,9 @@
-import { sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
-import { systemRoute } from '../../kernel/core.ts';
+import {
+  sysReplicationDrSecondaryRecover,
+  sysReplicationRecover,
+} from '@holdfast/api/endpoints/sys-replication';
+import { systemRoutes } from '../../kernel/core.ts';
 
-export const replicationRecoverRoute = systemRoute(sysReplicationRecover, {
+export const recoverRoutes = systemRoutes([sysReplicationRecover, sysReplicationDrSecondaryRecover], {
   update: ({ core }) => core.replication.recover(),
 });

@@ -1,7 +1,17 @@
-import { sysReplicationReindex } from '@holdfast/api/endpoints/sys-replication';
-import { systemRoute } from '../../kernel/core.ts';
+import {
+  sysReplicationDrReindex,
+  sysReplicationDrSecondaryReindex,
+  sysReplicationReindex,
+} from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationPerformanceReindex } from '@holdfast/api/endpoints/sys-replication-performance-operations';
+import { systemRoutes } from '../../kernel/core.ts';
 
-export const replicationReindexRoute = systemRoute(sysReplicationReindex, {
-  update: ({ core, fields: { diff, force, skip_flush: skipFlush } }) =>
-    core.replication.reindex({ diff, force, skipFlush }),
-});
+export const reindexRoutes = systemRoutes(
+  [
+    sysReplicationReindex,
+    sysReplicationDrReindex,
+    sysReplicationDrSecondaryReindex,
+    sysReplicationPerformanceReindex,
+  ],
+  { update: ({ core, fields }) => core.replication.reindex(fields.force) },
+);

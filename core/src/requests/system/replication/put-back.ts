@@ -1,0 +1,209 @@
+import {
+  sysReplicationPerformancePutBack,
+  sysReplicationPerformancePutBackSet,
+} from '@holdfast/api/endpoints/sys-replication-performance-operations';
+import {
+  sysReplicationDrPutBack,
+  sysReplicationDrPutBackSet,
+} from '@holdfast/api/endpoints/sys-replication-safety';
+import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
+import { keepLostFilter } from '../../../replication/performance/lost-filters.ts';
+import { incompleteText, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
+import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
+import { type Core, type SystemContext, systemRoutes } from '../../kernel/core.ts';
+import { Left } from './put-back/left.ts';
+import { lostWrites } from './put-back/lost-writes.ts';
+import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
+import { casOf, type LostWrite, type Plan, planOf, reasonOf, rowsOf } from './put-back/plan.ts';
+import { deniedTo, inBatches, mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
+import { setJson, wholeId } from './stranded.ts';
+
+type Call = Pick<SystemContext<typeof sysReplicationDrPutBackSet>, 'core' | 'fields' | 'caller'>;
+
+const NOTHING = 'the set holds nothing for this path that can be put back';
+const ON_PRIMARY =
+  'only the performance primary puts shared writes back: repeat this request there while this secondary is connected';
+const GONE = 'What these writes changed no longer exists on this cluster.';
+const LOCAL_DATA =
+  'Each cluster has retained the local mounts, leases and tokens of lost namespaces and mounts, and serves them again with what was put back. Read sys/replication/performance/retained on each cluster for what still waits';
+const UNDONE = 'a restore undid this deletion, perhaps on purpose: name its path to repeat it';
+
+async function findSet(core: Core, given: string): Promise<KeptSet> {
+  const { sets } = await core.replication.surveyStranded(given.trim().toLowerCase());
+  const id = wholeId(
+    sets.map(({ set }) => set.id),
+    given.trim().toLowerCase(),
+  );
+  const kept = sets.find(({ set }) => set.id === id);
+  if (kept === undefined)
+    throw new Refusal(
+      404,
+      `neither this cluster nor a connected secondary keeps the stranded set "${given}"`,
+    );
+  return kept;
+}
+
+/** Whether a write that is otherwise ready would delete what a restore brought back. */
+async function isUndoneDeletion({ cause }: StrandedSet, { how }: LostWrite, plan: Plan): Promise<boolean> {
+  if (cause !== 'restore' || plan.state !== 'ready' || plan.isPartial) return false;
+  if (plan.action === 'delete' || plan.action === 'destroy') return true;
+  if (how.kind !== 'secret' && how.kind !== 'key') return false;
+  // A write may carry one: a secret that was deleted and written again, or the soft deletion of a key.
+  return (await plan.restrictions()).some(
+    ({ kind = how.kind, danger }) => kind === 'secret' || danger !== undefined,
+  );
+}
+
+function completeness(set: StrandedSet): Json {
+  return { complete: set.complete, reason: set.complete ? '' : incompleteText(set) };
+}
+
+async function compared(core: Core, tx: Tx, set: StrandedSet, write: LostWrite): Promise<Json | undefined> {
+  const { path, how, time } = write;
+  const plan = await planOf(core, tx, write);
+  if (plan === undefined) return undefined;
+  const { action, state, name = '' } = plan;
+  const cas = await casOf(core, tx, write, plan);
+  const isUndone = await isUndoneDeletion(set, write, plan);
+  return {
+    path,
+    name,
+    kind: how.kind,
+    action,
+    time: time === undefined ? null : rfc3339(time),
+    state: isUndone ? 'conflict' : state,
+    reason: isUndone ? UNDONE : reasonOf(plan),
+    cas,
+  };
+}
+
+async function compareSet({ core, fields }: Call): Promise<Response> {
+  const kept = await findSet(core, fields.id);
+  const left = new Left();
+  const writes = await lostWrites(core, kept, {
+    path: (path) => path.startsWith(fields.prefix),
+    sees({ owner }, ruling) {
+      // What has no way back of its own comes with a lost mount.
+      if (ruling.way === 'none' && !owner?.isLost) left.count(ruling.rule, ruling.path);
+    },
+  });
+  const all = await inBatches(core.env, writes, (write) =>
+    core.store.read((tx) => compared(core, withoutWrites(tx), kept.set, write)),
+  );
+  const shown = all.filter((write) => write !== undefined);
+  for (const [at, { how, path }] of writes.entries())
+    if (all[at] === undefined) left.count({ kind: how.kind, reason: how.otherwise ?? GONE }, path);
+  return {
+    data: {
+      id: kept.set.id,
+      kept_by: kept.keeper,
+      writes: shown,
+      other_changes: left.total(),
+      left: left.rows(),
+      ...completeness(kept.set),
+    },
+  };
+}
+
+type Chosen = { readonly given: string | undefined; readonly isShared: boolean; readonly isNamed: boolean };
+
+/** Where writes share a path, a cas is meant for the one that has it. */
+async function checkAndSet(
+  core: Core,
+  tx: Tx,
+  set: StrandedSet,
+  write: LostWrite,
+  { given, isShared, isNamed }: Chosen,
+): Promise<Outcome> {
+  const plan = await planOf(core, tx, write);
+  if (plan === undefined) return { result: 'failed', reason: NOTHING };
+  if (plan.state === 'same') return { result: 'same', reason: '' };
+  const fits = given !== undefined && given.trim().toLowerCase() === (await casOf(core, tx, write, plan));
+  const hasCas = isShared ? fits : given !== undefined;
+  if (!hasCas && plan.state !== 'ready') return { result: plan.state, reason: reasonOf(plan) };
+  if (!hasCas && !isNamed && (await isUndoneDeletion(set, write, plan)))
+    return { result: 'conflict', reason: UNDONE };
+  if (hasCas && !fits)
+    return { result: 'conflict', reason: 'this cluster has changed it since the list that this cas is from' };
+  await plan.apply();
+  tx.afterCommit(() =>
+    core.env.log.named('replication').write('info', 'a stranded write was put back', { path: write.path }),
+  );
+  return { result: 'put-back', reason: '' };
+}
+
+/** Whichever writes are chosen, none may reach a secondary from which the former primary withheld it. */
+async function keepLostFilters(core: Core, kept: KeptSet): Promise<void> {
+  const { performance } = core.replication;
+  if (performance.mode() !== 'primary' || kept.set.cause === 'restore') return;
+  for (const write of await lostWrites(core, kept, { rule: (rule) => rule === PATHS_FILTERS })) {
+    const lost = lostFilterIn(rowsOf(write));
+    if (lost !== undefined) await keepLostFilter(performance.roles.deps, lost);
+  }
+}
+
+async function putBack({ core, fields, caller }: Call): Promise<Response> {
+  const paths = new Set(fields.paths);
+  const cas = new Map(Object.entries(fields.cas ?? {}));
+  mustChoose('paths', paths.size, fields.all);
+  const kept = await findSet(core, fields.id);
+  if (kept.set.cause === 'performance' && core.replication.performance.mode() === 'secondary')
+    throw badRequest(ON_PRIMARY);
+  const writes = await lostWrites(core, kept, {
+    path: (path) => path.startsWith(fields.prefix) && (fields.all || paths.has(path)),
+  });
+  const counts = new Map<string, number>();
+  for (const { path } of writes) counts.set(path, 1 + (counts.get(path) ?? 0));
+  const stranger = [...paths, ...cas.keys()].find((path) => !counts.has(path));
+  if (stranger !== undefined)
+    throw badRequest(
+      `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
+    );
+  await keepLostFilters(core, kept);
+  const { outcomes, headers } = await mendEach(
+    core,
+    writes,
+    async (tx, write) =>
+      deniedTo(caller, write.path) ??
+      checkAndSet(core, tx, kept.set, write, {
+        given: cas.get(write.path),
+        isShared: counts.get(write.path) !== 1,
+        isNamed: paths.has(write.path),
+      }),
+  );
+  const count = outcomes.filter(({ result }) => result === 'put-back').length;
+  const { history } =
+    kept.set.cause === 'performance' ? core.replication.performanceMonitor : core.replication;
+  if (count > 0) history.record('put-back', 'info', `An operator put back stranded writes: ${count}.`);
+  const told = outcomes.filter(({ reason }) => !fields.all || reason !== NOTHING);
+  const results = await mapInTurns(told, paceOf(core.env), ({ item, ...outcome }) => ({
+    path: item.path,
+    ...outcome,
+  }));
+  const mayHaveLocalData =
+    core.replication.performance.mode() !== 'disabled' &&
+    outcomes.some(({ item }) => ['namespace', 'mount'].includes(item.how.kind));
+  return {
+    data: { results, put_back: count, ...completeness(kept.set) },
+    headers,
+    ...(mayHaveLocalData && { warnings: [LOCAL_DATA] }),
+  };
+}
+
+async function surveySets({ core }: Pick<Call, 'core'>): Promise<Response> {
+  const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
+  const shown = sets.map(({ set, keeper }) => ({ ...setJson(set), kept_by: keeper }));
+  return { data: { sets: shown, unreachable, awaits_former_primary: awaitsFormerPrimary } };
+}
+
+export const putBackRoutes = [
+  ...systemRoutes([sysReplicationDrPutBack, sysReplicationPerformancePutBack], { read: surveySets }),
+  ...systemRoutes([sysReplicationDrPutBackSet, sysReplicationPerformancePutBackSet], {
+    read: compareSet,
+    update: putBack,
+  }),
+];

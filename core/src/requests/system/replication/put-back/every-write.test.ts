@@ -1,0 +1,241 @@
+import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { test } from 'node:test';
+import type { Endpoint, OperationName } from '@holdfast/api';
+import { MemoryDirectory } from '../../../../backends/directory/testing/memory-directory.ts';
+import { FakeAws } from '../../../../base/testing/aws.ts';
+import { certify, revocationList } from '../../../../base/x509/testing/authority.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import { backendOf, findMount } from '../../../../model/mounts/table.ts';
+import { HANDLERS } from '../../../../node/handlers.ts';
+import { AclServer } from '../../../../testing/backends/database.ts';
+import { DR, type Site, Sites } from '../../../../testing/sites.ts';
+import { createRouter } from '../../../kernel/routing/path-router.ts';
+import { BEFORE, LOST, type Request, type Step } from '../testing/every-write.ts';
+import { UNWRITTEN } from '../testing/unwritten.ts';
+
+const OPERATIONS: Readonly<Record<string, OperationName>> = {
+  GET: 'read',
+  LIST: 'list',
+  POST: 'update',
+  PATCH: 'patch',
+  DELETE: 'delete',
+};
+/** Each cluster counts these itself. */
+const VOLATILE = new Set(['modify_index', 'last_update_time', 'last_updated_time', 'expire_time']);
+
+const router = createRouter(HANDLERS.routes);
+
+/** The paths of one declaration share a synopsis. */
+const kindOf = ({ backend, synopsis }: Endpoint, operation: string) => `${backend} ${operation} ${synopsis}`;
+
+/** Runs all steps on a primary that is cut off, promotes its secondary, and lets the former primary follow. */
+async function loseEveryWrite() {
+  const sites = new Sites();
+  const server = new AclServer();
+  server.users
+    .set('other', server.users.get('engine') ?? '')
+    .set('rotated', '')
+    .set('gone', '');
+  const aws = new FakeAws(sites.env.clock);
+  const [awsRoot] = ['root', 'new', 'gone'].map((name) => aws.addUser(name));
+  const directories = new MemoryDirectory('rotated', 'gone', 'new', 'svc1', 'svc2', 'svc3', 'svc4');
+  sites.outside = { ...sites.accounts, aws, databases: server, directories };
+  const auditLines = new Map<string | undefined, number>();
+  sites.openAuditDevice = async (_type, { file_path: file }) => ({
+    write: async () => void auditLines.set(file, 1 + (auditLines.get(file) ?? 0)),
+    reopen: async () => {},
+    close: async () => {},
+  });
+  const [a, b] = [await sites.add('a'), await sites.add('b')];
+  const ca = await certify('ca', { authority: {} });
+  const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const kept = new Map([
+    ['awsKey', awsRoot?.accessKeyId ?? ''],
+    ['awsSecret', awsRoot?.secretAccessKey ?? ''],
+    ['ca', ca.pem],
+    ['crl', (await revocationList(ca, [ca])).pem],
+    ['publicKey', String(publicKey.export({ type: 'spki', format: 'pem' }))],
+  ]);
+  const filled = <T>(value: T): T =>
+    JSON.parse(JSON.stringify(value), (_name, one) =>
+      typeof one === 'string'
+        ? one.replace(/(?<![\w$])\$([a-z]\w*)/g, (all, name) => kept.get(name) ?? all)
+        : one,
+    );
+  const send = async (site: Site, request: Request) => {
+    const { line, body, token } = filled(request);
+    const [method = '', path = ''] = line.split(' ');
+    const operation = OPERATIONS[method] ?? 'read';
+    const wrapTtlMs = path === 'sys/wrapping/wrap' ? 60_000 : undefined;
+    return { operation, path, answer: await site.send(operation, path, body, token, wrapTtlMs) };
+  };
+  const run = async (request: Request) => {
+    const sent = await send(a, request);
+    assert.ok(sent.answer.status < 300, `${request.line}: ${sent.answer.text('errors')}`);
+    for (const [name, at] of Object.entries(request.keep ?? {})) kept.set(name, sent.answer.text(at));
+    return sent;
+  };
+  const probe = async (site: Site, step: Step) => {
+    const { answer } = await send(site, step.probe ?? { line: `GET ${nameOf(step)}` });
+    const shown = (name: string, value: unknown) =>
+      VOLATILE.has(name) || (name === 'ttl' && step.probe) ? undefined : value;
+    return answer.status < 300 ? JSON.stringify(answer.at('data') ?? answer.at('keys'), shown) : 'refused';
+  };
+  const nameOf = (step: Step) => filled(step.name ?? step.line.split(' ')[1] ?? '');
+  const head = () => a.vault.core.barrier.ledger.head().index;
+
+  await a.write('sys/mounts/kv', { type: 'kv-v2' });
+  for (const request of BEFORE) await run(request);
+  await a.write(`${DR}/primary/enable`);
+  await sites.enable(a, b);
+  await sites.part(a, b);
+  const kinds = new Set<string>();
+  const records = new Map<Step, readonly [after: number, last: number]>();
+  for (const step of LOST) {
+    const after = head();
+    const { operation, path } = await run(step);
+    records.set(step, [after, head()]);
+    const found = await a.vault.core.store.read((tx) => findMount(tx, path));
+    const match = found && router.find(backendOf(found.mount), found.rest);
+    if (match) kinds.add(kindOf(match.route.endpoint, operation));
+  }
+  const probed = LOST.filter(({ fate, probe }) => probe !== null && fate !== 'stays' && fate !== 'nothing');
+  const wanted = new Map<Step, string>();
+  for (const step of probed) wanted.set(step, await probe(a, step));
+  await sites.settle(b.operate('promote'));
+  await sites.rejoin(b, a);
+  /** The steps whose effect this cluster lacks. */
+  const lacking = async (fates: readonly string[]) => {
+    const lines: string[] = [];
+    for (const step of probed.filter(({ fate }) => fates.includes(fate)))
+      if ((await probe(b, step)) !== wanted.get(step)) lines.push(step.line);
+    return lines;
+  };
+  const id = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
+  return { sites, a, b, id, kinds, records, kept, auditLines, probed, nameOf, lacking };
+}
+
+/** Serial numbers are written with colons or without. */
+const bare = (path: string) => path.replaceAll(':', '');
+const linesOf = (steps: readonly Step[]) => steps.map(({ line }) => line);
+
+test('every writing endpoint has a step or a stated reason, and each step is named and put back', async () => {
+  const { sites, a, b, id, kinds, records, kept, auditLines, probed, nameOf, lacking } =
+    await loseEveryWrite();
+
+  const writing = HANDLERS.routes.flatMap(({ endpoint }) =>
+    Object.keys(endpoint.operations)
+      .filter((operation) => operation !== 'read' && operation !== 'list')
+      .map((operation) => ({
+        line: `${endpoint.backend} ${endpoint.path}`,
+        kind: kindOf(endpoint, operation),
+      })),
+  );
+  const excused = Object.values(UNWRITTEN).flat();
+  const needless = excused.filter(
+    (line) => !writing.some((one) => one.line === line && !kinds.has(one.kind)),
+  );
+  assert.deepEqual(needless, [], 'testing/unwritten.ts names an endpoint that is gone or has a step');
+  for (const { line, kind } of writing) if (excused.includes(line)) kinds.add(kind);
+  assert.deepEqual(
+    writing.filter(({ kind }) => !kinds.has(kind)).map(({ line }) => line),
+    [],
+    'add a step to testing/every-write.ts, or a reason to testing/unwritten.ts',
+  );
+
+  await a.vault.core.replication.storeOperationToken('hvs.reader');
+  const stranded = await a.send('read', `${DR}/secondary/stranded/${id}`, { limit: 10_000 }, 'hvs.reader');
+  const changes = stranded.at('data.changes') as readonly { index: number; path: string; key: string }[];
+  assert.deepEqual(
+    changes.filter(({ path }) => path.startsWith('sys/raw/')),
+    [],
+    'a storage key has no rule',
+  );
+  const list = await b.read(`${DR}/put-back/${id}`);
+  const writes = list.rows('data.writes', 'path').map(bare);
+  const left = (list.at('data.left') as readonly { paths: readonly Json[] }[]).flatMap(({ paths }) =>
+    paths.map(({ path }) => path),
+  );
+  const misnamed = LOST.filter((step) => {
+    const [after = 0, last = 0] = records.get(step) ?? [];
+    const paths = changes.filter(({ index }) => index > after && index <= last).map(({ path }) => bare(path));
+    const name = bare(nameOf(step));
+    if (step.fate === 'nothing' || step.fate === 'ends')
+      return (paths.length === 0) !== (step.fate === 'nothing');
+    const isShown = paths.some((path) => path.replace('/metadata/', '/data/') === name);
+    return !isShown || !(step.fate === 'stays' ? left : writes).includes(name);
+  });
+  assert.deepEqual(linesOf(misnamed), []);
+
+  const fates = ['back', 'tightens'];
+  assert.deepEqual(
+    await lacking(fates),
+    linesOf(probed.filter(({ fate }) => fates.includes(fate))),
+    'a probe shows nothing',
+  );
+  const conflicts = (await b.read(`${DR}/put-back/${id}`))
+    .rows('data.writes', 'state', 'path', 'cas')
+    .filter((row) => row.startsWith('conflict'));
+  assert.deepEqual(
+    conflicts.map((row) => row.split(' ')[1]?.replace(/[0-9a-f-]{36}/, 'ID')).toSorted(),
+    [
+      'identity/oidc/key/gone',
+      'pki-gone/issuer/ID',
+      'pki-gone/key/ID',
+      'pki/issuer/ID',
+      'pki/key/ID',
+      'ssh-gone/issuer/ID',
+      'ssh/issuer/ID',
+      'sys/auth/gone',
+      'sys/mounts/gone',
+      'sys/namespaces/ns-gone',
+      'sys/remount',
+      'transit/keys/gone',
+      'transit/keys/trimmed',
+    ],
+    'only what destroys keys or mounts needs a cas',
+  );
+  const cas = Object.fromEntries(conflicts.map((row) => row.split(' ').slice(1)));
+  await sites.settle(b.write(`${DR}/put-back/${id}`, { all: true, cas }));
+  const unsettled = (await b.read(`${DR}/put-back/${id}`))
+    .rows('data.writes', 'state', 'path')
+    .filter((row) => !row.startsWith('same'));
+  assert.deepEqual(unsettled, []);
+  assert.deepEqual(await lacking(fates), []);
+
+  const before = new Map(auditLines);
+  assert.equal((await b.send('update', 'totp/code/used', { code: kept.get('code') })).status, 400);
+  assert.deepEqual(
+    ['/new', '/gone'].map((file) => (auditLines.get(file) ?? 0) - (before.get(file) ?? 0)),
+    [2, 0],
+  );
+  assert.equal(b.vault.cors?.(), undefined);
+  assert.deepEqual(b.vault.uiHeaders?.(), { 'x-frame-options': 'DENY' });
+  await b.write('pki/issue/web', { common_name: 'signed-by-the-lost-root' });
+  assert.equal((await b.read('database/creds/narrow')).status, 200);
+});
+
+test('every lost tightening stands in revived, and is applied again', async () => {
+  const { sites, b, kept, nameOf, lacking } = await loseEveryWrite();
+  const listed = async (field: string) => (await b.read(`${DR}/revived`)).rows('data.credentials', field);
+  const paths = await listed('path');
+  const tightening = LOST.filter(({ fate }) => fate === 'tightens' || fate === 'ends');
+  assert.deepEqual(linesOf(tightening.filter((step) => !paths.includes(nameOf(step)))), []);
+  const expected = [
+    ...tightening.map(nameOf),
+    ...['c1', 'c2', 'revokedSerial'].map((name) => `pki/cert/${kept.get(name)}`),
+  ];
+  assert.deepEqual(
+    paths.filter((path) => !expected.includes(path)).map((path) => path.replace(/[0-9a-f-]{36}/, 'ID')),
+    ['pki-gone/key/ID'],
+  );
+
+  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  assert.deepEqual(new Set(await listed('needs_id')), new Set(['true']));
+  await sites.settle(b.write(`${DR}/revived/revoke`, { ids: await listed('id') }));
+  await sites.env.clock.advance(2000);
+  assert.deepEqual(await listed('path'), []);
+  assert.deepEqual(await lacking(['tightens', 'ends']), []);
+  assert.equal((await b.send('update', 'ssh/verify', { otp: kept.get('o1') })).status, 400);
+});

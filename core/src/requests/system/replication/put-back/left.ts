@@ -1,0 +1,34 @@
+/** The changes of a set that are not put back: their paths, why, and what the operator does instead. */
+import type { Json } from '../../../../model/logical/request.ts';
+
+/** Of one reason. `stranded` names the others. */
+const PATHS_MAX = 1000;
+
+type Row = { readonly kind: string; changes: number; readonly paths: Map<string, number> };
+
+/** Counts storage entries. */
+export class Left {
+  readonly #byReason = new Map<string, Row>();
+
+  count({ kind, reason }: { readonly kind: string; readonly reason: string }, path: string): void {
+    if (reason === '') return;
+    const row = this.#byReason.get(reason) ?? { kind, changes: 0, paths: new Map<string, number>() };
+    this.#byReason.set(reason, row);
+    row.changes += 1;
+    if (row.paths.size < PATHS_MAX || row.paths.has(path))
+      row.paths.set(path, 1 + (row.paths.get(path) ?? 0));
+  }
+
+  total(): number {
+    return [...this.#byReason.values()].reduce((sum, { changes }) => sum + changes, 0);
+  }
+
+  rows(): readonly Json[] {
+    return [...this.#byReason].map(([reason, { kind, changes, paths }]) => ({
+      kind,
+      changes,
+      reason,
+      paths: [...paths].map(([path, count]) => ({ path, changes: count })),
+    }));
+  }
+}

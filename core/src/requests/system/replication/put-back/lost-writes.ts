@@ -1,0 +1,227 @@
+/** The changes of a stranded set by the paths that clients wrote. plan.ts compares each with this cluster. */
+
+import { mapInTurns, paceOf } from '../../../../base/pace.ts';
+import type { Collection, PutBack } from '../../../../model/logical/lost-writes.ts';
+import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
+import { removedBy } from '../../../../model/mounts/deletions.ts';
+import type { MountEntry } from '../../../../model/mounts/mount.ts';
+import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import { withoutWrites } from '../../../../storage/barrier/store.ts';
+import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
+import {
+  keyOfOwner,
+  type LostChange,
+  type LostOp,
+  lostChanges,
+  mendingOf,
+  type Owner,
+} from '../stranded/lost-changes.ts';
+import { markKey } from '../stranded/marks.ts';
+import { type Compared, ItemChanges, type LostItem } from './items.ts';
+import { groupPutBack } from './of-identity.ts';
+import { comesWithNamespace, newMountOf, newMountPutBack } from './of-mounts.ts';
+import { itemPutBack, type LostWrite, rowsOf } from './plan.ts';
+import { apiPath, Rules, type Ruling } from './rules.ts';
+
+export type Choice = {
+  readonly path?: (path: string) => boolean;
+  readonly rule?: (rule: PutBack | Collection) => boolean;
+  /** False leaves out the rows that come with a lost mount. */
+  readonly carriesRows?: boolean;
+  /** Hears of every operation of the set. */
+  readonly sees?: (op: LostOp, ruling: Ruling) => void;
+};
+
+type Draft = Omit<LostWrite, 'related' | 'mark' | 'time' | 'isCollateral'>;
+
+/** The chosen writes: those to the mount tables, then the others in the order of the log. */
+export async function lostWrites(
+  core: Core,
+  kept: KeptSet,
+  { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees }: Choice,
+): Promise<readonly LostWrite[]> {
+  const rules = new Rules(core);
+  const ofMounts = await mountWrites(core, kept, rules);
+  const lostMounts = ofMounts.filter(({ owner }) => owner.isLost);
+  const carriers = new Map(
+    lostMounts
+      .filter(({ path, item }) => carriesRows && isChosen(path) && item && isWanted(item.rule))
+      .map((write) => [write.owner.mount.uuid, write]),
+  );
+  const isOwnWrite = (ruling: Ruling): ruling is Ruling & { way: 'rows' } =>
+    ruling.way === 'rows' &&
+    isWanted(ruling.rule) &&
+    (ruling.rule.locate !== undefined || isChosen(ruling.path));
+  const carrierOf = ({ mount }: Owner, ruling: Ruling) =>
+    ruling.way !== 'rows' || ruling.rule.withMount ? carriers.get(mount.uuid) : undefined;
+  const collectionsOf = (ruling: Ruling) =>
+    ruling.way === 'items' && ruling.rules.some((rule) => !isOfMounts(rule) && isWanted(rule))
+      ? ruling.rules
+      : [];
+  const rulingOf = ({ owner, key, value }: LostChange) => rules.ruling({ owner, key, value: () => value });
+
+  const collected = new Collected();
+  const disabled = new Map<string, number>();
+  const changes = await lostChanges(core, kept, {
+    wants(op) {
+      const { owner, key } = op;
+      const ruling = rules.ruling(op);
+      sees?.(op, ruling);
+      if (owner === undefined) return false;
+      if (isOwnWrite(ruling) || carrierOf(owner, ruling) !== undefined) return true;
+      return collectionsOf(ruling).length > 0 || rules.isRelated(owner, key);
+    },
+    each: (change, record) => collected.add(collectionsOf(rulingOf(change)), change, record),
+    sees({ ops, time }) {
+      for (const uuid of removedBy(ops)) disabled.set(uuid, time);
+    },
+    lostMounts: lostMounts.map(({ owner }) => owner.mount),
+  });
+
+  const pace = paceOf(core.env);
+  const drafts = new Map<string, Draft>();
+  const related = new Map<MountEntry['uuid'], RelatedRows>();
+  const relatedOf = (uuid: string) => {
+    const rows = related.get(uuid) ?? new RelatedRows();
+    related.set(uuid, rows);
+    return rows;
+  };
+  for (const change of changes) {
+    const { owner, key, value } = change;
+    const ruling = rulingOf(change);
+    if (rules.isRelated(owner, key)) relatedOf(owner.mount.uuid).set(key, value);
+    carrierOf(owner, ruling)?.changes.push({ ...change, key: keyOfOwner(owner, key) });
+    if (isOwnWrite(ruling)) {
+      const { id, path, rule } = ruling;
+      const draft = drafts.get(id) ?? { id, path, owner, how: rule, changes: [] };
+      drafts.set(id, draft);
+      draft.changes.push(change);
+    }
+    await pace();
+  }
+  const groups = [...drafts.values()].filter(({ how }) => how.kind === 'group');
+  const ofGroups = await groupPutBack(
+    core,
+    kept,
+    groups.map((group) => group.changes[0]?.value),
+  );
+  const all = [
+    ...ofMounts.filter(({ item }) => item && isWanted(item.rule) && !comesWithNamespace(item)),
+    ...(await collected.items(core, kept))
+      .filter(({ rule }) => isWanted(rule))
+      .map((item) => draftOf(core, item)),
+    ...drafts.values(),
+  ];
+  const writes: LostWrite[] = [];
+  for (const write of await mapInTurns(all, pace, (draft): LostWrite => {
+    const { uuid } = draft.owner.mount;
+    const time = (draft.item?.records ?? draft.changes).reduce(
+      (last, one) => Math.max(last, one.time ?? 0),
+      0,
+    );
+    return {
+      ...draft,
+      how: draft.how.kind === 'group' ? ofGroups : draft.how,
+      related: relatedOf(uuid),
+      mark: markKey(core, kept.set.id, draft.id),
+      time: time || undefined,
+      isCollateral: time >= (disabled.get(uuid) ?? Number.POSITIVE_INFINITY),
+    };
+  })) {
+    const path = write.how.locate === undefined ? write.path : await located(core, write);
+    if (isChosen(path)) writes.push({ ...write, path });
+    await pace();
+  }
+  return writes;
+}
+
+/** They come first, in a pass of their own: the new mounts own other keys of the set. */
+async function mountWrites(core: Core, kept: KeptSet, rules: Rules): Promise<readonly Draft[]> {
+  const tables = (owner: Owner, key: string) =>
+    rules
+      .of(owner)
+      .filter(
+        (rule): rule is Collection =>
+          'items' in rule && isOfMounts(rule) && rule.collectionOf(key) !== undefined,
+      );
+  const collected = new Collected();
+  await lostChanges(core, kept, {
+    wants: ({ owner, key }) => owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0,
+    each: (change, record) => collected.add(tables(change.owner, change.key), change, record),
+  });
+  const drafts: Draft[] = [];
+  const pace = paceOf(core.env);
+  for (const item of await collected.items(core, kept)) {
+    const mount = newMountOf(item);
+    const draft = draftOf(core, item);
+    const owner = mount && { mount, backend: undefined, prefix: '', isLost: true };
+    drafts.push(
+      owner
+        ? {
+            ...draft,
+            id: owner.mount.uuid,
+            owner,
+            how: newMountPutBack(core, owner.mount, item.was !== null),
+          }
+        : draft,
+    );
+    await pace();
+  }
+  return drafts;
+}
+
+function isOfMounts({ path }: Collection): boolean {
+  return path === 'mounts';
+}
+
+function draftOf(core: Core, item: LostItem): Draft {
+  const { owner, rule, id, path } = item;
+  return {
+    id: `${owner.mount.uuid}/${rule.kind}:${id}:${path}`,
+    path: apiPath(owner.mount, path),
+    owner,
+    how: itemPutBack(core, item),
+    changes: [],
+    item,
+  };
+}
+
+function located(core: Core, write: LostWrite): Promise<string> {
+  return core.store.read(async (tx) => {
+    const at = await mendingOf(core, withoutWrites(tx), write.owner, write.changes, write);
+    const below = at && (await write.how.locate?.(at, rowsOf(write)));
+    return below === undefined ? write.path : apiPath(write.owner.mount, below);
+  });
+}
+
+/** The changes of all collections of a set. */
+class Collected {
+  /** By entry, then by kind. */
+  readonly #entries = new Map<string, Map<string, ItemChanges>>();
+
+  add(rules: readonly Collection[], change: LostChange, record: LogRecord | undefined): void {
+    for (const rule of rules) {
+      const entry = keyOfOwner(change.owner, rule.collectionOf(change.key) ?? '');
+      const kinds = this.#entries.get(entry) ?? new Map<string, ItemChanges>();
+      const changes = kinds.get(rule.kind) ?? new ItemChanges(change.owner, rule, `${entry} ${rule.kind}`);
+      this.#entries.set(entry, kinds.set(rule.kind, changes));
+      changes.add(change, record);
+    }
+  }
+
+  async items(core: Core, { set }: KeptSet): Promise<readonly LostItem[]> {
+    const all: (readonly LostItem[])[] = [];
+    for (const kinds of this.#entries.values()) {
+      const compared: Compared[] = [];
+      for (const changes of kinds.values()) compared.push(await changes.items(core, set.id));
+      // Putting back one kind, such as a tune, rewrites the entry that the others are compared with.
+      const remember: LostItem['remember'] = async (tx) => {
+        for (const kind of compared) await kind.remember(tx);
+      };
+      all.push(compared.flatMap(({ items }) => items.map((item) => ({ ...item, remember }))));
+    }
+    return all.flat().sort((a, b) => (a.records[0]?.index ?? 0) - (b.records[0]?.index ?? 0));
+  }
+}

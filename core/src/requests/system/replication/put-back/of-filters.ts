@@ -1,0 +1,82 @@
+/** Lost changes of paths filters. One that would let more pass is a conflict: what it sends cannot be called back. */
+
+import { EMPTY, fromHex, text } from '../../../../base/bytes.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import { type LostRows, type Mending, onlyRow, type PutBack } from '../../../../model/logical/lost-writes.ts';
+import {
+  mergeFilters,
+  openFilter,
+  sameRule,
+  withNewMounts,
+} from '../../../../model/mounts/merged-filters.ts';
+import {
+  FILTERS_PREFIX,
+  filterKey,
+  findFilter,
+  type PathsFilter,
+  resolveFilter,
+  reviseFilter,
+} from '../../../../model/mounts/paths-filter.ts';
+import { isKnownFilter, noteLostFilter } from '../../../../replication/performance/lost-filters.ts';
+import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+
+const WIDENS = 'it lets mounts pass that are withheld from this secondary';
+
+const FILTERS_PATH = 'replication/performance/primary/paths-filter/';
+
+export const PATHS_FILTERS: PutBack = {
+  kind: 'paths-filter',
+  pathOf: (key) => (key.startsWith(FILTERS_PREFIX) ? FILTERS_PATH + idOf(key) : undefined),
+  async plan(at, rows) {
+    const { tx, env, untouched } = at;
+    const { here, lost, merged, isKnown } = await compared(at, rows);
+    const isDeletion = lostFilterIn(rows) === undefined;
+    const isInEffect = sameRule(lost, here) && (isKnown || sameRule(merged, here));
+    const widens = !isInEffect && !sameRule(merged, lost);
+    const isReady = isInEffect || (!widens && (untouched || !isKnown));
+    return {
+      action: isDeletion ? 'delete' : 'write',
+      state: isInEffect && !isNarrowed(here) ? 'same' : isReady ? 'ready' : 'conflict',
+      ...(widens && { danger: WIDENS }),
+      async apply() {
+        if (isDeletion) return tx.delete(filterKey(lost.id));
+        await reviseFilter(tx, await resolveFilter(tx, lost.id, lost, paceOf(env), lost.paths));
+      },
+    };
+  },
+  async restrictions(at, rows) {
+    const { here, lost, merged, isKnown } = await compared(at, rows);
+    const isWithheld = isNarrowed(here) && isKnown;
+    if (!isWithheld && sameRule(merged, here)) return [];
+    const apply = async () => {
+      await noteLostFilter(at.tx, lost);
+      await reviseFilter(at.tx, isWithheld ? { ...here, undecided: undefined } : merged);
+    };
+    // Otherwise an operator has changed the filter who knew of this revision.
+    return [{ apply, isCertain: isWithheld || !isKnown }];
+  },
+};
+
+/** Undefined for a deletion. */
+export function lostFilterIn(rows: LostRows): PathsFilter | undefined {
+  const [, stored] = onlyRow(rows);
+  return stored && withNewMounts(parseJsonEntry<PathsFilter>(stored));
+}
+
+async function compared({ tx, env }: Mending, rows: LostRows) {
+  const id = idOf(onlyRow(rows)[0]);
+  const lost = lostFilterIn(rows) ?? openFilter(id);
+  const here = (await findFilter(tx, id)) ?? openFilter(id);
+  const merged = await mergeFilters(tx, here, lost, paceOf(env));
+  return { here, lost, merged, isKnown: await isKnownFilter(tx, lost) };
+}
+
+/** A pause alone is not ended by a stranded set, which may be older than the failover. */
+function isNarrowed(filter: PathsFilter): boolean {
+  const { undecided } = filter;
+  return undecided !== undefined && !(undecided.pause && sameRule(filter, undecided.previous));
+}
+
+function idOf(key: string): string {
+  return text(fromHex(key.slice(FILTERS_PREFIX.length)) ?? EMPTY);
+}

@@ -1,0 +1,353 @@
+/**
+ * Lost entities and groups, with their ids. They are stored as a client's would be, which checks names, aliases and members.
+ * A user whose entity was lost gets a new one at the next login here: its successor.
+ */
+
+import type { Bytes } from '../../../../base/bytes.ts';
+import { type Pace, paceOf } from '../../../../base/pace.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import {
+  deleteEntity,
+  type Entity,
+  entityByFactors,
+  entityByName,
+  getEntity,
+  saveEntity,
+  saveLocalAliases,
+  sharedEntity,
+} from '../../../../model/identity/entity.ts';
+import { memberFolder } from '../../../../model/identity/foreign-members.ts';
+import {
+  deleteGroup,
+  type Group,
+  getGroup,
+  groupByName,
+  groupsAbove,
+  inheritMemberships,
+  leaveExternalGroup,
+  saveGroup,
+} from '../../../../model/identity/group.ts';
+import {
+  ENTITIES,
+  entityKey,
+  GROUP_MEMBERS,
+  GROUPS,
+  LOCAL_ENTITIES,
+  mergedKey,
+} from '../../../../model/identity/keys.ts';
+import { type LocalRow, localRow } from '../../../../model/identity/local-aliases.ts';
+import { allEnforcements } from '../../../../model/identity/mfa/enforcements.ts';
+import { inheritSecrets } from '../../../../model/identity/mfa/secrets.ts';
+import {
+  bookkeeping,
+  copyRows,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  namedRows,
+  onlyRow,
+  type PutBack,
+  type PutBackPlan,
+  type Restriction,
+  sameJson,
+} from '../../../../model/logical/lost-writes.ts';
+import { mayRestrict } from '../../../../model/policy/widening.ts';
+import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { lostChanges } from '../stranded/lost-changes.ts';
+
+const MERGES = 'its user has logged in here since and got another entity: put-back merges that one into it';
+
+const GROUP_PUT_BACK: PutBack = {
+  ...namedRows('group', GROUPS, 'group/id/'),
+  restrictions: groupRestrictions,
+};
+
+/** A group needs the plan of `groupPutBack`. */
+export const MEMBER_RULES: readonly LostRule[] = [
+  {
+    ...namedRows('entity', ENTITIES, 'entity/id/'),
+    needs: [mergedKey('')],
+    plan: planEntity,
+    restrictions: entityRestrictions,
+  },
+  GROUP_PUT_BACK,
+  {
+    ...namedRows('member', GROUP_MEMBERS, 'group-member/'),
+    locate: async (_at, rows) => `group/id/${onlyRow(rows)[0].slice(GROUP_MEMBERS.length).split('/')[0]}`,
+    plan: planExternalMember,
+    otherwise:
+      'The auth method decides who is in an external group: the next login or renewal joins it again.',
+    restrictions: async () => [{}],
+  },
+  {
+    kind: 'entity',
+    pathOf: (key) =>
+      key.startsWith(LOCAL_ENTITIES)
+        ? `entity/id/${key.slice(LOCAL_ENTITIES.length)}/local-aliases`
+        : undefined,
+    plan: planLocalAliases,
+    restrictions: localAliasRestrictions,
+  },
+  bookkeeping(/^local\/identity\/(?:alias|factor|oidc|reserved)\//, 'entity'),
+  bookkeeping(/^shared\/identity\/(?:entity-name|alias|factor|merged)\//, 'entity'),
+  bookkeeping(/^shared\/identity\/(?:group-\w+|entity-group|gone-group)\//, 'group'),
+];
+
+/** Reads the set once more, for the lost entities among the members of `groups`. */
+export async function groupPutBack(
+  core: Core,
+  kept: KeptSet,
+  groups: readonly (Bytes | undefined)[],
+): Promise<PutBack> {
+  const pace = paceOf(core.env);
+  const wanted = new Set<string>();
+  for (const stored of groups) {
+    for (const id of parsed<Group>(stored)?.memberEntityIds ?? []) wanted.add(entityKey(id));
+    await pace();
+  }
+  const changes =
+    wanted.size === 0 ? [] : await lostChanges(core, kept, { wants: ({ key }) => wanted.has(key) });
+  const members = new Map([...changes].map(({ key, value }) => [key, value]));
+  return { ...GROUP_PUT_BACK, plan: (at, rows) => planGroup(core, at, rows, members) };
+}
+
+/** The name that a first login gives to an entity tells nobody who it is. */
+function nameOfEntity({ id, name, aliases: [alias] }: Entity): string {
+  return alias !== undefined && name === `entity_${id.slice(0, 8)}` ? alias.name : name;
+}
+
+async function planEntity({ tx, env, untouched }: Mending, rows: LostRows): Promise<PutBackPlan> {
+  const [[key, stored] = ['']] = rows;
+  const lost = parsed<Entity>(stored);
+  const here = await sharedEntity(tx, key.slice(ENTITIES.length));
+  const pace = paceOf(env);
+  const same = contentOf(here) === contentOf(lost);
+  const state = same ? 'same' : untouched ? 'ready' : 'conflict';
+  if (lost === undefined)
+    return {
+      action: 'delete',
+      state,
+      name: here && nameOfEntity(here),
+      apply: () => here && deleteEntity(tx, here, pace),
+    };
+  const successors = await successorsOf(tx, lost);
+  const plan: PutBackPlan = {
+    action: 'write',
+    state,
+    name: nameOfEntity(lost),
+    replaces: successors.map(({ id }) => entityKey(id)),
+    apply: () => absorb(tx, { lost, here, successors }, pace),
+  };
+  if (same || (here === undefined && isOfLogin(lost) && successors.length > 0))
+    return { ...plan, state: 'same' };
+  const rival =
+    madeSince(await entityByName(tx, lost.name), lost) ?? successors.find((one) => !isOfLogin(one));
+  if (rival !== undefined) return barred(plan, `the entity ${rival.id}`);
+  return successors.length === 0 ? plan : { ...plan, state: 'conflict', danger: MERGES };
+}
+
+async function planLocalAliases(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+  const { tx } = at;
+  const [key, stored] = onlyRow(rows);
+  const id = key.slice(LOCAL_ENTITIES.length);
+  const lost = parsed<LocalRow>(stored)?.aliases ?? [];
+  const here = (await localRow(tx, id))?.aliases ?? [];
+  const plan = await copyRows(at, rows);
+  return {
+    ...plan,
+    state: sameJson(here, lost) ? 'same' : plan.state,
+    name: (lost[0] ?? here[0])?.name,
+    // They count once their entity is here, which may be put back after them.
+    apply: () => saveLocalAliases(tx, { id, aliases: lost }),
+  };
+}
+
+async function localAliasRestrictions({ tx }: Mending, rows: LostRows): Promise<readonly Restriction[]> {
+  const [key, stored] = onlyRow(rows);
+  const here = (await localRow(tx, key.slice(LOCAL_ENTITIES.length)))?.aliases ?? [];
+  return keepsAliases(here, parsed<LocalRow>(stored)?.aliases ?? []) ? [] : [{}];
+}
+
+/** Templates in policies read names and metadata. Each login renews the metadata of its alias. */
+function keepsAliases(before: Entity['aliases'], after: Entity['aliases']): boolean {
+  return before.every(({ id, name, customMetadata }) =>
+    after.some((one) => one.id === id && one.name === name && sameJson(one.customMetadata, customMetadata)),
+  );
+}
+
+/** Deleting or disabling an entity ends all its tokens. A merge deletes one too, and its tokens live on. */
+async function entityRestrictions(
+  { tx, untouched, related }: Mending,
+  rows: LostRows,
+): Promise<readonly Restriction[]> {
+  const [key, stored] = onlyRow(rows);
+  const lost = parsed<Entity>(stored);
+  const here = await sharedEntity(tx, key.slice(ENTITIES.length));
+  if (here === undefined || here.disabled) return [];
+  if (lost === undefined) return related.get(mergedKey(here.id)) === undefined ? [{}] : [];
+  if (lost.disabled)
+    return [untouched ? {} : { apply: () => saveEntity(tx, { ...here, disabled: true }, here) }];
+  const isAlike =
+    lost.name === here.name &&
+    sameJson(lost.metadata, here.metadata) &&
+    keepsAliases(here.aliases, lost.aliases);
+  return isAlike && !(await narrows(tx, here.policies, lost.policies)) ? [] : [{}];
+}
+
+async function groupRestrictions({ tx }: Mending, rows: LostRows): Promise<readonly Restriction[]> {
+  const [key, stored] = onlyRow(rows);
+  const lost = parsed<Group>(stored);
+  const here = await getGroup(tx, key.slice(GROUPS.length));
+  if (lost === undefined) return [{}];
+  const membersOf = (group?: Group) =>
+    new Set([
+      ...(group?.memberEntityIds ?? []),
+      ...(group?.memberGroupIds ?? []),
+      ...(group?.ancestorMembers ?? []).map(memberFolder),
+    ]);
+  const [before, after] = [membersOf(here), membersOf(lost)];
+  const factsOf = ({ name, metadata, alias }: Group) => [name, metadata, alias?.name, alias?.mountAccessor];
+  const isNarrower =
+    [...before].some((id) => !after.has(id)) ||
+    (here !== undefined && !sameJson(factsOf(here), factsOf(lost))) ||
+    (await narrows(tx, here?.policies ?? [], lost.policies)) ||
+    // New members come under what its policies deny.
+    (after.size > before.size && (await narrows(tx, [], lost.policies))) ||
+    (after.size > before.size && (await requiresMfa(tx, lost.id)));
+  return isNarrower ? [{}] : [];
+}
+
+async function requiresMfa(tx: ReadTx, groupId: string): Promise<boolean> {
+  const ids = [groupId, ...(await groupsAbove(tx, [groupId]))];
+  return (await allEnforcements(tx)).some(({ groupIds }) => ids.some((id) => groupIds.includes(id)));
+}
+
+async function narrows(tx: ReadTx, before: readonly string[], after: readonly string[]): Promise<boolean> {
+  if (before.some((name) => !after.includes(name))) return true;
+  for (const name of after) if (!before.includes(name) && (await mayRestrict(tx, name))) return true;
+  return false;
+}
+
+/** A login found that the auth method no longer counts its user to the group. Older tokens here keep its policies. */
+async function planExternalMember(
+  { tx, untouched }: Mending,
+  rows: LostRows,
+): Promise<PutBackPlan | undefined> {
+  const [key, stored] = onlyRow(rows);
+  if (stored !== undefined) return undefined;
+  const [groupId = '', entityId = ''] = key.slice(GROUP_MEMBERS.length).split('/');
+  const entity = await getEntity(tx, entityId);
+  return {
+    action: 'delete',
+    state: (await tx.get(key)) === undefined ? 'same' : untouched ? 'ready' : 'conflict',
+    name: entity ? nameOfEntity(entity) : entityId,
+    apply: () => leaveExternalGroup(tx, entityId, groupId),
+  };
+}
+
+/** The tokens and groups of the successors pass to the lost entity. */
+async function absorb(
+  tx: Tx,
+  { lost, here, successors }: { lost: Entity; here: Entity | undefined; successors: readonly Entity[] },
+  pace: Pace,
+): Promise<void> {
+  const ended = [lost, here, ...successors].flatMap((one) => one?.mergedEntityIds ?? []);
+  const mergedEntityIds = [...new Set([...ended, ...successors.map(({ id }) => id)])];
+  // A group takes only a member that exists, and the aliases are free only when the successors have gone.
+  const interim = successors.length === 0 ? here : { ...lost, aliases: [], mergedEntityIds: [] };
+  if (interim !== undefined && interim !== here) await saveEntity(tx, interim, here);
+  for (const successor of successors) {
+    await inheritSecrets(tx, successor.id, lost.id);
+    await inheritMemberships(tx, successor.id, lost.id, pace);
+    await deleteEntity(tx, successor, pace);
+  }
+  await saveEntity(tx, { ...lost, ...(mergedEntityIds.length > 0 && { mergedEntityIds }) }, interim);
+}
+
+async function planGroup(
+  { replication }: Core,
+  { tx, env, untouched }: Mending,
+  rows: LostRows,
+  members: LostRows,
+): Promise<PutBackPlan> {
+  const [[key, stored] = ['']] = rows;
+  const here = await getGroup(tx, key.slice(GROUPS.length));
+  const pace = paceOf(env);
+  const written = parsed<Group>(stored);
+  const lost = written && { ...written, memberEntityIds: await membersHere(tx, written, members, pace) };
+  const plan: PutBackPlan = {
+    action: lost === undefined ? 'delete' : 'write',
+    state: contentOf(here) === contentOf(lost) ? 'same' : untouched ? 'ready' : 'conflict',
+    name: (lost ?? here)?.name,
+    async apply() {
+      if (lost?.alias?.local) await replication.versionGate.use(tx, 'group-aliases-local');
+      await (lost ? saveGroup(tx, lost, here, pace) : here && deleteGroup(tx, here, pace));
+    },
+  };
+  const rival = lost && madeSince(await groupByName(tx, lost.name), lost);
+  return rival === undefined ? plan : barred(plan, `the group ${rival.id}`);
+}
+
+/** A successor stands in for a member that this cluster lacks. */
+async function membersHere(
+  tx: ReadTx,
+  group: Group,
+  members: LostRows,
+  pace: Pace,
+): Promise<readonly string[]> {
+  const ids = new Set<string>();
+  for (const id of group.memberEntityIds) {
+    const lost = parsed<Entity>(members.get(entityKey(id)));
+    const [successor] = lost === undefined || (await getEntity(tx, id)) ? [] : await successorsOf(tx, lost);
+    ids.add(successor?.id ?? id);
+    await pace();
+  }
+  return [...ids];
+}
+
+/** An older owner of an alias is none: the lost writes have deleted it, or merged it into `lost`. */
+async function successorsOf(tx: ReadTx, lost: Entity): Promise<readonly Entity[]> {
+  const successors = new Map<string, Entity>();
+  for (const { id, mountAccessor, name, creationTime } of lost.aliases) {
+    const owner = await entityByFactors(tx, mountAccessor, name);
+    const alias = owner?.aliases.find((one) => one.mountAccessor === mountAccessor);
+    if (owner && alias && owner.id !== lost.id && alias.id !== id && alias.creationTime >= creationTime)
+      successors.set(owner.id, owner);
+  }
+  return [...successors.values()];
+}
+
+/** It holds nothing but what a first login gives. */
+function isOfLogin({ aliases: [alias, second], policies, metadata, disabled }: Entity): boolean {
+  return (
+    alias !== undefined && !(second || policies.length > 0 || metadata || alias.customMetadata || disabled)
+  );
+}
+
+function madeSince<T extends Entity | Group>(owner: T | undefined, lost: T): T | undefined {
+  return owner && owner.id !== lost.id && owner.creationTime >= lost.lastUpdateTime ? owner : undefined;
+}
+
+function barred(plan: PutBackPlan, rival: string): PutBackPlan {
+  const danger = `this cluster has made ${rival} in its place: change that one by hand, or delete it first`;
+  return {
+    ...plan,
+    state: 'conflict',
+    danger,
+    apply() {
+      throw badRequest(danger);
+    },
+  };
+}
+
+/** Each cluster counts the changes of a group itself, and an entity keeps the successors that it has absorbed. */
+function contentOf(member: Entity | Group | undefined): string | undefined {
+  return member && JSON.stringify({ ...member, modifyIndex: undefined, mergedEntityIds: undefined });
+}
+
+function parsed<T>(stored: Bytes | undefined): T | undefined {
+  return stored && parseJsonEntry<T>(stored);
+}

@@ -1,0 +1,148 @@
+/** Lost MFA methods, enforcements and secrets, and passcodes that the former primary had accepted. */
+
+import { deleteMethod, saveMethod } from '../../../../backends/engines/identity/mfa/method.ts';
+import { putUse, UNUSED, USES, type Use } from '../../../../backends/engines/identity/mfa/passcode.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { entityOfToken } from '../../../../model/identity/entity.ts';
+import { mergedKey } from '../../../../model/identity/keys.ts';
+import {
+  ENFORCEMENTS,
+  type Enforcement,
+  putEnforcement,
+} from '../../../../model/identity/mfa/enforcements.ts';
+import { METHODS, type MfaMethod, usableMethod } from '../../../../model/identity/mfa/methods.ts';
+import { type MfaSecret, SECRETS } from '../../../../model/identity/mfa/secrets.ts';
+import {
+  bookkeeping,
+  copyRows,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  namedRows,
+  onlyRow,
+  type PutBack,
+  staysLost,
+} from '../../../../model/logical/lost-writes.ts';
+import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import type { Core } from '../../../kernel/core.ts';
+
+export function mfaRules(core: Core): readonly LostRule[] {
+  return [
+    METHOD,
+    enforcements(core),
+    SECRET,
+    USE,
+    bookkeeping(/^shared\/identity\/mfa\/enforced$/, 'mfa/login-enforcement'),
+    staysLost(
+      'login',
+      /^local\/identity\/mfa\/request\//,
+      '/sys/mfa/validate',
+      'A login was waiting for its second factor. Its user logs in again.',
+    ),
+  ];
+}
+
+const METHOD: PutBack = {
+  ...namedRows('mfa-method', METHODS, 'mfa/method/totp/'),
+  async plan(at, rows) {
+    const { key, lost, here } = await sidesOf<MfaMethod>(at, rows);
+    return {
+      ...(await copyRows(at, rows)),
+      name: (lost ?? here)?.name || undefined,
+      apply: () => (lost ? saveMethod(at.tx, lost) : deleteMethod(at.tx, key.slice(METHODS.length))),
+    };
+  },
+  async restrictions(at, rows) {
+    const { lost, here } = await sidesOf<MfaMethod>(at, rows);
+    if (lost === undefined || here === undefined) return [];
+    return lost.attemptsMax < here.attemptsMax || (here.selfEnrollment && !lost.selfEnrollment) ? [{}] : [];
+  },
+};
+
+/** An enforcement brings along the lost methods that it uses, without which nobody could satisfy it. */
+function enforcements({ replication }: Core): PutBack {
+  return {
+    ...namedRows('mfa-enforcement', ENFORCEMENTS, 'mfa/login-enforcement/'),
+    needs: [METHODS],
+    async plan(at, rows) {
+      const { tx, related } = at;
+      const copy = await copyRows(at, rows);
+      const { lost } = await sidesOf<Enforcement>(at, rows);
+      return {
+        ...copy,
+        async apply() {
+          if (lost === undefined) return copy.apply();
+          for (const id of lost.methodIds) {
+            if ((await usableMethod(tx, id)) !== undefined) continue;
+            const method = related.get(METHODS + id);
+            if (method === undefined) throw badRequest(`this cluster has deleted its MFA method ${id}`);
+            await saveMethod(tx, parseJsonEntry<MfaMethod>(method));
+          }
+          await replication.versionGate.use(tx, 'login-mfa');
+          await putEnforcement(tx, lost);
+        },
+      };
+    },
+    async restrictions(at, rows) {
+      const { lost, here } = await sidesOf<Enforcement>(at, rows);
+      return lost !== undefined && (here === undefined || asksMore(lost, here)) ? [{}] : [];
+    },
+  };
+}
+
+function asksMore(lost: Enforcement, here: Enforcement): boolean {
+  const targetsOf = (one: Enforcement) => [...one.accessors, ...one.types, ...one.groupIds, ...one.entityIds];
+  const covered = new Set(targetsOf(here));
+  return (
+    targetsOf(lost).some((target) => !covered.has(target)) ||
+    here.methodIds.some((id) => !lost.methodIds.includes(id))
+  );
+}
+
+const SECRET: PutBack = {
+  kind: 'mfa-secret',
+  pathOf: (key) => (key.startsWith(SECRETS) ? `entity/id/${ownerOf(key).join('/mfa/')}` : undefined),
+  needs: [METHODS, mergedKey('')],
+  async plan(at, rows) {
+    const [entityId] = ownerOf(onlyRow(rows)[0]);
+    return { ...(await copyRows(at, rows)), name: (await entityOfToken(at.tx, entityId))?.name };
+  },
+  async restrictions(at, rows) {
+    const { key, lost, here } = await sidesOf<MfaSecret>(at, rows);
+    const [entityId, methodId] = ownerOf(key);
+    // A merge only moves the secret.
+    if (here !== undefined) return at.related.get(mergedKey(entityId)) === undefined ? [{}] : [];
+    // Without its secret, whoever has the user's password may enroll.
+    const lostMethod = at.related.get(METHODS + methodId);
+    const method =
+      (await usableMethod(at.tx, methodId)) ?? (lostMethod && parseJsonEntry<MfaMethod>(lostMethod));
+    return lost !== undefined && method?.selfEnrollment ? [{}] : [];
+  },
+};
+
+const USE: PutBack = {
+  ...namedRows('mfa-passcode', USES, 'mfa/passcode/'),
+  async plan(at, rows) {
+    const { key, lost = UNUSED, here = UNUSED } = await sidesOf<Use>(at, rows);
+    const isValid = lost.spentUntil > at.env.clock.now();
+    const unspent = isValid ? lost.spent.filter((period) => !here.spent.includes(period)) : [];
+    const spentUntil = Math.max(lost.spentUntil, here.spentUntil);
+    const spent = [...here.spent, ...unspent].sort((a, b) => a - b);
+    return {
+      action: 'write',
+      state: unspent.length === 0 ? 'same' : 'ready',
+      apply: () => putUse(at.tx, key.slice(USES.length), { ...here, spent, spentUntil }),
+    };
+  },
+  restrictions: async () => [{}],
+};
+
+async function sidesOf<T>({ tx }: Mending, rows: LostRows) {
+  const [key, stored] = onlyRow(rows);
+  return { key, lost: stored && parseJsonEntry<T>(stored), here: await getJson<T>(tx, key) };
+}
+
+function ownerOf(key: string): readonly [entityId: string, methodId: string] {
+  const [entityId = '', methodId = ''] = key.slice(SECRETS.length).split('/');
+  return [entityId, methodId];
+}

@@ -1,0 +1,215 @@
+/**
+ * Lost changes of the mount tables: enables, disables, moves and tunes. A new mount comes back under its old uuid and accessor,
+ * in one record with its settings, issuers and salts.
+ */
+
+import { namespacePath, parseBuiltinUuid } from '../../../../base/namespace.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import {
+  bookkeeping,
+  type Collection,
+  type LostRule,
+  type PutBack,
+  sameJson,
+} from '../../../../model/logical/lost-writes.ts';
+import { backendAt } from '../../../../model/mounts/catalog.ts';
+import { isBeingDeleted, LOCAL_ORDERS } from '../../../../model/mounts/deletions.ts';
+import { moveMount, removeMount } from '../../../../model/mounts/lifecycle.ts';
+import {
+  type MountEntry,
+  mountRequestPath,
+  pathInNamespace,
+  slotOf,
+} from '../../../../model/mounts/mount.ts';
+import { MOUNT_TABLES } from '../../../../model/mounts/part-search.ts';
+import { mountView } from '../../../../model/mounts/split-view.ts';
+import { mountsIn, partOfKey, writingOf } from '../../../../model/mounts/stored-table.ts';
+import {
+  mountByAccessorInCluster,
+  mountByUuid,
+  mountInTheWay,
+  storeMount,
+} from '../../../../model/mounts/table.ts';
+import { descend, liveChain } from '../../../../model/namespaces/registry.ts';
+import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { mountDeps } from '../../../kernel/mounts/deps.ts';
+import type { LostItem } from './items.ts';
+import { PATHS_FILTERS } from './of-filters.ts';
+import { pathOfNamespace } from './of-namespaces.ts';
+
+const PERHAPS_REMOVED =
+  'this cluster has changed its mounts since the failover: if it removed this one, only the data of the loss window comes back';
+const DISABLES =
+  'it deletes the mount with all its data and revokes its leases, also what clients have made here since';
+const MOVES = 'it moves the mount and revokes its leases, also those that clients have got here since';
+
+const TABLE = {
+  path: 'mounts',
+  collectionOf: partOfKey,
+  items: (stored, key) => new Map((stored ? mountsIn(key, stored) : []).map((mount) => [mount.uuid, mount])),
+  async find({ tx }, uuid) {
+    for (const table of MOUNT_TABLES) {
+      for (const local of [false, true]) {
+        const mount = await mountByUuid(tx, { table, local }, uuid);
+        if (mount !== undefined) return mount;
+      }
+    }
+    return undefined;
+  },
+  // A record changes one mount: it disables the one whose data it orders deleted, or else may add the last one.
+  mayBeLost({ id, lost, here, isLast }, keys) {
+    if (lost === undefined) return keys.includes(LOCAL_ORDERS + id);
+    if (isBuiltin(lost) && here === undefined) return true;
+    return !keys.some((key) => key.startsWith(LOCAL_ORDERS)) && (here !== undefined || isLast);
+  },
+} satisfies Partial<Collection<MountEntry>>;
+
+export function mountRules(core: Core): readonly LostRule[] {
+  const places: Collection<MountEntry> = {
+    ...TABLE,
+    kind: 'mount',
+    compared: slotOf,
+    itemPath(_id, lost, before) {
+      const mount = lost ?? before;
+      return mount && (lost && before ? MOVE : `/${pathOfMount(mount)}`);
+    },
+    change({ tx }, { lost, here }) {
+      if (here === undefined) return lost === undefined ? { apply() {} } : undefined;
+      const from = mountRequestPath(here);
+      if (lost === undefined)
+        return {
+          name: from,
+          danger: DISABLES,
+          apply: () => removeMount(inNamespace(tx, here.namespace), mountDeps(core), here.table, here.path),
+        };
+      const to = mountRequestPath(lost);
+      return {
+        name: from === to ? to : `${from} to ${to}`,
+        danger: MOVES,
+        async apply() {
+          // Without the namespace of that ID, the path leads into a parent or to another tenant.
+          for (const mount of [here, lost]) await mustHaveNamespace(tx, mount);
+          await moveMount(tx, mountDeps(core), from, to);
+        },
+      };
+    },
+    // Policies name paths, so a move takes access away too.
+    restricts: ({ here }) => here !== undefined,
+  };
+  const tunes: Collection<MountEntry> = {
+    ...TABLE,
+    kind: 'tune',
+    compared: ({ description, options, config }) => [description, options, config],
+    itemPath: (_id, lost, before) => lost && before && `/${pathOfMount(before)}/tune`,
+    change: ({ tx }, { lost, here }) =>
+      lost &&
+      here && {
+        name: mountRequestPath(here),
+        apply() {
+          // A key-value mount that has got versions here never loses them.
+          const { options, versionedSince } = here.versionedSince === undefined ? lost : here;
+          const tuned = {
+            ...lost,
+            namespace: here.namespace,
+            path: here.path,
+            options,
+            ...(versionedSince && { versionedSince }),
+          };
+          return storeMount(tx, tuned, writingOf(mountDeps(core)));
+        },
+      },
+    restricts: ({ lost, here }) => !sameJson(lost?.config, here?.config),
+  };
+  return [
+    places,
+    tunes,
+    PATHS_FILTERS,
+    bookkeeping(
+      /^\w+\/core\/(?:mount-deletions|mount-migrations|retained|synchronous|tombstones)\//,
+      'mounts',
+    ),
+    bookkeeping(/^local\/core\/(?:mount-departures\/|held-mounts$|wal-purge$|adopted-damage$)/, 'mounts'),
+  ];
+}
+
+const MOVE = 'remount';
+
+function pathOfMount({ namespace, table, path }: MountEntry): string {
+  return `${namespacePath(namespace)}sys/${table}/${path.slice(0, -1)}`;
+}
+
+/** Whether it is one of the mounts that a namespace is created with. */
+export function isBuiltin({ uuid }: Pick<MountEntry, 'uuid'>): boolean {
+  return parseBuiltinUuid(uuid) !== undefined;
+}
+
+/** The lost write that brings `mount` back. */
+export function pathToPutBack(mount: MountEntry): string {
+  return mount.namespace && isBuiltin(mount) ? pathOfNamespace(mount.namespace) : pathOfMount(mount);
+}
+
+/** Built-in mounts come and go with their namespace, which is a write of its own. */
+export function comesWithNamespace({ rule, id }: LostItem): boolean {
+  return rule.kind === 'mount' && isBuiltin({ uuid: id });
+}
+
+/** The mount that this change of a table made. */
+export function newMountOf({ rule, path, lost }: LostItem): MountEntry | undefined {
+  // The items of that rule are mounts.
+  return rule.kind === 'mount' && path !== MOVE ? (lost as MountEntry | undefined) : undefined;
+}
+
+/** Its rows have whole storage keys. It is not certain when it may be older than the loss window, and removed here since. */
+export function newMountPutBack(
+  { backends }: Core,
+  mount: MountEntry,
+  isCertain: boolean,
+): Omit<PutBack, 'pathOf'> {
+  return {
+    kind: 'mount',
+    async plan({ tx, env, untouched }, rows) {
+      if (await mountByUuid(tx, mount, mount.uuid)) return { action: 'write', state: 'same', apply() {} };
+      const obstacle = await obstacleTo(tx, mount);
+      const danger = obstacle ?? (isCertain && untouched ? undefined : PERHAPS_REMOVED);
+      return {
+        action: 'write',
+        ...(danger === undefined ? { state: 'ready' } : { state: 'conflict', danger }),
+        async apply() {
+          if (obstacle !== undefined) throw badRequest(obstacle);
+          await mustHaveNamespace(tx, mount);
+          const pace = paceOf(env);
+          await storeMount(tx, mount, { pace });
+          const { localPaths } = backendAt(backends, mount) ?? {};
+          const view = localPaths && (await mountView(tx, mount, localPaths));
+          for (const [key, value] of rows) {
+            // The former primary may have had another layout.
+            if (value !== undefined && view !== undefined) view.put(key.split('/').slice(3).join('/'), value);
+            else if (value !== undefined) tx.put(key, value);
+            await pace();
+          }
+        },
+      };
+    },
+  };
+}
+
+async function mustHaveNamespace(tx: ReadTx, { namespace }: MountEntry): Promise<void> {
+  if (namespace && !(await liveChain(tx, namespace)))
+    throw badRequest(`this cluster lacks its namespace: put back ${pathOfNamespace(namespace)} first`);
+}
+
+async function obstacleTo(tx: ReadTx, mount: MountEntry): Promise<string | undefined> {
+  const inTheWay = await mountInTheWay(tx, mount, mount.path);
+  if (inTheWay !== undefined)
+    return `this cluster has another mount at ${mountRequestPath(inTheWay)}: move that one away first`;
+  const [namespace] = (await descend(tx, tx.namespace, pathInNamespace(mount))).chain;
+  if (namespace !== undefined) return `this cluster has a namespace at ${namespace.path}`;
+  if (await mountByAccessorInCluster(tx, mount.accessor))
+    return 'another mount of this cluster has its accessor';
+  return (await isBeingDeleted(tx, mount))
+    ? 'this cluster is still deleting the data of this mount; try again'
+    : undefined;
+}

@@ -1,0 +1,90 @@
+/** Lost creations, changes, locks and deletions of namespaces. One comes back under its old ID, so its mounts can follow. */
+
+import type { Namespace } from '../../../../base/namespace.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import {
+  bookkeeping,
+  copyRows,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  namedRows,
+  onlyRow,
+  type PutBack,
+} from '../../../../model/logical/lost-writes.ts';
+import {
+  CHILDREN,
+  type NamespaceEntry,
+  nameOf,
+  namespaceById,
+  storeNamespace,
+} from '../../../../model/namespaces/registry.ts';
+import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../../storage/barrier/store.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { createNamespace, isIdFree } from '../../namespaces/create.ts';
+
+const DELETES =
+  'it deletes the namespace with all its data and revokes its tokens and leases, also what clients have made here since';
+const OTHER =
+  'this cluster has created another namespace of that name: move its mounts away, also the local ones of other clusters, and delete it first';
+
+/** The API path that creates it, from the root namespace. */
+export function pathOfNamespace(namespace: Namespace): string {
+  const name = nameOf(namespace);
+  return `${namespace.path.slice(0, -name.length - 1)}sys/namespaces/${name}`;
+}
+
+async function entriesOf({ tx, firsts }: Mending, rows: LostRows) {
+  const [key, stored] = onlyRow(rows);
+  const [lost, here] = [
+    stored && parseJsonEntry<NamespaceEntry>(stored),
+    await getJson<NamespaceEntry>(tx, key),
+  ];
+  if (lost !== undefined && !lost.isDeleting) return { lost, here, named: lost };
+  // A deletion begins with a write of the entry. It does not concern a later namespace of that name.
+  const first = firsts.get(key);
+  const deleted = first ? parseJsonEntry<NamespaceEntry>(first) : lost;
+  const isOther = deleted !== undefined && deleted.id !== here?.id && lost?.id !== here?.id;
+  return { lost: undefined, here: isOther ? undefined : here, named: lost ?? here };
+}
+
+export function namespaceRules(core: Core): readonly LostRule[] {
+  const namespaces: PutBack = {
+    ...namedRows('namespace', CHILDREN, 'namespaces/'),
+    async locate(at, rows) {
+      const { named } = await entriesOf(at, rows);
+      return named === undefined ? 'namespaces' : `/${pathOfNamespace(named)}`;
+    },
+    async plan(at, rows) {
+      const { lost, here, named } = await entriesOf(at, rows);
+      const copy = { ...(await copyRows(at, rows)), name: named?.path };
+      if (lost === undefined) {
+        if (here === undefined || here.isDeleting) return { ...copy, action: 'delete', state: 'same' };
+        const apply = () => storeNamespace(at.tx, { ...here, isDeleting: true });
+        return { ...copy, action: 'delete', state: 'conflict', danger: DELETES, apply };
+      }
+      if (here === undefined) return { ...copy, apply: () => recreate(at.tx, core, lost) };
+      if (here.id === lost.id && !here.isDeleting) return copy;
+      const danger = here.isDeleting ? 'this cluster is still deleting that namespace; try again' : OTHER;
+      return { ...copy, state: 'conflict', danger, apply: () => Promise.reject(badRequest(danger)) };
+    },
+    async restrictions(at, rows) {
+      const { lost, here } = await entriesOf(at, rows);
+      if (here === undefined || lost === undefined) return here === undefined ? [] : [{}];
+      if (here.id !== lost.id || lost.lock === undefined || here.lock !== undefined) return [];
+      return [{ kind: 'namespace-lock', apply: () => storeNamespace(at.tx, { ...here, lock: lost.lock }) }];
+    },
+  };
+  return [namespaces, bookkeeping(/^shared\/core\/namespaces\//, 'namespaces')];
+}
+
+async function recreate(tx: Tx, core: Core, entry: NamespaceEntry): Promise<void> {
+  const parent = entry.parentId === 'root' ? undefined : await namespaceById(tx, entry.parentId);
+  if (entry.parentId !== 'root' && (parent === undefined || parent.isDeleting))
+    throw badRequest('this cluster lacks its parent namespace: put that back first');
+  if (!(await isIdFree(tx, entry)))
+    throw badRequest('this cluster is still deleting the data of this namespace; try again');
+  await createNamespace(inNamespace(tx, parent), core, entry);
+}

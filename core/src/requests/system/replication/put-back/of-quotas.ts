@@ -1,0 +1,80 @@
+/** Lost changes of quotas, in any namespace. They take effect by themselves: the vault watches their keys. */
+
+import { badRequest } from '../../../../base/refusal.ts';
+import {
+  copyRows,
+  type LostRows,
+  type LostRule,
+  type Mending,
+  onlyRow,
+  type PutBack,
+  sameJson,
+  settingRow,
+  unlessDeleted,
+} from '../../../../model/logical/lost-writes.ts';
+import {
+  CONFIG,
+  QUOTA_TYPES,
+  type Quotas,
+  type QuotaType,
+  quotaFolder,
+} from '../../../../model/mounts/quotas.ts';
+import { liveChain } from '../../../../model/namespaces/registry.ts';
+import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { rivalOf, storeQuota } from '../../quotas/scope.ts';
+
+type Stored = Quotas[QuotaType];
+
+export function quotaRules(core: Core): readonly LostRule[] {
+  return [
+    ...QUOTA_TYPES.flatMap((type) => [quotas(core, type, false), quotas(core, type, true)]),
+    settingRow(CONFIG, 'quotas/config', unlessDeleted),
+  ];
+}
+
+function quotas(core: Core, type: QuotaType, isLocal: boolean): PutBack {
+  const folder = quotaFolder(type, isLocal);
+  // A shared quota may have the same name, and is another write.
+  const suffix = isLocal ? '/local' : '';
+  return {
+    kind: 'quota',
+    pathOf: (key) =>
+      key.startsWith(folder) ? `quotas/${type}/${key.slice(folder.length)}${suffix}` : undefined,
+    locate: async (_at, rows) => `quotas/${type}/${onlyRow(rows)[0].slice(folder.length)}`,
+    async plan(at, rows) {
+      const copy = await copyRows(at, rows);
+      const lost = lostQuota(rows);
+      return lost === undefined ? copy : { ...copy, apply: () => putBack(core, at, type, lost) };
+    },
+    async restrictions({ tx }, rows) {
+      const [lost, here] = [lostQuota(rows), await getJson<Stored>(tx, onlyRow(rows)[0])];
+      return lost === undefined || (here !== undefined && onlyRaises(here, lost)) ? [] : [{}];
+    },
+  };
+}
+
+function lostQuota(rows: LostRows): Stored | undefined {
+  const [, stored] = onlyRow(rows);
+  return stored && parseJsonEntry<Stored>(stored);
+}
+
+async function putBack(core: Core, { tx }: Mending, type: QuotaType, lost: Stored): Promise<void> {
+  const rival = await rivalOf(tx, type, lost);
+  if (rival !== undefined)
+    throw badRequest(`the quota "${rival.name}" limits the same path: delete it first`);
+  if ((await liveChain(tx, lost.namespace)) === undefined)
+    throw badRequest('this cluster lacks the namespace of the quota: put that back first');
+  await storeQuota(core, tx, type, lost);
+}
+
+/** "revived -revoke" must not grant. */
+function onlyRaises(here: Stored, lost: Stored): boolean {
+  if ('maxLeases' in here)
+    return (
+      'maxLeases' in lost &&
+      lost.maxLeases >= here.maxLeases &&
+      sameJson({ ...lost, maxLeases: here.maxLeases }, here)
+    );
+  return 'rate' in lost && lost.rate >= here.rate && sameJson({ ...lost, rate: here.rate }, here);
+}

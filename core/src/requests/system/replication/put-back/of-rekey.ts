@@ -1,0 +1,37 @@
+/** A lost rekey. Release 0.1.0 rejoins without stopping at one, which leaves only the stranded set to carry it over. */
+
+import { copyRows, type PutBack } from '../../../../model/logical/lost-writes.ts';
+import { canCarryOver, haveSameShares } from '../../../../replication/dr/keys/lost-rekey.ts';
+import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../../storage/barrier/barrier.ts';
+import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
+import { replacing, type SealConfig } from '../../../../storage/seal/seal-config.ts';
+
+const ROWS = /^shared\/core\/(?:seal-config|sealed-root-key|unseal-keys-backup)$/;
+const REPLACES_SHARES =
+  'only the key shares of this rekey will open the clusters: make sure that their holders have them';
+
+export const REKEY: PutBack = {
+  kind: 'rekey',
+  pathOf: (key) => (ROWS.test(key) ? 'rekey/update' : undefined),
+  otherwise:
+    'A rekey needs the key holders, so put-back cannot repeat it. "holdfast operator dr follow" on the former primary stops until you have carried it over or confirmed the shares that count.',
+  async plan(at, rows) {
+    const stored = rows.get(SEAL_CONFIG_KEY);
+    const theirs = await getJson<SealConfig>(at.view, SEAL_CONFIG_KEY);
+    if (stored === undefined || rows.get(SEALED_ROOT_KEY) === undefined || theirs === undefined)
+      return undefined;
+    const mine = parseJsonEntry<SealConfig>(stored);
+    if (haveSameShares(mine, theirs)) return { action: 'write', state: 'same', apply() {} };
+    // The rekey of a later release has stopped the rejoin, and key holders have given it up.
+    if (mine.replaces !== undefined || !canCarryOver({ mine, theirs })) return undefined;
+    return {
+      action: 'write',
+      state: 'conflict',
+      danger: REPLACES_SHARES,
+      async apply() {
+        await (await copyRows(at, rows)).apply();
+        putJson(at.view, SEAL_CONFIG_KEY, replacing(mine, theirs, at.env.clock.now()));
+      },
+    };
+  },
+};

@@ -1,0 +1,37 @@
+/** Lost revocations of performance secondaries. A lost enrolment is not put back. */
+
+import { namedRows, onlyRow, type PutBack } from '../../../../model/logical/lost-writes.ts';
+import {
+  type KnownSecondary,
+  ROLE_KEY,
+  SECONDARIES_PREFIX,
+} from '../../../../replication/performance/rows.ts';
+import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import type { Core } from '../../../kernel/core.ts';
+
+const REVOKE = 'replication/performance/primary/revoke-secondary';
+
+export function revokedSecondaries({ replication }: Core): PutBack {
+  return {
+    ...namedRows('performance-secondary', SECONDARIES_PREFIX, `${REVOKE}/`),
+    locate: async () => REVOKE,
+    needs: [ROLE_KEY],
+    otherwise:
+      'A performance secondary was added, or the performance role changed. Compare "known_secondaries" with what you expect, and repeat the command.',
+    async plan({ tx, related, isNew, untouched }, rows) {
+      // A demotion deletes these rows too.
+      if (isNew || related.has(ROLE_KEY)) return undefined;
+      const [key, lost] = onlyRow(rows);
+      const here = await getJson<KnownSecondary>(tx, key);
+      if (here === undefined) return lost ? undefined : { action: 'delete', state: 'same', apply() {} };
+      if (lost && parseJsonEntry<KnownSecondary>(lost).pin === here.pin) return undefined;
+      return {
+        action: 'delete',
+        name: here.id,
+        state: untouched ? 'ready' : 'conflict',
+        apply: async () => void (await replication.performance.revokeSecondary(tx, here.id)),
+      };
+    },
+    restrictions: async () => [{}],
+  };
+}

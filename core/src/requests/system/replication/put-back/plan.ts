@@ -1,0 +1,130 @@
+/** How one lost write stands against this cluster. */
+
+import { toHex, utf8 } from '../../../../base/bytes.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import type {
+  LostRows,
+  PutBack,
+  PutBackPlan,
+  RelatedRows,
+  Restriction,
+} from '../../../../model/logical/lost-writes.ts';
+import { mountByUuid } from '../../../../model/mounts/table.ts';
+import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../../storage/barrier/store.ts';
+import { viewOf } from '../../../../storage/barrier/view.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { keyOfOwner, type LostChange, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
+import { hasMark, putMark } from '../stranded/marks.ts';
+import { digestOf, type LostItem } from './items.ts';
+import { isBuiltin, pathToPutBack } from './of-mounts.ts';
+
+export type LostWrite = {
+  /** Unique, unlike the path. */
+  readonly id: string;
+  readonly path: string;
+  readonly owner: Owner;
+  readonly how: Omit<PutBack, 'pathOf'>;
+  readonly changes: LostChange[];
+  readonly item?: LostItem;
+  readonly related: RelatedRows;
+  /** Key of its mark. */
+  readonly mark: string;
+  /** Of its last change. */
+  readonly time: number | undefined;
+  /** It came with or after the lost disable of its mount. */
+  readonly isCollateral: boolean;
+};
+
+export type Plan = Omit<PutBackPlan, 'state'> & {
+  /** `done`: an operator put it back, and this cluster has changed it since. */
+  readonly state: PutBackPlan['state'] | 'done';
+  /** This cluster has written it since the failover, or may have. */
+  readonly isTouched: boolean;
+  readonly restrictions: () => Promise<readonly Restriction[]>;
+};
+
+const CAS_DIGITS = 16;
+const OF_DISABLED = 'a lost write disabled its whole mount, which clients of this cluster may still use';
+const OF_UNLOGGED =
+  'the log had dropped this write, so it is unknown whether this cluster has changed it since';
+const OF_EITHER =
+  'both clusters have changed the list that holds it, so this difference may be a change made here since the failover';
+
+export function rowsOf({ changes }: LostWrite): LostRows {
+  return new Map(changes.map(({ key, value }) => [key, value]));
+}
+
+/** Undefined when the write holds nothing to put back. */
+export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Plan | undefined> {
+  const { owner, how, changes, mark, item, related } = write;
+  const wasPutBack = await hasMark(tx, mark);
+  const at = await mendingOf(core, tx, owner, changes, { wasPutBack, related });
+  const rows = rowsOf(write);
+  const plan = at && (await how.plan(at, rows));
+  if (at === undefined || plan === undefined) return undefined;
+  const isTouched = item === undefined ? !at.untouched : item.was !== (await digestHere(core, tx, item));
+  const restrictions = async () => (await how.restrictions?.(at, rows, plan)) ?? [];
+  if (plan.state === 'same') return { ...plan, isTouched, restrictions };
+  const isCollateral = write.isCollateral && plan.action !== 'write';
+  const isUnlogged = changes.some(({ was }) => was === undefined);
+  return {
+    ...(isUnlogged && { danger: OF_UNLOGGED }),
+    ...plan,
+    isTouched,
+    restrictions,
+    state: wasPutBack ? 'done' : isCollateral ? 'conflict' : plan.state,
+    ...(isCollateral && { danger: OF_DISABLED }),
+    async apply() {
+      await plan.apply();
+      if (owner.isLost && (await mountByUuid(tx, owner.mount, owner.mount.uuid)) === undefined)
+        throw badRequest(
+          `this cluster lacks its ${isBuiltin(owner.mount) ? 'namespace' : 'mount'}: put back ${pathToPutBack(owner.mount)} first`,
+        );
+      await item?.remember(tx);
+      if (!plan.isPartial) putMark(tx, mark);
+    },
+  };
+}
+
+export function reasonOf({ state, danger }: Plan): string {
+  if (state === 'done') return 'an operator put it back, and this cluster has changed it since';
+  return state === 'conflict' ? (danger ?? 'this cluster has changed it since the failover') : '';
+}
+
+/** Names the state here that a plan replaces. Rows count by the hash of their ciphertext, which tells nothing of a value. */
+export async function casOf(core: Core, tx: Tx, write: LostWrite, plan: Plan): Promise<string> {
+  const { path, owner, changes, item } = write;
+  const hashes = [path];
+  if (item !== undefined) hashes.push(item.id, await digestHere(core, tx, item));
+  for (const key of new Set([...changes.map(({ key }) => key), ...(plan.replaces ?? [])]))
+    hashes.push(key, await storedHash(core, tx, keyOfOwner(owner, key)));
+  return toHex(core.env.crypto.sha256(utf8(hashes.join()))).slice(0, CAS_DIGITS);
+}
+
+/** Gives an item of a collection the conflict rules of a row. */
+export function itemPutBack(core: Core, { rule, id, lost, was }: LostItem): LostWrite['how'] {
+  return {
+    kind: rule.kind,
+    async plan(at) {
+      const here = await rule.find(at, id);
+      const plan = await rule.change(at, { id, lost, here });
+      if (plan === undefined) return undefined;
+      const digest = digestOf(core, rule, here);
+      const danger = plan.danger ?? (was === null && plan.state === undefined ? OF_EITHER : undefined);
+      const state = plan.state ?? (digest === was && danger === undefined ? 'ready' : 'conflict');
+      return {
+        action: lost === undefined ? 'delete' : 'write',
+        ...plan,
+        state: digest === digestOf(core, rule, lost) ? 'same' : state,
+        ...(danger !== undefined && { danger }),
+      };
+    },
+    restrictions: async (at) => (rule.restricts?.({ id, lost, here: await rule.find(at, id) }) ? [{}] : []),
+  };
+}
+
+async function digestHere(core: Core, whole: Tx, { rule, owner, id }: LostItem): Promise<string> {
+  const tx = inNamespace(whole, owner.mount.namespace);
+  return digestOf(core, rule, await rule.find({ tx, view: viewOf(tx, owner.prefix) }, id));
+}

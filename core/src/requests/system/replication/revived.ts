@@ -1,0 +1,236 @@
+/**
+ * Access that this cluster grants although a stranded set takes it away (R21): credentials that were ended, and every
+ * restriction that was lost. The list is computed, so a revocation empties it.
+ */
+import { sysReplicationPerformanceRevived } from '@holdfast/api/endpoints/sys-replication-performance-operations';
+import { sysReplicationDrRevived } from '@holdfast/api/endpoints/sys-replication-safety';
+import { toHex, utf8 } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import type { FindRevived, RevivedCredential } from '../../../model/logical/lost-writes.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { removedBy } from '../../../model/mounts/deletions.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
+import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
+import { type Core, systemRoutes } from '../../kernel/core.ts';
+import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
+import { lostWrites } from './put-back/lost-writes.ts';
+import { type LostWrite, planOf, reasonOf } from './put-back/plan.ts';
+import { Rules } from './put-back/rules.ts';
+import { Endings } from './revived/endings.ts';
+import { keyOfOwner, type LostChange, lostChanges, mendingOf, type Owner } from './stranded/lost-changes.ts';
+import { hasMark, markKey, putMark } from './stranded/marks.ts';
+
+type Found = RevivedCredential & {
+  readonly action?: string;
+  /** The API path that applying it writes to. */
+  readonly writes?: string;
+  /** This cluster has written it since the failover. */
+  readonly changedSince?: boolean;
+  /** Why only an operator can decide whether to apply it. Absent when it is safe. */
+  readonly doubt?: string;
+};
+
+export type Revived = {
+  readonly owner: Owner;
+  readonly item?: unknown;
+  readonly shown: Json;
+  /** Undefined once it has ended here too. */
+  readonly findIn: (tx: Tx) => Promise<Found | undefined>;
+};
+
+/** By id, and why there may be more. */
+type Findings = { readonly revived: Map<string, Revived>; readonly gaps: string[] };
+
+const ID_DIGITS = 12;
+const CHANGED = 'this cluster has changed it since the failover';
+const UNDONE = 'a restore recovered this data, and reapplying the deletion would remove it again';
+
+export async function findRevived(core: Core): Promise<Findings> {
+  const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
+  const gaps = unreachable.map(
+    ({ secondary, reason }) => `The secondary ${secondary} could not be asked: ${reason}.`,
+  );
+  if (awaitsFormerPrimary)
+    gaps.unshift(
+      'The former primary does not follow this cluster yet, and only it knows what it revoked last.',
+    );
+  const findings: Findings = { revived: new Map(), gaps };
+  for (const kept of sets) {
+    for (const search of [findCredentials, findRestrictions]) {
+      await search(core, kept, findings).catch((error: unknown) => {
+        if (!(error instanceof Refusal)) throw error;
+        const gap = `A set was left out, or a part of it: ${error.message}.`;
+        if (!gaps.includes(gap)) gaps.push(gap);
+      });
+    }
+    const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
+    if (!kept.set.complete && kept.set.cause !== 'damage')
+      gaps.push(`The log of the set ${kept.set.id} does not go back to ${start}.`);
+  }
+  return findings;
+}
+
+export function completeness({ gaps }: Findings): Json {
+  return { complete: gaps.length === 0, reason: gaps.join(' ') };
+}
+
+async function findCredentials(core: Core, kept: KeptSet, findings: Findings): Promise<void> {
+  const endings = new Endings(tokenDeps(core));
+  const rules = new Rules(core);
+  /** When the set disabled a mount, by its uuid. */
+  const disabled = new Map<string, number>();
+  const changes = await lostChanges(core, kept, {
+    wants: ({ owner, key }) =>
+      owner?.mount === SYSTEM_MOUNT ? endings.concern(key) : Boolean(owner?.backend?.revived),
+    sees(record) {
+      endings.see(record);
+      for (const uuid of removedBy(record.ops)) disabled.set(uuid, record.time);
+    },
+  });
+  const pace = paceOf(core.env);
+  for (const change of changes) {
+    await pace();
+    const { owner, key, time } = change;
+    // A restore often undoes a disable by mistake, and -revoke must not empty that mount again.
+    if ((time ?? 0) >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
+    const find = owner.backend?.revived;
+    const mark = markKey(core, kept.set.id, keyOfOwner(owner, key));
+    const ruling = rules.ruling({ owner, key, value: () => change.value });
+    const marks = [mark, ...(ruling.way === 'rows' ? [markKey(core, kept.set.id, ruling.id)] : [])];
+    const findIn = (tx: Tx) =>
+      find === undefined ? endings.revived(tx, change, mark) : ofMount(core, tx, change, find, marks);
+    await note(core, kept, findings, { id: keyOfOwner(owner, key), owner, time }, findIn);
+  }
+  if (endings.unfinishedPrefix)
+    findings.gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
+}
+
+/** `marks`: its own, then that of the write that it is a row of. */
+async function ofMount(
+  core: Core,
+  tx: Tx,
+  change: LostChange,
+  find: FindRevived,
+  marks: readonly string[],
+): Promise<Found | undefined> {
+  const { owner, key, value, was } = change;
+  const at = await mendingOf(core, tx, owner, [change]);
+  if (at === undefined) return undefined;
+  const [own, ofWrite] = marks;
+  const marked = (found: Found): Found => ({
+    ...found,
+    async revoke() {
+      await found.revoke();
+      if (own !== undefined && ofWrite !== undefined) putMark(tx, own);
+    },
+  });
+  const certain = await find(at, key, value);
+  if (certain !== undefined) return marked(certain);
+  if (at.untouched || was === '' || (await at.view.get(key)) === undefined) return undefined;
+  for (const mark of marks) if (await hasMark(tx, mark)) return undefined;
+  // An edit here may have left the credential as it was.
+  const possible = await find({ ...at, untouched: true }, key, value);
+  return possible && marked({ ...possible, changedSince: true, doubt: CHANGED });
+}
+
+async function findRestrictions(core: Core, kept: KeptSet, findings: Findings): Promise<void> {
+  const writes = await lostWrites(core, kept, {
+    rule: (rule) => 'restrictions' in rule || 'restricts' in rule,
+    carriesRows: false,
+  });
+  const pace = paceOf(core.env);
+  // A lost mount comes back with its restrictions, and a lost disable stands for all that it deleted.
+  for (const write of writes.filter(({ owner, isCollateral }) => !owner.isLost && !isCollateral)) {
+    for (const { kind } of await core.store.read((tx) =>
+      restrictionsOf(core, withoutWrites(tx), kept, write),
+    )) {
+      const findIn = async (tx: Tx) =>
+        (await restrictionsOf(core, tx, kept, write)).find((one) => one.kind === kind);
+      await note(core, kept, findings, { ...write, id: `${write.id} ${kind}` }, findIn);
+    }
+    await pace();
+  }
+}
+
+async function restrictionsOf(
+  core: Core,
+  tx: Tx,
+  { set }: KeptSet,
+  write: LostWrite,
+): Promise<readonly Found[]> {
+  const { id, path, how, owner, changes } = write;
+  const plan = await planOf(core, tx, write);
+  if (plan === undefined || plan.state === 'same' || plan.state === 'done') return [];
+  // Release 0.1.0 marks a revocation by its storage key.
+  if (
+    changes.length === 1 &&
+    (await hasMark(tx, markKey(core, set.id, keyOfOwner(owner, changes[0]?.key ?? ''))))
+  )
+    return [];
+  const found: Found[] = [];
+  for (const { kind = how.kind, name = plan.name, apply, isCertain, danger } of await plan.restrictions()) {
+    const mark = markKey(core, set.id, `${id} ${kind}`);
+    if (await hasMark(tx, mark)) continue;
+    const isUndone =
+      set.cause === 'restore' && (kind === 'secret' || (kind === 'key' && plan.action !== 'write'));
+    const doubt = isUndone ? UNDONE : (danger ?? (isCertain ? '' : reasonOf(plan)));
+    found.push({
+      kind,
+      name: name || path.slice(path.lastIndexOf('/') + 1),
+      path,
+      writes: path,
+      action: plan.action,
+      changedSince: plan.isTouched && plan.state === 'conflict' && !isCertain,
+      ...(doubt !== '' && { doubt }),
+      async revoke() {
+        if (apply === undefined) return plan.apply();
+        await apply();
+        putMark(tx, mark);
+      },
+    });
+  }
+  return found;
+}
+
+async function note(
+  core: Core,
+  { set }: KeptSet,
+  { revived }: Findings,
+  of: Pick<LostWrite, 'id' | 'owner' | 'time' | 'item'>,
+  findIn: Revived['findIn'],
+): Promise<void> {
+  const id = toHex(core.env.crypto.sha256(utf8(of.id))).slice(0, ID_DIGITS);
+  // The former primary and a performance secondary may both keep a write. An incomplete set knows less about it.
+  if (!set.complete && revived.has(id)) return;
+  const found = await core.store.read((tx) => findIn(withoutWrites(tx)));
+  if (found === undefined) return;
+  const { owner, time, item } = of;
+  const { kind, name, path = mountRequestPath(owner.mount), action = 'revoke', doubt } = found;
+  const shown = {
+    id,
+    kind,
+    name,
+    path,
+    action,
+    revoked_time: time === undefined ? null : rfc3339(time),
+    set: set.id,
+    changed_since: found.changedSince === true,
+    needs_id: doubt !== undefined,
+    reason: doubt ?? '',
+  };
+  revived.set(id, { owner, item, shown, findIn });
+}
+
+async function listRevived({ core }: { readonly core: Core }): Promise<Response> {
+  const findings = await findRevived(core);
+  const credentials = [...findings.revived.values()].map(({ shown }) => shown);
+  return { data: { credentials, ...completeness(findings) } };
+}
+
+export const revivedRoutes = systemRoutes([sysReplicationDrRevived, sysReplicationPerformanceRevived], {
+  read: listRevived,
+});

@@ -1,0 +1,136 @@
+/**
+ * How tokens and leases ended on a former primary. One that ran on while it was cut off has let many expire that their
+ * holders renewed here: those were never revoked. The index of lease ends tells the two apart, by its keys alone.
+ */
+
+import { TOKEN_DEPTH_MAX } from '../../../../base/limits.ts';
+import { dueLeaseAt } from '../../../../model/leases/expiry.ts';
+import type { LeaseRow } from '../../../../model/leases/lease.ts';
+import { revokeLease } from '../../../../model/leases/revoke.ts';
+import { type RevivedCredential, usesLeft } from '../../../../model/logical/lost-writes.ts';
+import type { TokenDeps } from '../../../../model/tokens/deps.ts';
+import {
+  authLeaseId,
+  LEASE_EXPIRES_PREFIX,
+  LEASE_PREFIX,
+  leaseKey,
+  PARENT_PREFIX,
+  REVOKED_PREFIXES_KEY,
+  TOKEN_PREFIX,
+  tokenKey,
+} from '../../../../model/tokens/keys.ts';
+import { revocableToken } from '../../../../model/tokens/lookup.ts';
+import { revokeOrphan, revokeTree } from '../../../../model/tokens/revoke.ts';
+import type { TokenEntry } from '../../../../model/tokens/token.ts';
+import { isWrappingToken } from '../../../../model/wrapping/wrap.ts';
+import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../../../storage/barrier/store.ts';
+import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
+import type { LostChange } from '../stranded/lost-changes.ts';
+import { hasMark, putMark } from '../stranded/marks.ts';
+
+type Ending = { readonly time: number; readonly how: 'expired' | 'revoked' };
+
+export class Endings {
+  /** The former primary stopped in the middle of revoking a prefix. */
+  unfinishedPrefix = false;
+  readonly #deps: TokenDeps;
+  readonly #byLease = new Map<string, Ending>();
+  /** Tokens that were revoked without their children. */
+  readonly #orphaning = new Set<string>();
+  /** By token, whether its first lost change was a use. A renewal or the loss of its parent changes other keys of it too. */
+  readonly #spending = new Map<string, boolean>();
+
+  constructor(deps: TokenDeps) {
+    this.#deps = deps;
+  }
+
+  concern(key: string): boolean {
+    return key.startsWith(TOKEN_PREFIX) || key.startsWith(LEASE_PREFIX);
+  }
+
+  see({ ops, time }: LogRecord): void {
+    const written = new Set(ops.filter(({ value }) => value !== undefined).map(({ key }) => key));
+    const newEnds = [...written].filter((key) => key.startsWith(LEASE_EXPIRES_PREFIX)).map(dueLeaseAt);
+    const renewed = new Set(newEnds.filter(({ expireTime }) => expireTime > time).map(({ id }) => id));
+    const others = new Set(
+      ops.map(({ key }) => /^local\/(?:lease|token\/parent)\/.*([0-9a-f]{64})$/.exec(key)?.[1]),
+    );
+    for (const { key } of ops) {
+      if (key === REVOKED_PREFIXES_KEY) this.unfinishedPrefix = written.has(key);
+      const tokenId = key.startsWith(TOKEN_PREFIX) ? key.slice(TOKEN_PREFIX.length) : undefined;
+      if (tokenId !== undefined && !this.#spending.has(tokenId))
+        this.#spending.set(tokenId, !others.has(tokenId));
+      if (written.has(key)) continue;
+      if (key.startsWith(PARENT_PREFIX)) {
+        const [parent = '', child = ''] = key.slice(PARENT_PREFIX.length).split('/');
+        if (written.has(tokenKey(child))) this.#orphaning.add(parent);
+      } else if (key.startsWith(LEASE_EXPIRES_PREFIX)) {
+        const { id, expireTime } = dueLeaseAt(key);
+        if (!renewed.has(id) && !this.#byLease.has(id))
+          this.#byLease.set(id, { time, how: expireTime > time ? 'revoked' : 'expired' });
+      }
+    }
+  }
+
+  /** `mark` is set once the spent uses of a token are taken off here. */
+  async revived(tx: Tx, change: LostChange, mark: string): Promise<RevivedCredential | undefined> {
+    const { key, value, time } = change;
+    if (key.startsWith(LEASE_PREFIX)) return this.#lease(tx, key.slice(LEASE_PREFIX.length));
+    if (value !== undefined) return this.#uses(tx, change, parseJsonEntry<TokenEntry>(value), mark);
+    return time === undefined ? undefined : this.#token(tx, key.slice(TOKEN_PREFIX.length), time);
+  }
+
+  async #uses(
+    tx: Tx,
+    { key, first }: LostChange,
+    lost: TokenEntry,
+    mark: string,
+  ): Promise<RevivedCredential | undefined> {
+    const token = lost.numUses === 0 ? undefined : await revocableToken(tx, this.#deps, lost.id);
+    if (token === undefined || (await hasMark(tx, mark))) return undefined;
+    const numUses = this.#spending.get(lost.id)
+      ? usesLeft(token.numUses, (first ? parseJsonEntry<TokenEntry>(first) : lost).numUses, lost.numUses)
+      : Math.min(token.numUses, lost.numUses);
+    if (numUses === token.numUses) return undefined;
+    return {
+      kind: 'token-uses',
+      name: token.accessor,
+      path: token.path,
+      revoke: async () => {
+        putMark(tx, mark);
+        if (numUses <= 0) await revokeTree(tx, this.#deps, lost.id);
+        else putJson(tx, key, { ...(await getJson<TokenEntry>(tx, key)), numUses });
+      },
+    };
+  }
+
+  async #token(tx: Tx, id: string, time: number): Promise<RevivedCredential | undefined> {
+    const token = await revocableToken(tx, this.#deps, id);
+    if (token === undefined || (await this.#hadExpired(tx, id, time))) return undefined;
+    const revoke = this.#orphaning.has(id) ? revokeOrphan : revokeTree;
+    const kind = isWrappingToken(token) ? 'wrapping-token' : 'token';
+    return { kind, name: token.accessor, path: token.path, revoke: () => revoke(tx, this.#deps, id) };
+  }
+
+  async #lease(tx: Tx, id: string): Promise<RevivedCredential | undefined> {
+    const ending = this.#byLease.get(id);
+    if (ending?.how !== 'revoked') return undefined;
+    const lease = await getJson<LeaseRow>(tx, leaseKey(id));
+    if (lease?.kind !== 'secret' || lease.attempts !== undefined || lease.cancelled) return undefined;
+    if (await this.#hadExpired(tx, lease.tokenId, ending.time)) return undefined;
+    return { kind: 'lease', name: id, path: lease.path, revoke: () => revokeLease(tx, this.#deps, id) };
+  }
+
+  /** Whether a token, or one above it, had expired there by `time`. */
+  async #hadExpired(tx: Tx, tokenId: string, time: number): Promise<boolean> {
+    for (let id = tokenId, depth = 0; id !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
+      const token = await getJson<TokenEntry>(tx, tokenKey(id));
+      if (token === undefined) break;
+      const ending = this.#byLease.get(authLeaseId(token));
+      if (ending?.how === 'expired' && ending.time <= time) return true;
+      id = token.parent;
+    }
+    return false;
+  }
+}

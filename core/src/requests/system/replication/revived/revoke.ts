@@ -1,0 +1,47 @@
+import { sysReplicationPerformanceRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-performance-operations';
+import { sysReplicationDrRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-safety';
+import { mapInTurns, paceOf } from '../../../../base/pace.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import type { Response } from '../../../../model/logical/request.ts';
+import { type SystemContext, systemRoutes } from '../../../kernel/core.ts';
+import { completeness, findRevived } from '../revived.ts';
+import { deniedTo, mendEach, mustChoose } from '../stranded/mend.ts';
+
+type Call = Pick<SystemContext<typeof sysReplicationDrRevivedRevoke>, 'core' | 'fields' | 'caller'>;
+
+async function revokeRevived({ core, fields, caller }: Call): Promise<Response> {
+  const ids = new Set(fields.ids?.map((id) => id.trim().toLowerCase()));
+  mustChoose('ids', ids.size, fields.all);
+  const findings = await findRevived(core);
+  // The message leaves the id out: it may be a token that was pasted by mistake.
+  if ([...ids].some((id) => !findings.revived.has(id)))
+    throw badRequest('one of the ids is not in the list of revived credentials; nothing was revoked');
+  const chosen = [...findings.revived].filter(([id]) => fields.all || ids.has(id)).map(([, one]) => one);
+  const { outcomes, headers } = await mendEach(core, chosen, async (tx, { findIn }) => {
+    const found = await findIn(tx);
+    const denied = found?.writes && deniedTo(caller, found.writes);
+    if (denied) return denied;
+    if (found?.doubt !== undefined && fields.all)
+      return { result: 'skipped', reason: `${found.doubt}: name its id to revoke it` };
+    await found?.revoke();
+    return { result: 'revoked', reason: '' };
+  });
+  const revoked = outcomes.filter(({ result }) => result === 'revoked').length;
+  const { replication } = core;
+  const { history } =
+    replication.drMode() === 'disabled' && replication.performance.mode() !== 'disabled'
+      ? replication.performanceMonitor
+      : replication;
+  if (revoked > 0)
+    history.record('revived-revoked', 'info', `An operator revoked revived credentials: ${revoked}.`);
+  const results = await mapInTurns(outcomes, paceOf(core.env), ({ item, ...outcome }) => ({
+    ...item.shown,
+    ...outcome,
+  }));
+  return { data: { results, revoked, ...completeness(findings) }, headers };
+}
+
+export const revivedRevokeRoutes = systemRoutes(
+  [sysReplicationDrRevivedRevoke, sysReplicationPerformanceRevivedRevoke],
+  { update: revokeRevived },
+);

@@ -1,0 +1,104 @@
+import {
+  sysReplicationDrSecondaryStranded,
+  sysReplicationDrSecondaryStrandedSet,
+  sysReplicationDrStranded,
+  sysReplicationDrStrandedSet,
+} from '@holdfast/api/endpoints/sys-replication';
+import {
+  sysReplicationPerformanceStranded,
+  sysReplicationPerformanceStrandedSet,
+} from '@holdfast/api/endpoints/sys-replication-performance-operations';
+import { badRequest, notFound } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { listQuarantined, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
+import { type Core, systemRoutes } from '../../kernel/core.ts';
+import { namesOf } from './stranded/names.ts';
+import { storedPlaces } from './stranded/stored-places.ts';
+
+const CHANGES_MAX = 10_000;
+
+/** All sets, oldest first. */
+async function listSets(core: Core): Promise<Response> {
+  const sets = await core.replication.strandedSets();
+  const quarantined = (await core.store.read(listQuarantined)).map(setJson);
+  return { data: { sets: sets.map(setJson), ...(quarantined.length > 0 && { quarantined }) } };
+}
+
+export function setJson(set: StrandedSet): Json {
+  return {
+    id: set.id,
+    kept_time: rfc3339(set.kept),
+    cluster_id: set.setId,
+    epoch: set.performanceEpoch ?? set.epoch?.counter ?? null,
+    first_index: set.from,
+    last_index: set.to,
+    records: set.records,
+    operations: set.operations,
+    first_time: set.records === 0 ? null : rfc3339(set.firstTime),
+    last_time: set.records === 0 ? null : rfc3339(set.lastTime),
+    complete: set.complete,
+    ...(set.cause && { cause: set.cause }),
+  };
+}
+
+/** The one of `ids` that begins with `given`, as people shorten it; `given` when none does. Refusal 400 when several do. */
+export function wholeId(ids: readonly string[], given: string): string {
+  if (ids.includes(given)) return given;
+  const [found = given, another] = ids.filter((id) => id.startsWith(given));
+  if (another === undefined) return found;
+  throw badRequest(`several stranded sets have an id that begins with "${given}": give more of it`);
+}
+
+export async function setId(core: Core, given: string): Promise<string> {
+  return wholeId(
+    (await core.replication.strandedSets()).map(({ id }) => id),
+    given,
+  );
+}
+
+/** The changes of one set. Refusal 404 for an unknown id. */
+async function showSet(core: Core, id: string, from: number, limit: number): Promise<Response> {
+  if (from < 0 || limit < 1 || limit > CHANGES_MAX)
+    throw badRequest(`limit must be between 1 and ${CHANGES_MAX}`);
+  const whole = await setId(core, id);
+  const changes = await core.replication.strandedChanges(whole, from, limit);
+  if (changes === undefined) throw notFound();
+  const placeOf = await storedPlaces(core, changes);
+  const nameOf = await namesOf(core, whole, { changes, isFirst: from === 0, isLast: changes.length < limit });
+  return {
+    data: {
+      id: whole,
+      changes: changes.map((change) => {
+        const { path, kind } = nameOf(change);
+        return {
+          ...change,
+          time: rfc3339(change.time),
+          ...(placeOf(change.key) ?? { path, version: null }),
+          kind,
+        };
+      }),
+      next_index: changes.length < limit ? null : (changes.at(-1)?.index ?? 0) + 1,
+    },
+  };
+}
+
+/** Drops a set. Refusal 404 for an unknown id. */
+async function dropSet(core: Core, id: string): Promise<Response> {
+  if (!(await core.replication.dropStranded(await setId(core, id)))) throw notFound();
+  return NO_CONTENT;
+}
+
+export const strandedRoutes = [
+  ...systemRoutes(
+    [sysReplicationDrStranded, sysReplicationDrSecondaryStranded, sysReplicationPerformanceStranded],
+    { read: ({ core }) => listSets(core) },
+  ),
+  ...systemRoutes(
+    [sysReplicationDrStrandedSet, sysReplicationDrSecondaryStrandedSet, sysReplicationPerformanceStrandedSet],
+    {
+      read: ({ core, fields }) => showSet(core, fields.id, fields.from, fields.limit),
+      delete: ({ core, fields }) => dropSet(core, fields.id),
+    },
+  ),
+];

@@ -1,0 +1,237 @@
+/** A stranded set, folded: what each key was before the lost writes, and what they left of it. */
+
+import { ROLES as TOKEN_ROLES } from '../../../../backends/auth/token/role.ts';
+import { type Bytes, toHex } from '../../../../base/bytes.ts';
+import { parseBuiltinUuid } from '../../../../base/namespace.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import { Fault, Refusal } from '../../../../base/refusal.ts';
+import { ROOT as IDENTITY, LOCAL_ROOT as LOCAL_IDENTITY } from '../../../../model/identity/keys.ts';
+import type { Backend } from '../../../../model/logical/backend.ts';
+import type { Mending } from '../../../../model/logical/lost-writes.ts';
+import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
+import { MIGRATION_KEY } from '../../../../model/mounts/layout.ts';
+import type { MountEntry } from '../../../../model/mounts/mount.ts';
+import { mountView } from '../../../../model/mounts/split-view.ts';
+import { mountAt, mountByUuid } from '../../../../model/mounts/table.ts';
+import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import { keyringIn, replacedIn, walEntriesIn } from '../../../../replication/skeleton/stranded/rows.ts';
+import { inNamespace, logicalKey, storedKey } from '../../../../storage/barrier/namespace-view.ts';
+import { isSetKey } from '../../../../storage/barrier/set-keys.ts';
+import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
+import { viewOf } from '../../../../storage/barrier/view.ts';
+import type { LogRecord, Op } from '../../../../storage/ledger/ledger.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
+
+/** The mount here that a key belongs to, and the prefix of its storage. Tokens, leases and policies belong to `sys/`, and have whole keys, as identity and token roles do. In a namespace those are its logical keys. */
+export type Owner = {
+  readonly mount: MountEntry;
+  readonly backend: Backend | undefined;
+  readonly prefix: string;
+  /** The loss window made the mount, so this cluster may lack it. */
+  readonly isLost?: boolean;
+};
+
+export type LostChange = {
+  readonly owner: Owner;
+  /** Below the owner's prefix. */
+  readonly key: string;
+  /** Hash of the stored value before the first lost write; '' when there was none, undefined when the log no longer told. */
+  readonly was: string | undefined;
+  /** Plaintext; undefined when it was deleted. */
+  readonly value: Bytes | undefined;
+  /** What the first lost write left, when that is small. */
+  readonly first: Bytes | undefined;
+  readonly time: number | undefined;
+};
+
+/** One operation of the set. `record` is undefined for an entry that a repair replaced. */
+export type LostOp = {
+  /** Undefined for a key of a mount that this cluster lacks. */
+  readonly owner: Owner | undefined;
+  readonly key: string;
+  readonly value: () => Bytes | undefined;
+  readonly record: LogRecord | undefined;
+};
+
+export type Fold = {
+  readonly wants: (op: LostOp) => boolean;
+  readonly sees?: (record: LogRecord) => void;
+  /** Hears of each change of a key that is wanted. */
+  readonly each?: (change: LostChange, record: LogRecord | undefined) => void;
+  /** Mounts that own their keys, whether this cluster has them or not. */
+  readonly lostMounts?: readonly MountEntry[];
+};
+
+/** What one request may hold in memory, and what a change costs beside its key and value. */
+const FOLDED_BYTES_MAX = 256 * 1024 * 1024;
+const CHANGE_BYTES = 512;
+const FIRST_BYTES_MAX = 16 * 1024;
+
+const SYSTEM: Owner = { mount: SYSTEM_MOUNT, backend: undefined, prefix: '' };
+
+/** Where `key` of `owner` is stored. */
+export function keyOfOwner(owner: Owner | undefined, key: string): string {
+  return storedKey(owner?.mount.namespace, (owner?.prefix ?? '') + key);
+}
+
+/** Refusal 503 when the keeper fails meanwhile, 413 when more is wanted than fits in memory. */
+export async function lostChanges(core: Core, kept: KeptSet, fold: Fold): Promise<Iterable<LostChange>> {
+  try {
+    return await folded(core, kept, fold);
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error;
+    throw new Refusal(503, `the stranded set ${kept.set.id} could not be read: ${error.message}`);
+  }
+}
+
+/** Hash of what is stored at `key` now, '' when nothing is. `tx` runs again when that changes before its commit. */
+export async function storedHash({ barrier, env }: Core, tx: ReadTx, key: string): Promise<string> {
+  if ((await tx.get(key)) === undefined) return '';
+  const stored = await barrier.ledger.begin().get(key);
+  return stored === undefined ? '' : toHex(env.crypto.sha256(stored));
+}
+
+/** Where `changes` of one owner are mended in `tx`; undefined when the mount has gone meanwhile. */
+export async function mendingOf(
+  core: Core,
+  whole: Tx,
+  owner: Owner,
+  changes: readonly LostChange[],
+  { wasPutBack = false, related = new RelatedRows() }: Partial<Pick<Mending, 'wasPutBack' | 'related'>> = {},
+): Promise<Mending | undefined> {
+  const here = owner === SYSTEM ? SYSTEM_MOUNT : await mountByUuid(whole, owner.mount, owner.mount.uuid);
+  const mount = here ?? (owner.isLost ? owner.mount : undefined);
+  if (mount === undefined) return undefined;
+  const tx = inNamespace(whole, mount.namespace);
+  const touched = new Set<string>();
+  for (const { key, was } of changes)
+    if (was !== (await storedHash(core, tx, keyOfOwner(owner, key)))) touched.add(key);
+  const firsts = new Map(changes.map(({ key, first }) => [key, first]));
+  const view = await viewOfOwner(tx, owner);
+  return {
+    env: core.env,
+    tx,
+    view,
+    mount,
+    untouched: touched.size === 0,
+    touched,
+    isNew: changes.every(({ was }) => was === ''),
+    wasPutBack,
+    firsts,
+    related,
+  };
+}
+
+/** What the rules of an owner see. A backend with local paths has one view, whichever prefix the lost write had. */
+export async function viewOfOwner(tx: Tx, { mount, backend, prefix }: Owner): Promise<Tx> {
+  return backend?.localPaths === undefined ? viewOf(tx, prefix) : mountView(tx, mount, backend.localPaths);
+}
+
+/**
+ * The migration to another layout changes no data, so its WAL entries hold no lost write. Another write at that time deletes
+ * an entry at its old place while it stores it at the new one, and counts as one change.
+ */
+function writesIn({ ops }: LogRecord): LogRecord['ops'] {
+  if (ops.some(({ key, was }) => key === MIGRATION_KEY && was !== undefined)) return [];
+  const inMount = (key: string) => /^\w+\/(logical\/.+)$/s.exec(key)?.[1];
+  const deleted = new Map(ops.filter(({ value }) => value === undefined).map((op) => [inMount(op.key), op]));
+  deleted.delete(undefined);
+  const replaced = new Set<Op>();
+  const writes = ops.map((op) => {
+    const old = op.value && deleted.get(inMount(op.key));
+    if (old === undefined) return op;
+    replaced.add(old);
+    return { ...op, was: op.was ?? old.was };
+  });
+  return writes.filter((op) => !replaced.has(op));
+}
+
+async function folded(
+  core: Core,
+  { set, rows }: KeptSet,
+  { wants, sees, each, lostMounts = [] }: Fold,
+): Promise<Iterable<LostChange>> {
+  const keyring = await keyringIn(rows, set);
+  const open = keyring && core.barrier.openerOf(keyring);
+  const ownerOf = await owners(core, lostMounts);
+  const pace = paceOf(core.env);
+  const changes = new Map<string, LostChange>();
+  let bytes = 0;
+  const take = async (op: Pick<Op, 'key' | 'value'>, replaced: string | undefined, record?: LogRecord) => {
+    await pace();
+    const owner = await ownerOf(op.key);
+    const key = (owner?.prefix === '' && logicalKey(op.key)?.key) || op.key.slice(owner?.prefix.length);
+    const opened = () => op.value && open?.(op.key, op.value);
+    if (!wants({ owner, key, value: opened, record }) || owner === undefined) return;
+    const value = opened();
+    if (op.value !== undefined && value === undefined)
+      throw new Fault('the keys of this cluster do not open it');
+    const before = changes.get(op.key);
+    const was = before?.was ?? replaced;
+    const small = (value?.length ?? 0) <= FIRST_BYTES_MAX ? value : undefined;
+    const change = { owner, key, was, value, first: before ? before.first : small, time: record?.time };
+    each?.(change, record);
+    if (was === '' && value === undefined) changes.delete(op.key);
+    else changes.set(op.key, change);
+    bytes += sizeOf(changes.get(op.key)) - sizeOf(before);
+    if (bytes > FOLDED_BYTES_MAX)
+      throw new Refusal(
+        413,
+        `the stranded set ${set.id} is too large to compare at once: narrow it with "prefix"`,
+      );
+  };
+  for await (const record of walEntriesIn(rows, set)) {
+    sees?.(record);
+    for (const op of writesIn(record)) await take(op, op.was === undefined ? '' : toHex(op.was), record);
+  }
+  const followsSet = core.replication.performance.mode() === 'secondary';
+  for await (const entry of replacedIn(rows, set)) {
+    // These came from the performance primary.
+    if (followsSet && isSetKey(entry.key)) continue;
+    // A resync also replaces what is damaged, or what another branch's keys encrypted.
+    if (set.cause === 'damage' && open !== undefined && open(entry.key, entry.value) === undefined) continue;
+    if (!changes.has(entry.key)) await take(entry, undefined);
+  }
+  return changes.values();
+}
+
+function sizeOf(change: LostChange | undefined): number {
+  if (change === undefined) return 0;
+  const { key, value, first } = change;
+  return CHANGE_BYTES + key.length + (value?.length ?? 0) + (first === value ? 0 : (first?.length ?? 0));
+}
+
+async function owners(
+  { store, backends }: Core,
+  lostMounts: readonly MountEntry[],
+): Promise<(key: string) => Promise<Owner | undefined>> {
+  const builtin = async (table: MountEntry['table'], name: string) => {
+    const mount = await store.read((tx) => mountAt(tx, table, `${name}/`));
+    return mount && { mount, backend: backends.find((one) => one.name === name), prefix: '' };
+  };
+  const identity = await builtin('mounts', 'identity');
+  const token = await builtin('auth', 'token');
+  const known = new Map<string, Owner | undefined>();
+  return async (key) => {
+    const [prefix, area, uuid = ''] = /^\w+\/(logical|auth)\/([^/]+)\//.exec(key) ?? [];
+    if (prefix === undefined) {
+      if (key.startsWith(IDENTITY) || key.startsWith(LOCAL_IDENTITY)) return identity;
+      return key.startsWith(TOKEN_ROLES.from) || key.startsWith(TOKEN_ROLES.to) ? token : SYSTEM;
+    }
+    if (known.has(prefix)) return known.get(prefix);
+    const [table, kind] = area === 'auth' ? (['auth', 'auth'] as const) : (['mounts', 'secret'] as const);
+    // A shared mount may keep rows below `local/` too.
+    const here = await store.read(
+      async (tx) =>
+        (await mountByUuid(tx, { table, local: false }, uuid)) ??
+        mountByUuid(tx, { table, local: true }, uuid),
+    );
+    const lost = lostMounts.find((one) => one.uuid === uuid);
+    const mount = here ?? lost;
+    const backend = backends.find((one) => one.kind === kind && one.name === mount?.type);
+    const below = parseBuiltinUuid(uuid) === undefined ? prefix : '';
+    known.set(prefix, mount && { mount, backend, prefix: below, isLost: lost !== undefined });
+    return known.get(prefix);
+  };
+}

@@ -1,0 +1,96 @@
+/** The API path of each change of a stranded set that this cluster keeps. */
+
+import type { Slot } from '../../../../base/memory.ts';
+import { Refusal } from '../../../../base/refusal.ts';
+import { BOOKKEEPING } from '../../../../model/logical/lost-writes.ts';
+import { ownStrandedRows } from '../../../../replication/skeleton/stranded/rows.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { lostWrites } from '../put-back/lost-writes.ts';
+import { keyOfOwner } from './lost-changes.ts';
+
+export type Name = { readonly path: string; readonly kind: string };
+
+/** `index` is undefined for an entry that a repair replaced. */
+type Change = { readonly index: number | undefined; readonly key: string };
+type NameOf = (change: Change) => Name;
+
+type Pass = { readonly id: string; readonly nameOf: NameOf; readonly covers: (change: Change) => boolean };
+
+/** Changes that one pass names: ten of the largest pages. */
+const NAMED_MAX = 100_000;
+
+/** A name may follow from any record of the set, so the pages of one reader share a pass over it. */
+const LAST_PASS: Slot<{ pass: Pass | undefined }> = { create: () => ({ pass: undefined }) };
+
+/** The first page reads the set anew, and the last one frees the names. */
+export async function namesOf(
+  core: Core,
+  id: string,
+  page: { readonly changes: readonly Change[]; readonly isFirst: boolean; readonly isLast: boolean },
+): Promise<NameOf> {
+  const last = core.memory.of(LAST_PASS);
+  const known = last.pass;
+  const fits = known?.id === id && !page.isFirst && page.changes.every(known.covers);
+  const pass = fits ? known : await readNames(core, id, page.changes[0]);
+  last.pass = page.isLast ? undefined : pass;
+  return pass.nameOf;
+}
+
+async function readNames(core: Core, id: string, first: Change | undefined): Promise<Pass> {
+  let named = 0;
+  const records = new Map<number | undefined, Map<string, Name>>();
+  /** Names that need more than the key and the value, by storage key or by collection and record. */
+  const located = new Map<string, Name>();
+  const collectionAt = (uuid: string, path: string, index: number | undefined) => `${uuid} ${path} ${index}`;
+  const collections = new Map<string, readonly [uuid: string, path: string]>();
+  const set = (await core.replication.strandedSets()).find((one) => one.id === id);
+  try {
+    const writes =
+      set &&
+      (await lostWrites(
+        core,
+        { set, keeper: '', rows: ownStrandedRows(core.store) },
+        {
+          rule: (rule) => 'items' in rule || rule.locate !== undefined,
+          carriesRows: false,
+          sees({ owner, key, record }, ruling) {
+            const whole = keyOfOwner(owner, key);
+            const hasBegun = named > 0 || (record?.index === first?.index && whole === first?.key);
+            if (!hasBegun || named === NAMED_MAX) return;
+            named += 1;
+            const rule = ruling.way === 'items' ? ruling.rules[0] : ruling.rule;
+            const names = records.get(record?.index) ?? new Map<string, Name>();
+            records.set(record?.index, names.set(whole, { path: ruling.path, kind: rule?.kind ?? '' }));
+            if (rule && 'items' in rule) collections.set(whole, [owner?.mount.uuid ?? '', rule.path]);
+          },
+        },
+      ));
+    for (const { path, how, owner, changes, item } of writes ?? []) {
+      const keys = item
+        ? item.records.map(({ index }) => collectionAt(item.owner.mount.uuid, item.rule.path, index))
+        : changes.map(({ key }) => keyOfOwner(owner, key));
+      for (const key of keys) if (!located.has(key)) located.set(key, { path, kind: how.kind });
+    }
+  } catch (error) {
+    // A set that does not open still shows its keys.
+    if (!(error instanceof Refusal)) throw error;
+  }
+  const own = ({ index, key }: Change): Name => {
+    const collection = collections.get(key);
+    const name =
+      located.get(collection ? collectionAt(...collection, index) : key) ?? records.get(index)?.get(key);
+    return name ?? { path: `sys/raw/${key}`, kind: 'entry' };
+  };
+  const mains = new Map<number, string | undefined>();
+  const nameOf: NameOf = (change) => {
+    const { index } = change;
+    const name = own(change);
+    if (name.kind !== BOOKKEEPING || index === undefined) return name;
+    if (!mains.has(index)) {
+      const main = [...(records.get(index) ?? [])].find(([, { kind }]) => kind !== BOOKKEEPING);
+      mains.set(index, main && own({ index, key: main[0] }).path);
+    }
+    return { ...name, path: mains.get(index) ?? name.path };
+  };
+  return { id, nameOf, covers: ({ index, key }) => records.get(index)?.has(key) === true };
+}

@@ -1,0 +1,62 @@
+import {
+  sysReplicationDrSecondaryStrandedRecords,
+  sysReplicationDrStrandedRecords,
+} from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationPerformanceStrandedRecords } from '@holdfast/api/endpoints/sys-replication-performance-operations';
+import { readDocument } from '../../../../backends/engines/document.ts';
+import { inTurns, paceOf } from '../../../../base/pace.ts';
+import { badRequest, notFound } from '../../../../base/refusal.ts';
+import { rfc3339 } from '../../../../base/time.ts';
+import type { Json, Response } from '../../../../model/logical/request.ts';
+import { type Core, systemRoutes } from '../../../kernel/core.ts';
+import { setId } from '../stranded.ts';
+import { namesOf } from './names.ts';
+import { storedPlaces } from './stored-places.ts';
+
+const RECORDS_MAX = 1000;
+
+/** The writes of one set with the values of key-value mounts. Refusal 404 for an unknown id. */
+async function exportSet(core: Core, id: string, from: number, limit: number): Promise<Response> {
+  if (from < 0 || limit < 1 || limit > RECORDS_MAX)
+    throw badRequest(`limit must be between 1 and ${RECORDS_MAX}`);
+  const whole = await setId(core, id);
+  // The keys come first: their mounts say which values may be opened.
+  const keys = await core.replication.exportStranded(whole, { from, limit }, () => false);
+  const placeOf = await storedPlaces(core, keys.records ?? []);
+  const { records, next } = await core.replication.exportStranded(
+    whole,
+    { from, limit },
+    (key) => placeOf(key) !== undefined,
+  );
+  if (records === undefined) throw notFound();
+  const nameOf = await namesOf(core, whole, {
+    changes: records,
+    isFirst: from === 0,
+    isLast: next === undefined,
+  });
+  const pace = paceOf(core.env);
+  const shown: Json[] = [];
+  for (const { index, time, key, action, value } of records) {
+    shown.push({
+      index: index ?? null,
+      time: time === undefined ? null : rfc3339(time),
+      key,
+      action,
+      ...nameOf({ index, key }),
+      version: null,
+      ...placeOf(key),
+      value: value === undefined ? null : await inTurns(readDocument(value), pace),
+    });
+    await pace();
+  }
+  return { data: { id: whole, records: shown, next_index: next ?? null } };
+}
+
+export const strandedRecordsRoutes = systemRoutes(
+  [
+    sysReplicationDrStrandedRecords,
+    sysReplicationDrSecondaryStrandedRecords,
+    sysReplicationPerformanceStrandedRecords,
+  ],
+  { read: ({ core, fields }) => exportSet(core, fields.id, fields.from, fields.limit) },
+);

@@ -1,0 +1,46 @@
+/** Where clients would write what a storage key of a mount holds, as far as its engine can tell. */
+import { paceOf } from '../../../../base/pace.ts';
+import type { StoredPlace } from '../../../../model/logical/backend.ts';
+import { type MountEntry, mountPrefix } from '../../../../model/mounts/mount.ts';
+import { smallTable } from '../../../../model/mounts/stored-table.ts';
+import { mountByUuid } from '../../../../model/mounts/table.ts';
+import type { Core } from '../../../kernel/core.ts';
+
+type Keyed = { readonly key: string };
+
+/** Tells the places of the keys of `changes`, by the mounts there are now; undefined for a key that no client writes. */
+export async function storedPlaces(
+  core: Core,
+  changes: readonly Keyed[],
+): Promise<(key: string) => StoredPlace | undefined> {
+  // A secondary caches nothing, and would parse a list anew for each look-up.
+  const mounts = (await core.store.read((tx) => smallTable(tx, 'mounts'))) ?? (await mountsOf(core, changes));
+  const byPrefix = new Map(mounts.map((mount) => [mountPrefix(mount), mount]));
+  return (key) => {
+    const prefix = prefixOf(key);
+    const mount = byPrefix.get(prefix);
+    if (mount === undefined) return undefined;
+    const backend = core.backends.find(({ kind, name }) => kind === 'secret' && name === mount.type);
+    return backend?.placeOf?.(mount, key.slice(prefix.length));
+  };
+}
+
+/** `<class>/logical/<uuid>/` for a key of a secrets engine. */
+function prefixOf(key: string): string {
+  return `${key.split('/', 3).join('/')}/`;
+}
+
+async function mountsOf({ store, env }: Core, changes: readonly Keyed[]): Promise<readonly MountEntry[]> {
+  const pace = paceOf(env);
+  const mounts: MountEntry[] = [];
+  for (const prefix of new Set(changes.map(({ key }) => prefixOf(key)))) {
+    const [keyClass, area, id = ''] = prefix.split('/');
+    if (area !== 'logical') continue;
+    const mount = await store.read((tx) =>
+      mountByUuid(tx, { table: 'mounts', local: keyClass === 'local' }, id),
+    );
+    if (mount !== undefined) mounts.push(mount);
+    await pace();
+  }
+  return mounts;
+}
