@@ -10,7 +10,7 @@ import { dialPrimary } from '../../core/src/replication/dr/protocol/dial.ts';
 import { helloOf } from '../../core/src/replication/dr/protocol/greeting.ts';
 import { linkOfPayload } from '../../core/src/replication/link/enroll/activation.ts';
 import { expectFrame } from '../../core/src/replication/link/frames/channel.ts';
-import { PIECE_BYTES_MAX } from '../../core/src/replication/sync/file-frames.ts';
+import { PIECE_BYTES_MAX } from '../../core/src/storage/ledger/copy/by-files.ts';
 import { STORE_FORMAT } from '../../core/src/storage/ledger/folder/checked-file.ts';
 import { clusterPort } from '../../server/src/cluster/port.ts';
 import { tlsNetwork } from '../../server/src/cluster/tls-network.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PIECE_BYTES_MAX } from '@holdfast/core/replication/sync/file-frames';
+import { PIECE_BYTES_MAX } from '@holdfast/core/storage/ledger/copy/by-files';
 import { FrameAssembler } from './frame-assembler.ts';
 import { FramePool } from './frame-pool.ts';
 

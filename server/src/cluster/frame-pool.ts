@@ -4,7 +4,7 @@
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { FrameBuffers } from '@holdfast/core/replication/link/network';
-import { PIECE_BYTES_MAX } from '@holdfast/core/replication/sync/file-frames';
+import { PIECE_BYTES_MAX } from '@holdfast/core/storage/ledger/copy/by-files';
 
 /** A piece, and the other fields of its frame. */
 const BUFFER_BYTES: number = PIECE_BYTES_MAX + 64;

@@ -5,6 +5,7 @@ import type { Env, Signal } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
 import { DamagedData } from '../../storage/engine/engine.ts';
+import { importGeneration } from '../../storage/ledger/copy/files/member-generation.ts';
 import type { EngineLedger } from '../../storage/ledger/engine-ledger.ts';
 import { isIntact } from '../../storage/ledger/integrity/sum-check.ts';
 import { Journal } from '../../storage/ledger/journal.ts';
@@ -174,13 +175,8 @@ export class Copier {
     this.#note(source, 'receiving', 0, 1);
     const copy = await peers.openCopy(source, swapId, signal);
     try {
-      const total = copy.files.reduce((sum, { bytes }) => sum + bytes, 0);
-      await local.store.receiveCopy(
-        generation,
-        copy,
-        (bytes) => this.#note(source, 'receiving', bytes, total),
-        signal,
-      );
+      const progress = (bytes: number, total: number) => this.#note(source, 'receiving', bytes, total);
+      await importGeneration(local.store.engine.folders, generation, copy, { progress, signal });
     } finally {
       await copy.release().catch(() => undefined);
     }

@@ -1,7 +1,7 @@
 /** The other members of a Raft cluster, as a replica sees them, and what they ask of it. */
 
 import type { Signal } from '../../base/env.ts';
-import type { StoreCopy } from '../../storage/ledger/member/store.ts';
+import type { FileExport, HeldFiles } from '../../storage/ledger/copy/by-files.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 
 export type Peer = {
@@ -18,7 +18,7 @@ export interface ReplicaService {
   /** Undefined until the store has been compared with the log. */
   status(): StoreStatus | undefined;
   /** The current generation, or the one that is staged for the swap `swapId`. The caller releases it. */
-  exportCopy(swapId: string | undefined): Promise<StoreCopy>;
+  exportCopy(swapId: string | undefined): Promise<FileExport>;
 }
 
 export interface Peers {
@@ -30,7 +30,7 @@ export interface Peers {
   /** Exchanges the status with them now. Never rejects. */
   refresh(): Promise<void>;
   /** `exportCopy` of the node `id`. This and the calls of the result reject with Fault when that node stalls or is gone. */
-  openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<StoreCopy>;
+  openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<HeldFiles>;
   /** Answers the other members with `service` from now on. */
   serve(service: ReplicaService | undefined): void;
 }

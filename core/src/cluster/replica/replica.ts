@@ -7,8 +7,10 @@ import type { Env, Signal } from '../../base/env.ts';
 import { Fault, NotActive } from '../../base/refusal.ts';
 import { createScope, orAborted } from '../../base/scope.ts';
 import type { FencingToken } from '../../storage/engine/engine.ts';
+import type { FileExport } from '../../storage/ledger/copy/by-files.ts';
+import { exportGeneration } from '../../storage/ledger/copy/files/member-generation.ts';
 import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
-import type { MemberStore, StoreCopy } from '../../storage/ledger/member/store.ts';
+import type { MemberStore } from '../../storage/ledger/member/store.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 import { CheckRequests } from './check-requests.ts';
 import type { CommitLog } from './commit-log.ts';
@@ -150,20 +152,20 @@ export class Replica implements ReplicaService {
     };
   }
 
-  async exportCopy(swapId: string | undefined): Promise<StoreCopy> {
+  async exportCopy(swapId: string | undefined): Promise<FileExport> {
     const { local, ledger } = await this.#opening;
     if (swapId === undefined) {
       // The receiver verifies it, and may need only the intact entries of a damaged one.
       if ((this.status()?.state ?? 'incomplete') === 'incomplete')
         throw new Fault('the data of that node is not complete');
-      return local.store.exportCopy(local.journal);
+      return exportGeneration(local.journal);
     }
     const { offered } = ledger;
     // A member may read the `prepare` commit before its writer has stored it.
     await local.journal.settled();
     if (offered === undefined || offered !== ledger.offered || local.position.swap?.id !== swapId)
       throw new Fault('that node no longer offers the staged data');
-    return local.store.exportCopy(offered);
+    return exportGeneration(offered);
   }
 
   /** The store and the log stay the caller's. */

@@ -3,7 +3,7 @@
  * the checkpoint that the primary has taken for it.
  */
 import type { Bytes } from '../../base/bytes.ts';
-import type { Checkpoint } from '../../storage/ledger/copy/by-files.ts';
+import { type Checkpoint, PIECE_BYTES_MAX } from '../../storage/ledger/copy/by-files.ts';
 import type { FrameTable } from '../link/frames/codec.ts';
 import {
   type FrameReader,
@@ -13,8 +13,6 @@ import {
   writeHead,
 } from '../link/frames/wire.ts';
 
-/** Checksumming and encrypting one piece holds up other requests for about 2 ms. */
-export const PIECE_BYTES_MAX: number = 1024 * 1024;
 /** Enough for a terabyte in tables of 16 MiB. */
 const FILES_MAX = 100_000;
 const NAME_BYTES_MAX = 64;

@@ -1,10 +1,15 @@
 /**
- * The primary's side of a file copy, for one connection. A connection gets one checkpoint and each of its bytes once, and one
+ * The primary's end of the transport of a copy by files. A connection gets one checkpoint and each of its bytes once, and one
  * piece is in memory at a time (R20). A checkpoint keeps replaced files on the disk, so one that nobody reads is released.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Clock, Log } from '../../base/env.ts';
-import { bytesOf, type FileCopies, type FileExport } from '../../storage/ledger/copy/by-files.ts';
+import {
+  bytesOf,
+  type Checkpoint,
+  type FileCopies,
+  type FileExport,
+} from '../../storage/ledger/copy/by-files.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { CheckpointRequest, FileResponse, PieceRequest } from './file-frames.ts';
 
@@ -43,7 +48,7 @@ export class FileServer {
     const isWanted = this.#state === preparing;
     this.#state = files === undefined ? { kind: 'released' } : this.#exporting(files);
     if (!isWanted) await this.release();
-    return { kind: 'checkpoint-answer', id, checkpoint: files?.checkpoint };
+    return { kind: 'checkpoint-answer', id, checkpoint: files };
   }
 
   /** Calls do not overlap. Throws Fault when a file cannot be read. */
@@ -76,18 +81,17 @@ export class FileServer {
     return { kind: 'exporting', files, lastRequest: this.#deps.clock.monotonic() };
   }
 
-  async #export(format: number): Promise<FileExport | undefined> {
+  async #export(format: number): Promise<(Checkpoint & FileExport) | undefined> {
     const { log, copies, secondary } = this.#deps;
     if (copies?.format !== format) return undefined;
     try {
-      const files = await copies.export();
-      const { checkpoint } = files;
+      const checkpoint = await copies.export();
       log.write('info', 'sending a checkpoint to a secondary', {
         secondary,
         index: checkpoint.head.index,
         bytes: bytesOf(checkpoint),
       });
-      return files;
+      return checkpoint;
     } catch (error) {
       log.write('warn', 'could not take a checkpoint; the secondary uses the logical copy', {
         secondary,

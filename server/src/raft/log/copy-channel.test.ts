@@ -7,7 +7,7 @@ import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
-import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
+import type { FileExport } from '@holdfast/core/storage/ledger/copy/by-files';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import { systemTimers } from '../../process/world.ts';
 import { EtcdWorld } from '../../storage/etcd/testing/world.ts';
@@ -36,7 +36,7 @@ function connected() {
     world,
     cancel,
     source: new MemoryCopy(FILES),
-    send: (exportCopy: () => Promise<StoreCopy>) => sendCopy(sender, exportCopy),
+    send: (exportCopy: () => Promise<FileExport>) => sendCopy(sender, exportCopy),
     request: () => world.run(requestCopy(receiver, undefined, cancel.signal)),
   };
 }

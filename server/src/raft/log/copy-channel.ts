@@ -1,5 +1,5 @@
 /**
- * Carries one copy of a store over one connection between members. The receiver sends a request. The sender answers with the list
+ * The transport of a copy by files between members, on one connection. The receiver sends a request. The sender answers with the list
  * of files, then with their bytes in frames that never span two files. An empty frame says that the sender is still at work.
  */
 import { messageOf } from '@holdfast/api/values';
@@ -8,9 +8,7 @@ import type { Signal, Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { createScope, withDeadline } from '@holdfast/core/base/scope';
 import type { Connection } from '@holdfast/core/replication/link/network';
-import { PIECE_BYTES_MAX } from '@holdfast/core/replication/sync/file-frames';
-import type { CheckpointFile } from '@holdfast/core/storage/ledger/copy/by-files';
-import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
+import type { FileExport, HeldFiles } from '@holdfast/core/storage/ledger/copy/by-files';
 
 const HEARTBEAT_MS = 2000;
 /** How long a sender may be silent, ms. */
@@ -26,12 +24,12 @@ export type CopyChannel = {
 };
 
 type Request = { readonly swapId?: string | undefined };
-type Offer = { readonly files: readonly CheckpointFile[] } | { readonly refusal: string };
+type Offer = Pick<HeldFiles, 'files'> | { readonly refusal: string };
 
 /** However it ends, the connection is closed and the export released. */
 export async function sendCopy(
   { connection, timers, multiplier }: CopyChannel,
-  exportCopy: (swapId: string | undefined) => Promise<StoreCopy>,
+  exportCopy: (swapId: string | undefined) => Promise<FileExport>,
 ): Promise<void> {
   const inTime = <T>(work: Promise<T>) =>
     withDeadline(timers, DISK_MS_MAX * multiplier, 'the receiver has stalled', () => work);
@@ -45,7 +43,7 @@ export async function sendCopy(
     },
     () => connection.close(),
   );
-  let copy: StoreCopy | undefined;
+  let copy: FileExport | undefined;
   try {
     const frame = await inTime(connection.receive());
     if (frame === undefined) return;
@@ -57,11 +55,7 @@ export async function sendCopy(
       offer = { refusal: messageOf(error) };
     }
     await inTime(connection.send(utf8(JSON.stringify(offer))));
-    for (
-      let piece = await copy?.next(PIECE_BYTES_MAX);
-      piece?.length;
-      piece = await copy?.next(PIECE_BYTES_MAX)
-    ) {
+    for (let piece = await copy?.next(); piece?.length; piece = await copy?.next()) {
       // The socket may still hold a frame when the export reuses its buffer.
       const own = connection.buffers?.take(piece.length) ?? new Uint8Array(piece.length);
       own.set(piece);
@@ -82,7 +76,7 @@ export async function requestCopy(
   channel: CopyChannel,
   swapId: string | undefined,
   signal: Signal,
-): Promise<StoreCopy> {
+): Promise<HeldFiles> {
   const { connection } = channel;
   const release = async () => {
     signal.removeEventListener('abort', release);
@@ -94,28 +88,17 @@ export async function requestCopy(
     await connection.send(utf8(JSON.stringify({ swapId } satisfies Request)));
     const offer = parse<Offer>(await nextFrame(channel));
     if ('refusal' in offer) throw new Fault(`the node cannot send a copy: ${offer.refusal}`);
-    return { files: offer.files, next: readerOf(channel, offer.files), release };
+    let piece = EMPTY;
+    const next = async () => {
+      connection.buffers?.recycle(piece);
+      piece = await nextFrame(channel);
+      return piece;
+    };
+    return { files: offer.files, next, release };
   } catch (error) {
     await release();
     throw error;
   }
-}
-
-function readerOf(channel: CopyChannel, files: readonly CheckpointFile[]): StoreCopy['next'] {
-  let left = files.reduce((sum, { bytes }) => sum + bytes, 0);
-  let frame = EMPTY;
-  let at = 0;
-  return async (bytesMax) => {
-    if (at === frame.length && left > 0) {
-      channel.connection.buffers?.recycle(frame);
-      [frame, at] = [await nextFrame(channel), 0];
-      left -= frame.length;
-    }
-    if (left < 0) throw new Fault('the copy is longer than its list of files');
-    const piece = frame.subarray(at, at + bytesMax);
-    at += piece.length;
-    return piece;
-  };
 }
 
 async function nextFrame({ connection, timers, multiplier }: CopyChannel): Promise<Bytes> {

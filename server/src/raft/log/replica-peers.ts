@@ -5,7 +5,7 @@ import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Peer, Peers, ReplicaService } from '@holdfast/core/cluster/replica/peers';
-import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
+import type { FileExport, HeldFiles } from '@holdfast/core/storage/ledger/copy/by-files';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import type { Remote } from '../member/identity.ts';
@@ -69,7 +69,7 @@ export class ReplicaPeers implements Peers {
     return this.#parts.peers.refresh();
   }
 
-  async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<StoreCopy> {
+  async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<HeldFiles> {
     const { roster, tunnels } = this.#parts;
     const socket = await tunnels.open(roster.peers.find((node) => node.id === id)?.pin ?? '', 'copy');
     return requestCopy(this.#channel(socket, id), swapId, signal);
@@ -94,7 +94,7 @@ export class ReplicaPeers implements Peers {
       .finally(() => this.#sending.delete(socket));
   }
 
-  async #export(socket: TLSSocket, swapId: string | undefined): Promise<StoreCopy> {
+  async #export(socket: TLSSocket, swapId: string | undefined): Promise<FileExport> {
     if (this.#service === undefined) throw new Fault('its store is not open');
     if (this.#sending.size >= COPIES_MAX) throw new Fault(`it is sending ${COPIES_MAX} copies already`);
     this.#sending.add(socket);

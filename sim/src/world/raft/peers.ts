@@ -3,7 +3,7 @@ import type { Signal, Timers } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { withDeadline } from '@holdfast/core/base/scope';
 import { type MemoryMembers, MemoryPeers } from '@holdfast/core/cluster/replica/testing/memory-peers';
-import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
+import type { HeldFiles } from '@holdfast/core/storage/ledger/copy/by-files';
 
 const EXCHANGE_MS = 500;
 const STALL_MS = 4000;
@@ -17,7 +17,7 @@ export type Channel = {
 export class SimPeers extends MemoryPeers {
   override hasStaleStatuses = true;
   readonly #timers: Timers;
-  readonly #copies = new Set<Promise<StoreCopy>>();
+  readonly #copies = new Set<Promise<HeldFiles>>();
 
   constructor(members: MemoryMembers, selfId: string, { timers, latencyMs, reaches }: Channel) {
     super(members, selfId);
@@ -30,7 +30,7 @@ export class SimPeers extends MemoryPeers {
     void this.#exchange();
   }
 
-  override async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<StoreCopy> {
+  override async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<HeldFiles> {
     const inTime = <T>(work: Promise<T>) => withDeadline(this.#timers, STALL_MS, `${id} stalls`, () => work);
     const opening = super.openCopy(id, swapId, signal);
     this.#copies.add(opening);
@@ -38,7 +38,7 @@ export class SimPeers extends MemoryPeers {
       const { files, next } = await inTime(opening);
       return {
         files,
-        next: (bytesMax) => inTime(next(bytesMax)),
+        next: () => inTime(next()),
         release: async () => this.#release(opening),
       };
     } catch (error) {
@@ -53,7 +53,7 @@ export class SimPeers extends MemoryPeers {
     for (const copy of this.#copies) this.#release(copy);
   }
 
-  #release(copy: Promise<StoreCopy>): void {
+  #release(copy: Promise<HeldFiles>): void {
     if (this.#copies.delete(copy)) copy.then(({ release }) => release()).catch(() => undefined);
   }
 

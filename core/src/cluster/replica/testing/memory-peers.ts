@@ -3,7 +3,7 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
-import type { StoreCopy } from '../../../storage/ledger/member/store.ts';
+import type { HeldFiles } from '../../../storage/ledger/copy/by-files.ts';
 import type { StoreStatus } from '../../../storage/ledger/member/store-status.ts';
 import type { Peer, Peers, ReplicaService } from '../peers.ts';
 
@@ -66,7 +66,7 @@ export class MemoryPeers implements Peers {
     await Promise.all(this.#others().map((id) => exchange(id).catch(() => this.#note(id, undefined))));
   }
 
-  async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<StoreCopy> {
+  async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<HeldFiles> {
     const service = this.#reach(id);
     const travel = async () => {
       await this.transit(id, 'copy');
@@ -82,9 +82,9 @@ export class MemoryPeers implements Peers {
     let offset = 0;
     return {
       files: copy.files,
-      next: async (bytesMax) => {
+      next: async () => {
         await travel();
-        const bytes = Uint8Array.from(await copy.next(bytesMax).catch(failed));
+        const bytes = Uint8Array.from(await copy.next().catch(failed));
         await travel();
         offset += bytes.length;
         return this.alterCopy(bytes, offset - bytes.length);

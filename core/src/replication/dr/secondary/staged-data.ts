@@ -6,7 +6,7 @@ import type { Env, Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { SyncClient } from '../../sync/client.ts';
-import { FileCopy, FileCopyInterrupted, type FileCopyOptions } from '../../sync/file-copy.ts';
+import { FileCopyInterrupted, type FileCopyOptions, fetchCheckpoint } from '../../sync/file-copy.ts';
 import { runSync } from '../../sync/run.ts';
 import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
 
@@ -51,12 +51,12 @@ export class StagedData {
     ) {
       const fileCopiesLeft = this.#state.fileCopiesLeft - 1;
       this.#state = EMPTY;
-      const staged = await new FileCopy(this.#env, { ...source, copies }, signal)
-        .run()
-        .catch((error: unknown) => {
+      const staged = await fetchCheckpoint(this.#env, { ...source, copies }, signal).catch(
+        (error: unknown) => {
           if (error instanceof FileCopyInterrupted) this.#state = { kind: 'empty', fileCopiesLeft };
           throw error;
-        });
+        },
+      );
       if (staged !== undefined) {
         this.#state = { kind: 'files', staged };
         if (this.#live.epochs()[0]?.id === staged.epochs()[0]?.id) await this.#verify(staged, signal);

@@ -1,50 +1,55 @@
 /**
- * A copy of a ledger's replicated entries as the files of its store, for the initial sync of a DR secondary. Only the embedded
- * store has it. No file of a checkpoint has ever held an entry of `own/`.
+ * The copy by files: one embedded store links the files of a generation, and another makes a new generation of them.
+ *
+ *   files/sender.ts  →  a transport  →  files/receiver.ts
+ *
+ *                  which files                  transport
+ *   DR secondary   files/dr-checkpoint.ts       replication/sync/file-server.ts and file-copy.ts
+ *   Raft member    files/member-generation.ts   server/src/raft/log/copy-channel.ts
+ *
+ * No entry is read on the way. `isIntact` compares the entries of either copy with its Merkle index afterwards.
  */
 import type { Bytes } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import type { FileSize } from '../../engine/volume.ts';
 import type { Head, Ledger } from '../ledger.ts';
 
-export type CheckpointFile = { readonly name: string; readonly bytes: number };
+/** Checksumming and encrypting one piece holds up other requests for about 2 ms. */
+export const PIECE_BYTES_MAX: number = 1024 * 1024;
+
+/** The bytes of some files, once and in their order, on either side of a transport. Calls do not overlap. */
+export type FileStream = {
+  readonly files: readonly FileSize[];
+  /** The next piece, which never spans two files. It is valid until the next call. */
+  next(): Promise<Bytes>;
+};
+
+/** Until it is released, it keeps the disk space of its files on the sender. */
+export type HeldFiles = FileStream & { release(): Promise<void> };
+
+/** On the sender, a piece has `bytesMax` bytes, or fewer at the end of a file. It is empty after the last file. */
+export type FileExport = HeldFiles & { next(bytesMax: number): Promise<Bytes> };
+
+/** `progress` hears 0 bytes when the list of files is accepted, and then the bytes so far. */
+export type Receiving = { progress(bytes: number, totalBytes: number): void; readonly signal: Signal };
 
 /** The replicated entries and their Merkle index, exactly as they are at `head`. */
 export type Checkpoint = {
   readonly head: Head;
   /** How many entries it holds, for progress only. */
   readonly entries: number;
-  readonly files: readonly CheckpointFile[];
+  readonly files: readonly FileSize[];
 };
 
-/** Reads the files of a checkpoint once, in their order. Until it is released it keeps their disk space. */
-export interface FileExport {
-  readonly checkpoint: Checkpoint;
-  /** The next `bytesMax` bytes, or fewer at the end of a file. Empty after the last file. Valid until the next call. */
-  next(bytesMax: number): Promise<Bytes>;
-  release(): Promise<void>;
-}
-
-/** Writes the files of a checkpoint, in their order, into a staged generation. Calls do not overlap. */
-export interface FileImport {
-  /** The next bytes. They never extend past the end of a file, and are not kept after the call. */
-  append(bytes: Bytes): Promise<void>;
-  /**
-   * Makes the files durable, and gives the staged ledger at the checkpoint's head. Throws Divergence unless the index has the
-   * Merkle roots of that head. The entries are not yet compared with the index: `Ledger.isIntact` does that.
-   */
-  finish(): Promise<Ledger>;
-  /** Deletes the files of an import that did not finish. */
-  discard(): Promise<void>;
-}
-
+/** All that replication can reach of the copy by files. */
 export interface FileCopies {
   /** Version of the files' format. Both sides of a copy need the same. */
   readonly format: number;
-  /** Takes a checkpoint between two commits. */
-  export(): Promise<FileExport>;
-  /** `checkpoint` is untrusted. Throws Fault for a name that no checkpoint has, and when the disk has no room for the files. */
-  import(checkpoint: Checkpoint): Promise<FileImport>;
+  export(): Promise<Checkpoint & FileExport>;
+  /** The staged ledger at the checkpoint's head. Throws Divergence unless the index has the Merkle roots of that head. */
+  import(checkpoint: Checkpoint & FileStream, receiving: Receiving): Promise<Ledger>;
 }
 
-export function bytesOf({ files }: Pick<Checkpoint, 'files'>): number {
+export function bytesOf({ files }: Pick<FileStream, 'files'>): number {
   return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }

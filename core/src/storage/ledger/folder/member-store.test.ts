@@ -5,8 +5,8 @@ import { testEnv } from '../../../base/testing/env.ts';
 import { DamagedData, NoRoom } from '../../engine/engine.ts';
 import { memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
+import type { HeldFiles } from '../copy/by-files.ts';
 import { readCurrent } from '../layout/generations.ts';
-import type { StoreCopy } from '../member/store.ts';
 import { dice } from '../testing/world.ts';
 import { EXPORTS_FOLDER } from './generation-store.ts';
 import { isMemberStore, resetMemberStore } from './member-store.ts';
@@ -122,17 +122,20 @@ test('a copy that is taken during commits has one state, and outlives its genera
 
 test('a copy that is invalid, incomplete or too large leaves nothing behind', async () => {
   const [source, target] = [await member(3), await member(0)];
-  const refused = async (change: (copy: StoreCopy) => Partial<StoreCopy>, message: RegExp) => {
+  const refused = async (change: (copy: HeldFiles) => Partial<HeldFiles>, message: RegExp) => {
     const copy = await source.node.export();
-    const whole = { files: copy.files, next: copy.next.bind(copy), release: copy.release.bind(copy) };
-    await assert.rejects(target.node.receive({ ...whole, ...change(copy) }), message);
+    await assert.rejects(target.node.receive({ ...copy, ...change(copy) }), message);
     assert.deepEqual(below(target.disk, 'generations/'), below(target.disk, 'generations/1/'));
   };
   for (const name of ['../1/state', 'own/../state', '/state', 'own/..', 'inbox-0000000000000001', 'state'])
     await refused(({ files }) => ({ files: [...files, { name, bytes: 0 }] }), /list of files is invalid/);
   await refused(({ files }) => ({ files: [...files, { name: 'index', bytes: -1 }] }), /size is not allowed/);
   await refused(() => ({ next: async () => EMPTY }), /announced size/);
-  await refused(() => ({ next: async (bytes) => new Uint8Array(bytes) }), /state is damaged/);
+  await refused(() => ({ next: async () => new Uint8Array(2 ** 21) }), /announced size/);
+  await refused(
+    ({ next }) => ({ next: async () => new Uint8Array((await next()).length) }),
+    /state is damaged/,
+  );
   target.disk.isFull = true;
   await refused(() => ({}), /files need 1 MiB/);
 });

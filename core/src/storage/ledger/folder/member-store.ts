@@ -1,26 +1,17 @@
 /** The embedded store as a member of a Raft cluster has it. `engine` may be a wrapper of the store's own. */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
-import type { Signal } from '../../../base/env.ts';
-import { Fault } from '../../../base/refusal.ts';
 import type { EmbeddedEngine, FencingToken, Need, StorageEngine, Write } from '../../engine/engine.ts';
 import { isEmbedded } from '../../engine/engine.ts';
 import type { GenerationFolders } from '../../engine/volume.ts';
-import { bytesOf } from '../copy/by-files.ts';
-import { memberTargetsOf } from '../copy/files/file-sets.ts';
-import { FileReceiver, needRoom } from '../copy/files/receiver.ts';
-import { exportGeneration } from '../copy/files/sender.ts';
-import type { Journal, LedgerEnv } from '../journal.ts';
+import type { LedgerEnv } from '../journal.ts';
 import { readCurrent } from '../layout/generations.ts';
 import { CURRENT_ROW, encodeDocument } from '../layout/rows.ts';
-import type { MemberStore, Prepared, StoreCopy } from '../member/store.ts';
-import type { IndexPages } from '../pages/index-pages.ts';
-import { pathOf, unlessNoRoom } from './generation-store.ts';
+import type { MemberStore, Prepared } from '../member/store.ts';
+import { unlessNoRoom } from './generation-store.ts';
 import { MEMBER_ROW, PREPARED_ROW, readPrepared } from './root-rows.ts';
 
 type StoreEnv = Pick<LedgerEnv, 'crypto' | 'log'>;
-
-const PIECE_BYTES: number = 1024 * 1024;
 
 export async function isMemberStore(engine: Pick<StorageEngine, 'get'>): Promise<boolean> {
   return (await engine.get(MEMBER_ROW)) !== undefined;
@@ -116,53 +107,6 @@ class FolderMemberStore implements MemberStore {
     if (this.#prepared?.generation === current) await this.setPrepared(undefined);
     await this.#folders.setAside();
   }
-
-  exportCopy(journal: Journal<IndexPages>): Promise<StoreCopy> {
-    return exportGeneration(journal);
-  }
-
-  async receiveCopy(
-    generation: number,
-    copy: StoreCopy,
-    progress: (bytes: number) => void,
-    signal: Signal,
-  ): Promise<void> {
-    const folders = this.#folders;
-    assert(!folders.isOpen(generation), 'a copy becomes a new generation');
-    const path = pathOf(generation);
-    const receiver = new FileReceiver(folders.volume, path, memberTargetsOf(copy.files));
-    await needRoom(folders, "the other node's", bytesOf(copy));
-    try {
-      await folders.drop(generation);
-      for (const folder of [path, `${path}/data`, `${path}/own`]) await folders.volume.makeFolder(folder);
-      await transfer(copy, receiver, progress, signal);
-      await folders.openCopied(generation);
-    } catch (error) {
-      await receiver.abort();
-      await folders.drop(generation);
-      throw error;
-    }
-  }
-}
-
-async function transfer(
-  copy: StoreCopy,
-  receiver: FileReceiver,
-  progress: (bytes: number) => void,
-  signal: Signal,
-): Promise<void> {
-  let received = 0;
-  for (const { bytes } of copy.files) {
-    for (const end = received + bytes; received < end; progress(received)) {
-      if (signal.aborted) throw signal.reason;
-      const piece = await copy.next(Math.min(PIECE_BYTES, end - received));
-      received += piece.length;
-      if (piece.length === 0 || received > end)
-        throw new Fault('a copied file does not have its announced size');
-      await receiver.append(piece);
-    }
-  }
-  await receiver.finish();
 }
 
 function embedded(engine: StorageEngine): EmbeddedEngine {

@@ -1,13 +1,6 @@
 /** The embedded store of a member of a Raft cluster, as its replica uses it. */
 
-import type { Signal } from '../../../base/env.ts';
 import type { EmbeddedEngine, FencingToken, Need } from '../../engine/engine.ts';
-import type { CheckpointFile, FileExport } from '../copy/by-files.ts';
-import type { Journal } from '../journal.ts';
-import type { IndexPages } from '../pages/index-pages.ts';
-
-/** All files of a generation, cut between two commits: its entries with those of `own/`, its index and its retained WAL. */
-export type StoreCopy = Pick<FileExport, 'next' | 'release'> & { readonly files: readonly CheckpointFile[] };
 
 /** A generation that waits for the swap `id`, which the commit `sequence` has announced. */
 export type Prepared = { readonly id: string; readonly sequence: number; readonly generation: number };
@@ -35,16 +28,4 @@ export interface MemberStore {
    * start tries them again, until a commit names another current generation.
    */
   setAside(): Promise<void>;
-  /** Also during a repair. Commits go on, and the copy stays readable when its ledger is closed or its generation dropped. */
-  exportCopy(journal: Journal<IndexPages>): Promise<StoreCopy>;
-  /**
-   * Makes `copy` the new generation `generation`, durable and open. After a rejection nothing is left of it. `progress` hears
-   * the bytes so far. The caller releases the copy.
-   */
-  receiveCopy(
-    generation: number,
-    copy: StoreCopy,
-    progress: (bytes: number) => void,
-    signal: Signal,
-  ): Promise<void>;
 }

@@ -3,8 +3,8 @@
 import type { EmbeddedEngine, Write } from '../../engine/engine.ts';
 import type { HeadDocument } from '../content.ts';
 import type { FileCopies } from '../copy/by-files.ts';
-import { importFiles } from '../copy/files/dr-checkpoint.ts';
-import { awaitExports, exportFiles } from '../copy/files/sender.ts';
+import { exportCheckpoint, importCheckpoint } from '../copy/files/dr-checkpoint.ts';
+import { awaitExports } from '../copy/files/sender.ts';
 import { sweepLog, truncate } from '../copy/repair.ts';
 import { STORE_FORMAT } from '../folder/checked-file.ts';
 import { FileInbox } from '../inbox/file-inbox.ts';
@@ -102,8 +102,9 @@ class PagedUpkeep implements Upkeep<IndexPages> {
     const [journal, generations] = [this.#journal, this.#generations];
     return {
       format: STORE_FORMAT,
-      export: () => exportFiles(journal, this.#checkpointer),
-      import: (checkpoint) => importFiles({ journal, generations, ledgerOver }, checkpoint),
+      export: () => exportCheckpoint(journal, this.#checkpointer),
+      import: (checkpoint, receiving) =>
+        importCheckpoint(journal, generations, checkpoint, receiving).then(ledgerOver),
     };
   }
 

@@ -1,10 +1,10 @@
 /** Both ends of a store's copy, in memory. */
 import assert from 'node:assert/strict';
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
-import type { StoreCopy } from '@holdfast/core/storage/ledger/member/store';
+import type { HeldFiles } from '@holdfast/core/storage/ledger/copy/by-files';
 
-export class MemoryCopy implements StoreCopy {
-  readonly files: StoreCopy['files'];
+export class MemoryCopy implements HeldFiles {
+  readonly files: HeldFiles['files'];
   readonly left: Buffer[];
   isReleased = false;
   #piece = EMPTY;
@@ -14,7 +14,7 @@ export class MemoryCopy implements StoreCopy {
     this.left = contents.filter(({ length }) => length > 0);
   }
 
-  async next(bytesMax: number): Promise<Bytes> {
+  async next(bytesMax = 1024 * 1024): Promise<Bytes> {
     // A piece is valid only until the next call.
     this.#piece.fill(0);
     const file = this.left.shift() ?? Buffer.alloc(0);
@@ -28,16 +28,15 @@ export class MemoryCopy implements StoreCopy {
   }
 }
 
-export async function readFiles(copy: StoreCopy): Promise<readonly Buffer[]> {
+export async function readFiles(copy: HeldFiles): Promise<readonly Buffer[]> {
   const contents = copy.files.map(({ bytes }) => Buffer.alloc(bytes));
   for (const content of contents) {
     for (let at = 0; at < content.length; ) {
-      const piece = await copy.next(300_000);
+      const piece = await copy.next();
       assert.ok(piece.length > 0);
       content.set(piece, at);
       at += piece.length;
     }
   }
-  assert.equal((await copy.next(1)).length, 0);
   return contents;
 }

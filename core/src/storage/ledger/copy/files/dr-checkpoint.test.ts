@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Bytes } from '../../../../base/bytes.ts';
+import { createScope } from '../../../../base/scope.ts';
 import { testEnv } from '../../../../base/testing/env.ts';
 import { VolumeDisk } from '../../../engine/testing/memory-volume.ts';
+import type { FileSize } from '../../../engine/volume.ts';
 import { openFolderEngine } from '../../folder/testing/store.ts';
 import { Divergence, type Ledger } from '../../ledger.ts';
 import { openLedger } from '../../open.ts';
 import { contents, write } from '../../testing/world.ts';
-import type { Checkpoint, CheckpointFile, FileCopies } from '../by-files.ts';
+import type { Checkpoint, FileCopies } from '../by-files.ts';
 
 async function open(disk = new VolumeDisk()) {
   const env = testEnv('import');
@@ -32,26 +34,19 @@ async function exported() {
   const compacted = ledger.compact();
   assert.equal(await Promise.race([compacted, clock.advance(1000)]), undefined, 'the links keep old files');
   const bytes = new Map<string, Bytes>();
-  for (const file of files.checkpoint.files) {
+  for (const file of files.files) {
     if (file.bytes > 0) bytes.set(file.name, (await files.next(file.bytes)).slice());
   }
   await files.release();
   await clock.advance(1000);
   assert.equal(await compacted, true);
-  return { checkpoint: files.checkpoint, bytes, expected };
+  return { checkpoint: files, bytes, expected };
 }
 
-async function imported(
-  copies: FileCopies,
-  checkpoint: Checkpoint,
-  bytes: Map<string, Bytes>,
-): Promise<Ledger> {
-  const files = await copies.import(checkpoint);
-  for (const piece of bytes.values()) await files.append(piece);
-  return files.finish().catch(async (error: unknown) => {
-    await files.discard();
-    throw error;
-  });
+function imported(copies: FileCopies, checkpoint: Checkpoint, bytes: Map<string, Bytes>): Promise<Ledger> {
+  const pieces = bytes.values();
+  const next = async () => pieces.next().value ?? assert.fail('no piece is left');
+  return copies.import({ ...checkpoint, next }, { progress: () => undefined, signal: createScope().signal });
 }
 
 test('a checkpoint has the state at its head, whatever is written later, and survives a power cut once adopted', async () => {
@@ -80,7 +75,7 @@ test('a list of files with a foreign name or a wrong size is refused, and nothin
     'data/a\n',
     'own/CURRENT',
   ];
-  const isDirectory = ({ name }: CheckpointFile) => name.startsWith('directory-shared');
+  const isDirectory = ({ name }: FileSize) => name.startsWith('directory-shared');
   const lists = [
     ...[...names, 'wal-00000001', 'state', 'index', 'pages-shared'].map((name) => [
       ...files,
@@ -92,7 +87,10 @@ test('a list of files with a foreign name or a wrong size is refused, and nothin
   ];
   const before = [...disk.files.keys(), ...disk.folders];
   for (const list of lists)
-    await assert.rejects(copies.import({ ...checkpoint, files: list }), /list of files is invalid/);
+    await assert.rejects(
+      imported(copies, { ...checkpoint, files: list }, new Map()),
+      /list of files is invalid/,
+    );
   assert.deepEqual([...disk.files.keys(), ...disk.folders], before);
 });
 

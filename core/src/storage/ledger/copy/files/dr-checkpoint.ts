@@ -1,127 +1,151 @@
 /**
- * Makes a staged generation of the files of a primary's checkpoint. It gets a WAL and a table of `own/` of its own, both empty.
- * Until it is adopted it is not the current generation, so a start after a crash deletes it.
+ * The files that a DR secondary gets, by the names under which they are sent (docs/formats/frames.md):
+ *
+ *   directory-<class>-<depth>   the directory of the Merkle index, as it is in memory
+ *   pages-<class>               its pages
+ *   data/<name>                 a file of the table with the replicated entries
+ *
+ * - None of them has ever held an entry of `own/`. Those are in the WAL and in a table of their own, and the secondary begins both empty.
+ * - The table is linked, and a checkpoint of the index begins, between the same two commits. So both are exactly at one head.
  */
-import type { Bytes } from '../../../../base/bytes.ts';
 import { inTurns, paceOf } from '../../../../base/pace.ts';
-import type { GenerationFolders, Volume } from '../../../engine/volume.ts';
+import { Fault } from '../../../../base/refusal.ts';
+import type { FileSource } from '../../../engine/volume.ts';
 import type { Content } from '../../content.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../../epochs.ts';
 import { FEATURE_FOLDERS, type Features, featuresAfter } from '../../features.ts';
-import { pathOf } from '../../folder/generation-store.ts';
-import { pagesOf, type ReplicatedClass } from '../../integrity/scan.ts';
+import { pagesOf, REPLICATED_CLASSES, type Readable, type ReplicatedClass } from '../../integrity/scan.ts';
 import { Journal } from '../../journal.ts';
 import type { Generations } from '../../layout/generations.ts';
-import { Divergence, type Ledger } from '../../ledger.ts';
+import { Divergence, type Head } from '../../ledger.ts';
+import type { Checkpointer } from '../../merkle/checkpointer.ts';
+import type { Generation } from '../../merkle/index-store.ts';
+import { ENTRY_BYTES } from '../../merkle/trie.ts';
+import { DEPTH_MAX, Directory } from '../../pages/directory.ts';
 import { isConsistent } from '../../pages/directory-check.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
-import { type PagedClass, type PagedIndex, triesOf } from '../../pages/paged-index.ts';
-import { bytesOf, type Checkpoint, type FileImport } from '../by-files.ts';
+import { triesOf } from '../../pages/paged-index.ts';
+import type { Checkpoint, FileExport, FileStream, Receiving } from '../by-files.ts';
 import { settle } from '../repair.ts';
-import { type CopyPlan, planOf, receivedPagesName } from './file-sets.ts';
-import { FileReceiver, needRoom } from './receiver.ts';
+import { receiveFiles, type Sizes, type Target } from './receiver.ts';
+import { exportFiles } from './sender.ts';
 
-export type ImportDeps = {
-  /** Of the current generation. */
-  readonly journal: Journal<IndexPages>;
-  readonly generations: Generations<IndexPages>;
-  readonly ledgerOver: (staged: Journal<IndexPages>) => Ledger;
+/** The Merkle index of one key class on the secondary. */
+type ReceivedIndex = {
+  readonly directory: Directory;
+  readonly file: string;
+  readonly bytes: number;
+  readonly targets: ReadonlyMap<string, Target>;
 };
 
-export async function importFiles(deps: ImportDeps, checkpoint: Checkpoint): Promise<FileImport> {
-  const { folders } = deps.journal.index;
-  await needRoom(folders, "the primary's", bytesOf(checkpoint));
-  const files = new FolderImport(deps, folders, folders.volume, checkpoint);
-  await files.begin();
-  return files;
+export function exportCheckpoint(
+  journal: Journal<IndexPages>,
+  checkpointer: Checkpointer,
+): Promise<Checkpoint & FileExport> {
+  return exportFiles(journal, async (folder, path, index) => {
+    const { atCut, classes } = await checkpointer.writeInTurn(index, async () => {
+      const { head, damaged, repairing } = journal.content;
+      if (damaged || repairing) throw new Fault('the stored data does not match the latest WAL entry');
+      return { head, table: await folder.linkData(`${path}/data`) };
+    });
+    const sources: FileSource[] = [];
+    for (const keyClass of REPLICATED_CLASSES) {
+      const { file, pages } = classes[keyClass];
+      const { bytes: memory, depth } = pages.directory;
+      const link = `${path}/${file.name}`;
+      await folder.volume.link(`${folder.path}/${file.name}`, link);
+      sources.push({ name: `directory-${keyClass}-${depth}`, bytes: memory.length, memory });
+      sources.push({ name: `pages-${keyClass}`, bytes: file.size, link });
+    }
+    for (const { name, bytes } of atCut.table)
+      sources.push({ name: `data/${name}`, bytes, link: `${path}/data/${name}` });
+    const entries = classes.shared.pages.count(0, 0) + classes.local.pages.count(0, 0);
+    return { sources, endsOnFullDisk: true, head: atCut.head, entries };
+  });
 }
 
-class FolderImport implements FileImport {
-  readonly #deps: ImportDeps;
-  readonly #folders: GenerationFolders;
-  readonly #volume: Volume;
-  readonly #checkpoint: Checkpoint;
-  readonly #plan: CopyPlan;
-  readonly #empty: Content<'memory'>;
-  readonly #receiver: FileReceiver;
-  /** Open from the middle of `finish` on. */
-  #pages: PagedIndex | undefined;
+/** A staged generation beside `current`, at the head of the checkpoint. */
+export function importCheckpoint(
+  current: Journal<IndexPages>,
+  generations: Generations<IndexPages>,
+  checkpoint: Checkpoint & FileStream,
+  receiving: Receiving,
+): Promise<Journal<IndexPages>> {
+  const { folders } = current.index;
+  const empty = generations.reserve();
+  const { generation } = empty.rows;
+  return receiveFiles(folders, generation, checkpoint, receiving, {
+    whose: "the primary's",
+    tables: ['data'],
+    plan(sizes, refuse) {
+      const [shared, local] = [planIndex('shared', sizes, refuse), planIndex('local', sizes, refuse)];
+      return {
+        targetOf: (name) => shared.targets.get(name) ?? local.targets.get(name),
+        async open() {
+          await folders.openReceived(generation);
+          const created = await current.exclusive(() => generations.create(empty));
+          return stage(current, created, { shared, local }, checkpoint.head);
+        },
+      };
+    },
+  }).catch((error: unknown) => {
+    generations.abandon(generation);
+    throw error;
+  });
+}
 
-  constructor(deps: ImportDeps, folders: GenerationFolders, volume: Volume, checkpoint: Checkpoint) {
-    this.#deps = deps;
-    this.#folders = folders;
-    this.#volume = volume;
-    this.#checkpoint = checkpoint;
-    this.#plan = planOf(checkpoint.files);
-    this.#empty = deps.generations.reserve();
-    this.#receiver = new FileReceiver(volume, pathOf(this.#generation), this.#plan.targets);
+/** The memory of the directory is bounded by the size of the pages, for which the disk has room. */
+function planIndex(keyClass: ReplicatedClass, sizes: Sizes, refuse: (why: string) => never): ReceivedIndex {
+  const pages = `pages-${keyClass}`;
+  const bytes = sizes.get(pages) ?? refuse('the index pages are missing');
+  // The files that the secondary writes itself count from 1.
+  const file = `${pages}-0`;
+  const depthMax = Math.min(DEPTH_MAX, Directory.depthFor(bytes / ENTRY_BYTES) + 1);
+  for (let depth = 0; depth <= depthMax; depth++) {
+    const name = `directory-${keyClass}-${depth}`;
+    if (!sizes.has(name)) continue;
+    const directory = new Directory(depth);
+    const targets = new Map<string, Target>().set(pages, file).set(name, directory.bytes);
+    if (sizes.get(name) === directory.bytes.length) return { directory, file, bytes, targets };
   }
+  return refuse('the index directory is missing, or has the wrong size');
+}
 
-  async begin(): Promise<void> {
-    try {
-      const path = pathOf(this.#generation);
-      for (const folder of [path, `${path}/data`]) await this.#volume.makeFolder(folder);
-    } catch (error) {
-      await this.discard();
-      throw error;
-    }
-  }
-
-  append(bytes: Bytes): Promise<void> {
-    return this.#receiver.append(bytes);
-  }
-
-  async finish(): Promise<Ledger> {
-    const { journal: current, generations, ledgerOver } = this.#deps;
-    const { engine, fence, env } = current;
-    await this.#receiver.finish();
-    await this.#folders.openReceived(this.#generation);
-    const { content, index } = await current.exclusive(() => generations.create(this.#empty));
-    const { pages } = index;
-    this.#pages = pages;
-    const classes = {
-      shared: await this.#indexOf('shared', pages),
-      local: await this.#indexOf('local', pages),
-    };
+async function stage(
+  { engine, fence, env, sha256 }: Journal<IndexPages>,
+  { content, index }: Generation<IndexPages>,
+  received: Readonly<Record<ReplicatedClass, ReceivedIndex>>,
+  head: Head,
+): Promise<Journal<IndexPages>> {
+  const { pages } = index;
+  const open = async ({ directory, file, bytes }: ReceivedIndex) => {
+    if (!(await inTurns(isConsistent(directory, bytes, sha256), paceOf(env))))
+      throw new Divergence('the copied Merkle index is damaged');
+    return pages.open(file, bytes, directory);
+  };
+  try {
+    const classes = { shared: await open(received.shared), local: await open(received.local) };
     await pages.install(classes, paceOf(env));
-    const received = { ...content, ...triesOf(classes), ...(await this.#stateIn(content)), repairing: true };
-    const staged = new Journal(engine, fence, env, { content: received, index });
+    const copied = { ...content, ...triesOf(classes), ...(await stateIn(engine, content)), repairing: true };
+    const staged = new Journal(engine, fence, env, { content: copied, index });
     await staged.exclusive(async () => {
       await staged.write(staged.draft());
-      await settle(staged, this.#checkpoint.head);
+      await settle(staged, head);
     });
-    return ledgerOver(staged);
+    return staged;
+  } catch (error) {
+    await pages.close();
+    throw error;
   }
+}
 
-  async discard(): Promise<void> {
-    await this.#receiver.abort();
-    await this.#pages?.close();
-    await this.#folders
-      .drop(this.#generation)
-      .finally(() => this.#deps.generations.abandon(this.#generation));
+/** What the ledger derives from entries. */
+async function stateIn(engine: Readable, { rows }: Content): Promise<Pick<Content, 'epochs' | 'features'>> {
+  const epochs = await engine.get(rows.dataRow(EPOCHS_KEY));
+  let features: Features = [];
+  for (const folder of FEATURE_FOLDERS) {
+    for await (const page of pagesOf(engine, rows.dataRow(folder), true))
+      for (const { key } of page) features = featuresAfter(features, key.slice(rows.data.length), true);
   }
-
-  get #generation(): number {
-    return this.#empty.rows.generation;
-  }
-
-  async #indexOf(keyClass: ReplicatedClass, pages: PagedIndex): Promise<PagedClass> {
-    const { env, sha256 } = this.#deps.journal;
-    const { directory, pagesBytes } = this.#plan.index[keyClass];
-    if (!(await inTurns(isConsistent(directory, pagesBytes, sha256), paceOf(env))))
-      throw new Divergence('the copied Merkle index is damaged');
-    return pages.open(receivedPagesName(keyClass), pagesBytes, directory);
-  }
-
-  /** What the ledger derives from entries. */
-  async #stateIn({ rows }: Content): Promise<Pick<Content, 'epochs' | 'features'>> {
-    const { engine } = this.#deps.journal;
-    const epochs = await engine.get(rows.dataRow(EPOCHS_KEY));
-    let features: Features = [];
-    for (const folder of FEATURE_FOLDERS) {
-      for await (const page of pagesOf(engine, rows.dataRow(folder), true))
-        for (const { key } of page) features = featuresAfter(features, key.slice(rows.data.length), true);
-    }
-    return { epochs: epochs === undefined ? [] : decodeEpochs(epochs), features };
-  }
+  return { epochs: epochs === undefined ? [] : decodeEpochs(epochs), features };
 }

@@ -1,93 +1,145 @@
-/** Writes the consecutive bytes of a file copy to their targets. Each part is synced while the next arrives. */
+/**
+ * The receiving side of every copy by files.
+ *
+ * - The list of files is untrusted. Nothing is written until the disk has room, and the plan has a target for every name.
+ * - Every file is durable, and has its announced size, before the generation is opened.
+ * - A failure leaves nothing of the generation. No root row names it yet, so a start after a crash deletes it too.
+ */
 import { assert } from '../../../../base/assert.ts';
 import type { Bytes } from '../../../../base/bytes.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import type { GenerationFolders, Volume, VolumeFile } from '../../../engine/volume.ts';
-import type { Target } from './file-sets.ts';
+import { pathOf } from '../../folder/generation-store.ts';
+import { bytesOf, type FileStream, type Receiving } from '../by-files.ts';
+
+/** Where a file goes: to a path within the generation's folder, or into memory of its size. */
+export type Target = string | Bytes;
+export type Sizes = ReadonlyMap<string, number>;
+
+/** The files of one kind of copy. */
+export type FileSet<Opened> = {
+  /** The sender, for messages. */
+  readonly whose: string;
+  /** The tables that it includes. Their files keep their names. */
+  readonly tables: readonly ('data' | 'own')[];
+  /** Calls `refuse` if a file is missing. */
+  plan(sizes: Sizes, refuse: (why: string) => never): Plan<Opened>;
+};
+
+type Plan<Opened> = {
+  /** For a file outside the tables. Undefined if it does not belong to the set. */
+  targetOf(name: string): Target | undefined;
+  open(): Promise<Opened>;
+};
 
 const MIB: number = 1024 * 1024;
 /** So little is left to sync at the end, and other writers to this disk never wait for more. */
 const SYNC_BYTES: number = 16 * MIB;
+const TABLE_FILE = /^([a-z]+)\/[A-Za-z0-9][A-Za-z0-9-]*(\.[a-z]+)?$/;
 
-export async function needRoom(folders: GenerationFolders, whose: string, bytes: number): Promise<void> {
-  if (await folders.hasRoom(bytes)) return;
-  throw new Fault(
-    `${whose} files need ${Math.ceil(bytes / MIB)} MiB, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
-  );
+export async function receiveFiles<Opened>(
+  folders: GenerationFolders,
+  generation: number,
+  stream: FileStream,
+  receiving: Receiving,
+  set: FileSet<Opened>,
+): Promise<Opened> {
+  assert(!folders.isOpen(generation), 'a copy becomes a new generation');
+  const { files, open } = await accept(folders, stream, set);
+  const path = pathOf(generation);
+  const writer = new FileWriter(folders.volume, stream, receiving);
+  receiving.progress(0, bytesOf(stream));
+  try {
+    await folders.drop(generation);
+    for (const folder of [path, ...set.tables.map((table) => `${path}/${table}`)])
+      await folders.volume.makeFolder(folder);
+    for (const { target, bytes } of files) {
+      if (typeof target === 'string') await writer.write(`${path}/${target}`, bytes);
+      else await writer.read(bytes, (piece, offset) => target.set(piece, offset));
+    }
+    await writer.synced;
+    return await open();
+  } catch (error) {
+    await writer.abort();
+    await folders.drop(generation);
+    throw error;
+  }
 }
 
-export class FileReceiver {
+async function accept<Opened>(folders: GenerationFolders, stream: FileStream, set: FileSet<Opened>) {
+  const refuse = (why: string): never => {
+    throw new Fault(`${set.whose} list of files is invalid: ${why}`);
+  };
+  const sizes = new Map(stream.files.map(({ name, bytes }) => [name, bytes]));
+  if (sizes.size !== stream.files.length) refuse('a name is repeated');
+  if (stream.files.some(({ bytes }) => !Number.isSafeInteger(bytes) || bytes < 0))
+    refuse('a size is not allowed');
+  // Before the plan, which may allocate memory in proportion to the sizes.
+  if (!(await folders.hasRoom(bytesOf(stream))))
+    throw new Fault(
+      `${set.whose} files need ${Math.ceil(bytesOf(stream) / MIB)} MiB, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
+    );
+  const { targetOf, open } = set.plan(sizes, refuse);
+  const files = stream.files.map(({ name, bytes }) => {
+    const isOfTable = set.tables.some((table) => table === TABLE_FILE.exec(name)?.[1]);
+    return { bytes, target: isOfTable ? name : (targetOf(name) ?? refuse('a name is not allowed')) };
+  });
+  return { files, open };
+}
+
+/** Takes the files of a stream in their order. Each part is synced while the next arrives. */
+class FileWriter {
+  synced: Promise<void> = Promise.resolve();
   readonly #volume: Volume;
-  readonly #folder: string;
-  /** The last one is being written. */
-  readonly #unwritten: Target[];
-  #offset = 0;
+  readonly #stream: FileStream;
+  readonly #receiving: Receiving;
+  readonly #bytes: { received: number; unsynced: number; readonly total: number };
   #file: VolumeFile | undefined;
-  #unsyncedBytes = 0;
-  #syncing: Promise<void> = Promise.resolve();
 
-  constructor(volume: Volume, folder: string, targets: readonly Target[]) {
+  constructor(volume: Volume, stream: FileStream, receiving: Receiving) {
     this.#volume = volume;
-    this.#folder = folder;
-    this.#unwritten = targets.toReversed();
+    this.#stream = stream;
+    this.#receiving = receiving;
+    this.#bytes = { received: 0, unsynced: 0, total: bytesOf(stream) };
   }
 
-  async append(bytes: Bytes): Promise<void> {
-    const target = await this.#advance();
-    assert(target !== undefined && this.#offset + bytes.length <= target.bytes, 'a piece is within its file');
-    if ('directory' in target) target.directory.bytes.set(bytes, this.#offset);
-    else await this.#write(await this.#fileAt(target.path), bytes);
-    this.#offset += bytes.length;
+  async read(bytes: number, take: (piece: Bytes, offset: number) => Promise<void> | void): Promise<void> {
+    const { progress, signal } = this.#receiving;
+    for (let offset = 0; offset < bytes; ) {
+      if (signal.aborted) throw signal.reason;
+      const piece = await this.#stream.next();
+      if (piece.length === 0 || offset + piece.length > bytes)
+        throw new Fault('a copied file does not have its announced size');
+      await take(piece, offset);
+      offset += piece.length;
+      this.#bytes.received += piece.length;
+      progress(this.#bytes.received, this.#bytes.total);
+    }
   }
 
-  /** Resolves when every file is durable. */
-  async finish(): Promise<void> {
-    assert((await this.#advance()) === undefined, 'every file has arrived');
-    await this.#syncing;
-  }
-
-  /** After a failure. */
-  async abort(): Promise<void> {
-    await this.#syncing.catch(() => undefined);
-    await this.#file?.close();
+  async write(path: string, bytes: number): Promise<void> {
+    const file = await this.#volume.create(path);
+    this.#file = file;
+    await this.read(bytes, async (piece, offset) => {
+      if (this.#bytes.unsynced > SYNC_BYTES) await this.#beginSync(() => file.sync());
+      await file.write(offset, piece);
+      this.#bytes.unsynced += piece.length;
+    });
+    await this.#beginSync(() => file.sync().finally(() => file.close()));
     this.#file = undefined;
   }
 
-  /** Ends the files that are complete, empty ones included. Gives the one that takes the next byte. */
-  async #advance(): Promise<Target | undefined> {
-    for (
-      let target = this.#unwritten.at(-1);
-      this.#offset === target?.bytes;
-      target = this.#unwritten.at(-1)
-    ) {
-      if ('path' in target) {
-        const file = await this.#fileAt(target.path);
-        await this.#beginSync(() => file.sync().finally(() => file.close()));
-        this.#file = undefined;
-      }
-      this.#unwritten.pop();
-      this.#offset = 0;
-    }
-    return this.#unwritten.at(-1);
-  }
-
-  async #fileAt(path: string): Promise<VolumeFile> {
-    this.#file ??= await this.#volume.create(`${this.#folder}/${path}`);
-    return this.#file;
-  }
-
-  async #write(file: VolumeFile, bytes: Bytes): Promise<void> {
-    if (this.#unsyncedBytes > SYNC_BYTES) await this.#beginSync(() => file.sync());
-    await file.write(this.#offset, bytes);
-    this.#unsyncedBytes += bytes.length;
+  async abort(): Promise<void> {
+    await this.synced.catch(() => undefined);
+    await this.#file?.close();
   }
 
   /** Waits for the previous sync, so a slow disk slows the copy down. */
   async #beginSync(sync: () => Promise<void>): Promise<void> {
-    await this.#syncing;
-    this.#unsyncedBytes = 0;
-    this.#syncing = sync();
+    await this.synced;
+    this.#bytes.unsynced = 0;
+    this.synced = sync();
     // The next call hears of a failure.
-    this.#syncing.catch(() => undefined);
+    this.synced.catch(() => undefined);
   }
 }

@@ -4,10 +4,12 @@ import { text, utf8 } from '../../../../base/bytes.ts';
 import { createScope } from '../../../../base/scope.ts';
 import type { FencingToken, Key, StorageEngine } from '../../../engine/engine.ts';
 import { isEmbedded } from '../../../engine/engine.ts';
+import type { HeldFiles } from '../../copy/by-files.ts';
+import { exportGeneration, importGeneration } from '../../copy/files/member-generation.ts';
 import { isIntact } from '../../integrity/sum-check.ts';
 import { Journal, type LedgerEnv } from '../../journal.ts';
 import { Generations, pointerTo } from '../../layout/generations.ts';
-import type { MemberStore, StoreCopy } from '../../member/store.ts';
+import type { MemberStore } from '../../member/store.ts';
 import { Checkpointer } from '../../merkle/checkpointer.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
 import { PagedLayout } from '../../pages/paged-layout.ts';
@@ -67,15 +69,16 @@ export class CountingStore {
     return new Checkpointer(this.journal).write();
   }
 
-  async export(): Promise<StoreCopy> {
-    return (await this.store()).exportCopy(this.journal);
+  export(): Promise<HeldFiles> {
+    return exportGeneration(this.journal);
   }
 
-  async receive(copy: StoreCopy): Promise<number> {
+  async receive(copy: HeldFiles): Promise<number> {
     const generation = ++this.#lastGeneration;
-    await (await this.store())
-      .receiveCopy(generation, copy, () => undefined, createScope().signal)
-      .finally(() => copy.release());
+    const receiving = { progress: () => undefined, signal: createScope().signal };
+    await importGeneration(this.journal.index.folders, generation, copy, receiving).finally(() =>
+      copy.release(),
+    );
     return generation;
   }
 

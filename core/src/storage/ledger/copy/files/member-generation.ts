@@ -1,0 +1,42 @@
+/**
+ * The files that a member of a Raft cluster gets: a whole generation as a start would find it, with `own/` and the retained WAL. They
+ * keep their names (docs/formats/embedded-store.md), and crash recovery opens them. They never leave the cluster.
+ */
+import type { GenerationFolders } from '../../../engine/volume.ts';
+import { linkFile } from '../../folder/generation-store.ts';
+import type { Journal } from '../../journal.ts';
+import type { IndexPages } from '../../pages/index-pages.ts';
+import type { FileExport, FileStream, Receiving } from '../by-files.ts';
+import { receiveFiles } from './receiver.ts';
+import { exportFiles } from './sender.ts';
+
+const GENERATION_FILE = /^(state|synced|index|wal-\d{8,15}|pages-(shared|local)-\d{1,15})$/;
+
+/** It holds up no commit. It also works during a repair and on a full disk, because this may be the last store with the data. */
+export function exportGeneration(journal: Journal<IndexPages>): Promise<FileExport> {
+  return exportFiles(journal, async (folder, path) => {
+    const sources = [...(await folder.linkAll(path))];
+    for (const name of await folder.volume.list(folder.path))
+      if (name === 'index' || name.startsWith('pages-')) sources.push(await linkFile(folder, name, path));
+    return { sources, endsOnFullDisk: false };
+  });
+}
+
+export function importGeneration(
+  folders: GenerationFolders,
+  generation: number,
+  stream: FileStream,
+  receiving: Receiving,
+): Promise<void> {
+  return receiveFiles(folders, generation, stream, receiving, {
+    whose: "the other node's",
+    tables: ['data', 'own'],
+    plan(sizes, refuse) {
+      if (!sizes.has('state') || !sizes.has('synced')) refuse('the checkpoint is missing');
+      return {
+        targetOf: (name) => (GENERATION_FILE.test(name) ? name : undefined),
+        open: () => folders.openCopied(generation),
+      };
+    },
+  });
+}
