@@ -407,9 +407,9 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'promotion-without-leaving',
     file: 'replication/dr/role-machine.ts',
-    find: "if (!plan.stopsAfterCommit) await step('stop', () => this.#stopRole());",
+    find: "if (!plan.stopsAfterCommit) await step('stop', () => this.#runner.stop());",
     replace:
-      "if (plan.transition === 'promote') this.#current = { kind: 'stopped', last: { row: this.row(), view: this.view() } };\n      else if (!plan.stopsAfterCommit) await step('stop', () => this.#stopRole());",
+      "if (plan.transition === 'promote') Object.assign(this.secondary() ?? {}, { stop: async () => undefined });\n      if (!plan.stopsAfterCommit) await step('stop', () => this.#runner.stop());",
     breaks: 'a promoted cluster keeps following its old primary',
     profile: 'demote-and-lag',
   },

@@ -22,7 +22,6 @@ import { mustAllow } from './dr/role.ts';
 import { fenceIn, PUBLIC_KEY_KEY } from './dr/rows.ts';
 import { stopsReads } from './dr/safety/stop-reads.ts';
 import { ownEntries } from './dr/snapshot.ts';
-import { generateKeyPair } from './link/enroll/public-key.ts';
 import type { OperationsDeps } from './operations/deps.ts';
 import { doctor } from './operations/doctor/doctor.ts';
 import { snapshotOf } from './operations/facts/snapshot.ts';
@@ -37,7 +36,7 @@ import { Performance } from './performance/performance.ts';
 import { guardRekey } from './performance/rekey-guard.ts';
 import { restoreHooks } from './performance/restore.ts';
 import { purgeStrandedSets } from './performance/stranded/apply-filter.ts';
-import { accepted } from './skeleton/accepted.ts';
+import { accepted, publicKeyResponse } from './skeleton/commands.ts';
 import { exportStranded, readStranded } from './skeleton/stranded/export.ts';
 import { dropStranded, listStranded } from './skeleton/stranded/set.ts';
 import { WARNING } from './skeleton/texts.ts';
@@ -99,7 +98,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     },
     async stop() {
       // The swap of an initial sync reopens the barrier, so it must end before the seal closes that.
-      await performance.roles.command(async () => undefined);
+      await performance.roles.idle();
       await dr.roles.stop();
     },
     drMode: (): DrMode => dr.state.row().mode,
@@ -120,7 +119,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     revokeSecondary: (options) => revokeSecondary(dr, options),
     async generatePublicKey() {
       mustAllow(dr.state.role(), 'generate-public-key');
-      return { data: { secondary_public_key: await generateKeyPair(barrier, PUBLIC_KEY_KEY, env.crypto) } };
+      return publicKeyResponse(deps, PUBLIC_KEY_KEY);
     },
     enableSecondary: (options) =>
       enablingDr(performance.roles, 'secondary', () => enableSecondary(dr, options)),
@@ -129,7 +128,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     doctor: (mode, options) => doctor({ dr, performance, prober: deps.prober }, mode, options),
     async recover() {
       if (performance.roles.running() === undefined) return recover(dr);
-      await performance.recover();
+      await performance.roles.restart();
       return dr.state.role() === 'disabled' ? accepted(WARNING.recover) : recover(dr);
     },
     reindex: (force) => operations.reindexer.reindex(force),

@@ -3,20 +3,18 @@
  * `#transition`: stop the old role, commit, start the new one. The node holds requests meanwhile.
  *
  * Invariants
- *   C14  One command runs at a time, and only that command can change the role.
+ *   C14  Only the command that holds the lock can change the role.
  *   R10  The ledger is frozen in every role that does not accept writes.
  *   R7   The epoch never decreases, unless the data is replaced by a primary's. A promotion increases it.
  *   R4   A command and its plan see a head that covers every WAL entry which this cluster has acknowledged.
- *   -    At most one role runs, and no task outlives its role.
  */
 
 import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
 import { HEARTBEAT_MS } from '../../base/limits.ts';
-import { Mutex } from '../../base/mutex.ts';
 import { sealedRefusal } from '../../base/refusal.ts';
 import { repeat } from '../../base/repeat.ts';
-import { createScope, type Scope } from '../../base/scope.ts';
+import { RoleRunner } from '../skeleton/role-runner.ts';
 import type { DrState } from './context.ts';
 import { DisabledRole } from './disabled-role.ts';
 import { fenceIfOriginalRuns } from './fencing/copy.ts';
@@ -35,15 +33,13 @@ import { SecondaryRole } from './secondary/secondary-role.ts';
 import { carriedView, type LastView, loadView, type SecondaryView } from './secondary/view.ts';
 
 type RunningRole = DisabledRole | PrimaryRole | SecondaryRole | Bootstrap;
-/** On a sealed or standby node, and between two roles. `last` is what a secondary knew of its primary. */
-type Stopped = { readonly kind: 'stopped'; readonly last?: LastView };
 
 export class RoleMachine implements DrState {
   readonly #parts: DrParts;
-  readonly #commands = new Mutex();
-  #current: RunningRole | Stopped = { kind: 'stopped' };
-  /** Lasts from an unseal to the next seal. */
-  #scope: Scope = createScope();
+  /** Open from an unseal to the next seal. A secondary leaves behind what it knew of its primary. */
+  readonly #runner = new RoleRunner<RunningRole, LastView>((role) =>
+    role.kind === 'secondary' ? { row: this.row(), view: role.view() } : undefined,
+  );
 
   constructor(parts: Omit<DrParts, 'state'>) {
     this.#parts = { ...parts, state: this };
@@ -51,14 +47,14 @@ export class RoleMachine implements DrState {
 
   /** Runs `work` when no other command runs. It checks and prepares, and then may pass a plan to `change`. */
   command<T>(work: (change: ChangeRole) => Promise<T>): Promise<T> {
-    return this.#commands.run(async () => {
+    return this.#runner.command(async () => {
       await this.#parts.deps.barrier.ledger.inbox?.drain();
       return work((plan) => this.#change(plan));
     });
   }
 
   async #change<T>(plan: Plan<T>): Promise<T> {
-    if (this.#scope.signal.aborted) throw sealedRefusal();
+    if (this.signal().aborted) throw sealedRefusal();
     if (plan.reason === undefined) return this.#transition(plan);
     // The node closes its gate and ends its own jobs. Afterwards it starts those of the new role and opens the gate.
     return this.#parts.deps.changeRole(plan.reason, () => this.#transition(plan));
@@ -74,7 +70,7 @@ export class RoleMachine implements DrState {
     };
     let result: T;
     try {
-      if (!plan.stopsAfterCommit) await step('stop', () => this.#stopRole());
+      if (!plan.stopsAfterCommit) await step('stop', () => this.#runner.stop());
       // A secondary acknowledges WAL entries until it has stopped.
       await deps.barrier.ledger.inbox?.drain();
       if (this.row().mode === 'secondary' && !plan.stopsAfterCommit) await loadStoredKeyring(deps.barrier);
@@ -88,7 +84,7 @@ export class RoleMachine implements DrState {
     assert(plan.transition === 'finish-bootstrap' || epoch() >= before, 'the epoch never decreases');
     assert(plan.transition !== 'promote' || epoch() > before, 'a promotion opens a new epoch');
     try {
-      if (plan.stopsAfterCommit) await step('stop', () => this.#stopRole());
+      if (plan.stopsAfterCommit) await step('stop', () => this.#runner.stop());
       if (plan.reopen) await step('reopen', plan.reopen);
       await step('start', () => this.#startRole(plan.transition, plan.rootKey));
     } catch (error) {
@@ -109,13 +105,13 @@ export class RoleMachine implements DrState {
   }
 
   async #startRole(cause: StartCause, rootKey?: Uint8Array): Promise<void> {
-    assert(this.#current.kind === 'stopped', 'one role runs at a time');
     // The node is being sealed. The next unseal starts the stored role.
-    if (this.#scope.signal.aborted) return;
+    if (this.signal().aborted) return;
     const role = this.#createRole(cause, rootKey);
-    this.#current = role;
-    this.#parts.observer.roleStarting();
-    await role.start();
+    await this.#runner.start(role, () => {
+      this.#parts.observer.roleStarting();
+      return role.start();
+    });
     const acceptsWrites = this.role() === 'primary' || this.role() === 'disabled';
     assert(acceptsWrites || this.#parts.deps.barrier.ledger.frozen(), 'only a primary has an open ledger');
   }
@@ -134,21 +130,10 @@ export class RoleMachine implements DrState {
     }
   }
 
-  async #stopRole(): Promise<void> {
-    const role = this.#current;
-    if (role.kind === 'stopped') return;
-    try {
-      await role.stop();
-    } finally {
-      const last = role.kind === 'secondary' && { row: this.row(), view: role.view() };
-      this.#current = { kind: 'stopped', ...(last && { last }) };
-    }
-  }
-
   /** A fenced primary keeps its DR role, but the node must end its jobs. The peer that fenced it does not wait for that. */
   #endJobsOfPrimary(): void {
     const { deps, log } = this.#parts;
-    this.#scope.run(
+    this.#runner.scope.run(
       () => deps.changeRole('fenced', async () => undefined),
       (error) =>
         log.write('error', 'could not end the jobs of this fenced primary', { error: String(error) }),
@@ -158,20 +143,18 @@ export class RoleMachine implements DrState {
   /** Loads the role and starts it. `takeover`: another node of this cluster was active until a moment ago. */
   start(cause: 'unseal' | 'takeover'): Promise<void> {
     const { deps, store, grantor, stranded, copy, observer } = this.#parts;
-    return this.#commands.run(async () => {
-      assert(this.#current.kind === 'stopped', 'replication starts once for each unseal');
-      this.#scope = createScope();
+    return this.#runner.command(async () => {
+      this.#runner.open();
       await store.load();
       grantor.started();
       await fenceIfOriginalRuns(this.#parts);
       this.#watchForPauses();
-      const view = await loadView(deps.barrier, deps.env.clock);
-      this.#current = { kind: 'stopped', last: { row: this.row(), view } };
+      this.#runner.remember({ row: this.row(), view: await loadView(deps.barrier, deps.env.clock) });
       await stranded.recount();
       await copy.load();
       await loadLastQuorum(deps);
-      await observer.started(this.#scope.signal);
-      runHousekeeping(this.#parts, this.#scope, async () => (await this.primary()?.followers()) ?? []);
+      await observer.started(this.signal());
+      runHousekeeping(this.#parts, this.#runner.scope, async () => (await this.primary()?.followers()) ?? []);
       await this.#startRole(cause);
     });
   }
@@ -181,7 +164,7 @@ export class RoleMachine implements DrState {
     const { deps, log, pause } = this.#parts;
     // The time while this node was sealed or a standby is no pause, and only a primary has to act on one.
     pause.detected();
-    repeat(this.#scope, deps.env.timers, HEARTBEAT_MS, {
+    repeat(this.#runner.scope, deps.env.timers, HEARTBEAT_MS, {
       run: async () => void (this.row().mode === 'primary' ? pause.sample() : pause.detected()),
       failed: (error) => log.write('error', 'could not check for a process pause', { error: String(error) }),
     });
@@ -191,27 +174,28 @@ export class RoleMachine implements DrState {
   async stop(): Promise<void> {
     const { store, keys, observer } = this.#parts;
     // The node may be stopping because it has lost its storage.
-    if (this.#current.kind === 'secondary') await this.#current.saveContact().catch(() => undefined);
-    const ended = this.#scope.end();
+    await this.secondary()
+      ?.saveContact()
+      .catch(() => undefined);
+    this.#runner.abort();
     // A command that is under way ends first, so that nothing it starts is left behind.
-    await this.#commands.run(async () => {
+    await this.#runner.command(async () => {
       try {
-        await this.#stopRole();
+        await this.#runner.close();
       } finally {
-        await ended;
         await observer.stopped();
         keys.forget();
         store.unload();
-        this.#current = { kind: 'stopped' };
+        this.#runner.remember(undefined);
       }
     });
   }
 
   /** The `recover` command starts the same role again. It commits nothing, so it needs no plan. */
   restart(): Promise<void> {
-    return this.#commands.run(async () => {
+    return this.#runner.command(async () => {
       mustAllow(this.role(), 'recover');
-      await this.#stopRole();
+      await this.#runner.stop();
       await this.#startRole('restart');
     });
   }
@@ -225,9 +209,9 @@ export class RoleMachine implements DrState {
   }
 
   view(): Readonly<SecondaryView> {
-    const current = this.#current;
-    if (current.kind === 'secondary' || current.kind === 'bootstrapping') return current.view();
-    return carriedView(current.kind === 'stopped' ? current.last : undefined, this.row());
+    const { role, last } = this.#runner.state;
+    if (role?.kind === 'secondary' || role?.kind === 'bootstrapping') return role.view();
+    return carriedView(last, this.row());
   }
 
   sessions(): readonly SessionView[] {
@@ -235,7 +219,7 @@ export class RoleMachine implements DrState {
   }
 
   signal(): Signal {
-    return this.#scope.signal;
+    return this.#runner.scope.signal;
   }
 
   settled(): Promise<void> | undefined {
@@ -244,10 +228,10 @@ export class RoleMachine implements DrState {
 
   /** Defined for as long as this node listens on the cluster port as a primary, fenced or not. */
   primary(): PrimaryRole | undefined {
-    return this.#current.kind === 'primary' ? this.#current : undefined;
+    return this.#runner.role('primary');
   }
 
   secondary(): SecondaryRole | undefined {
-    return this.#current.kind === 'secondary' ? this.#current : undefined;
+    return this.#runner.role('secondary');
   }
 }

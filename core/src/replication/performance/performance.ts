@@ -55,34 +55,24 @@ export class Performance {
 
   /** Whether this is a secondary whose shared data must not be served. */
   isPartial(): boolean {
-    const role = this.roles.running();
-    return role?.kind === 'secondary' && role.applier.isPartial;
+    return this.roles.secondary()?.applier.isPartial === true;
   }
 
   /** Whether this is a secondary that hears from its primary. */
   isConnected(): boolean {
-    const role = this.roles.running();
-    const session = role?.kind === 'secondary' ? role.follower?.session : undefined;
+    const session = this.roles.secondary()?.follower?.session;
     return session !== undefined && !session.isSilent && !session.isPaused;
   }
 
   /** As `SecondaryRole.call`. */
   call(name: string, body: Json, waitMs: number): Promise<CallResult> {
-    const role = this.roles.running();
-    if (role?.kind !== 'secondary') return Promise.reject(new NoPrimary());
-    return role.call(name, body, waitMs, () => this.#completeAt());
-  }
-
-  /** Unix time in ms at which this secondary last had every shared write; 0 when that is unknown. */
-  #completeAt(): number {
-    const role = this.roles.running();
-    return role?.kind === 'secondary' ? (role.applier.progress.completeAt ?? 0) : 0;
+    const completeAt = () => this.roles.secondary()?.applier.progress.completeAt ?? 0;
+    return this.roles.secondary()?.call(name, body, waitMs, completeAt) ?? Promise.reject(new NoPrimary());
   }
 
   /** The latest of a secondary since this primary started. */
   helloOf(id: string): Hello | undefined {
-    const role = this.roles.running();
-    return role?.kind === 'primary' ? role.session(id)?.hello : undefined;
+    return this.roles.primary()?.session(id)?.hello;
   }
 
   /** A primary does, and so does a former one. */
@@ -93,8 +83,7 @@ export class Performance {
 
   /** As `ReplicationControl.settled`. */
   settled(): Promise<void> | undefined {
-    const role = this.roles.running();
-    return role?.kind === 'primary' ? role.settled() : undefined;
+    return this.roles.primary()?.settled();
   }
 
   /** The fields that sys/health adds. On a secondary they describe the link to its primary. */
@@ -108,15 +97,9 @@ export class Performance {
     if (role?.kind !== 'bootstrapping') role?.resetIndexes();
   }
 
-  /** Closes every connection, clears errors and starts the role again. */
-  recover(): Promise<void> {
-    return this.roles.command(() => this.roles.change('performance replication is restarted'));
-  }
-
   /** What the secondaries still need of the WAL. */
   async followers(): Promise<readonly Follower[]> {
-    const role = this.roles.running();
-    return role?.kind === 'primary' ? role.server.followers() : [];
+    return this.roles.primary()?.server.followers() ?? [];
   }
 
   /** As `awaitFilterCover`. */

@@ -10,8 +10,7 @@ const CONFIRM_MS_MAX = 2000;
 /** `ofDr` with the rules of performance replication. */
 export function guardRekey(roles: RoleMachine, ofDr: RekeyGuard): RekeyGuard {
   const warnings = async (text: (ids: string) => string): Promise<readonly string[]> => {
-    const role = roles.running();
-    const ids = role?.kind === 'primary' ? await role.server.drain(CONFIRM_MS_MAX) : [];
+    const ids = (await roles.primary()?.server.drain(CONFIRM_MS_MAX)) ?? [];
     return ids.length === 0 ? [] : [text(ids.map((id) => `"${id}"`).join(', '))];
   };
   return {

@@ -1,21 +1,23 @@
 /**
  * The owner of the running performance role. The role runs inside the node's active role: the node stops it for every role
  * change, and starts whichever one is stored afterwards. So a promoted DR secondary takes it up like any other.
+ *
+ * Invariant: a command, or the running role, changes the role only under the command lock and as `role.ts` allows.
  */
 
 import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
-import { Mutex } from '../../base/mutex.ts';
 import { paceOf } from '../../base/pace.ts';
-import { createScope, type Scope } from '../../base/scope.ts';
 import { localizeDurabilityIndex } from '../../model/mounts/durability.ts';
 import { narrowFilters } from '../../model/mounts/paths-filter.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
+import { RoleRunner } from '../skeleton/role-runner.ts';
 import { Departures } from './departures/departures.ts';
 import type { ChangeRole, PerformanceDeps } from './deps.ts';
 import { Fencer } from './fencing/fencer.ts';
 import { updatePauseFeature } from './paused-links.ts';
 import { PrimaryRole } from './primary/primary-role.ts';
+import { type Command, mustAllow, OWN_CHANGES } from './role.ts';
 import { DISABLED, loadRole, type RoleRow } from './rows.ts';
 import { Applier } from './secondary/applier.ts';
 import { Bootstrap } from './secondary/bootstrap.ts';
@@ -23,18 +25,15 @@ import { SecondaryRole } from './secondary/secondary-role.ts';
 
 export type RunningRole = PrimaryRole | SecondaryRole | Bootstrap;
 
+/** The node stops its role, commits what `write` writes, and starts the stored role. Only a command gets one. */
+type Change = (reason: string, write: (tx: Tx) => Promise<void>) => Promise<void>;
+
 export class RoleMachine {
   readonly deps: PerformanceDeps;
   readonly #fencer: Fencer;
-  readonly #commands = new Mutex();
+  /** Open while the node's role is active. Before a role came another one, or an outage of the whole cluster. */
+  readonly #runner = new RoleRunner<RunningRole, RunningRole | 'outage'>((role) => role);
   #row: RoleRow = DISABLED;
-  #running: RunningRole | undefined;
-  /** From a stop until the next role runs. */
-  #stopped: RunningRole | undefined;
-  #isStarted = false;
-  #wasDown = false;
-  /** Lasts from a start to the next stop. */
-  #scope: Scope = createScope();
 
   constructor(deps: PerformanceDeps) {
     this.deps = deps;
@@ -55,25 +54,35 @@ export class RoleMachine {
 
   /** The node is starting. `wasDown`: the cluster was not serving, so a primary first checks for a newer epoch. */
   nodeStarting(wasDown: boolean): void {
-    this.#wasDown = wasDown;
+    this.#runner.remember(wasDown ? 'outage' : undefined);
   }
 
   /** False on a DR secondary and during a role change. */
   isStarted(): boolean {
-    return this.#isStarted;
+    const { kind } = this.#runner.state;
+    return kind === (this.#row.mode === 'disabled' ? 'idle' : 'running') && !this.signal().aborted;
   }
 
   running(): RunningRole | undefined {
-    return this.#running;
+    return this.#runner.state.role;
+  }
+
+  primary(): PrimaryRole | undefined {
+    return this.#runner.role('primary');
+  }
+
+  secondary(): SecondaryRole | undefined {
+    return this.#runner.role('secondary');
   }
 
   /** For the status, which is served during a role change too. */
   latest(): RunningRole | undefined {
-    return this.#running ?? this.#stopped;
+    const { role, last } = this.#runner.state;
+    return last === 'outage' ? undefined : (role ?? last);
   }
 
   signal(): Signal {
-    return this.#scope.signal;
+    return this.#runner.scope.signal;
   }
 
   /** Reads the stored role, and starts nothing. A DR secondary holds its primary's role, and has none until it is promoted. */
@@ -81,50 +90,76 @@ export class RoleMachine {
     const { barrier, dr } = this.deps;
     const isDormant = dr.mode() === 'secondary' || dr.mode() === 'bootstrapping';
     this.#row = isDormant ? DISABLED : await barrier.read(loadRole);
-    if (this.#row.mode === 'disabled' || dr.service() === 'fenced') this.#stopped = undefined;
+    const staysStopped = this.#row.mode === 'disabled' || dr.service() === 'fenced';
+    if (staysStopped && this.#runner.state.last !== 'outage') this.#runner.remember(undefined);
     if (this.#row.mode !== 'disabled') await this.#fencer.load();
   }
 
   /** Starts the role that was loaded. */
   async start(): Promise<void> {
-    assert(this.#running === undefined, 'one performance role runs at a time');
-    this.#scope = createScope();
-    this.#running = await this.#create(this.#row);
-    this.#stopped = undefined;
-    this.#isStarted = true;
-    this.#wasDown = false;
+    this.#runner.open();
+    const role = await this.#create(this.#row);
+    if (role === undefined) return this.#runner.remember(undefined);
     // The isolated copy of a drill or restore test has the role, and neither dials nor listens.
-    if (this.deps.env.copiedAt === undefined) await this.#running?.start();
+    await this.#runner.start(role, async () =>
+      this.deps.env.copiedAt === undefined ? role.start() : undefined,
+    );
   }
 
-  async stop(): Promise<void> {
-    this.#isStarted = false;
-    await this.#scope.end();
-    try {
-      await this.#running?.stop();
-    } finally {
-      this.#stopped = this.latest();
-      this.#running = undefined;
-    }
+  stop(): Promise<void> {
+    return this.#runner.close();
   }
 
-  /** Runs `work` when no other command runs. */
-  command<T>(work: () => Promise<T>): Promise<T> {
-    return this.#commands.run(work);
+  /** Runs `work` when no other command runs, if the role allows `command` then. */
+  command<T>(command: Command, work: (change: Change) => Promise<T>): Promise<T> {
+    const { barrier, changeRole } = this.deps;
+    return this.#runner.command(() => {
+      const replaced = command === 'demote' ? this.secondary()?.replacedText() : undefined;
+      const to = mustAllow(this.isFenced() ? 'fenced' : this.#row.mode, command, replaced);
+      return work((reason, write) =>
+        changeRole(reason, () =>
+          barrier.transact(async (tx) => {
+            await write(tx);
+            assert((await loadRole(tx)).mode === to, `${command} stores the mode ${to}`);
+          }),
+        ),
+      );
+    });
   }
 
-  /** For commands: the node stops its role, commits what `write` writes, and starts the stored role. */
-  change(reason: string, write: (tx: Tx) => Promise<void> = async () => undefined): Promise<void> {
-    return this.deps.changeRole(reason, () => this.deps.barrier.transact(write));
+  /** Closes every connection, clears errors and starts the role again. */
+  restart(): Promise<void> {
+    return this.#runner.command(() =>
+      this.deps.changeRole('performance replication is restarted', async () => undefined),
+    );
+  }
+
+  /** Resolves when the commands that have begun have ended. */
+  idle(): Promise<void> {
+    return this.#runner.command(async () => undefined);
+  }
+
+  /** How the role `from` ends itself. */
+  #ownChange(from: RoleRow['mode']): ChangeRole {
+    const { barrier, changeRole } = this.deps;
+    return (reason, isDue, commit) =>
+      this.#runner.command(async () => {
+        if (!isDue()) return;
+        await changeRole(reason, async () => {
+          await commit();
+          const { mode } = await barrier.read(loadRole);
+          assert(OWN_CHANGES[from]?.includes(mode) === true, `only a command turns ${from} into ${mode}`);
+        });
+      });
   }
 
   async #create(row: RoleRow): Promise<RunningRole | undefined> {
     const { deps } = this;
     const fencer = this.#fencer;
-    const changeRole: ChangeRole = (reason, isDue, commit) =>
-      this.command(async () => (isDue() ? deps.changeRole(reason, commit) : undefined));
+    const changeRole = this.#ownChange(row.mode);
     // A former secondary finishes its departures. During the initial sync the old data is read-only.
-    const departures = row.mode === 'bootstrapping' ? undefined : await Departures.start(deps, this.#scope);
+    const departures =
+      row.mode === 'bootstrapping' ? undefined : await Departures.start(deps, this.#runner.scope);
     switch (row.mode) {
       case 'disabled':
         return undefined;
@@ -134,7 +169,11 @@ export class RoleMachine {
           await narrowFilters(tx, paceOf(deps.env));
           await updatePauseFeature(deps, tx);
         });
-        return new PrimaryRole(deps, row, { fencer, changeRole, wasDown: this.#wasDown });
+        return new PrimaryRole(deps, row, {
+          fencer,
+          changeRole,
+          wasDown: this.#runner.state.last === 'outage',
+        });
       case 'secondary':
         return new SecondaryRole(deps, row, await Applier.load(deps.barrier, departures), fencer);
       case 'bootstrapping':

@@ -3,7 +3,7 @@ import { assert } from '../../../base/assert.ts';
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { accepted } from '../../skeleton/accepted.ts';
+import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';

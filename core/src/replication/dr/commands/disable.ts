@@ -2,7 +2,7 @@
 
 import type { Response } from '../../../model/logical/request.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import { accepted } from '../../skeleton/accepted.ts';
+import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';

@@ -2,8 +2,12 @@
 
 import { uuid } from '../../../base/ids.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { accepted } from '../../skeleton/accepted.ts';
-import { type Certificates, checkClusterAddr, createCertificates } from '../../skeleton/primary-commands.ts';
+import {
+  accepted,
+  type Certificates,
+  checkClusterAddr,
+  createCertificates,
+} from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';

@@ -3,11 +3,9 @@
 import { wipe } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { connectRefusal } from '../../link/enroll/resolve.ts';
-import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
-import { accepted } from '../../skeleton/accepted.ts';
-import { hasAutoSeal, isStrict, mustBeAbleToWrap } from '../../skeleton/own-seal.ts';
+import { accepted, refuseConnection, tokenToSpend } from '../../skeleton/commands.ts';
+import { hasAutoSeal, isStrict } from '../../skeleton/own-seal.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { relate } from '../../sync/lineage.ts';
 import type { DrContext } from '../context.ts';
@@ -28,9 +26,7 @@ type Activated = { readonly token: string; readonly setId: string; readonly link
 export function enableSecondary(dr: Dr, options: ConnectOptions): Promise<Response> {
   return dr.roles.command(async (change) => {
     mustAllow(dr.state.role(), 'enable-secondary');
-    const { token } = options;
-    if (token === undefined || token.trim() === '') throw badRequest(ENROLL_TEXT.missingToken);
-    await mustBeAbleToWrap(dr.deps.seal, dr.state.signal());
+    const token = await tokenToSpend(dr.deps, options, dr.state.signal());
     const resolved = await resolveToken(dr, { ...options, token });
     return beginBootstrap(dr, change, 'enable-secondary', { ...resolved, token });
   });
@@ -44,9 +40,7 @@ export async function beginBootstrap(
   activated: Activated,
 ): Promise<Response> {
   const { setId } = activated;
-  const { link, rootKey, history, strict } = await fetchChecked(dr, activated).catch((error: unknown) => {
-    throw connectRefusal(error);
-  });
+  const { link, rootKey, history, strict } = await fetchChecked(dr, activated).catch(refuseConnection);
   const { seal } = dr.deps;
   if (strict && !hasAutoSeal(seal)) {
     wipe(rootKey);

@@ -8,8 +8,12 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Epoch, Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { versionOf } from '../../link/program.ts';
-import { accepted } from '../../skeleton/accepted.ts';
-import { type Certificates, checkClusterAddr, createCertificates } from '../../skeleton/primary-commands.ts';
+import {
+  accepted,
+  type Certificates,
+  checkClusterAddr,
+  createCertificates,
+} from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { carryAdoption } from '../adopted-damage.ts';

@@ -4,7 +4,7 @@ import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
-import { accepted } from '../../skeleton/accepted.ts';
+import { accepted } from '../../skeleton/commands.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
 

@@ -4,11 +4,9 @@ import { assert } from '../../../base/assert.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';
-import { dialAddress } from '../../link/enroll/address.ts';
-import { connectRefusal } from '../../link/enroll/resolve.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
-import { accepted } from '../../skeleton/accepted.ts';
+import { accepted, parseClusterAddrs, refuseConnection } from '../../skeleton/commands.ts';
 import { mustBeAbleToWrap } from '../../skeleton/own-seal.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { DrContext } from '../context.ts';
@@ -18,7 +16,6 @@ import type { Plan } from '../plan.ts';
 import { dialPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { proven } from '../protocol/lineage-proof.ts';
-import type { Welcome } from '../protocol/welcome.ts';
 import { mustAllow } from '../role.ts';
 import {
   CONTACT_KEY,
@@ -103,12 +100,7 @@ export async function linkThatAnswers(
   link: Link,
   token: string,
 ): Promise<Link> {
-  let welcome: Welcome;
-  try {
-    ({ welcome } = await greet(dr, row, link));
-  } catch (error) {
-    throw connectRefusal(error);
-  }
+  const { welcome } = await greet(dr, row, link).catch(refuseConnection);
   const { ledger } = dr.deps.barrier;
   const { way } = decideCatchUp({
     mine: { epochs: ledger.epochs(), head: ledger.head() },
@@ -126,9 +118,7 @@ export async function linkThatAnswers(
   };
   if (way === 'strand') {
     const activation = activationOf(dr, row.setId, token);
-    await checkSharesAt(dr, answered, helloTo(dr, row, link), activation).catch((error: unknown) => {
-      throw connectRefusal(error);
-    });
+    await checkSharesAt(dr, answered, helloTo(dr, row, link), activation).catch(refuseConnection);
   }
   return answered;
 }
@@ -137,8 +127,7 @@ export async function linkThatAnswers(
 async function linkAtAddress(dr: DrContext, row: SecondaryRow, addresses: readonly string[]): Promise<Link> {
   const { link } = row;
   if (link === undefined) throw badRequest(TEXT.noKnownPrimary);
-  const named = addresses.map(dialAddress).filter((address) => address !== undefined);
-  if (named.length !== addresses.length) throw badRequest(ENROLL_TEXT.badClusterAddr);
+  const named = parseClusterAddrs(addresses);
   try {
     const { address, welcome } = await greet(dr, row, link, named);
     return { ...withAddressesOf(link, welcome), primaryAddress: address };

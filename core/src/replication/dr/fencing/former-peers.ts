@@ -9,11 +9,12 @@ import type { Scope } from '../../../base/scope.ts';
 import { peerPin } from '../../link/dial.ts';
 import type { AlternateIdentity, Connection } from '../../link/network.ts';
 import { materialOf } from '../../link/primary-link.ts';
+import { announce } from '../../skeleton/announcer.ts';
 import type { DrParts } from '../parts.ts';
 import { welcomeTo } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/hello.ts';
 import type { Link, PrimaryRow } from '../rows.ts';
-import { type AnnounceDeps, announce, answerCall } from './announce.ts';
+import { type AnnounceDeps, announcementOf, answerCall } from './announce.ts';
 import { linkToOriginal, threatOfOriginal } from './copy.ts';
 import type { Fencer } from './fencer.ts';
 import { answerSibling, askSiblings, threatOfSibling } from './siblings.ts';
@@ -33,12 +34,7 @@ export class FormerPeers {
   }
 
   start(): void {
-    for (const announcement of this.#announcements()) {
-      this.#scope.run(
-        (signal) => announce(announcement, signal),
-        this.#logs('error', 'stopped announcing the promotion to the old primary'),
-      );
-    }
+    for (const former of this.#announcements()) announce(former.env, this.#scope, announcementOf(former));
     if (this.#row.formerly?.successorsAt === undefined) return;
     this.#scope.run(
       async (signal) => {

@@ -13,7 +13,7 @@ import { Waiters } from '../../dr/safety/waiters.ts';
 import { keyringOf } from '../../dr/stranded/own-writes.ts';
 import { TEXT } from '../../dr/texts.ts';
 import type { Performance } from '../../performance/performance.ts';
-import { accepted } from '../../skeleton/accepted.ts';
+import { accepted } from '../../skeleton/commands.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';

@@ -15,7 +15,7 @@ import type { Dr } from '../../dr/dr.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { TEXT } from '../../dr/texts.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
-import { checkClusterAddr } from '../../skeleton/primary-commands.ts';
+import { checkClusterAddr } from '../../skeleton/commands.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { otherOf, peerOf, selfOf } from '../facts/peers.ts';
 import { type Snapshot, snapshotOf } from '../facts/snapshot.ts';

@@ -1,12 +1,12 @@
 /** disable: this cluster leaves its performance replication set. It keeps its data, and writes all of it from then on. */
 
+import { assert } from '../../../base/assert.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { holdNewMounts } from '../../../model/mounts/hidden.ts';
-import { accepted } from '../../skeleton/accepted.ts';
+import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
-import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
+import { WARNING } from '../../skeleton/texts.ts';
 import { storeNewerPrimary } from '../fencing/newer-primary.ts';
 import { storePromotion } from '../fencing/promotion.ts';
 import type { RoleMachine } from '../role-machine.ts';
@@ -23,13 +23,11 @@ import { PERFORMANCE_TEXT } from '../texts.ts';
 
 export function disable(roles: RoleMachine, as: 'primary' | 'secondary'): Promise<Response> {
   const { barrier } = roles.deps;
-  return roles.command(async () => {
+  return roles.command(`disable-${as}`, async (change) => {
     const row = roles.row();
-    if (row.mode === 'disabled') throw badRequest(REPLICATION_TEXT.notEnabled);
-    if ((row.mode === 'primary') !== (as === 'primary') && !roles.isFenced())
-      throw badRequest(as === 'primary' ? REPLICATION_TEXT.notPrimary : PERFORMANCE_TEXT.notSecondary);
+    assert(row.mode !== 'disabled', 'only a member leaves a replication set');
     const { partial } = await barrier.read(loadProgress);
-    await roles.change('performance replication was disabled', async (tx) => {
+    await change('performance replication was disabled', async (tx) => {
       if ((await loadRole(tx)).mode === 'secondary') await barrier.writeSet(tx);
       await holdNewMounts(tx, paceOf(roles.deps.env));
       await deleteAll(tx, SECONDARIES_PREFIX);

@@ -8,8 +8,7 @@ import { allFilters, findFilter } from '../../../model/mounts/paths-filter.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/issue.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
-import { accepted } from '../../skeleton/accepted.ts';
-import { checkClusterAddr, createCertificates } from '../../skeleton/primary-commands.ts';
+import { accepted, checkClusterAddr, createCertificates } from '../../skeleton/commands.ts';
 import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
@@ -32,14 +31,11 @@ import { awaitMigration, refuseWhileMigrating } from './migration.ts';
 
 export async function enablePrimary(roles: RoleMachine, primaryClusterAddr: string): Promise<Response> {
   const { env, barrier, versionGate } = roles.deps;
-  await roles.command(async () => {
-    const { mode } = roles.row();
-    if (mode !== 'disabled')
-      throw badRequest(mode === 'primary' ? REPLICATION_TEXT.alreadyPrimary : REPLICATION_TEXT.usePromote);
+  await roles.command('enable-primary', async (change) => {
     await barrier.read((tx) => versionGate.check(tx, FEATURE));
     const ids = { setId: uuid(env.entropy), memberId: uuid(env.entropy) };
     const row = await primaryRow(roles.deps, ids, primaryClusterAddr);
-    await roles.change('enabled as performance primary', async (tx) => {
+    await change('enabled as performance primary', async (tx) => {
       await versionGate.use(tx, FEATURE);
       await barrier.writeSet(tx);
       await beginMigration(tx);
@@ -58,7 +54,7 @@ export async function enablePrimary(roles: RoleMachine, primaryClusterAddr: stri
 /** Shared writes stop first, so that the connected secondaries get every one of them. */
 export function demote(roles: RoleMachine): Promise<Response> {
   const { barrier } = roles.deps;
-  return roles.command(async () => {
+  return roles.command('demote', async (change) => {
     // Vault's procedure demotes an old primary that returns. Fencing has done that already.
     if (roles.isFenced()) return accepted(WARNING.demote);
     const primary = primaryOf(roles);
@@ -67,7 +63,7 @@ export function demote(roles: RoleMachine): Promise<Response> {
       await stopWriting(barrier, tx);
     });
     await primary.server.drain();
-    await roles.change('demoted to performance secondary', await primary.retire());
+    await change('demoted to performance secondary', await primary.retire());
     return accepted(WARNING.demote);
   });
 }
@@ -129,7 +125,7 @@ export async function primaryRow(
 }
 
 /** Refusal 400 on any other cluster. */
-export function primaryOf(roles: RoleMachine): PrimaryRole {
+function primaryOf(roles: RoleMachine): PrimaryRole {
   const role = roles.running();
   if (role?.kind === 'primary') return role;
   throw badRequest((role?.kind === 'secondary' && role.replacedText()) || REPLICATION_TEXT.notPrimary);

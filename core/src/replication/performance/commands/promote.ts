@@ -5,7 +5,7 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { holdNewMounts } from '../../../model/mounts/hidden.ts';
 import { ALL_MOUNTS, heldMounts, sameMounts } from '../../../model/mounts/mount-set.ts';
-import { accepted } from '../../skeleton/accepted.ts';
+import { accepted } from '../../skeleton/commands.ts';
 import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import {
   followedEpoch,
@@ -28,12 +28,12 @@ export function promote(
   { primaryClusterAddr, force }: PromoteOptions,
 ): Promise<Response> {
   const { env, barrier } = roles.deps;
-  return roles.command(async () => {
+  return roles.command('promote', async (change) => {
     const secondary = secondaryOf(roles);
     const { former, forgotten, formerly, isCopy } = secondary.row;
     // A former primary keeps its certificates, so that a cluster that replaced it still reaches it and is fenced.
     const row = { ...(await primaryRow(roles.deps, secondary.row, primaryClusterAddr)), ...former };
-    await roles.change('promoted to performance primary', async (tx) => {
+    await change('promoted to performance primary', async (tx) => {
       const progress = await loadProgress(tx);
       const { partial, position } = progress;
       const newer = await loadNewerPrimary(tx);

@@ -4,14 +4,17 @@ import { wipe } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { dialAddress } from '../../link/enroll/address.ts';
-import { generateKeyPair } from '../../link/enroll/public-key.ts';
-import { connectRefusal, resolveActivation } from '../../link/enroll/resolve.ts';
-import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
+import { resolveActivation } from '../../link/enroll/resolve.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
-import { accepted } from '../../skeleton/accepted.ts';
-import { hasAutoSeal, mustBeAbleToWrap } from '../../skeleton/own-seal.ts';
+import {
+  accepted,
+  parseClusterAddrs,
+  publicKeyResponse,
+  refuseConnection,
+  tokenToSpend,
+} from '../../skeleton/commands.ts';
+import { hasAutoSeal } from '../../skeleton/own-seal.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import type { RoleMachine } from '../role-machine.ts';
@@ -35,29 +38,22 @@ const POLL_MS = 20;
 export type UpdatePrimaryOptions = ConnectOptions & { readonly addresses: readonly string[] | undefined };
 
 export async function generatePublicKey(roles: RoleMachine): Promise<Response> {
-  const { barrier, env } = roles.deps;
   if (roles.row().mode === 'primary') throw badRequest(REPLICATION_TEXT.publicKeyOnPrimary);
-  return { data: { secondary_public_key: await generateKeyPair(barrier, ENROLMENT.keyPairKey, env.crypto) } };
+  return publicKeyResponse(roles.deps, ENROLMENT.keyPairKey);
 }
 
 /** This cluster gives up nothing until it has all of the primary's shared data. */
 export async function enableSecondary(roles: RoleMachine, options: ConnectOptions): Promise<Response> {
   const { deps } = roles;
-  await roles.command(async () => {
-    const { mode } = roles.row();
-    if (mode === 'primary') throw badRequest(REPLICATION_TEXT.demoteFirst);
-    if (mode === 'secondary') throw badRequest(PERFORMANCE_TEXT.alreadySecondary);
-    if (mode === 'bootstrapping') throw badRequest(REPLICATION_TEXT.bootstrapping);
+  await roles.command('enable-secondary', async (change) => {
     if (deps.dr.mode() !== 'disabled') throw badRequest(PERFORMANCE_TEXT.drEnabled);
-    const token = options.token?.trim() ?? '';
-    if (token === '') throw badRequest(ENROLL_TEXT.missingToken);
+    const token = await tokenToSpend(deps, options, roles.signal());
     await deps.barrier.read((tx) => deps.versionGate.check(tx, FEATURE));
-    await mustBeAbleToWrap(deps.seal, roles.signal());
     const activated = await resolveActivation(deps, ENROLMENT, { ...options, token });
     const member = { ...activated, memberId: uuid(deps.env.entropy) };
     const { rootKey, link } = await fetchRootKey(deps, member, roles.signal()).catch(refuseConnection);
     wipe(rootKey);
-    await roles.change('enabled as performance secondary', async (tx) => {
+    await change('enabled as performance secondary', async (tx) => {
       await deps.versionGate.use(tx, FEATURE);
       tx.delete(ENROLMENT.keyPairKey);
       storeRole(tx, { mode: 'bootstrapping', ...member, link });
@@ -81,7 +77,7 @@ export async function enableSecondary(roles: RoleMachine, options: ConnectOption
 }
 
 export function updatePrimary(roles: RoleMachine, options: UpdatePrimaryOptions): Promise<Response> {
-  return roles.command(async () => {
+  return roles.command('update-primary', async (change) => {
     const secondary = secondaryOf(roles);
     const token = options.token?.trim() ?? '';
     const addresses = options.addresses ?? [];
@@ -89,7 +85,7 @@ export function updatePrimary(roles: RoleMachine, options: UpdatePrimaryOptions)
     let link: PrimaryLink | undefined;
     if (token !== '') link = await linkOfToken(roles, secondary, { ...options, token });
     else if (addresses.length > 0) link = await linkAt(roles, secondary, addresses);
-    await roles.change('the performance primary was updated', async (tx) => {
+    await change('the performance primary was updated', async (tx) => {
       if (token !== '') tx.delete(ENROLMENT.keyPairKey);
       if (link !== undefined) await deleteAll(tx, FORMER_SECONDARIES_PREFIX);
       if (secondary.follower?.link.isRevoked) await breakTimeline(tx);
@@ -138,10 +134,8 @@ function linkAt(
 ): Promise<PrimaryLink> {
   const link = secondary.follower?.link;
   if (link === undefined) throw badRequest(PERFORMANCE_TEXT.noLink);
-  const knownAddresses = given.flatMap((address) => dialAddress(address) ?? []);
-  const [primaryAddress] = knownAddresses;
-  if (primaryAddress === undefined || knownAddresses.length < given.length)
-    throw badRequest(ENROLL_TEXT.badClusterAddr);
+  const knownAddresses = parseClusterAddrs(given);
+  const [primaryAddress = link.primaryAddress] = knownAddresses;
   return tried(roles, secondary, { ...link, primaryAddress, knownAddresses });
 }
 
@@ -154,8 +148,4 @@ async function tried(roles: RoleMachine, { row }: SecondaryRole, link: PrimaryLi
   );
   channel.close();
   return { ...link, primaryAddress: address };
-}
-
-function refuseConnection(error: unknown): never {
-  throw connectRefusal(error);
 }

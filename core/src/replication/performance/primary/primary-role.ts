@@ -10,7 +10,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
-import { Announcer } from '../fencing/announcer.ts';
+import { announceEpoch } from '../fencing/announcer.ts';
 import { EpochCheck } from '../fencing/epoch-check.ts';
 import type { Fencer, Standing } from '../fencing/fencer.ts';
 import { loadPromotion, recordRejoin } from '../fencing/promotion.ts';
@@ -163,9 +163,7 @@ export class PrimaryRole {
     const isFollowing = () =>
       this.server.sessions.allConnected().some(({ hello }) => hello.memberId === formerMemberId);
     const answered = (standing: Standing) => this.#endIfFenced(standing);
-    new Announcer({ deps: this.#deps, fencer: this.#parts.fencer, link, isFollowing, answered }).start(
-      this.#scope,
-    );
+    announceEpoch(this.#scope, { deps: this.#deps, fencer: this.#parts.fencer, link, isFollowing, answered });
   }
 
   async #connected(hello: Hello, follow: Follow): Promise<void> {

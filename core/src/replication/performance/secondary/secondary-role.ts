@@ -7,7 +7,7 @@ import { PartialIndex } from '../../../storage/ledger/merkle/partial-index.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import { type PerformancePort, performancePort, type ServePeer, sendLast } from '../cluster-port.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { Announcer } from '../fencing/announcer.ts';
+import { announceEpoch } from '../fencing/announcer.ts';
 import type { Fencer } from '../fencing/fencer.ts';
 import { type NewerPrimary, replacedText } from '../fencing/newer-primary.ts';
 import { hasReached, type Loss } from '../fencing/promotion.ts';
@@ -89,7 +89,7 @@ export class SecondaryRole {
     const { follower, row } = this;
     await this.#port?.open();
     if (row.formerly !== undefined)
-      new Announcer({ deps: this.#deps, fencer: this.#fencer, link: row.formerly }).start(this.#scope);
+      announceEpoch(this.#scope, { deps: this.#deps, fencer: this.#fencer, link: row.formerly });
     if (follower === undefined) return;
     const log = this.#deps.env.log.named('replication');
     this.#scope.run(

@@ -1,0 +1,59 @@
+/** The steps that the commands of both kinds have in common. Activation tokens are issued and resolved in `link/enroll/`. */
+
+import type { Env, Signal } from '../../base/env.ts';
+import { badRequest } from '../../base/refusal.ts';
+import type { Response } from '../../model/logical/request.ts';
+import { dialAddress } from '../link/enroll/address.ts';
+import { createSetCa } from '../link/enroll/ca.ts';
+import { type StoredCertificate, storeCertificate } from '../link/enroll/credentials.ts';
+import { generateKeyPair } from '../link/enroll/public-key.ts';
+import { connectRefusal } from '../link/enroll/resolve.ts';
+import { ENROLL_TEXT } from '../link/enroll/texts.ts';
+import type { ConnectOptions } from '../link/enroll/unwrap.ts';
+import type { SkeletonDeps } from './deps.ts';
+import { mustBeAbleToWrap } from './own-seal.ts';
+
+/** The CA of a primary, and the certificate of its cluster port. */
+export type Certificates = { readonly authority: StoredCertificate; readonly server: StoredCertificate };
+
+/** Refusal 400 for an address that cannot be dialled. */
+export function checkClusterAddr(address: string): void {
+  if (address !== '') parseClusterAddrs([address]);
+}
+
+export async function createCertificates(env: Env, setId: string): Promise<Certificates> {
+  const { authority, server } = await createSetCa(env, setId);
+  return { authority: storeCertificate(authority), server: storeCertificate(server) };
+}
+
+/** `host:port` of each. Refusal 400 if one cannot be dialled. */
+export function parseClusterAddrs(given: readonly string[]): readonly string[] {
+  const addresses = given.flatMap((address) => dialAddress(address) ?? []);
+  if (addresses.length < given.length) throw badRequest(ENROLL_TEXT.badClusterAddr);
+  return addresses;
+}
+
+/** The pair is stored at `key` until an activation token that was sealed to it has been used. */
+export async function publicKeyResponse({ barrier, env }: SkeletonDeps, key: string): Promise<Response> {
+  return { data: { secondary_public_key: await generateKeyPair(barrier, key, env.crypto) } };
+}
+
+/** The activation token of `secondary/enable`. It works once, so this cluster's seal is tried before it is spent. */
+export async function tokenToSpend(
+  { seal }: SkeletonDeps,
+  { token }: ConnectOptions,
+  signal: Signal,
+): Promise<string> {
+  if (token === undefined || token.trim() === '') throw badRequest(ENROLL_TEXT.missingToken);
+  await mustBeAbleToWrap(seal, signal);
+  return token;
+}
+
+export function refuseConnection(error: unknown): never {
+  throw connectRefusal(error);
+}
+
+/** The response to a command: 200, no data, warnings, as from Vault (its API pages say 204). */
+export function accepted(...warnings: readonly (string | undefined)[]): Response {
+  return { status: 200, data: null, warnings: warnings.filter((warning) => warning !== undefined) };
+}
