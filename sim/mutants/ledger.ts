@@ -4,8 +4,8 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'ack-before-commit',
     file: 'storage/ledger/commit/committer.ts',
-    find: "await this.#journal.write(draft, 'noted');",
-    replace: "void this.#journal.write(draft, 'noted').catch(() => undefined);",
+    find: "await this.#machine.write(draft, 'noted');",
+    replace: "void this.#machine.write(draft, 'noted').catch(() => undefined);",
     breaks: 'writes are acknowledged before they are durable',
   },
   {
@@ -18,7 +18,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'head-in-a-second-commit',
-    file: 'storage/ledger/journal.ts',
+    file: 'storage/ledger/state-machine.ts',
     find: 'await persist(writes, content, this.#needOf(draft));',
     replace: 'await this.commit(writes.slice(0, -1));\n    await this.commit(writes.slice(-1));',
     breaks: 'the WAL entry and the head are committed separately',
@@ -105,7 +105,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lost-wake-up',
-    file: 'storage/ledger/journal.ts',
+    file: 'storage/ledger/state-machine.ts',
     find: 'if (this.#content.head.index > index) return resolve();',
     replace: 'if (index < 0) return resolve();\nindex = Math.max(index, this.#content.head.index);',
     breaks: 'a follower is not notified of writes made while it was not waiting',
@@ -127,7 +127,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'head-before-the-disk',
-    file: 'storage/ledger/journal.ts',
+    file: 'storage/ledger/state-machine.ts',
     find: `    await persist(writes, content, this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs'`,
     replace: `    this.#content = content;
@@ -139,9 +139,9 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'stale-tail',
     file: 'storage/ledger/copy/repair.ts',
-    find: `  await journal.write(draft);
-  journal.tail.clear();`,
-    replace: '  await journal.write(draft);',
+    find: `  await machine.write(draft);
+  machine.tail.clear();`,
+    replace: '  await machine.write(draft);',
     breaks: 'WAL entries from before a resync are streamed after it',
     profile: 'failover-storm',
   },
@@ -197,7 +197,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'reindex-repairs-nothing',
     file: 'storage/ledger/merkle/rewrite-rows.ts',
-    find: '    await journal.commit(items.map(writeOf));',
+    find: '    await machine.commit(items.map(writeOf));',
     replace: '',
     breaks: 'a reindex leaves a corrupt index row',
     profile: 'bit-rot',
@@ -205,7 +205,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'damage-is-not-repaired',
     file: 'storage/ledger/integrity/heal.ts',
-    find: "if (draft.entries.size > 0) await journal.write(draft, 'new', journal.locally);",
+    find: "if (draft.entries.size > 0) await machine.write(draft, 'new', machine.locally);",
     replace: '',
     breaks: 'a damaged entry stays although an intact copy was fetched',
     profile: 'rot-on-primary',

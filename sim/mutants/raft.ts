@@ -30,8 +30,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'unknown-outcome-counts-as-refused',
     file: 'cluster/replica/writer.ts',
-    find: 'throw error instanceof NoRoom ? error : journal.fail(error);',
-    replace: "journal.fail(error); throw new NoRoom('the append failed');",
+    find: 'throw error instanceof NoRoom ? error : machine.fail(error);',
+    replace: "machine.fail(error); throw new NoRoom('the append failed');",
     breaks: 'a write whose answer was lost is reported as not stored',
     profile: 'raft-appends',
   },
@@ -134,12 +134,12 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-rebuild-is-replicated',
     file: 'storage/ledger/merkle/checkpointer.ts',
-    find: "await journal.write(draft, 'new', journal.locally);",
-    replace: 'await journal.write(draft);',
+    find: "await machine.write(draft, 'new', machine.locally);",
+    replace: 'await machine.write(draft);',
     also: [
       {
         file: 'storage/ledger/merkle/checkpointer.ts',
-        find: 'journal.membership?.hasIntactPeer() === true',
+        find: 'machine.membership?.hasIntactPeer() === true',
         replace: 'false',
       },
     ],
@@ -149,7 +149,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-member-has-an-inbox',
     file: 'storage/ledger/pages/paged-layout.ts',
-    find: 'journal.membership === undefined',
+    find: 'machine.membership === undefined',
     replace: 'true',
     breaks: "a DR secondary acknowledges WAL entries that are on one node's disk",
     profile: 'raft-dr',

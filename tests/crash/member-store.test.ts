@@ -56,7 +56,7 @@ async function withStore<T>(files: Image['files'], work: (store: CountingStore) 
   );
   try {
     const store = await CountingStore.open(engine, env);
-    return await work(store).finally(() => store.journal.index.pages.close());
+    return await work(store).finally(() => store.machine.index.pages.close());
   } finally {
     await engine.close();
   }
@@ -78,9 +78,9 @@ test(`each of ${IMAGES} power cuts leaves a member the state after one commit, t
 
 test('a member with any one file of its generation damaged has all its data, or knows that it needs a copy', async () => {
   const whole = withoutCut(trace);
-  const outcomeOf = async ({ engine, journal }: CountingStore) => {
-    const { rows, head } = journal.content;
-    if (!(await isIntact(journal, async () => undefined))) return 'damaged';
+  const outcomeOf = async ({ engine, machine }: CountingStore) => {
+    const { rows, head } = machine.content;
+    if (!(await isIntact(machine, async () => undefined))) return 'damaged';
     const values = await Promise.all([rows.applied, rows.dataRow('own/count')].map((row) => engine.get(row)));
     return [head.index, ...values.map((value) => Buffer.from(value ?? []))].join();
   };

@@ -5,7 +5,7 @@ import { createScope } from '../../base/scope.ts';
 import type { NodeInfo } from '../../model/ha/nodes.ts';
 import { createVault, type Vault, type VaultDeps } from '../../node/vault.ts';
 import { leasedNetwork } from '../../replication/link/leased-network.ts';
-import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import { SealMemory } from '../../storage/seal/seal-memory.ts';
 import { Autopilot } from '../autopilot/autopilot.ts';

@@ -12,7 +12,7 @@ import { NODE_ECHO_MS } from '../../base/limits.ts';
 import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
 import type { OwnMemory } from '../../storage/ledger/commit/own-memory.ts';
-import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import type { Lease } from '../lease/lease.ts';
 import { type ClusterParts, type Election, isSealed, whyNotLead } from './election.ts';
 import type { InitRequest } from './init-request.ts';

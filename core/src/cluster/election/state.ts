@@ -6,7 +6,7 @@
 import { assert } from '../../base/assert.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
 import type { NodeVault } from '../../node/vault.ts';
-import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import type { Leadership } from './leadership.ts';
 
 /** A vault with its ledger. It leads at most once: stepping down replaces it. */

@@ -1,7 +1,7 @@
 /** What the leader election needs of a cluster's storage. A shared engine gives it, and so does the replica of a Raft member. */
 import type { Env, Signal } from '../../base/env.ts';
 import type { FencingToken, RowEngine } from '../../storage/engine/engine.ts';
-import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import { followLedger } from '../../storage/ledger/open.ts';
 
 export interface ClusterStorage {

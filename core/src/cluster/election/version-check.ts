@@ -9,7 +9,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { withDeadline } from '../../base/scope.ts';
 import type { Key } from '../../storage/engine/engine.ts';
-import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import type { ActiveNode, AskVersion } from './commit-version.ts';
 
 /** After that the storage is read whatever the version is, so a node without a quorum stops serving, ms. */

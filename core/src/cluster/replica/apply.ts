@@ -23,25 +23,25 @@ export function batchLength(commits: readonly Commit[], isRepairing: boolean): n
 
 /** A store that ends with another Merkle root than the writer's is marked as damaged. Only for work that runs in `exclusive`. */
 export async function applyBatch(local: LocalStore, batch: readonly Commit[]): Promise<void> {
-  const { journal } = local;
+  const { machine } = local;
   const { command, oldest, repairing, root } = batch.at(-1) as Commit;
-  const draft = journal.draft();
+  const draft = machine.draft();
   const check = await applyCommit(
     draft,
     { batches: [changesOf(batch)], expected: { root } },
-    paceOf(journal.env),
+    paceOf(machine.env),
   );
   if (check !== 'unknown') draft.set({ damaged: check === 'differs' });
   const settled = command.kind === 'write' ? command.settled : undefined;
   if (settled !== undefined) draft.moveTo(settled);
   // This node may have lost old WAL entries that the writer has.
-  draft.set({ repairing, oldest: settled === undefined ? Math.max(oldest, journal.content.oldest) : oldest });
+  draft.set({ repairing, oldest: settled === undefined ? Math.max(oldest, machine.content.oldest) : oldest });
   const position = batch.reduce(positionAfter, local.position);
-  await journal.write(draft, 'new', (writes, { features }) => {
+  await machine.write(draft, 'new', (writes, { features }) => {
     assertSupported(features);
     return local.commit(writes, position);
   });
-  if (settled !== undefined) journal.replace(journal);
+  if (settled !== undefined) machine.replace(machine);
 }
 
 function* changesOf(batch: readonly Commit[]): Generator<Change> {

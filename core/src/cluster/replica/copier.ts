@@ -8,10 +8,10 @@ import { DamagedData } from '../../storage/engine/engine.ts';
 import { importGeneration } from '../../storage/ledger/copy/files/member-generation.ts';
 import type { EngineLedger } from '../../storage/ledger/engine-ledger.ts';
 import { isIntact } from '../../storage/ledger/integrity/sum-check.ts';
-import { Journal } from '../../storage/ledger/journal.ts';
 import type { CopyProgress } from '../../storage/ledger/member/store-status.ts';
 import type { Generation } from '../../storage/ledger/merkle/index-store.ts';
 import type { IndexPages } from '../../storage/ledger/pages/index-pages.ts';
+import { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { LogPosition, PendingSwap } from './commit.ts';
 import type { CommitLog } from './commit-log.ts';
 import type { Follower } from './follower.ts';
@@ -79,12 +79,12 @@ export class Copier {
     await this.#withCopy(source, undefined, signal, async (copy) => {
       const { content } = copy;
       await this.#verify(source, copy, signal);
-      const { journal } = local;
-      const applied = await readApplied(journal, content);
+      const { machine } = local;
+      const applied = await readApplied(machine, content);
       // A source reports itself as complete until it meets the trim or the swap. This store may be the last that is past them.
       if (await orAborted(this.#isTrimmedAway(applied.position), signal)) throw new Fault(OUTDATED);
-      await journal.exclusive(async () => {
-        if (!journal.reads) throw new Fault('this node has become active');
+      await machine.exclusive(async () => {
+        if (!machine.reads) throw new Fault('this node has become active');
         if (follower.isAnchored && applied.position.sequence < (local.position.swapped ?? 0))
           throw new Fault(OUTDATED);
         await ledger().replace(copy, () => local.switchTo(content, applied));
@@ -100,7 +100,7 @@ export class Copier {
     const { local, follower } = this.#deps;
     await this.#withCopy(source, id, signal, async ({ content }) => {
       if (content.head.root !== root) throw new Fault('it has another Merkle root than the Raft log names');
-      await local.journal.exclusive(async () => {
+      await local.machine.exclusive(async () => {
         if (local.position.swap?.id === id)
           await local.store.setPrepared({ id, sequence, generation: content.rows.generation });
       });
@@ -159,7 +159,7 @@ export class Copier {
     } finally {
       this.#progress = undefined;
       if (copy === undefined) local.generations.abandon(generation);
-      else if (copy.index !== local.journal.index) await local.generations.release(copy);
+      else if (copy.index !== local.machine.index) await local.generations.release(copy);
       ledger().sweep();
     }
   }
@@ -188,16 +188,16 @@ export class Copier {
       if (signal.aborted) throw signal.reason;
       this.#note(source, 'verifying', checked, total);
     };
-    const journal = new Journal(local.store.engine, local.store.fence, env, copy);
-    const { own } = await readApplied(journal, copy.content);
+    const machine = new StateMachine(local.store.engine, local.store.fence, env, copy);
+    const { own } = await readApplied(machine, copy.content);
     const isOwnExcused = this.#sources().some((node) => node.id === source && !isWholeSource(node));
     if (
       own !== undefined &&
       !isOwnExcused &&
-      !isBalanced(await new OwnCheck(own).run(journal, () => step(0, 1)))
+      !isBalanced(await new OwnCheck(own).run(machine, () => step(0, 1)))
     )
       throw new DamagedData('its cluster-local entries do not match their checksum');
-    if (!(await isIntact(journal, step))) throw new DamagedData('its entries do not match its Merkle tree');
+    if (!(await isIntact(machine, step))) throw new DamagedData('its entries do not match its Merkle tree');
   }
 
   #note(source: string, phase: CopyProgress['phase'], done: number, total: number): void {

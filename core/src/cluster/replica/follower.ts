@@ -69,7 +69,7 @@ export class Follower {
     return this.#reads[consistency].run(async () => {
       const local = this.#local;
       let ahead: Ahead | undefined;
-      for (let end: number | undefined; local.journal.reads && !local.isEmpty; ) {
+      for (let end: number | undefined; local.machine.reads && !local.isEmpty; ) {
         if (!this.#isAnchored && (consistency === 'local' || !(await this.#anchor()))) return false;
         const { position } = local;
         if (end !== undefined && position.sequence >= end) return true;
@@ -117,7 +117,7 @@ export class Follower {
   }
 
   #decoded(commits: readonly Bytes[], first: number): Promise<readonly Commit[]> {
-    const { env, sha256 } = this.#local.journal;
+    const { env, sha256 } = this.#local.machine;
     return mapInTurns(commits, paceOf(env), (bytes, at) => {
       // The log may give a Buffer. Its views are slow, and its `slice` would hand the store's own bytes to a reader.
       const commit = decodeCommit(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), sha256);
@@ -131,14 +131,14 @@ export class Follower {
   /** Another reader may have applied some of them. False at a gap. */
   #apply(commits: readonly Commit[]): Promise<boolean> {
     const local = this.#local;
-    const { journal } = local;
+    const { machine } = local;
     const count = commits.reduce((sum, { records }) => sum + records.length, 0);
-    return journal.applying(count, async () => {
+    return machine.applying(count, async () => {
       for (;;) {
         const at = commits.findIndex(({ previous }) => previous.sequence === local.position.sequence);
-        if (at < 0 || !journal.reads) return true;
+        if (at < 0 || !machine.reads) return true;
         const rest = commits.slice(at);
-        const batch = rest.slice(0, batchLength(rest, journal.content.repairing));
+        const batch = rest.slice(0, batchLength(rest, machine.content.repairing));
         if (batch.some(({ previous }, i) => previous.hash !== (batch[i - 1] ?? local.position).hash))
           return this.#stop(GAPS.forked);
         try {
@@ -154,11 +154,11 @@ export class Follower {
   }
 
   async #write(batch: readonly Commit[]): Promise<void> {
-    const { journal } = this.#local;
-    const { oldest, repairing } = journal.content;
+    const { machine } = this.#local;
+    const { oldest, repairing } = machine.content;
     await applyBatch(this.#local, batch);
-    let hasStaleRows = journal.content.oldest !== oldest || journal.content.repairing !== repairing;
-    while (hasStaleRows) hasStaleRows = await sweepLog(journal);
+    let hasStaleRows = machine.content.oldest !== oldest || machine.content.repairing !== repairing;
+    while (hasStaleRows) hasStaleRows = await sweepLog(machine);
   }
 
   /** False without intact files. */
@@ -183,7 +183,7 @@ export class Follower {
     } finally {
       if (next !== undefined && !isCurrent) await generations.release(next);
     }
-    local.journal.integrity.requestCheck();
+    local.machine.integrity.requestCheck();
     return true;
   }
 

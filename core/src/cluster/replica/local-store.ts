@@ -1,5 +1,5 @@
 /**
- * A member's data and its place in the commit log. It outlives the vaults of its node, each of which gets a journal of its own.
+ * A member's data and its place in the commit log. It outlives the vaults of its node, each of which gets a state machine of its own.
  *
  * Invariants
  *   -    The store holds only what the log has committed. The row `applied` is written in the same frame.
@@ -8,13 +8,14 @@
 
 import { DamagedData, type Write } from '../../storage/engine/engine.ts';
 import type { Content } from '../../storage/ledger/content.ts';
-import { Journal, type LedgerEnv, type Membership } from '../../storage/ledger/journal.ts';
+import type { LedgerEnv } from '../../storage/ledger/env.ts';
 import { Generations } from '../../storage/ledger/layout/generations.ts';
 import { decodeDocument, encodeDocument } from '../../storage/ledger/layout/rows.ts';
 import type { MemberStore } from '../../storage/ledger/member/store.ts';
 import type { LogMark } from '../../storage/ledger/member/store-status.ts';
 import type { IndexPages } from '../../storage/ledger/pages/index-pages.ts';
 import { PagedLayout } from '../../storage/ledger/pages/paged-layout.ts';
+import { type Membership, StateMachine } from '../../storage/ledger/state-machine.ts';
 import { LOG_START, type LogPosition } from './commit.ts';
 import { type OwnBalance, OwnCheck, type OwnSum, ownChanges, ownSumOf, sumAfter } from './own-sum.ts';
 
@@ -28,7 +29,7 @@ export class LocalStore {
   readonly generations: Generations<IndexPages>;
   /** Why it began empty although it had data. */
   loss: string | undefined;
-  #journal: Journal<IndexPages>;
+  #machine: StateMachine<IndexPages>;
   #applied: Summed;
   readonly #ownChecks = new Set<OwnCheck>();
   #synced: LogMark;
@@ -54,29 +55,29 @@ export class LocalStore {
   static async #load(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
     const generations = new Generations(new PagedLayout(store.engine), store.fence, env);
     const { content, index } = await generations.open();
-    const journal = new Journal(store.engine, undefined, env, { content, index }, membership);
-    const applied = await summed(await readApplied(journal, content), journal, content);
+    const machine = new StateMachine(store.engine, undefined, env, { content, index }, membership);
+    const applied = await summed(await readApplied(machine, content), machine, content);
     await store.sync(content.rows.generation);
-    return new LocalStore(store, generations, journal, applied);
+    return new LocalStore(store, generations, machine, applied);
   }
 
   private constructor(
     store: MemberStore,
     generations: Generations<IndexPages>,
-    journal: Journal<IndexPages>,
+    machine: StateMachine<IndexPages>,
     applied: Summed,
   ) {
     this.store = store;
     this.generations = generations;
-    this.#journal = journal;
+    this.#machine = machine;
     this.#applied = applied;
     this.#synced = markOf(applied);
     generations.isPinned = (generation) =>
-      generation === this.#journal.content.rows.generation || generation === store.prepared()?.generation;
+      generation === this.#machine.content.rows.generation || generation === store.prepared()?.generation;
   }
 
-  get journal(): Journal<IndexPages> {
-    return this.#journal;
+  get machine(): StateMachine<IndexPages> {
+    return this.#machine;
   }
 
   get position(): LogPosition {
@@ -93,14 +94,14 @@ export class LocalStore {
 
   /** A cluster begins with the data of its first node, so the log alone never fills a store. */
   get isEmpty(): boolean {
-    return this.position.sequence === 0 && this.#journal.content.head.index === 0;
+    return this.position.sequence === 0 && this.#machine.content.head.index === 0;
   }
 
-  /** When the last journal has ended. Its content is still that of the store, whatever became of its last append. */
-  renewJournal(): void {
-    const { engine, env, content, index, membership, integrity } = this.#journal;
-    this.#journal = new Journal(engine, undefined, env, { content, index }, membership);
-    this.#journal.integrity.inherit(integrity);
+  /** When the last state machine has ended. Its content is still that of the store, whatever became of its last append. */
+  renewMachine(): void {
+    const { engine, env, content, index, membership, integrity } = this.#machine;
+    this.#machine = new StateMachine(engine, undefined, env, { content, index }, membership);
+    this.#machine.integrity.inherit(integrity);
   }
 
   /** Stores what the log has committed, even on a disk that is nearly full. Only for work that runs in `exclusive`. */
@@ -109,11 +110,11 @@ export class LocalStore {
     position: LogPosition,
     compacted: number = this.compacted,
   ): Promise<void> {
-    const { ownData } = this.#journal.content.rows;
+    const { ownData } = this.#machine.content.rows;
     const ownWrites = writes.filter(({ key, isInRecord }) => !isInRecord && key.startsWith(ownData));
-    const changes = ownWrites.length === 0 ? [] : await ownChanges(this.#journal, ownWrites);
+    const changes = ownWrites.length === 0 ? [] : await ownChanges(this.#machine, ownWrites);
     const applied = { position, compacted, own: sumAfter(this.#applied.own, changes) };
-    await this.#journal.commit([...writes, this.#rowOf(applied, this.#journal.content)], 'urgent');
+    await this.#machine.commit([...writes, this.#rowOf(applied, this.#machine.content)], 'urgent');
     this.#applied = applied;
     for (const check of this.#ownChecks) check.follow(changes);
   }
@@ -122,21 +123,21 @@ export class LocalStore {
   ownBalance(pace: () => Promise<void>): Promise<OwnBalance> {
     const check = new OwnCheck(this.#applied.own);
     this.#ownChecks.add(check);
-    return check.run(this.#journal, pace).finally(() => this.#ownChecks.delete(check));
+    return check.run(this.#machine, pace).finally(() => this.#ownChecks.delete(check));
   }
 
   async sync(): Promise<void> {
-    const [mark, { rows }] = [markOf(this.#applied), this.#journal.content];
+    const [mark, { rows }] = [markOf(this.#applied), this.#machine.content];
     await this.store.sync(rows.generation);
-    if (rows === this.#journal.content.rows && mark.sequence > this.#synced.sequence) this.#synced = mark;
+    if (rows === this.#machine.content.rows && mark.sequence > this.#synced.sequence) this.#synced = mark;
   }
 
   /** Makes the generation of `content` the current one, durably. Only within `EngineLedger.replace`. */
   async switchTo(content: Content, given: Applied): Promise<void> {
-    const applied = await summed(given, this.#journal, content);
-    await this.#journal.commit([this.#rowOf(applied, content)], 'urgent');
+    const applied = await summed(given, this.#machine, content);
+    await this.#machine.commit([this.#rowOf(applied, content)], 'urgent');
     await this.store.sync(content.rows.generation);
-    await this.#journal.commit([this.generations.pointerTo(content)], 'urgent');
+    await this.#machine.commit([this.generations.pointerTo(content)], 'urgent');
     this.#applied = applied;
     this.#synced = markOf(applied);
   }
@@ -149,12 +150,12 @@ export class LocalStore {
   }
 
   #rowOf(applied: Applied, { rows }: Content): Write {
-    return { key: rows.applied, value: encodeDocument(applied, this.#journal.sha256) };
+    return { key: rows.applied, value: encodeDocument(applied, this.#machine.sha256) };
   }
 }
 
 export async function readApplied(
-  { engine, sha256 }: Pick<Journal, 'engine' | 'sha256'>,
+  { engine, sha256 }: Pick<StateMachine, 'engine' | 'sha256'>,
   { rows }: Pick<Content, 'rows'>,
 ): Promise<Applied> {
   const row = await engine.get(rows.applied);
@@ -164,8 +165,12 @@ export async function readApplied(
 }
 
 /** A generation from a single node, or a staged one, has no sum yet. */
-async function summed(applied: Applied, journal: Journal<IndexPages>, { rows }: Content): Promise<Summed> {
-  return { ...applied, own: applied.own ?? (await ownSumOf(journal, rows)) };
+async function summed(
+  applied: Applied,
+  machine: StateMachine<IndexPages>,
+  { rows }: Content,
+): Promise<Summed> {
+  return { ...applied, own: applied.own ?? (await ownSumOf(machine, rows)) };
 }
 
 function markOf({ position: { sequence, bytes } }: Applied): LogMark {

@@ -5,10 +5,11 @@ import { Fault, NotActive, Refusal } from '../../base/refusal.ts';
 import type { FencingToken, Key } from '../../storage/engine/engine.ts';
 import type { Content } from '../../storage/ledger/content.ts';
 import { EngineLedger } from '../../storage/ledger/engine-ledger.ts';
-import type { Journal } from '../../storage/ledger/journal.ts';
-import type { FollowingLedger, Ledger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
 import type { MemberView } from '../../storage/ledger/member/view.ts';
 import type { IndexPages } from '../../storage/ledger/pages/index-pages.ts';
+import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { Follower } from './follower.ts';
 import { isPrepared, notPrepared, prepareSwap } from './swap.ts';
 import { Writer, type WriterDeps } from './writer.ts';
@@ -17,22 +18,22 @@ export type MemberLedgerDeps = WriterDeps & {
   readonly follower: Follower;
   readonly view: MemberView;
   whyNotLead(): string | undefined;
-  /** Told when the journal has ended. The store stays open for the next ledger. */
+  /** Told when the state machine has ended. The store stays open for the next ledger. */
   closed(): void;
 };
 
 export class MemberLedger extends EngineLedger<IndexPages> {
   readonly #deps: MemberLedgerDeps;
-  readonly #journal: Journal<IndexPages>;
+  readonly #machine: StateMachine<IndexPages>;
   #writer: Writer | undefined;
   /** The staged generation that the other members are fetching, and whether it has been written to since. */
-  #offered: { readonly journal: Journal<IndexPages>; hasChanged: boolean } | undefined;
+  #offered: { readonly machine: StateMachine<IndexPages>; hasChanged: boolean } | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(deps: MemberLedgerDeps) {
-    super(deps.local.journal, deps.local.generations);
+    super(deps.local.machine, deps.local.generations);
     this.#deps = deps;
-    this.#journal = deps.local.journal;
+    this.#machine = deps.local.machine;
   }
 
   forVault(): FollowingLedger {
@@ -50,8 +51,8 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     return this.#writer;
   }
 
-  get offered(): Journal<IndexPages> | undefined {
-    return this.#offered?.journal;
+  get offered(): StateMachine<IndexPages> | undefined {
+    return this.#offered?.machine;
   }
 
   /** A store that cannot follow still answers for its own node, which goes on forwarding requests. */
@@ -63,24 +64,24 @@ export class MemberLedger extends EngineLedger<IndexPages> {
 
   async catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
     await this.#followToEnd();
-    const { engine, content } = this.#journal;
+    const { engine, content } = this.#machine;
     if (content.damaged) throw new Fault('the data of this node is damaged');
     const values = await Promise.all(ownKeys.map((key) => engine.get(content.rows.dataRow(key))));
-    return content.rows === this.#journal.content.rows ? values : this.catchUp(ownKeys);
+    return content.rows === this.#machine.content.rows ? values : this.catchUp(ownKeys);
   }
 
   /** The log loses no commit, so nothing is ever put back. */
   async write(fence: FencingToken): Promise<boolean> {
     const { local, whyNotLead } = this.#deps;
-    const journal = this.#journal;
+    const machine = this.#machine;
     await this.#followToEnd();
     const { position } = local;
     const writer = await Writer.open(this.#deps, fence);
-    await journal.exclusive(async () => {
+    await machine.exclusive(async () => {
       const obstacle = position === local.position ? whyNotLead() : 'the data changed during the takeover';
       if (obstacle !== undefined) throw new Fault(obstacle);
       await writer.announce();
-      journal.begin(local.store.fence);
+      machine.begin(local.store.fence);
       this.#writer = writer;
     });
     return false;
@@ -90,14 +91,14 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     const writer = this.#mustWrite();
     if (this.#offered !== undefined)
       throw new Refusal(503, 'the data of this cluster is being replaced already');
-    const offered = { journal: this.journalOf(staged), hasChanged: false };
+    const offered = { machine: this.machineOf(staged), hasChanged: false };
     this.#offered = offered;
-    await offered.journal.settled();
-    const stopWatching = offered.journal.onChange(() => {
+    await offered.machine.settled();
+    const stopWatching = offered.machine.onChange(() => {
       offered.hasChanged = true;
     });
     try {
-      await prepareSwap(writer, offered.journal);
+      await prepareSwap(writer, offered.machine);
       await super.adopt(staged);
     } finally {
       stopWatching();
@@ -111,7 +112,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
   }
 
   abortSwap(): Promise<void> {
-    return this.#journal.exclusive(async () => {
+    return this.#machine.exclusive(async () => {
       if (this.hasAbandonedSwap) await this.#mustWrite().order({ kind: 'abort' });
     });
   }
@@ -130,17 +131,17 @@ export class MemberLedger extends EngineLedger<IndexPages> {
   /** This node's part of a `compact` commit. */
   async compactFiles(): Promise<void> {
     const { local } = this.#deps;
-    const [{ compact }, { rows }] = [local.position, this.#journal.content];
+    const [{ compact }, { rows }] = [local.position, this.#machine.content];
     await super.compact();
-    await this.#journal.exclusive(async () => {
-      if (rows === this.#journal.content.rows) await local.commit([], local.position, compact);
+    await this.#machine.exclusive(async () => {
+      if (rows === this.#machine.content.rows) await local.commit([], local.position, compact);
     });
   }
 
   /** The next ledger goes on with the index in memory, so only the end of the replica asks for a checkpoint. */
   override close({ checkpoint = false } = {}): Promise<void> {
     this.#closing ??= this.stop({ checkpoint })
-      .then(() => this.#journal.settled())
+      .then(() => this.#machine.settled())
       .then(() => this.discardAllStaged())
       .finally(() => this.#deps.closed());
     return this.#closing;
@@ -154,7 +155,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
   }
 
   #mustBeOpen(): void {
-    if (this.#journal.failure !== undefined) throw this.#journal.failure;
+    if (this.#machine.failure !== undefined) throw this.#machine.failure;
   }
 
   #mustWrite(): Writer {

@@ -8,8 +8,8 @@ import { DamagedData, type Key } from '../../storage/engine/engine.ts';
 import type { Content } from '../../storage/ledger/content.ts';
 import { readableValue } from '../../storage/ledger/copy/fetch.ts';
 import { pagesOf } from '../../storage/ledger/integrity/scan.ts';
-import type { Journal } from '../../storage/ledger/journal.ts';
 import { addSum, type EntrySum, isEmpty } from '../../storage/ledger/merkle/entry-sum.ts';
+import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { LocalStore } from './local-store.ts';
 import { type OwnChange, ownChanges } from './own-sum.ts';
 
@@ -18,29 +18,29 @@ const DIFFERENCES_MAX = 14;
 
 /** Returns how many entries it has repaired. */
 export async function repairOwn(local: LocalStore, other: Content): Promise<number> {
-  const { journal } = local;
-  const { engine, content } = journal;
+  const { machine } = local;
+  const { engine, content } = machine;
   const { rows } = content;
-  const pace = paceOf(journal.env);
+  const pace = paceOf(machine.env);
   const balance = await local.ownBalance(async () => pace());
   if (balance === undefined) return 0;
   const keys = new Set<Key>();
-  await addDifferences(keys, journal, content, other);
-  await addDifferences(keys, journal, other, content);
+  await addDifferences(keys, machine, content, other);
+  await addDifferences(keys, machine, other, content);
   const offered = await Promise.all(
     [...keys].map(async (key) => ({
       key: rows.dataRow(key),
       value: await readableValue({ engine, content: other }, key),
     })),
   );
-  return journal.exclusive(async () => {
-    if (rows !== journal.content.rows) return 0;
-    const chosen = rowsThatSettle(balance, await ownChanges(journal, offered)) ?? [];
+  return machine.exclusive(async () => {
+    if (rows !== machine.content.rows) return 0;
+    const chosen = rowsThatSettle(balance, await ownChanges(machine, offered)) ?? [];
     if (chosen.length === 0) return 0;
-    const draft = journal.draft();
+    const draft = machine.draft();
     for (const { key, value } of offered)
       if (chosen.includes(key)) draft.write(key.slice(rows.data.length), value);
-    await journal.write(draft, 'new', journal.locally);
+    await machine.write(draft, 'new', machine.locally);
     return chosen.length;
   });
 }
@@ -48,7 +48,7 @@ export async function repairOwn(local: LocalStore, other: Content): Promise<numb
 /** The keys of `one`, as far as it can be read, that have another value in `other` or none. */
 async function addDifferences(
   keys: Set<Key>,
-  { engine, env }: Journal,
+  { engine, env }: StateMachine,
   one: Content,
   other: Content,
 ): Promise<void> {

@@ -8,9 +8,9 @@ import { DamagedData, type Key, type Write } from '../../storage/engine/engine.t
 import { compareKeys } from '../../storage/engine/key-order.ts';
 import { readableValue } from '../../storage/ledger/copy/fetch.ts';
 import { pagesOf } from '../../storage/ledger/integrity/scan.ts';
-import type { Journal } from '../../storage/ledger/journal.ts';
 import type { RowKeys } from '../../storage/ledger/layout/rows.ts';
 import { addEntry, addSum, type EntrySum, emptySum, isEmpty } from '../../storage/ledger/merkle/entry-sum.ts';
+import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 
 /** An `EntrySum`, as JSON holds it. */
 export type OwnSum = readonly number[];
@@ -25,11 +25,11 @@ export function isBalanced(balance: OwnBalance): boolean {
 }
 
 /** Of a generation that nobody writes. What cannot be read is left for the first check to report. */
-export async function ownSumOf(journal: Journal, rows: RowKeys): Promise<OwnSum> {
-  const [sum, pace] = [emptySum(), paceOf(journal.env)];
+export async function ownSumOf(machine: StateMachine, rows: RowKeys): Promise<OwnSum> {
+  const [sum, pace] = [emptySum(), paceOf(machine.env)];
   try {
-    for await (const page of pagesOf(journal.engine, rows.ownData)) {
-      for (const entry of page) add(sum, 1, entry, rows, journal);
+    for await (const page of pagesOf(machine.engine, rows.ownData)) {
+      for (const entry of page) add(sum, 1, entry, rows, machine);
       await pace();
     }
   } catch (error) {
@@ -39,14 +39,14 @@ export async function ownSumOf(journal: Journal, rows: RowKeys): Promise<OwnSum>
 }
 
 /** Before `writes`, all below `own/`, are committed. */
-export function ownChanges(journal: Journal, writes: readonly Write[]): Promise<readonly OwnChange[]> {
-  const { rows } = journal.content;
+export function ownChanges(machine: StateMachine, writes: readonly Write[]): Promise<readonly OwnChange[]> {
+  const { rows } = machine.content;
   return Promise.all(
     writes.map(async (write) => {
       const difference = emptySum();
-      const value = await readableValue(journal, write.key.slice(rows.data.length));
-      add(difference, -1, { key: write.key, value }, rows, journal);
-      add(difference, 1, write, rows, journal);
+      const value = await readableValue(machine, write.key.slice(rows.data.length));
+      add(difference, -1, { key: write.key, value }, rows, machine);
+      add(difference, 1, write, rows, machine);
       return { row: write.key, difference };
     }),
   );
@@ -75,20 +75,20 @@ export class OwnCheck {
       if (compareKeys(row, this.#position) > 0) addSum(this.#balance, 1, difference);
   }
 
-  async run(journal: Journal, pace: () => Promise<void>): Promise<OwnBalance> {
-    const { rows } = journal.content;
-    const pages = pagesOf(journal.engine, rows.ownData);
+  async run(machine: StateMachine, pace: () => Promise<void>): Promise<OwnBalance> {
+    const { rows } = machine.content;
+    const pages = pagesOf(machine.engine, rows.ownData);
     const step = async (): Promise<boolean> => {
       const page = await pages.next();
       if (page.done) return false;
       for (const entry of page.value) {
-        add(this.#balance, -1, entry, rows, journal);
+        add(this.#balance, -1, entry, rows, machine);
         this.#position = entry.key;
       }
       return true;
     };
     try {
-      while (await journal.exclusive(step)) await pace();
+      while (await machine.exclusive(step)) await pace();
       return this.#balance;
     } catch (error) {
       if (error instanceof DamagedData) return undefined;
@@ -97,6 +97,12 @@ export class OwnCheck {
   }
 }
 
-function add(sum: EntrySum, sign: 1 | -1, { key, value }: Write, rows: RowKeys, { sha256 }: Journal): void {
+function add(
+  sum: EntrySum,
+  sign: 1 | -1,
+  { key, value }: Write,
+  rows: RowKeys,
+  { sha256 }: StateMachine,
+): void {
   if (value !== undefined) addEntry(sum, sign, sha256(utf8(key.slice(rows.data.length))), sha256(value));
 }

@@ -9,7 +9,7 @@ import { createScope, orAborted } from '../../base/scope.ts';
 import type { FencingToken } from '../../storage/engine/engine.ts';
 import type { FileExport } from '../../storage/ledger/copy/by-files.ts';
 import { exportGeneration } from '../../storage/ledger/copy/files/member-generation.ts';
-import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import type { MemberStore } from '../../storage/ledger/member/store.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 import { CheckRequests } from './check-requests.ts';
@@ -137,8 +137,8 @@ export class Replica implements ReplicaService {
       state,
       problem: [gap ?? damage, failure, needsCopy && copier.failure].filter(Boolean).join('; ') || undefined,
       applied: local.position.sequence,
-      root: local.journal.content.head.root,
-      walIndex: local.journal.content.head.index,
+      root: local.machine.content.head.root,
+      walIndex: local.machine.content.head.index,
       synced: local.synced,
       logStart: this.#parts.ledger.writer?.logStart,
       swapped: local.position.swapped,
@@ -158,11 +158,11 @@ export class Replica implements ReplicaService {
       // The receiver verifies it, and may need only the intact entries of a damaged one.
       if ((this.status()?.state ?? 'incomplete') === 'incomplete')
         throw new Fault('the data of that node is not complete');
-      return exportGeneration(local.journal);
+      return exportGeneration(local.machine);
     }
     const { offered } = ledger;
     // A member may read the `prepare` commit before its writer has stored it.
-    await local.journal.settled();
+    await local.machine.settled();
     if (offered === undefined || offered !== ledger.offered || local.position.swap?.id !== swapId)
       throw new Fault('that node no longer offers the staged data');
     return exportGeneration(offered);
@@ -176,7 +176,7 @@ export class Replica implements ReplicaService {
     const parts = await this.#opening.catch(() => undefined);
     await ended;
     await parts?.ledger.close({ checkpoint: true });
-    await parts?.local.journal.index.close();
+    await parts?.local.machine.index.close();
   }
 
   async #open(): Promise<Parts> {
@@ -198,7 +198,7 @@ export class Replica implements ReplicaService {
     const view = memberView({ env, local, follower, peers, requests, salvage, status: () => this.status() });
     const closed = () => {
       if (this.#scope.signal.aborted) return;
-      local.renewJournal();
+      local.renewMachine();
       parts.ledger = newLedger();
     };
     const newLedger = () => {
@@ -234,7 +234,7 @@ export class Replica implements ReplicaService {
   async #run(signal: Signal): Promise<void> {
     const parts = await this.#opening;
     for (;;) {
-      if (parts.local.journal.failure === undefined) this.#startDueJobs(parts);
+      if (parts.local.machine.failure === undefined) this.#startDueJobs(parts);
       await this.#deps.env.timers.sleep(this.#hasCaughtUp ? TICK_MS : STARTING_TICK_MS, signal);
     }
   }
@@ -309,7 +309,7 @@ export class Replica implements ReplicaService {
 }
 
 async function dropPrepared({ local, ledger }: Parts): Promise<void> {
-  await local.journal.exclusive(async () => {
+  await local.machine.exclusive(async () => {
     if (local.hasObsoletePrepared()) await local.store.setPrepared(undefined);
   });
   ledger.sweep();

@@ -8,7 +8,7 @@ import type { Content } from '../../storage/ledger/content.ts';
 import { readableValue } from '../../storage/ledger/copy/fetch.ts';
 import { heal } from '../../storage/ledger/integrity/heal.ts';
 import { verify } from '../../storage/ledger/integrity/verify.ts';
-import type { Journal } from '../../storage/ledger/journal.ts';
+import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { Copier } from './copier.ts';
 import type { LocalStore } from './local-store.ts';
 import { repairOwn } from './own-repair.ts';
@@ -41,13 +41,13 @@ export class Salvage {
 
   /** Whether the files of this node can add nothing. Without its index, this store can verify none of their entries. */
   hasTried(id: string): boolean {
-    return this.#triedAt.has(id) || this.#deps.local.journal.integrity.isIndexLost;
+    return this.#triedAt.has(id) || this.#deps.local.machine.integrity.isIndexLost;
   }
 
   /** The node to ask next. Called at each tick. */
   source(): string | undefined {
     const { env, local, peers, scrub } = this.#deps;
-    const { isDamaged, isIndexLost } = local.journal.integrity;
+    const { isDamaged, isIndexLost } = local.machine.integrity;
     const [entries, own] = [isDamaged && !isIndexLost, scrub.isOwnDamaged];
     if (entries !== this.#damaged.entries || own !== this.#damaged.own)
       [this.#damaged, this.#triedAt] = [{ entries, own }, new Map()];
@@ -67,14 +67,14 @@ export class Salvage {
 
   async run(source: string, signal: Signal): Promise<void> {
     const { env, local, copier, scrub } = this.#deps;
-    const { journal } = local;
+    const { machine } = local;
     this.#attempts += 1;
     const [damaged, triedAt] = [this.#damaged, this.#triedAt];
-    if (damaged.entries) await orAborted(verify(journal), signal);
+    if (damaged.entries) await orAborted(verify(machine), signal);
     let entries = 0;
-    if (journal.integrity.count > 0 || damaged.own) {
+    if (machine.integrity.count > 0 || damaged.own) {
       await copier.borrow(source, signal, async ({ content }) => {
-        entries = await healFromFiles(journal, content, signal);
+        entries = await healFromFiles(machine, content, signal);
         if (damaged.own) entries += await orAborted(repairOwn(local, content), signal);
       });
     }
@@ -89,12 +89,12 @@ export class Salvage {
   }
 }
 
-async function healFromFiles(journal: Journal, content: Content, signal: Signal): Promise<number> {
+async function healFromFiles(machine: StateMachine, content: Content, signal: Signal): Promise<number> {
   let healed = 0;
-  for (const { key } of journal.integrity.findings()) {
+  for (const { key } of machine.integrity.findings()) {
     if (key === undefined) continue;
-    const value = await readableValue({ engine: journal.engine, content }, key);
-    if (value !== undefined) healed += await orAborted(heal(journal, [{ key, value }]), signal);
+    const value = await readableValue({ engine: machine.engine, content }, key);
+    if (value !== undefined) healed += await orAborted(heal(machine, [{ key, value }]), signal);
   }
   return healed;
 }

@@ -12,10 +12,10 @@ import { DamagedData } from '../../storage/engine/engine.ts';
 import { pagesOf } from '../../storage/ledger/integrity/scan.ts';
 import { FIRST_SCRUB_MS, scrubPace } from '../../storage/ledger/integrity/scrub-pace.ts';
 import { isIntact } from '../../storage/ledger/integrity/sum-check.ts';
-import type { Journal } from '../../storage/ledger/journal.ts';
 import { decodeLogRow, type RowKeys } from '../../storage/ledger/layout/rows.ts';
 import type { CheckStep } from '../../storage/ledger/ledger.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
+import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { CheckRequests } from './check-requests.ts';
 import type { Job, Jobs } from './jobs.ts';
 import type { LocalStore } from './local-store.ts';
@@ -73,7 +73,7 @@ export class Scrub {
   /** Why the store should be replaced. */
   damage(): string | undefined {
     const { local, peers } = this.#deps;
-    const { integrity, content } = local.journal;
+    const { integrity, content } = local.machine;
     if (integrity.isIndexLost) return 'the Merkle root of this node differs from that of the cluster';
     if (integrity.isDamaged || local.store.isDamaged(content.rows.generation))
       return 'the stored data of this node is damaged';
@@ -92,7 +92,7 @@ export class Scrub {
   /** At each tick, while the log continues the store. */
   startDue(jobs: Jobs): void {
     const { env, local, requests } = this.#deps;
-    const { integrity, reads, content } = local.journal;
+    const { integrity, reads, content } = local.machine;
     const now = env.clock.monotonic();
     this.#logChange();
     if (now >= this.#current().ownDueAt)
@@ -104,26 +104,26 @@ export class Scrub {
 
   async #scrub(signal: Signal): Promise<void> {
     const { env, local, requests } = this.#deps;
-    const { journal } = local;
-    const { integrity, reads } = journal;
+    const { machine } = local;
+    const { integrity, reads } = machine;
     const [known, asked] = [this.#current(), requests.pending()];
     const pace = scrubPace(env, () => asked.length > 0, signal);
     const step: CheckStep = async (checked, total) => {
       await pace.step(checked, total);
-      if (journal.failure !== undefined || known !== this.#current())
+      if (machine.failure !== undefined || known !== this.#current())
         throw new Fault('the data or the role of this node changed meanwhile');
       if (asked.length === 0 && requests.pending().length > 0) throw new Fault('a new check was requested');
     };
     // The active node's vault scrubs the entries, because it has further sources for their repair.
     if (!integrity.isDamaged && (reads || asked.some((id) => id !== requests.wanted))) {
       const passed = reads ? integrity.beginCheck() : undefined;
-      const isWhole = await isIntact(journal, step);
+      const isWhole = await isIntact(machine, step);
       await step(0, 0);
       if (!isWhole) integrity.report();
-      else if (journal.reads) passed?.({ adoptedAt: 0 });
+      else if (machine.reads) passed?.({ adoptedAt: 0 });
     }
     if (asked.length > 0) await this.#checkOwn(true, signal);
-    if (!integrity.isDamaged) known.hole = await lastHole(journal, step);
+    if (!integrity.isDamaged) known.hole = await lastHole(machine, step);
     this.#dueAt = env.clock.monotonic() + pace.pauseMs();
     requests.answer(asked, this.damage() === undefined && !this.isOwnDamaged);
   }
@@ -141,13 +141,13 @@ export class Scrub {
   }
 
   #hasHole(): boolean {
-    const { oldest, head } = this.#deps.local.journal.content;
+    const { oldest, head } = this.#deps.local.machine.content;
     const { hole = 0 } = this.#current();
     return hole >= oldest && hole <= head.index;
   }
 
   #current(): Known {
-    const { rows } = this.#deps.local.journal.content;
+    const { rows } = this.#deps.local.machine.content;
     if (this.#known?.rows !== rows)
       this.#known = { rows, ownDueAt: Number.NEGATIVE_INFINITY, own: undefined, hole: undefined };
     return this.#known;
@@ -155,7 +155,7 @@ export class Scrub {
 
   #logChange(): void {
     const { env, local } = this.#deps;
-    const { content, integrity } = local.journal;
+    const { content, integrity } = local.machine;
     const reason = this.damage();
     if (this.#logged !== undefined && this.#logged.rows !== content.rows) {
       env.metrics.increment('vault.storage.repaired_entries', this.#logged.entries);
@@ -173,9 +173,9 @@ export class Scrub {
 }
 
 /** The index of the last retained WAL entry that is damaged, or 0. */
-async function lastHole(journal: Journal, step: CheckStep): Promise<number> {
-  const { engine, sha256 } = journal;
-  const { rows, oldest, head } = journal.content;
+async function lastHole(machine: StateMachine, step: CheckStep): Promise<number> {
+  const { engine, sha256 } = machine;
+  const { rows, oldest, head } = machine.content;
   let [hole, index] = [0, oldest - 1];
   try {
     for await (const page of pagesOf(engine, rows.log, false, rows.logRow(oldest))) {
@@ -191,6 +191,6 @@ async function lastHole(journal: Journal, step: CheckStep): Promise<number> {
     hole = index + 1;
   }
   // A truncation that has taken the entry away has been announced by then.
-  await journal.settled();
+  await machine.settled();
   return hole;
 }

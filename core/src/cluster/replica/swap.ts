@@ -10,7 +10,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { Journal } from '../../storage/ledger/journal.ts';
+import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { PendingSwap } from './commit.ts';
 import type { Peer } from './peers.ts';
 import { hasMajority } from './retention.ts';
@@ -23,11 +23,11 @@ const STALLED_MS = 45_000;
 const STRAGGLERS_MS = 2000;
 
 /** Step 1. Nobody writes to `staged` any more. */
-export async function prepareSwap(writer: Writer, staged: Journal): Promise<void> {
+export async function prepareSwap(writer: Writer, staged: StateMachine): Promise<void> {
   const { env, local, peers } = writer.deps;
   const { head, rows } = staged.content;
   await local.store.sync(rows.generation);
-  const swap = await writer.journal.exclusive(async () => {
+  const swap = await writer.machine.exclusive(async () => {
     await writer.order({ kind: 'prepare', source: peers.selfId, root: head.root });
     const { swap: announced } = local.position;
     assert(announced !== undefined, 'a prepare commit announces a swap');

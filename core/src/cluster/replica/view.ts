@@ -27,7 +27,7 @@ export function memberView({ env, local, follower, peers, requests, salvage, sta
     isStale: () => !follower.isAnchored || follower.gap !== undefined || follower.failure !== undefined,
     committedIndex: () =>
       Math.max(
-        local.journal.content.head.index,
+        local.machine.content.head.index,
         ...peers
           .list()
           .filter(isSource)

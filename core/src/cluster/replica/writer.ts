@@ -1,6 +1,6 @@
 /**
  * One term of a member as the writer of the commit log. Each commit goes to the log first, and then to the local store.
- * When the two may differ, the journal fails: the node steps down, and learns the outcome as a follower.
+ * When the two may differ, the state machine fails: the node steps down, and learns the outcome as a follower.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -14,8 +14,8 @@ import {
   type Write,
 } from '../../storage/engine/engine.ts';
 import type { Content } from '../../storage/ledger/content.ts';
-import type { Journal } from '../../storage/ledger/journal.ts';
 import type { LogMark } from '../../storage/ledger/member/store-status.ts';
+import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import {
   type Changes,
   type Command,
@@ -55,7 +55,7 @@ const COMPACTION_POLL_MS = 1000;
 
 export class Writer {
   readonly deps: WriterDeps;
-  readonly journal: Journal;
+  readonly machine: StateMachine;
   readonly #fence: FencingToken;
   #tail: LogMark;
   #logStart: number;
@@ -66,13 +66,13 @@ export class Writer {
     const { log, local } = deps;
     const { oldest } = await log.read(local.position.sequence + 1, 1, 'local');
     const [bytes] = (await log.read(oldest, 1, 'local')).commits;
-    const first = bytes && decodeCommit(bytes, local.journal.sha256);
+    const first = bytes && decodeCommit(bytes, local.machine.sha256);
     return new Writer(deps, fence, first?.previous ?? { sequence: oldest - 1, bytes: local.position.bytes });
   }
 
   private constructor(deps: WriterDeps, fence: FencingToken, tail: LogMark) {
     this.deps = deps;
-    this.journal = deps.local.journal;
+    this.machine = deps.local.machine;
     this.#fence = fence;
     this.#tail = tail;
     this.#logStart = tail.sequence + 1;
@@ -98,7 +98,7 @@ export class Writer {
     const { local, limits } = this.deps;
     if (need !== 'urgent' && bytesBetween(this.#tail, local.position) > limits.bytesMax)
       await this.#awaitStores();
-    const settles = this.journal.content.repairing && !content.repairing;
+    const settles = this.machine.content.repairing && !content.repairing;
     const command: Command = settles ? { kind: 'write', settled: content.head } : { kind: 'write' };
     await this.#append(command, changesIn(writes, content), content, need, (position) =>
       local.commit(writes, position),
@@ -108,7 +108,7 @@ export class Writer {
   /** A commit that changes no entry. */
   order(command: Command): Promise<void> {
     const { local } = this.deps;
-    return this.#append(command, NO_CHANGES, this.journal.content, 'urgent', (position) =>
+    return this.#append(command, NO_CHANGES, this.machine.content, 'urgent', (position) =>
       local.commit([], position),
     );
   }
@@ -130,7 +130,7 @@ export class Writer {
     this.#logStart = Math.max(this.#logStart, point.sequence);
     await this.deps.log.trim(point.sequence, this.#fence).catch(async (error: unknown) => {
       // An idle writer would learn of a spent fence only by failing the next client's write.
-      if (error instanceof FencedError) await this.journal.exclusive(async () => this.journal.fail(error));
+      if (error instanceof FencedError) await this.machine.exclusive(async () => this.machine.fail(error));
       throw error;
     });
     if (point.sequence > this.#tail.sequence) this.#tail = point;
@@ -139,7 +139,7 @@ export class Writer {
   /** As `StorageEngine.compact`, on every node. It waits for those that are down. */
   async compact(): Promise<boolean> {
     const { local, log, nodes } = this.deps;
-    await this.journal.exclusive(() => this.order({ kind: 'compact' }));
+    await this.machine.exclusive(() => this.order({ kind: 'compact' }));
     const { compact } = local.position;
     const isDone = ({ status }: Peer) =>
       status !== undefined && status.compacted >= compact && status.copy === undefined;
@@ -153,7 +153,7 @@ export class Writer {
     // A silent peer must not hold up the answers of the others.
     void peers.refresh();
     await env.timers.sleep(ms);
-    if (this.journal.failure !== undefined) throw this.journal.failure;
+    if (this.machine.failure !== undefined) throw this.machine.failure;
   }
 
   async #append(
@@ -164,22 +164,22 @@ export class Writer {
     store: (position: LogPosition) => Promise<void>,
   ): Promise<void> {
     const { local, log } = this.deps;
-    const { journal } = this;
-    if (journal.failure !== undefined) throw journal.failure;
+    const { machine } = this;
+    if (machine.failure !== undefined) throw machine.failure;
     if (!this.#isAnnounced && command.kind !== 'takeover') await this.order({ kind: 'takeover' });
-    const { bytes, position } = encodeCommit(local.position, command, changes, content, journal.sha256);
+    const { bytes, position } = encodeCommit(local.position, command, changes, content, machine.sha256);
     try {
       await local.store.checkRoom(content.rows.generation, bytes.length, need);
       await log.append(position.sequence, bytes, this.#fence, need);
     } catch (error) {
-      throw error instanceof NoRoom ? error : journal.fail(error);
+      throw error instanceof NoRoom ? error : machine.fail(error);
     }
     try {
       await store(position);
       this.#isAnnounced = true;
     } catch (error) {
       // NoRoom would promise that nothing was written.
-      throw journal.fail(
+      throw machine.fail(
         new Fault(
           `the cluster has stored the last writes, but this node has not: ${messageOf(error)}`,
           error,

@@ -1,7 +1,7 @@
 /** What the kernel, sys/* and the replication link know about this node's position in its HA cluster. */
 
 import { Refusal } from '../../base/refusal.ts';
-import type { FollowingLedger } from '../../storage/ledger/ledger.ts';
+import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import type { Member, NodeInfo } from './nodes.ts';
 
 /** The request was a read, or did not start. */

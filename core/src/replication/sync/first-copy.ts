@@ -3,8 +3,8 @@
  * sequentially. The result is a partial sync like any other, and the same replay and Merkle root check complete it.
  */
 import type { Env, Signal } from '../../base/env.ts';
-import { REPLICATED_CLASSES } from '../../storage/ledger/integrity/scan.ts';
 import type { Filling } from '../../storage/ledger/ledger.ts';
+import { REPLICATED_CLASSES } from '../../storage/ledger/merkle/classes.ts';
 import { type EntriesAnswer, SCAN_BYTES_MAX } from './frames.ts';
 import type { SyncOptions } from './options.ts';
 

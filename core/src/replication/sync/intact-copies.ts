@@ -1,8 +1,8 @@
 /** Fetches intact copies of damaged entries from a peer. The ledger checks each against its hash, so the peer needs no trust. */
 import type { Env } from '../../base/env.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
-import { REPLICATED_CLASSES } from '../../storage/ledger/integrity/scan.ts';
 import type { Ledger, Reading, Repairing } from '../../storage/ledger/ledger.ts';
+import { REPLICATED_CLASSES } from '../../storage/ledger/merkle/classes.ts';
 import type { SyncClient } from './client.ts';
 
 export type EntrySource = SyncClient<'fetch-request'>;

@@ -15,8 +15,8 @@ import { inTurns, mapInTurns, paceOf } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { DamagedData, type Entry } from '../engine/engine.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
-import { REPLICATED_CLASSES } from '../ledger/integrity/scan.ts';
 import type { EncodedRecord, Head, Reading } from '../ledger/ledger.ts';
+import { REPLICATED_CLASSES } from '../ledger/merkle/classes.ts';
 import { sumOfTries } from '../ledger/merkle/entry-sum.ts';
 import {
   ARCHIVE_FORMAT,

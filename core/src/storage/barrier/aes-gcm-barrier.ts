@@ -10,8 +10,8 @@ import { uuid } from '../../base/ids.ts';
 import { TRANSACTION_RETRIES_MAX } from '../../base/limits.ts';
 import { LARGE_BYTES, type Pace, paceOf } from '../../base/pace.ts';
 import { badRequest, Fault, sealedRefusal } from '../../base/refusal.ts';
+import type { LedgerEnv } from '../ledger/env.ts';
 import { nextEpoch } from '../ledger/epochs.ts';
-import type { LedgerEnv } from '../ledger/journal.ts';
 import {
   type CommitResult,
   Conflict,

@@ -6,7 +6,7 @@ import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { LARGE_BYTES, paceOf } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
-import type { LedgerEnv } from '../ledger/journal.ts';
+import type { LedgerEnv } from '../ledger/env.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
 import type { Cached, EntryCache } from './entry-cache.ts';

@@ -8,7 +8,6 @@ import { Mutex } from '../../base/mutex.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { Content } from './content.ts';
 import { sweepLog } from './copy/repair.ts';
-import { Journal } from './journal.ts';
 import type { Generations, Loaded } from './layout/generations.ts';
 import type { Upkeep } from './layout/layout.ts';
 import type { Ledger } from './ledger.ts';
@@ -18,6 +17,7 @@ import { committing } from './parts/committing.ts';
 import { following } from './parts/following.ts';
 import { reading } from './parts/reading.ts';
 import { repairing } from './parts/repairing.ts';
+import { StateMachine } from './state-machine.ts';
 import { StoredLog } from './wal/stored-log.ts';
 
 const SWEEP_FAILED = 'could not delete old rows; the next start retries';
@@ -25,7 +25,7 @@ const SWEEP_FAILED = 'could not delete old rows; the next start retries';
 export class EngineLedger<Index extends IndexStore = IndexStore> {
   /** What its consumers get. */
   readonly parts: Ledger;
-  readonly #journal: Journal<Index>;
+  readonly #machine: StateMachine<Index>;
   readonly #generations: Generations<Index>;
   readonly #upkeep: Upkeep<Index>;
   readonly #background: Background;
@@ -38,20 +38,20 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   /** Its generation is another ledger's now. */
   #isAdopted = false;
 
-  constructor(journal: Journal<Index>, generations: Generations<Index>, { isFillable = false } = {}) {
-    const log = new StoredLog(journal);
-    const upkeep = generations.layout.upkeepOf(journal, generations);
-    const background = new Background(journal.env.log);
+  constructor(machine: StateMachine<Index>, generations: Generations<Index>, { isFillable = false } = {}) {
+    const log = new StoredLog(machine);
+    const upkeep = generations.layout.upkeepOf(machine, generations);
+    const background = new Background(machine.env.log);
     const indexRepair = () => this.#indexRepair;
-    this.#journal = journal;
+    this.#machine = machine;
     this.#generations = generations;
     this.#upkeep = upkeep;
     this.#background = background;
     this.parts = {
-      ...reading({ journal, log, indexRepair, follow: () => this.follow() }),
-      ...committing({ journal, upkeep, compact: () => this.compact() }),
-      ...following({ journal, log, inbox: upkeep.inbox, isFillable, sweep: () => this.sweep() }),
-      ...repairing({ journal, upkeep, background, indexRepair }),
+      ...reading({ machine, log, indexRepair, follow: () => this.follow() }),
+      ...committing({ machine, upkeep, compact: () => this.compact() }),
+      ...following({ machine, log, inbox: upkeep.inbox, isFillable, sweep: () => this.sweep() }),
+      ...repairing({ machine, upkeep, background, indexRepair }),
       stage: () => this.#stage(),
       fileCopies: () => upkeep.fileCopies((staged) => this.#hold(new EngineLedger(staged, generations))),
       adopt: (staged) => this.adopt(staged),
@@ -80,15 +80,15 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     const other = this.#ownerOf(staged);
     await this.#upkeep.inbox?.drain();
     await other.#upkeep.stop({ checkpoint: false });
-    await this.#journal.exclusive(() =>
-      other.#journal.exclusive(async () => {
-        const { content, index } = other.#journal;
+    await this.#machine.exclusive(() =>
+      other.#machine.exclusive(async () => {
+        const { content, index } = other.#machine;
         assert(!content.repairing, 'adopt: the staged ledger is not settled');
         await this.replace({ content, index }, () => this.makeCurrent(content));
         this.#pending.delete(staged);
         other.#background.close();
         other.#isAdopted = true;
-        other.#journal.fail(new Fault('the staged ledger has been adopted'));
+        other.#machine.fail(new Fault('the staged ledger has been adopted'));
       }),
     );
   }
@@ -96,10 +96,10 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   /** Goes on with the generation that `commit` makes the current one, and deletes the old. Only for work that runs in `exclusive`. */
   async replace(next: Generation<Index>, commit: () => Promise<void>): Promise<void> {
     // Other nodes may see the swap before this one learns of it, so the ledger is not idle meanwhile.
-    this.#journal.nextSequence();
-    const { content, index } = this.#journal;
+    this.#machine.nextSequence();
+    const { content, index } = this.#machine;
     await commit();
-    this.#journal.replace(next);
+    this.#machine.replace(next);
     const deleted = this.#generations.release({ content, index }).then(() => this.#sweepAll());
     void this.#background.watch(deleted, SWEEP_FAILED);
   }
@@ -112,11 +112,11 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   async close({ checkpoint = true } = {}): Promise<void> {
     if (this.#isAdopted) return;
     await this.stop({ checkpoint });
-    await this.#journal.index.close();
+    await this.#machine.index.close();
   }
 
   protected makeCurrent(content: Content): Promise<void> {
-    return this.#journal.commit([this.#generations.pointerTo(content)], 'urgent');
+    return this.#machine.commit([this.#generations.pointerTo(content)], 'urgent');
   }
 
   protected repairStaleIndex(onRepaired?: () => void): Promise<void> {
@@ -124,7 +124,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
       .repairIndex(() => undefined)
       .then(() => {
         onRepaired?.();
-        this.#journal.env.log.write('info', 'the stored Merkle tree is repaired');
+        this.#machine.env.log.write('info', 'the stored Merkle tree is repaired');
       });
     this.#indexRepair = this.#background.watch(
       repair,
@@ -139,9 +139,9 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     await this.#upkeep.inbox?.close();
     await this.#background.ended();
     // A shared store may be out of reach, and its next writer must not wait for that.
-    if (this.#journal.catchUp === undefined) await this.#journal.settled();
+    if (this.#machine.catchUp === undefined) await this.#machine.settled();
     await this.#upkeep.stop({ checkpoint });
-    this.#journal.fail(new Fault('the ledger is closed'));
+    this.#machine.fail(new Fault('the ledger is closed'));
   }
 
   /** After `stop`, where the process goes on with the same store. */
@@ -149,15 +149,15 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     for (const staged of this.#pending) await this.#discard(staged);
   }
 
-  protected journalOf(staged: Ledger): Journal<Index> {
-    return this.#ownerOf(staged).#journal;
+  protected machineOf(staged: Ledger): StateMachine<Index> {
+    return this.#ownerOf(staged).#machine;
   }
 
   async #stage(): Promise<Ledger> {
-    const { engine, fence, env } = this.#journal;
-    const generation = await this.#journal.exclusive(() => this.#generations.create());
-    const journal = new Journal(engine, fence, env, generation);
-    return this.#hold(new EngineLedger(journal, this.#generations, { isFillable: true }));
+    const { engine, fence, env } = this.#machine;
+    const generation = await this.#machine.exclusive(() => this.#generations.create());
+    const machine = new StateMachine(engine, fence, env, generation);
+    return this.#hold(new EngineLedger(machine, this.#generations, { isFillable: true }));
   }
 
   #hold(staged: EngineLedger<Index>): Ledger {
@@ -170,7 +170,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     const other = this.#ownerOf(staged);
     await other.close({ checkpoint: false });
     this.#pending.delete(staged);
-    this.#generations.abandon(other.#journal.content.rows.generation);
+    this.#generations.abandon(other.#machine.content.rows.generation);
     this.sweep();
   }
 
@@ -181,9 +181,9 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   }
 
   async #sweepAll(): Promise<void> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     for (const step of [
-      () => journal.exclusive(() => sweepLog(journal)),
+      () => machine.exclusive(() => sweepLog(machine)),
       () => this.#sweeps.run(() => this.#upkeep.sweep()),
     ]) {
       for (let more = true; more && !this.#background.isClosed; ) more = await step();

@@ -10,9 +10,7 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
-import { DamagedData, type Entry, type FencingToken, type Key, type Range } from '../engine/engine.ts';
-import type { Seen } from './apply/from-shared-storage.ts';
-import type { OwnMemory } from './commit/own-memory.ts';
+import { DamagedData, type Entry, type Key, type Range } from '../engine/engine.ts';
 import type { FileCopies } from './copy/by-files.ts';
 import type { Features } from './features.ts';
 import type { Integrity } from './integrity/integrity.ts';
@@ -309,23 +307,4 @@ export interface Staging {
 export interface Ledger extends Reading, Committing, Following, Repairing, Staging {
   /** Ends all commits and the work in the background, and waits for what is under way. The engine stays open. */
   close(options?: { readonly checkpoint?: boolean }): Promise<void>;
-}
-
-/** The ledger of one node of a cluster: it follows the active node until this node is to write. */
-export interface FollowingLedger extends Ledger {
-  /** Brings it to what is stored now. Nothing happens once it writes. */
-  follow(): Promise<void>;
-  /**
-   * Brings it to every commit that was acknowledged before the call, usually with one read. Gives the stored values of `ownKeys`
-   * as of that read. Rejects when it writes, or when the storage cannot confirm its state or has lost WAL entries.
-   */
-  catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]>;
-  /**
-   * Becomes the writer with the newest fence of the engine, and puts back from memory what the store has lost. Whether it
-   * had lost anything, be it put back or not. `own` is what this node wrote last below own/, when no other node has written
-   * since.
-   */
-  write(fence: FencingToken, own?: OwnMemory): Promise<boolean>;
-  /** What the next ledger over the same store may begin with, when this one is closed. Only a shared storage has it. */
-  seen(): Seen | undefined;
 }

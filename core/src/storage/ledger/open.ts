@@ -1,16 +1,16 @@
 /** Opens the ledger of a storage engine: as its only writer, or as one of the nodes that share it. */
 
 import type { FencingToken, RowEngine, StorageEngine } from '../engine/engine.ts';
-import type { Seen } from './apply/from-shared-storage.ts';
 import { emptyContent } from './content.ts';
 import { EngineLedger } from './engine-ledger.ts';
-import type { LedgerEnv } from './journal.ts';
-import { Journal } from './journal.ts';
+import type { LedgerEnv } from './env.ts';
+import type { FollowingLedger, Seen } from './following-ledger.ts';
 import { Generations } from './layout/generations.ts';
 import { layoutOf } from './layout/layout-of.ts';
 import { RowLayout } from './layout/row-layout.ts';
-import type { FollowingLedger, Ledger } from './ledger.ts';
+import type { Ledger } from './ledger.ts';
 import { SharedLedger } from './shared-ledger.ts';
+import { StateMachine } from './state-machine.ts';
 
 /**
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
@@ -25,7 +25,7 @@ export async function openLedger(
 ): Promise<Ledger> {
   const generations = new Generations(layoutOf(engine), fence, env);
   const current = await generations.open();
-  const ledger = new EngineLedger(new Journal(engine, fence, env, current), generations);
+  const ledger = new EngineLedger(new StateMachine(engine, fence, env, current), generations);
   await ledger.recover(current);
   return ledger.parts;
 }
@@ -37,9 +37,12 @@ export async function openLedger(
 export async function followLedger(engine: RowEngine, env: LedgerEnv, seen?: Seen): Promise<FollowingLedger> {
   const content = seen?.content ?? emptyContent(0, (message) => env.crypto.sha256(message));
   const layout = new RowLayout(engine);
-  const journal = new Journal(engine, undefined, env, { content, index: layout.indexOf(content.rows, env) });
-  for (const record of seen?.tail.all() ?? []) journal.tail.push(record);
-  const ledger = new SharedLedger(journal, new Generations(layout, undefined, env), seen);
+  const machine = new StateMachine(engine, undefined, env, {
+    content,
+    index: layout.indexOf(content.rows, env),
+  });
+  for (const record of seen?.tail.all() ?? []) machine.tail.push(record);
+  const ledger = new SharedLedger(machine, new Generations(layout, undefined, env), seen);
   await ledger.follow();
   return ledger.forVault();
 }

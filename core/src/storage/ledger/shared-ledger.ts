@@ -4,26 +4,25 @@ import type { Bytes } from '../../base/bytes.ts';
 import { equalConstantTime } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { FencingToken, Key } from '../engine/engine.ts';
-import type { Seen } from './apply/from-shared-storage.ts';
 import { StorageFollower } from './apply/from-shared-storage.ts';
 import type { OwnMemory } from './commit/own-memory.ts';
 import { EngineLedger } from './engine-ledger.ts';
-import type { Journal } from './journal.ts';
+import type { FollowingLedger, Seen } from './following-ledger.ts';
 import type { Generations } from './layout/generations.ts';
-import type { FollowingLedger } from './ledger.ts';
 import type { IndexRows } from './merkle/index-rows.ts';
+import type { StateMachine } from './state-machine.ts';
 
 export class SharedLedger extends EngineLedger<IndexRows> {
-  readonly #journal: Journal<IndexRows>;
+  readonly #machine: StateMachine<IndexRows>;
   readonly #generations: Generations<IndexRows>;
   readonly #follower: StorageFollower;
 
-  constructor(journal: Journal<IndexRows>, generations: Generations<IndexRows>, seen: Seen | undefined) {
-    super(journal, generations);
-    this.#journal = journal;
+  constructor(machine: StateMachine<IndexRows>, generations: Generations<IndexRows>, seen: Seen | undefined) {
+    super(machine, generations);
+    this.#machine = machine;
     this.#generations = generations;
-    this.#follower = new StorageFollower(journal, seen);
-    journal.catchUp = () => (journal.reads ? this.follow() : this.#follower.compare());
+    this.#follower = new StorageFollower(machine, seen);
+    machine.catchUp = () => (machine.reads ? this.follow() : this.#follower.compare());
   }
 
   forVault(): FollowingLedger {
@@ -37,24 +36,24 @@ export class SharedLedger extends EngineLedger<IndexRows> {
   }
 
   override follow(): Promise<void> {
-    return this.#journal.exclusive(async () => {
-      if (this.#journal.reads) await this.#follower.follow();
+    return this.#machine.exclusive(async () => {
+      if (this.#machine.reads) await this.#follower.follow();
     });
   }
 
   async #catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
     const { isCurrent, values } = await this.#follower.probe(ownKeys);
     if (!isCurrent) await this.follow();
-    if (!this.#journal.reads) throw new Fault('this node writes the storage now');
+    if (!this.#machine.reads) throw new Fault('this node writes the storage now');
     if (this.#follower.missing.length > 0) throw new Fault('the storage lacks the last WAL entries');
     return values;
   }
 
   async #write(fence: FencingToken, before?: OwnMemory): Promise<boolean> {
-    const journal = this.#journal;
-    const staleIndex = await journal.exclusive(async () => {
+    const machine = this.#machine;
+    const staleIndex = await machine.exclusive(async () => {
       await this.#follower.follow();
-      const { content } = journal;
+      const { content } = machine;
       const { generation } = content.rows;
       if (content.damaged && this.#follower.takeoversToDecline > 0) {
         this.#follower.takeoversToDecline -= 1;
@@ -63,11 +62,11 @@ export class SharedLedger extends EngineLedger<IndexRows> {
       this.#generations.begin(fence);
       if (generation > 0 && !content.repairing && !content.damaged) {
         await this.#generations.resume(generation);
-        journal.begin(fence);
+        machine.begin(fence);
         return this.#follower.staleIndex;
       }
       const opened = await this.#generations.open();
-      journal.begin(fence, opened);
+      machine.begin(fence, opened);
       return opened.staleIndex;
     });
     // Requests use the index in memory, so they need not wait.
@@ -84,7 +83,7 @@ export class SharedLedger extends EngineLedger<IndexRows> {
   }
 
   #seen(): Seen {
-    const { content, tail, own } = this.#journal;
+    const { content, tail, own } = this.#machine;
     const { missing, staleIndex, takeoversToDecline } = this.#follower;
     return { content, tail, own, missing, staleIndex, takeoversToDecline };
   }
@@ -99,6 +98,6 @@ export class SharedLedger extends EngineLedger<IndexRows> {
         tx.put(key, value);
     }
     await this.parts.commit(tx);
-    this.#journal.own.note(new Map(before.all()));
+    this.#machine.own.note(new Map(before.all()));
   }
 }

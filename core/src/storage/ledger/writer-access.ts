@@ -1,10 +1,7 @@
 /** What the ledger offers to request workers, whose transactions run on other threads and commit here (`workers/`). */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Key } from '../engine/engine.ts';
-import type { Committer } from './commit/committer.ts';
 import type { ReadRange } from './commit/recent-writes.ts';
-import { Transaction } from './commit/transaction.ts';
-import type { Journal } from './journal.ts';
 import type { LedgerTransaction } from './ledger.ts';
 import type { SharedIndex } from './pages/shared-index.ts';
 
@@ -27,22 +24,4 @@ export interface WriterAccess {
   getUnchecked(key: Key): Promise<Bytes | undefined>;
   /** There is one watcher. Undefined removes it. */
   watch(watcher: WriteWatcher | undefined): void;
-}
-
-export function writerAccess(journal: Journal, committer: Committer): WriterAccess {
-  return {
-    sequence: () => journal.sequence,
-    settled: () => journal.settled(),
-    resume(sequence, keys, ranges) {
-      const transaction = new Transaction(journal);
-      transaction.observeSince(sequence, keys, ranges);
-      return transaction;
-    },
-    sharedIndex: () => journal.index.shared(),
-    getUnchecked: (key) => journal.engine.get(journal.content.rows.dataRow(key)),
-    watch(watcher) {
-      journal.recent.onNote = watcher?.writing;
-      committer.onFreeze = watcher?.frozen;
-    },
-  };
 }

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { describe, test } from 'node:test';
 import { Replica } from '@holdfast/core/cluster/replica/replica';
 import { openMemberStore } from '@holdfast/core/storage/ledger/folder/member-store';
-import type { FollowingLedger } from '@holdfast/core/storage/ledger/ledger';
+import type { FollowingLedger } from '@holdfast/core/storage/ledger/following-ledger';
 import { contents, write } from '@holdfast/core/storage/ledger/testing/world';
 import { needBundledEtcd } from '../../../../tools/need.ts';
 import { openEmbeddedStore } from '../../storage/embedded.ts';

@@ -4,7 +4,8 @@
  */
 import { type Bytes, text, utf8 } from '@holdfast/core/base/bytes';
 import { FencedError, NoRoom } from '@holdfast/core/storage/engine/engine';
-import { Conflict, type FollowingLedger } from '@holdfast/core/storage/ledger/ledger';
+import type { FollowingLedger } from '@holdfast/core/storage/ledger/following-ledger';
+import { Conflict } from '@holdfast/core/storage/ledger/ledger';
 import type { BareNodes } from '../../world/raft/bare-nodes.ts';
 import type { Node } from '../../world/several-nodes.ts';
 import type { World } from '../../world/world.ts';

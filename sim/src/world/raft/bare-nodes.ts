@@ -5,7 +5,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Timers } from '@holdfast/core/base/env';
 import { createScope } from '@holdfast/core/base/scope';
-import type { FollowingLedger } from '@holdfast/core/storage/ledger/ledger';
+import type { FollowingLedger } from '@holdfast/core/storage/ledger/following-ledger';
 import { type Node, SeveralNodes } from '../several-nodes.ts';
 import type { Opened, Opening } from '../shared-store.ts';
 

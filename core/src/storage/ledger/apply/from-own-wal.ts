@@ -10,17 +10,10 @@ import { Fault } from '../../../base/refusal.ts';
 import { NoRoom } from '../../engine/engine.ts';
 import { type Content, emptyContent, rootsOf } from '../content.ts';
 import { IndexDraft } from '../draft.ts';
-import {
-  loadProgress,
-  pagesOfData,
-  type Readable,
-  type ReplicatedClass,
-  type Tries,
-  trieOfData,
-  trieOfIndex,
-} from '../integrity/scan.ts';
-import type { LedgerEnv } from '../journal.ts';
+import type { LedgerEnv } from '../env.ts';
+import { loadProgress, pagesOfData, type Readable, trieOfData, trieOfIndex } from '../integrity/scan.ts';
 import { keyClassOf, type RowKeys } from '../layout/rows.ts';
+import type { ReplicatedClass, Tries } from '../merkle/classes.ts';
 import type { Trie } from '../merkle/trie.ts';
 import { type PagedIndex, triesOf } from '../pages/paged-index.ts';
 import { type Span, storedBatches, unlessDivergence } from '../wal/stored-entries.ts';

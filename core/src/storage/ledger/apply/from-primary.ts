@@ -11,9 +11,9 @@ import { toHex } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Write } from '../../engine/engine.ts';
 import type { Draft } from '../draft.ts';
-import type { Journal } from '../journal.ts';
 import { keyClassOf } from '../layout/rows.ts';
 import { Divergence, type EncodedRecord, type Head } from '../ledger.ts';
+import type { StateMachine } from '../state-machine.ts';
 import { decodeRecord, opBytesMax, type WalEntry } from '../wal/record.ts';
 import { storedHashAt } from '../wal/stored-entries.ts';
 import { applyCommit, type Change, type OnMismatch } from './apply-commit.ts';
@@ -22,14 +22,14 @@ import { applyCommit, type Change, type OnMismatch } from './apply-commit.ts';
 type Acknowledged = { readonly head: Head | undefined; readonly onMismatch: OnMismatch };
 
 /** Skips the WAL entries that we have already. Throws Divergence when one does not follow from our head and data. */
-export async function applyRecords(journal: Journal, records: readonly EncodedRecord[]): Promise<void> {
-  const { head, repairing } = journal.content;
+export async function applyRecords(machine: StateMachine, records: readonly EncodedRecord[]): Promise<void> {
+  const { head, repairing } = machine.content;
   if (repairing) throw new Divergence('a repair is in progress');
-  for (const encoded of records) if (encoded.index <= head.index) await assertOurs(journal, encoded);
+  for (const encoded of records) if (encoded.index <= head.index) await assertOurs(machine, encoded);
   function* fresh() {
-    for (const encoded of records) if (encoded.index > head.index) yield verified(journal, encoded);
+    for (const encoded of records) if (encoded.index > head.index) yield verified(machine, encoded);
   }
-  await store(journal, fresh());
+  await store(machine, fresh());
 }
 
 /**
@@ -37,31 +37,31 @@ export async function applyRecords(journal: Journal, records: readonly EncodedRe
  * expect: the chain proves that they are the primary's, so the fault is in our data.
  */
 export function applyAcknowledged(
-  journal: Journal,
+  machine: StateMachine,
   entries: Iterator<WalEntry>,
   how: Acknowledged,
 ): Promise<void> {
-  assert(!journal.content.repairing, 'a repair begins with an empty inbox');
-  return store(journal, entries, how);
+  assert(!machine.content.repairing, 'a repair begins with an empty inbox');
+  return store(machine, entries, how);
 }
 
-export function patch(journal: Journal, writes: readonly Write[]): Promise<void> {
-  assert(journal.content.repairing, 'patch: no repair is under way');
+export function patch(machine: StateMachine, writes: readonly Write[]): Promise<void> {
+  assert(machine.content.repairing, 'patch: no repair is under way');
   for (const { key } of writes) assertReplicated(key);
-  return store(journal, writes.values());
+  return store(machine, writes.values());
 }
 
 /** Partially synced data is at no position, so only the writes of these WAL entries count. */
-export function patchRecords(journal: Journal, records: readonly EncodedRecord[]): Promise<void> {
-  assert(journal.content.repairing, 'patchRecords: no repair is under way');
+export function patchRecords(machine: StateMachine, records: readonly EncodedRecord[]): Promise<void> {
+  assert(machine.content.repairing, 'patchRecords: no repair is under way');
   function* writes() {
-    for (const encoded of records) yield* verified(journal, encoded).record.ops;
+    for (const encoded of records) yield* verified(machine, encoded).record.ops;
   }
-  return store(journal, writes());
+  return store(machine, writes());
 }
 
 /** Throws Divergence when the bytes do not have their hash, and Fault when they are no WAL entry. */
-export function verified({ sha256 }: Journal, encoded: EncodedRecord): WalEntry {
+export function verified({ sha256 }: StateMachine, encoded: EncodedRecord): WalEntry {
   if (toHex(sha256(encoded.bytes)) !== encoded.hash)
     throw new Divergence(`WAL entry ${encoded.index} does not match its hash`);
   const record = decodeRecord(encoded.bytes);
@@ -80,22 +80,22 @@ export function assertReplicated(key: string): void {
 
 /** Fills one draft for each commit of the engine, each on top of the one before, and then stores them. */
 async function store(
-  journal: Journal,
+  machine: StateMachine,
   changes: Iterator<Change>,
   acknowledged?: Acknowledged,
 ): Promise<void> {
   const { head: expected, onMismatch = refuse } = acknowledged ?? {};
-  const pace = paceOf(journal.env);
+  const pace = paceOf(machine.env);
   const drafts: Draft[] = [];
   let next = changes.next();
   function* fitting(draft: Draft): Generator<Change> {
     do {
       yield next.value;
       next = changes.next();
-    } while (!next.done && fits(journal, draft, next.value));
+    } while (!next.done && fits(machine, draft, next.value));
   }
   while (!next.done) {
-    const draft = journal.draft(drafts.at(-1)?.content());
+    const draft = machine.draft(drafts.at(-1)?.content());
     const commit = { batches: [fitting(draft)], expected, foreign: { onMismatch } };
     if ((await applyCommit(draft, commit, pace)) === 'differs')
       onMismatch(new Divergence(`state at index ${draft.position.index} differs from the primary's`));
@@ -104,13 +104,13 @@ async function store(
   }
   for (const draft of drafts) {
     const from = draft.position.index - draft.records.length;
-    assert(from === journal.content.head.index, 'apply: a commit continues at the durable head');
-    await journal.write(draft);
-    assert(journal.content.head.hash === draft.position.hash, 'apply: the head is that of the commit');
+    assert(from === machine.content.head.index, 'apply: a commit continues at the durable head');
+    await machine.write(draft);
+    assert(machine.content.head.hash === draft.position.hash, 'apply: the head is that of the commit');
   }
 }
 
-function fits({ engine }: Journal, draft: Draft, change: Change): boolean {
+function fits({ engine }: StateMachine, draft: Draft, change: Change): boolean {
   return 'key' in change
     ? draft.hasRoom(engine.limits, 1, opBytesMax(change))
     : draft.hasRoom(engine.limits, change.record.ops.length, change.encoded.bytes.length);
@@ -121,10 +121,10 @@ function refuse(mismatch: Divergence): never {
 }
 
 /** A WAL entry that came again must be the one we have. Nothing can be said of a truncated or damaged one, and it is old. */
-async function assertOurs(journal: Journal, encoded: EncodedRecord): Promise<void> {
-  const { head, oldest, rows } = journal.content;
-  const { index, hash } = verified(journal, encoded).encoded;
+async function assertOurs(machine: StateMachine, encoded: EncodedRecord): Promise<void> {
+  const { head, oldest, rows } = machine.content;
+  const { index, hash } = verified(machine, encoded).encoded;
   if (index < Math.min(oldest, head.index)) return;
-  const ours = index === head.index ? head.hash : await storedHashAt(journal, rows, index);
+  const ours = index === head.index ? head.hash : await storedHashAt(machine, rows, index);
   if (ours !== undefined && ours !== hash) throw new Divergence(`WAL entry ${index} differs from ours`);
 }

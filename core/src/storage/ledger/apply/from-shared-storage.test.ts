@@ -5,11 +5,10 @@ import { testEnv } from '../../../base/testing/env.ts';
 import { FencedError } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { nextEpoch } from '../epochs.ts';
-import type { FollowingLedger } from '../ledger.ts';
+import type { FollowingLedger, Seen } from '../following-ledger.ts';
 import { Conflict } from '../ledger.ts';
 import { followLedger } from '../open.ts';
 import { contents, damageRecord, open, tamper, valueAt, write } from '../testing/world.ts';
-import type { Seen } from './from-shared-storage.ts';
 
 async function follower(disk: MemoryDisk, seen?: Seen, env = testEnv()): Promise<FollowingLedger> {
   return followLedger(memoryEngine('inmem', disk), env, seen);

@@ -12,18 +12,17 @@ import { LOG_TAIL_BYTES_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { FencedError, type Key } from '../../engine/engine.ts';
-import type { OwnMemory } from '../commit/own-memory.ts';
 import { type Content, emptyContent, featuresIn, type HeadDocument } from '../content.ts';
 import { IndexDraft } from '../draft.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
-import type { ReplicatedClass } from '../integrity/scan.ts';
-import type { Journal } from '../journal.ts';
+import type { Seen } from '../following-ledger.ts';
 import { readCurrent, readHead } from '../layout/generations.ts';
 import { CURRENT_ROW, RowKeys } from '../layout/rows.ts';
 import type { EncodedRecord, Position } from '../ledger.ts';
+import type { ReplicatedClass } from '../merkle/classes.ts';
 import type { IndexRows } from '../merkle/index-rows.ts';
 import type { Trie } from '../merkle/trie.ts';
-import type { LogTail } from '../wal/log-tail.ts';
+import type { StateMachine } from '../state-machine.ts';
 import { decodeRecord } from '../wal/record.ts';
 import { storedBatches, storedHashAt, unbroken, unlessDivergence } from '../wal/stored-entries.ts';
 import { applyCommit, type RootCheck } from './apply-commit.ts';
@@ -34,17 +33,6 @@ const ATTEMPTS_MAX = 16;
 /** About one a second. After these, damaged data is better than none. */
 const DECLINED_TAKEOVERS_MAX = 30;
 
-/** What a ledger knew of its store when it was closed: the next one over the same store begins with it. */
-export type Seen = {
-  readonly content: Content<'memory'>;
-  readonly tail: LogTail;
-  readonly missing: readonly EncodedRecord[];
-  /** What the ledger wrote last below own/. */
-  readonly own: OwnMemory;
-  readonly staleIndex: boolean;
-  readonly takeoversToDecline: number;
-};
-
 type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
 
 export class StorageFollower {
@@ -52,14 +40,14 @@ export class StorageFollower {
   staleIndex: boolean;
   /** As the writer, this node would replace the stored Merkle root with that of its damaged copy. Another may have an intact one. */
   takeoversToDecline: number;
-  readonly #journal: Journal<IndexRows>;
+  readonly #machine: StateMachine<IndexRows>;
   /** WAL entries that were durable once and that the store lacks now, in order. */
   #missing: readonly EncodedRecord[];
   /** The last epoch of WAL entries that are lost for good. */
   #lostIn = -1;
 
-  constructor(journal: Journal<IndexRows>, seen?: Seen) {
-    this.#journal = journal;
+  constructor(machine: StateMachine<IndexRows>, seen?: Seen) {
+    this.#machine = machine;
     this.#missing = seen?.missing ?? [];
     this.staleIndex = seen?.staleIndex ?? false;
     this.takeoversToDecline = seen?.takeoversToDecline ?? 0;
@@ -67,28 +55,28 @@ export class StorageFollower {
 
   /** Whether WAL entries were lost for good, and no epoch has begun since by which secondaries could notice it. */
   get hasLost(): boolean {
-    return this.#journal.content.head.epoch.counter <= this.#lostIn;
+    return this.#machine.content.head.epoch.counter <= this.#lostIn;
   }
 
   get missing(): readonly EncodedRecord[] {
     return this.#missing;
   }
 
-  /** Brings the journal to what was stored at the call, or later. Only for work that runs in `exclusive`. */
+  /** Brings the state machine to what was stored at the call, or later. Only for work that runs in `exclusive`. */
   async follow(): Promise<void> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const stored = await this.#stored();
       if (stored === undefined) {
-        if (journal.content.rows.generation !== 0) throw new Fault('the storage has lost all its data');
+        if (machine.content.rows.generation !== 0) throw new Fault('the storage has lost all its data');
         return;
       }
-      const { content } = journal;
+      const { content } = machine;
       const { head, repairing } = stored.document;
       const known = content.rows.generation === stored.rows.generation && content.repairing === repairing;
       if (known && (repairing || describes(stored.document, content))) {
         const { oldest } = stored.document;
-        if (oldest !== content.oldest) journal.trimmed(oldest);
+        if (oldest !== content.oldest) machine.trimmed(oldest);
         return;
       }
       const isForward = known && head.index > content.head.index;
@@ -98,15 +86,15 @@ export class StorageFollower {
       if (known) await this.#tellReplaced(stored);
       const loaded = await this.#load(stored);
       if (loaded === undefined) continue;
-      journal.replace({ content: loaded, index: journal.index.of(loaded.rows) });
-      for (const record of await this.#newest(loaded)) journal.tail.push(record);
+      machine.replace({ content: loaded, index: machine.index.of(loaded.rows) });
+      for (const record of await this.#newest(loaded)) machine.tail.push(record);
     }
     throw new Fault('the data was replaced repeatedly while it was read');
   }
 
-  /** One linearizable read: whether the journal is at the stored head, and the stored values of `keys`. */
+  /** One linearizable read: whether the state machine is at the stored head, and the stored values of `keys`. */
   async probe(keys: readonly Key[]): Promise<{ isCurrent: boolean; values: readonly (Bytes | undefined)[] }> {
-    const { engine, content, sha256 } = this.#journal;
+    const { engine, content, sha256 } = this.#machine;
     const { rows } = content;
     const wanted = [CURRENT_ROW, rows.head, ...keys.map((key) => rows.dataRow(key))];
     const found = await (engine.latest?.(wanted) ?? Promise.all(wanted.map((row) => engine.get(row))));
@@ -122,16 +110,16 @@ export class StorageFollower {
    * after a failover behind a pooler, or another node has taken over, and no commit of ours has met its fence yet.
    */
   compare(): Promise<void> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     // No commit of ours is under way in here: the store shows the state that is known, or it is not ours.
-    return journal.exclusive(async () => {
-      const { head, rows } = journal.content;
+    return machine.exclusive(async () => {
+      const { head, rows } = machine.content;
       const stored = await this.#stored();
       const generation = stored?.rows.generation ?? 0;
       const index = stored?.document.head.index ?? 0;
       if (generation === rows.generation && stored !== undefined && isAt(head, stored.document.head)) return;
       const lacks = generation < rows.generation || (generation === rows.generation && index < head.index);
-      throw journal.fail(
+      throw machine.fail(
         new FencedError(
           lacks ? 'the storage lacks the last commits' : 'another writer has taken over the storage',
         ),
@@ -141,24 +129,24 @@ export class StorageFollower {
 
   /** Applies the WAL up to the stored head. False, or Divergence, when it does not lead there. */
   async #goForward({ rows, document: { head, oldest, damaged } }: Stored): Promise<boolean> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     let root: RootCheck = 'unknown';
-    for await (const batch of storedBatches(journal, rows, [journal.content.head.index + 1, head.index])) {
-      const draft = journal.draft();
-      root = await applyCommit(draft, { batches: [batch], expected: head }, paceOf(journal.env));
-      draft.set({ oldest, damaged: damaged || (journal.content.damaged && root !== 'matches') });
+    for await (const batch of storedBatches(machine, rows, [machine.content.head.index + 1, head.index])) {
+      const draft = machine.draft();
+      root = await applyCommit(draft, { batches: [batch], expected: head }, paceOf(machine.env));
+      draft.set({ oldest, damaged: damaged || (machine.content.damaged && root !== 'matches') });
       this.#compareMissing(draft.records);
-      journal.publish(draft);
+      machine.publish(draft);
     }
-    return isAt(journal.content.head, head) && (journal.content.damaged || root === 'matches');
+    return isAt(machine.content.head, head) && (machine.content.damaged || root === 'matches');
   }
 
   /** Takes the index back to a stored head that lies behind ours on the same chain. False when it does not. */
   async #goBack({ rows, document }: Stored): Promise<boolean> {
-    const journal = this.#journal;
-    const { content, sha256 } = journal;
+    const machine = this.#machine;
+    const { content, sha256 } = machine;
     const { head, oldest } = document;
-    const records = journal.tail.from(head.index + 1, LOG_TAIL_BYTES_MAX);
+    const records = machine.tail.from(head.index + 1, LOG_TAIL_BYTES_MAX);
     const first = records?.[0];
     if (records === undefined || first === undefined) return false;
     if (records.at(-1)?.hash !== content.head.hash || decodeRecord(first.bytes).previousHash !== head.hash) {
@@ -170,15 +158,15 @@ export class StorageFollower {
     if (undone.content().head.root !== head.root) return false;
     const epochs = await this.#epochs(rows);
     this.#missing = [...records, ...this.#missing];
-    journal.env.log.write('warn', 'the storage lacks the last WAL entries that this node has seen', {
+    machine.env.log.write('warn', 'the storage lacks the last WAL entries that this node has seen', {
       from_index: first.index,
       to_index: content.head.index,
     });
     // The store may go back further still.
-    const remembered = journal.tail.all().filter(({ index }) => index <= head.index);
+    const remembered = machine.tail.all().filter(({ index }) => index <= head.index);
     const earlier = { ...content, ...undone.tries(), head, oldest, epochs, features: featuresIn(document) };
-    journal.replace({ content: earlier, index: journal.index });
-    for (const record of remembered) journal.tail.push(record);
+    machine.replace({ content: earlier, index: machine.index });
+    for (const record of remembered) machine.tail.push(record);
     return true;
   }
 
@@ -187,10 +175,10 @@ export class StorageFollower {
    * none with ours.
    */
   async #tellReplaced({ rows }: Stored): Promise<void> {
-    const { tail, content } = this.#journal;
+    const { tail, content } = this.#machine;
     const replaced: EncodedRecord[] = [];
     for (let { index, hash } = content.head; index > 0; index--) {
-      if ((await storedHashAt(this.#journal, rows, index)) === hash) {
+      if ((await storedHashAt(this.#machine, rows, index)) === hash) {
         this.#missing = [...replaced, ...this.#missing];
         this.#giveUp();
         return;
@@ -206,7 +194,7 @@ export class StorageFollower {
   toPutBack(): readonly EncodedRecord[] {
     const [first] = this.#missing;
     if (first === undefined) return [];
-    if (decodeRecord(first.bytes).previousHash !== this.#journal.content.head.hash) this.#giveUp();
+    if (decodeRecord(first.bytes).previousHash !== this.#machine.content.head.hash) this.#giveUp();
     return this.#missing;
   }
 
@@ -230,7 +218,7 @@ export class StorageFollower {
     const [first] = this.#missing;
     const last = this.#missing.at(-1);
     if (first === undefined || last === undefined) return;
-    const { log, metrics } = this.#journal.env;
+    const { log, metrics } = this.#machine.env;
     log.write(
       'error',
       'the storage has lost acknowledged WAL entries, and has different ones at their indexes',
@@ -246,7 +234,7 @@ export class StorageFollower {
 
   /** The content as it is stored, read row by row while another node writes; undefined when it was replaced meanwhile. */
   async #load(stored: Stored): Promise<Content<'memory'> | undefined> {
-    const { engine, sha256, env } = this.#journal;
+    const { engine, sha256, env } = this.#machine;
     const { rows, document } = stored;
     const { head, oldest, repairing, damaged } = document;
     const empty = { ...emptyContent(rows.generation, sha256), features: featuresIn(document) };
@@ -262,7 +250,7 @@ export class StorageFollower {
     if (after?.rows.generation !== rows.generation || after.document.repairing) return undefined;
     const { index, root } = after.document.head;
     const since = {
-      batches: storedBatches(this.#journal, rows, [head.index + 1, index]),
+      batches: storedBatches(this.#machine, rows, [head.index + 1, index]),
       expected: { root },
     };
     const check = await applyCommit(draft, since, paceOf(env)).catch(unlessDivergence);
@@ -281,7 +269,7 @@ export class StorageFollower {
     keyClass: ReplicatedClass,
     trie: Trie<'memory'>,
   ): Promise<boolean> {
-    const { engine, env } = this.#journal;
+    const { engine, env } = this.#machine;
     const now = await this.#stored();
     if (now?.rows.generation !== rows.generation || now.document.repairing) return true;
     const { head } = now.document;
@@ -299,12 +287,12 @@ export class StorageFollower {
   /** The last WAL entries, back to a damaged one: whoever remembers them can put them back. */
   async #newest({ rows, head, oldest, repairing }: Content): Promise<readonly EncodedRecord[]> {
     if (repairing || oldest > head.index) return [];
-    const newest = await unbroken(this.#journal, rows, [oldest, head.index], { reverse: true });
+    const newest = await unbroken(this.#machine, rows, [oldest, head.index], { reverse: true });
     return newest.map(({ encoded }) => encoded).reverse();
   }
 
   async #stored(): Promise<Stored | undefined> {
-    const { engine, sha256 } = this.#journal;
+    const { engine, sha256 } = this.#machine;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const generation = await readCurrent(engine, sha256);
       if (generation === undefined) return undefined;
@@ -317,7 +305,7 @@ export class StorageFollower {
   }
 
   async #epochs(rows: RowKeys): Promise<Content['epochs']> {
-    const stored = await this.#journal.engine.get(rows.dataRow(EPOCHS_KEY));
+    const stored = await this.#machine.engine.get(rows.dataRow(EPOCHS_KEY));
     return stored === undefined ? [] : decodeEpochs(stored);
   }
 }

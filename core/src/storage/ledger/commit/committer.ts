@@ -11,10 +11,10 @@ import { LARGE_BYTES, paceOf, type Steps } from '../../../base/pace.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import type { Draft } from '../draft.ts';
 import { EPOCHS_KEY, encodeEpochs, nextEpoch } from '../epochs.ts';
-import type { Journal } from '../journal.ts';
 import { encodeLogRow, keyClassOf } from '../layout/rows.ts';
 import { type CommitResult, Conflict, type Epoch, type Inbox, type Op } from '../ledger.ts';
 import { DamagedPage } from '../pages/pages.ts';
+import type { StateMachine } from '../state-machine.ts';
 import { encodeRecord, opBytesMax } from '../wal/record.ts';
 import { Gathering } from './gathering.ts';
 import type { Transaction } from './transaction.ts';
@@ -34,21 +34,21 @@ type Waiting = {
 
 export class Committer {
   onFreeze: (() => void) | undefined;
-  readonly #journal: Journal;
+  readonly #machine: StateMachine;
   readonly #inbox: Inbox | undefined;
   readonly #gathering: Gathering | undefined;
   #queue: Waiting[] = [];
   #draining = false;
   #frozen: Error | undefined;
 
-  constructor(journal: Journal, inbox: Inbox | undefined) {
+  constructor(machine: StateMachine, inbox: Inbox | undefined) {
     this.#inbox = inbox;
-    this.#journal = journal;
-    this.#gathering = journal.membership && new Gathering(journal.env);
+    this.#machine = machine;
+    this.#gathering = machine.membership && new Gathering(machine.env);
   }
 
   commit(transaction: Transaction, epoch?: Epoch): Promise<CommitResult> {
-    assert(transaction.journal === this.#journal, 'commit: the transaction is of another ledger');
+    assert(transaction.machine === this.#machine, 'commit: the transaction is of another ledger');
     return new Promise((resolve, reject) => {
       this.#queue.push({ transaction, epoch, resolve, reject });
       this.#gathering?.arrived(this.#queue.length);
@@ -60,7 +60,7 @@ export class Committer {
   freeze(reason: Error): Promise<void> {
     this.#frozen = reason;
     this.onFreeze?.();
-    return this.#journal.settled();
+    return this.#machine.settled();
   }
 
   resume(): void {
@@ -75,10 +75,10 @@ export class Committer {
     this.#draining = true;
     while (this.#queue.length > 0) {
       try {
-        await this.#journal.exclusive(() => this.#commitGroup());
+        await this.#machine.exclusive(() => this.#commitGroup());
       } catch (error) {
         // The group has been told; what still waits gets the same answer when nothing can be written any more.
-        if (this.#journal.failure !== undefined) this.#rejectAll(error);
+        if (this.#machine.failure !== undefined) this.#rejectAll(error);
       }
     }
     this.#draining = false;
@@ -87,12 +87,12 @@ export class Committer {
   async #commitGroup(): Promise<void> {
     const gathered = this.#gathering?.wait(this.#queue.length);
     if (gathered !== undefined) await gathered;
-    const { clock } = this.#journal.env;
+    const { clock } = this.#machine.env;
     const begun = clock.monotonic();
-    const draft = this.#journal.draft();
+    const draft = this.#machine.draft();
     const placed: { readonly waiting: Waiting; readonly result: CommitResult }[] = [];
     const refused: { readonly waiting: Waiting; readonly error: unknown }[] = [];
-    const pace = paceOf(this.#journal.env, begun);
+    const pace = paceOf(this.#machine.env, begun);
     let taken = 0;
     while (taken < this.#queue.length && placed.length < GROUP_COMMIT_TRANSACTIONS_MAX) {
       const waiting = this.#queue[taken] as Waiting;
@@ -116,7 +116,7 @@ export class Committer {
     // A larger group would not fit, or would only have more conflicts.
     const mayGrow = this.#queue.length === 0 && refused.length === 0;
     try {
-      if (placed.length > 0 && draft.entries.size > 0) await this.#journal.write(draft, 'noted');
+      if (placed.length > 0 && draft.entries.size > 0) await this.#machine.write(draft, 'noted');
       if (mayGrow) this.#gathering?.committed(taken + this.#queue.length, clock.monotonic() - begun);
       for (const { waiting, result } of placed) waiting.resolve(result);
     } catch (error) {
@@ -130,7 +130,7 @@ export class Committer {
 
   /** Puts one transaction into the draft. Throws before it changes anything there, save for DamagedPage. */
   *#place({ transaction, epoch }: Waiting, draft: Draft): Steps<CommitResult> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     const writes = [...transaction.writes];
     const own: typeof writes = [];
     const replicated: typeof writes = [];
@@ -146,7 +146,7 @@ export class Committer {
     assertSize(writes);
     if (replicated.length > 0 || epoch !== undefined) {
       if (this.#frozen !== undefined && epoch === undefined) throw this.#frozen;
-      if (journal.content.repairing) throw new Refusal(503, 'the data of this cluster is being synchronized');
+      if (machine.content.repairing) throw new Refusal(503, 'the data of this cluster is being synchronized');
       if (this.#inbox?.lastIndex !== undefined)
         throw new Refusal(503, 'this cluster has yet to apply WAL entries of its primary');
     }
@@ -155,12 +155,12 @@ export class Committer {
     if (own.length + replicated.length === 0 && epoch === undefined) {
       return { position: draft.position, appended: false };
     }
-    const sequence = journal.nextSequence();
+    const sequence = machine.nextSequence();
     for (const [key, value] of own) draft.write(key, value);
     const opened = epoch ?? (replicated.length > 0 ? this.#firstEpoch(draft) : undefined);
     if (opened !== undefined) replicated.push([EPOCHS_KEY, encodeEpochs([...draft.epochs, opened])]);
     if (replicated.length > 0) yield* this.#append(replicated, draft);
-    for (const [key] of [...own, ...replicated]) journal.recent.note(sequence, key);
+    for (const [key] of [...own, ...replicated]) machine.recent.note(sequence, key);
     return { position: draft.position, appended: replicated.length > 0 };
   }
 
@@ -176,14 +176,14 @@ export class Committer {
     const record = {
       epoch: { counter: epoch.counter, id: epoch.id },
       index: index + 1,
-      time: this.#journal.env.clock.now(),
+      time: this.#machine.env.clock.now(),
       previousHash: hash,
       ops,
     };
     const bytes = encodeRecord(record);
     const isLarge = ops.length > STEP_OPS || bytes.length > LARGE_BYTES;
     if (isLarge) yield;
-    const digest = this.#journal.sha256(bytes);
+    const digest = this.#machine.sha256(bytes);
     const encoded = { index: record.index, hash: toHex(digest), bytes };
     draft.advance({ encoded, record, row: encodeLogRow(bytes, digest) });
     if (isLarge) yield;
@@ -192,12 +192,12 @@ export class Committer {
   /** A ledger's first record opens its first epoch, unless the caller does so. */
   #firstEpoch(draft: Draft): Epoch | undefined {
     if (draft.epochs.length > 0) return undefined;
-    const { entropy, clock } = this.#journal.env;
+    const { entropy, clock } = this.#machine.env;
     return nextEpoch([], draft.position, uuid(entropy), { entropy, now: clock.now() });
   }
 
   #fits({ transaction }: Waiting, draft: Draft): boolean {
-    const { engine, membership } = this.#journal;
+    const { engine, membership } = this.#machine;
     const limits = membership ? { ...engine.limits, batchBytesMax: MEMBER_GROUP_BYTES_MAX } : engine.limits;
     return draft.hasRoom(limits, transaction.writes.size, bytesMaxOf([...transaction.writes]));
   }

@@ -3,7 +3,7 @@
  * Busy clients otherwise fall into small groups that take turns: one is committed while the others send their next requests.
  */
 import { createScope, type Scope } from '../../../base/scope.ts';
-import type { LedgerEnv } from '../journal.ts';
+import type { LedgerEnv } from '../env.ts';
 
 /** Fewer clients are limited by latency, not by CPU time. */
 const CLIENTS_MIN = 8;

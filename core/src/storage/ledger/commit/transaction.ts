@@ -20,10 +20,10 @@ import {
   rangeBehind,
 } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
-import type { Journal } from '../journal.ts';
 import { keyClassOf } from '../layout/rows.ts';
 import { DamagedEntry, type LedgerTransaction } from '../ledger.ts';
 import { find, lookup } from '../merkle/trie.ts';
+import type { StateMachine } from '../state-machine.ts';
 import type { ReadRange } from './recent-writes.ts';
 
 /** Reads of one key, while another node writes it again and again, before it counts as damaged. */
@@ -34,7 +34,7 @@ const STEP_KEYS = 64;
 const KEY_LENGTH_MAX = 16_384;
 
 export class Transaction implements LedgerTransaction {
-  readonly journal: Journal;
+  readonly machine: StateMachine;
   readonly writes: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   /** Sequence number at the first read of each key. */
   readonly #reads = new Map<Key, number>();
@@ -45,36 +45,36 @@ export class Transaction implements LedgerTransaction {
     return transaction;
   }
 
-  constructor(journal: Journal) {
-    this.journal = journal;
+  constructor(machine: StateMachine) {
+    this.machine = machine;
   }
 
   async get(key: Key): Promise<Bytes | undefined> {
     if (this.writes.has(key)) return this.writes.get(key);
     this.observe(key);
     for (let attempt = 1; ; attempt++) {
-      const { journal } = this;
-      const { content, sequence } = journal;
+      const { machine } = this;
+      const { content, sequence } = machine;
       let value: Bytes | undefined;
       try {
-        value = await journal.engine.get(content.rows.dataRow(key));
+        value = await machine.engine.get(content.rows.dataRow(key));
       } catch (error) {
         throw error instanceof DamagedData && keyClassOf(key) !== 'own' ? this.#damaged(key) : error;
       }
       const isWhole = await this.#isWhole(key, value, sequence).catch((error: unknown) => {
-        if (journal.content.rows === content.rows) throw error;
+        if (machine.content.rows === content.rows) throw error;
       });
       // Another generation took its place meanwhile, and the rows of this one are being deleted.
-      if (journal.content.rows !== content.rows) continue;
+      if (machine.content.rows !== content.rows) continue;
       if (isWhole) return value;
-      const { catchUp } = journal;
+      const { catchUp } = machine;
       if (catchUp === undefined || attempt === READS_MAX) throw this.#damaged(key);
       await catchUp();
     }
   }
 
   observe(key: Key): void {
-    if (!this.#reads.has(key)) this.#reads.set(key, this.journal.sequence);
+    if (!this.#reads.has(key)) this.#reads.set(key, this.machine.sequence);
   }
 
   /** Takes over the reads that a request worker has made, which are valid as of commit number `sequence`. */
@@ -85,7 +85,7 @@ export class Transaction implements LedgerTransaction {
 
   unchanged(key: Key): boolean {
     const sequence = this.#reads.get(key);
-    return sequence !== undefined && !this.journal.recent.changed(key, sequence);
+    return sequence !== undefined && !this.machine.recent.changed(key, sequence);
   }
 
   async range(range: Range): Promise<readonly Entry[]> {
@@ -119,14 +119,14 @@ export class Transaction implements LedgerTransaction {
 
   /** Whether anything that was read may have changed since. */
   conflicts(): boolean {
-    const { recent } = this.journal;
+    const { recent } = this.machine;
     for (const [key, sequence] of this.#reads) if (recent.changed(key, sequence)) return true;
     return this.#ranges.some((range) => recent.changedWithin(range, range.sequence));
   }
 
   /** A replicated value that differs from its hash in the index is damaged, unless it was just written (R6). */
   async #isWhole(key: Key, value: Bytes | undefined, sequence: number): Promise<boolean> {
-    const { content, recent, sha256, reads } = this.journal;
+    const { content, recent, sha256, reads } = this.machine;
     const keyClass = keyClassOf(key);
     if (keyClass === undefined || keyClass === 'own' || recent.changed(key, sequence)) return true;
     // What another node repairs is in no index that is known here.
@@ -140,9 +140,9 @@ export class Transaction implements LedgerTransaction {
   async #page(
     range: Range,
   ): Promise<{ readonly entries: readonly Entry[]; readonly rest: Range | undefined }> {
-    const { engine, content } = this.journal;
+    const { engine, content } = this.machine;
     const { rows } = content;
-    const sequence = this.journal.sequence;
+    const sequence = this.machine.sequence;
     const own = this.#ownWithin(range.from, range.to);
     // Entries that this transaction deletes take places of the page: the engine is asked for as many more.
     const wanted = Math.min(range.limit + own.length, engine.limits.rangeEntriesMax);
@@ -164,10 +164,10 @@ export class Transaction implements LedgerTransaction {
 
   /** A stored key that the index lacks is damaged, unless it was written since commit number `sequence`. */
   async #checkKeys(entries: readonly Entry[], sequence: number): Promise<void> {
-    const { journal } = this;
-    const pace = paceOf(journal.env);
+    const { machine } = this;
+    const pace = paceOf(machine.env);
     const isKnown = (key: Key) => {
-      const { content, recent, reads, sha256 } = journal;
+      const { content, recent, reads, sha256 } = machine;
       const keyClass = keyClassOf(key);
       if (keyClass === undefined || keyClass === 'own' || (reads && content.repairing)) return true;
       return lookup(content[keyClass], sha256(briefUtf8(key))) !== undefined || recent.changed(key, sequence);
@@ -175,14 +175,14 @@ export class Transaction implements LedgerTransaction {
     for (const [at, { key }] of entries.entries()) {
       if (at % STEP_KEYS === STEP_KEYS - 1) await pace();
       if (isKnown(key)) continue;
-      await journal.catchUp?.();
+      await machine.catchUp?.();
       if (!isKnown(key)) throw this.#damaged(key);
     }
   }
 
   /** On a shared storage only the writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
   #damaged(key: Key): DamagedEntry {
-    const { integrity, reads, membership, sha256 } = this.journal;
+    const { integrity, reads, membership, sha256 } = this.machine;
     const keyHash = toHex(sha256(utf8(key)));
     if (!reads || membership !== undefined)
       integrity.report({ keyClass: key.startsWith('shared/') ? 'shared' : 'local', keyHash, key });

@@ -3,10 +3,10 @@ import { type Bytes, equalConstantTime, fromHex } from '../../../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../../../base/limits.ts';
 import { DamagedData, type Entry, type Key, keyAfter, prefixEnd } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
-import type { ReplicatedClass } from '../integrity/scan.ts';
-import type { Journal } from '../journal.ts';
 import { DamagedEntry, type SettledPage } from '../ledger.ts';
+import type { ReplicatedClass } from '../merkle/classes.ts';
 import { find } from '../merkle/trie.ts';
+import type { StateMachine } from '../state-machine.ts';
 
 /** Entries of one page of a scan: a few milliseconds of work for each side. */
 const SCAN_ENTRIES_MAX = 512;
@@ -15,13 +15,13 @@ const SETTLED_ENTRIES_MAX = 4096;
 
 /** As `Ledger.scan`. Nothing is checked here: the receiver compares the root of all that it got. */
 export async function scanEntries(
-  journal: Journal,
+  machine: StateMachine,
   after: Key,
   bytesMax: number,
   entriesMax: number = SCAN_ENTRIES_MAX,
 ): Promise<readonly Entry[]> {
-  const { engine } = journal;
-  const { rows } = journal.content;
+  const { engine } = machine;
+  const { rows } = machine.content;
   // Own entries lie between the two, and never leave this cluster.
   for (const prefix of ['local/', 'shared/']) {
     const from = compareKeys(after, prefix) < 0 ? prefix : keyAfter(after);
@@ -38,10 +38,10 @@ export async function scanEntries(
 }
 
 /** As `Ledger.settledScan`. */
-export async function settledScan(journal: Journal, after: Key, bytesMax: number): Promise<SettledPage> {
-  const entries = await scanEntries(journal, after, bytesMax, SETTLED_ENTRIES_MAX);
+export async function settledScan(machine: StateMachine, after: Key, bytesMax: number): Promise<SettledPage> {
+  const entries = await scanEntries(machine, after, bytesMax, SETTLED_ENTRIES_MAX);
   // The engine may show a commit before the head has moved to it.
-  return journal.exclusive(async () => ({ entries, index: journal.content.head.index }));
+  return machine.exclusive(async () => ({ entries, index: machine.content.head.index }));
 }
 
 /**
@@ -49,7 +49,7 @@ export async function settledScan(journal: Journal, after: Key, bytesMax: number
  * one whose value differs from its hash in the index: a damaged value is never passed on (R6).
  */
 export async function fetchEntries(
-  journal: Journal,
+  machine: StateMachine,
   keyClass: ReplicatedClass,
   keyHashes: readonly string[],
   onDamaged?: (key: Key | undefined) => void,
@@ -57,14 +57,14 @@ export async function fetchEntries(
   const entries: Entry[] = [];
   for (let at = 0; at < keyHashes.length; at += FETCH_PARALLEL_MAX) {
     const part = keyHashes.slice(at, at + FETCH_PARALLEL_MAX);
-    const found = await Promise.all(part.map((keyHash) => fetchEntry(journal, keyClass, keyHash, onDamaged)));
+    const found = await Promise.all(part.map((keyHash) => fetchEntry(machine, keyClass, keyHash, onDamaged)));
     for (const entry of found) if (entry !== undefined) entries.push(entry);
   }
   return entries;
 }
 
 async function fetchEntry(
-  journal: Journal,
+  machine: StateMachine,
   keyClass: ReplicatedClass,
   keyHash: string,
   onDamaged: ((key: Key | undefined) => void) | undefined,
@@ -72,20 +72,20 @@ async function fetchEntry(
   const hash = fromHex(keyHash);
   if (hash?.length !== 32) return undefined;
   const read = async (): Promise<{ readonly entry: Entry | undefined; readonly exact: boolean }> => {
-    const key = await journal.index.keyOf(keyClass, hash);
-    const value = key === undefined ? undefined : await readableValue(journal, key);
-    const expected = await find(journal.content[keyClass], hash);
+    const key = await machine.index.keyOf(keyClass, hash);
+    const value = key === undefined ? undefined : await readableValue(machine, key);
+    const expected = await find(machine.content[keyClass], hash);
     if (key === undefined || value === undefined) return { entry: undefined, exact: expected === undefined };
-    const exact = expected !== undefined && equalConstantTime(journal.sha256(value), expected);
+    const exact = expected !== undefined && equalConstantTime(machine.sha256(value), expected);
     return { entry: { key, value }, exact };
   };
   const first = await read();
   if (first.exact) return first.entry;
   // A commit may have come between the reads; with nobody writing there is no such excuse.
-  const second = await journal.exclusive(read);
+  const second = await machine.exclusive(read);
   if (second.exact) return second.entry;
-  const key = await journal.index.keyOf(keyClass, hash);
-  journal.integrity.report({ keyClass, keyHash, key });
+  const key = await machine.index.keyOf(keyClass, hash);
+  machine.integrity.report({ keyClass, keyHash, key });
   if (onDamaged === undefined) throw new DamagedEntry(keyHash);
   onDamaged(key);
   return undefined;
@@ -93,7 +93,7 @@ async function fetchEntry(
 
 /** Undefined also if the engine finds the row damaged. */
 export function readableValue(
-  { engine, content }: Pick<Journal, 'engine' | 'content'>,
+  { engine, content }: Pick<StateMachine, 'engine' | 'content'>,
   key: Key,
 ): Promise<Bytes | undefined> {
   return engine.get(content.rows.dataRow(key)).catch((error: unknown) => {

@@ -12,12 +12,12 @@ import { compareKeys } from '../../engine/key-order.ts';
 import { assertReplicated } from '../apply/from-primary.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
 import { type Features, featuresAfter } from '../features.ts';
-import { REPLICATED_CLASSES, type Tries } from '../integrity/scan.ts';
-import type { Journal } from '../journal.ts';
 import { Divergence, type Epoch, type Filling } from '../ledger.ts';
+import { REPLICATED_CLASSES, type Tries } from '../merkle/classes.ts';
 import type { GatheredClasses } from '../merkle/gathered-index.ts';
 import { GatheredIndex } from '../merkle/gathered-index.ts';
 import { BUCKETS, ENTRY_BYTES, HASH_BYTES } from '../merkle/trie.ts';
+import type { StateMachine } from '../state-machine.ts';
 
 /** A commit begins when so much waits. */
 const COMMIT_ROWS = 2048;
@@ -26,7 +26,7 @@ const COMMIT_BYTES = 1024 * 1024;
 const STEP_ROWS = 64;
 
 export class BulkFilling implements Filling {
-  readonly #journal: Journal;
+  readonly #machine: StateMachine;
   readonly #gathered: GatheredClasses;
   #last: Key = '';
   #entries = 0;
@@ -41,9 +41,9 @@ export class BulkFilling implements Filling {
   #indexed = 0;
   isFinished = false;
 
-  constructor(journal: Journal) {
-    this.#journal = journal;
-    this.#gathered = { shared: new GatheredIndex(journal.sha256), local: new GatheredIndex(journal.sha256) };
+  constructor(machine: StateMachine) {
+    this.#machine = machine;
+    this.#gathered = { shared: new GatheredIndex(machine.sha256), local: new GatheredIndex(machine.sha256) };
   }
 
   get isFull(): boolean {
@@ -56,10 +56,10 @@ export class BulkFilling implements Filling {
   }
 
   async add(entries: readonly Entry[]): Promise<void> {
-    const { content, index } = this.#journal;
+    const { content, index } = this.#machine;
     assert(content.repairing && !this.isFull, 'add: the ledger is not being filled');
     index.beginFilling();
-    const pace = paceOf(this.#journal.env);
+    const pace = paceOf(this.#machine.env);
     for (const { key, value } of entries) {
       assertReplicated(key);
       if (compareKeys(this.#last, key) >= 0) throw new Divergence('the entries of a copy are out of order');
@@ -77,8 +77,8 @@ export class BulkFilling implements Filling {
   }
 
   async finish(progress: (entries: number) => void): Promise<void> {
-    const journal = this.#journal;
-    const pace = paceOf(journal.env);
+    const machine = this.#machine;
+    const pace = paceOf(machine.env);
     this.#indexRows ??= this.#sortedIndexRows();
     for (let row = this.#indexRows.next(); row.done !== true; row = this.#indexRows.next()) {
       if (row.value === undefined) {
@@ -93,21 +93,21 @@ export class BulkFilling implements Filling {
       progress(this.#indexed);
     }
     await this.#storeAll();
-    await journal.index.endFilling(journal, this.#gathered, (tries) => this.#writeHead(tries));
+    await machine.index.endFilling(machine, this.#gathered, (tries) => this.#writeHead(tries));
     this.isFinished = true;
     progress(this.#indexed);
   }
 
   #writeHead(tries: Tries): Promise<void> {
-    const journal = this.#journal;
-    return journal.write(
-      journal.draft({ ...journal.content, ...tries, epochs: this.#epochs, features: this.#features }),
+    const machine = this.#machine;
+    return machine.write(
+      machine.draft({ ...machine.content, ...tries, epochs: this.#epochs, features: this.#features }),
     );
   }
 
   /** Builds the tries on its way, and gives undefined after each step of that. An entry that needs no row gives 'no-row'. */
   *#sortedIndexRows(): Generator<Write | 'no-row' | undefined, void, undefined> {
-    const { index } = this.#journal;
+    const { index } = this.#machine;
     for (const keyClass of REPLICATED_CLASSES) {
       const gathered = this.#gathered[keyClass];
       for (let bucket = 0; bucket < BUCKETS; bucket++) {
@@ -145,16 +145,16 @@ export class BulkFilling implements Filling {
   }
 
   #store(count: number): Promise<void> {
-    const journal = this.#journal;
-    const { batchBytesMax, batchWritesMax } = journal.engine.limits;
-    return journal.exclusive(async () => {
+    const machine = this.#machine;
+    const { batchBytesMax, batchWritesMax } = machine.engine.limits;
+    return machine.exclusive(async () => {
       for (let left = count; left > 0; ) {
         let bytes = 0;
         const batch = this.#waiting.slice(0, Math.min(left, batchWritesMax)).filter(({ key, value }, i) => {
           bytes += key.length + (value?.length ?? 0);
           return i === 0 || bytes <= batchBytesMax;
         });
-        await journal.commit(batch);
+        await machine.commit(batch);
         this.#waiting = this.#waiting.slice(batch.length);
         left -= batch.length;
       }

@@ -10,7 +10,7 @@ import { UNPACED } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type Entry, type Key, keyAfter, type StorageEngine } from '../../engine/engine.ts';
 import type { HeadDocument } from '../content.ts';
-import { pagesOf, REPLICATED_CLASSES, type Readable, trieOfData } from '../integrity/scan.ts';
+import { pagesOf, type Readable, trieOfData } from '../integrity/scan.ts';
 import { deleteGenerations, readCurrent } from '../layout/generations.ts';
 import { layoutOf } from '../layout/layout-of.ts';
 import {
@@ -21,6 +21,7 @@ import {
   encodeDocument,
   RowKeys,
 } from '../layout/rows.ts';
+import { REPLICATED_CLASSES } from '../merkle/classes.ts';
 import { copyGeneration, type ResumePoint, resumeKey } from './by-rows.ts';
 
 const PAGE_BYTES_MAX = 4 * 1024 * 1024;

@@ -7,19 +7,19 @@ import { assert } from '../../../base/assert.ts';
 import { equalConstantTime, fromHex } from '../../../base/bytes.ts';
 import { SWEEP_ROWS_MAX } from '../../../base/limits.ts';
 import type { Key } from '../../engine/engine.ts';
-import type { Journal } from '../journal.ts';
 import { Divergence, type Head } from '../ledger.ts';
+import type { StateMachine } from '../state-machine.ts';
 
-export async function beginRepair(journal: Journal): Promise<void> {
-  if (journal.content.repairing) return;
-  const draft = journal.draft();
+export async function beginRepair(machine: StateMachine): Promise<void> {
+  if (machine.content.repairing) return;
+  const draft = machine.draft();
   draft.set({ repairing: true });
-  await journal.write(draft);
+  await machine.write(draft);
 }
 
 /** Takes over `head` when our roots are its roots. Rows of the log before it are left to `sweepLog`. */
-export async function settle(journal: Journal, head: Head): Promise<void> {
-  const { content } = journal;
+export async function settle(machine: StateMachine, head: Head): Promise<void> {
+  const { content } = machine;
   assert(content.repairing, 'settle: no repair is under way');
   if (
     !sameRoot(content.head.sharedRoot, head.sharedRoot) ||
@@ -31,17 +31,17 @@ export async function settle(journal: Journal, head: Head): Promise<void> {
   if ((epoch?.counter ?? 0) !== head.epoch.counter || (epoch !== undefined && epoch.id !== head.epoch.id)) {
     throw new Divergence('the history of epochs does not end with the epoch of the head');
   }
-  const draft = journal.draft();
+  const draft = machine.draft();
   draft.moveTo(head);
   draft.set({ oldest: head.index + 1, repairing: false, damaged: false });
-  await journal.write(draft);
-  journal.tail.clear();
-  assert(journal.content.head.index === head.index, 'settle: the head is the one that was taken over');
+  await machine.write(draft);
+  machine.tail.clear();
+  assert(machine.content.head.index === head.index, 'settle: the head is the one that was taken over');
 }
 
 /** Deletes one batch of log rows that belong to no record of ours. Whether there may be more. */
-export async function sweepLog(journal: Journal): Promise<boolean> {
-  const { rows, oldest, head } = journal.content;
+export async function sweepLog(machine: StateMachine): Promise<boolean> {
+  const { rows, oldest, head } = machine.content;
   const stale: Key[] = [];
   const places = [
     { from: rows.log, to: rows.logRow(oldest) },
@@ -50,12 +50,12 @@ export async function sweepLog(journal: Journal): Promise<boolean> {
   for (const place of places) {
     const limit = SWEEP_ROWS_MAX - stale.length;
     if (limit > 0) {
-      const found = await journal.engine.range({ ...place, limit, keysOnly: true });
+      const found = await machine.engine.range({ ...place, limit, keysOnly: true });
       stale.push(...found.map(({ key }) => key));
     }
   }
   if (stale.length > 0)
-    await journal.commit(
+    await machine.commit(
       stale.map((key) => ({ key, value: undefined })),
       'urgent',
     );
@@ -63,16 +63,16 @@ export async function sweepLog(journal: Journal): Promise<boolean> {
 }
 
 /** Moves the oldest record towards `index` by one batch. Whether it is there. */
-export async function truncate(journal: Journal, index: number): Promise<boolean> {
-  const { rows, oldest, head, repairing } = journal.content;
+export async function truncate(machine: StateMachine, index: number): Promise<boolean> {
+  const { rows, oldest, head, repairing } = machine.content;
   const target = Math.min(index, head.index + 1);
   // What a repair gives up must still be there when it goes on with another primary, which lacks more of it.
   if (repairing || target <= oldest) return true;
   const next = Math.min(target, oldest + SWEEP_ROWS_MAX);
-  const draft = journal.draft();
+  const draft = machine.draft();
   for (let at = oldest; at < next; at++) draft.row(rows.logRow(at), undefined);
   draft.set({ oldest: next });
-  await journal.write(draft);
+  await machine.write(draft);
   return next === target;
 }
 

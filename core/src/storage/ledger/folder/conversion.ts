@@ -20,9 +20,10 @@ import {
 import type { Volume } from '../../engine/volume.ts';
 import type { HeadDocument } from '../content.ts';
 import { copyGeneration, type ResumePoint, resumeKey } from '../copy/by-rows.ts';
-import { pagesOf, REPLICATED_CLASSES, trieOfIndex } from '../integrity/scan.ts';
+import { pagesOf, trieOfIndex } from '../integrity/scan.ts';
 import { isMovedToRaft, readCurrent, readHead } from '../layout/generations.ts';
 import { COPY_ROW, CURRENT_ROW, encodeDocument, GENERATIONS, RowKeys } from '../layout/rows.ts';
+import { REPLICATED_CLASSES } from '../merkle/classes.ts';
 import { ENTRY_BYTES, HASH_BYTES } from '../merkle/trie.ts';
 import { PagedIndex } from '../pages/paged-index.ts';
 import type { FolderEnv } from './engine.ts';

@@ -26,7 +26,7 @@ import {
 } from '../../engine/engine.ts';
 import { type GenerationFolders, LostFile, type Volume } from '../../engine/volume.ts';
 import { emptyContent, headRow } from '../content.ts';
-import type { LedgerEnv } from '../journal.ts';
+import type { LedgerEnv } from '../env.ts';
 import { isMovedToRaft, pointerTo, readCurrent } from '../layout/generations.ts';
 import { CURRENT_ROW, GENERATIONS, generationOf, RowKeys } from '../layout/rows.ts';
 import {

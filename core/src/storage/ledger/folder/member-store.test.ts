@@ -115,7 +115,7 @@ test('a copy that is taken during commits has one state, and outlives its genera
   await target.node.install(await target.node.receive(copy));
   const after = await start(withoutUnsynced(target.disk));
   assert.ok((await after.node.verified()) >= 10);
-  assert.equal(after.node.journal.content.oldest, 1);
+  assert.equal(after.node.machine.content.oldest, 1);
   assert.equal(target.logged() + after.logged(), '[][]');
   assert.deepEqual(below(source.disk, 'generations/'), []);
 });
@@ -158,7 +158,7 @@ test('a start keeps the prepared generation, unless it is damaged', async () => 
 
 test("a reader of earlier formats refuses a member's store, and a reset makes it an empty one of format 3", async () => {
   const { node, disk } = await member(3);
-  const marker = () => readCurrent(memoryEngine('file', disk.root.clone()), node.journal.sha256);
+  const marker = () => readCurrent(memoryEngine('file', disk.root.clone()), node.machine.sha256);
   await assert.rejects(marker(), /the data has format 4/);
   await resetMemberStore(node.engine, node.fence);
   await assert.rejects(marker(), /the data has format 3/);

@@ -4,7 +4,7 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { EmbeddedEngine, FencingToken, Need, StorageEngine, Write } from '../../engine/engine.ts';
 import { isEmbedded } from '../../engine/engine.ts';
 import type { GenerationFolders } from '../../engine/volume.ts';
-import type { LedgerEnv } from '../journal.ts';
+import type { LedgerEnv } from '../env.ts';
 import { readCurrent } from '../layout/generations.ts';
 import { CURRENT_ROW, encodeDocument } from '../layout/rows.ts';
 import type { MemberStore, Prepared } from '../member/store.ts';

@@ -9,11 +9,11 @@ import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
 import { copyStorage } from '../copy/migration.ts';
 import { nextEpoch } from '../epochs.ts';
 import { openFolderEngine } from '../folder/testing/store.ts';
-import { Journal } from '../journal.ts';
 import { Generations } from '../layout/generations.ts';
 import { Divergence, type EncodedRecord, type LogRecord } from '../ledger.ts';
 import { openLedger } from '../open.ts';
 import { PagedLayout } from '../pages/paged-layout.ts';
+import { StateMachine } from '../state-machine.ts';
 import { dice, open, valueAt, write } from '../testing/world.ts';
 import { decodeRecord, encodeRecord } from '../wal/record.ts';
 import { durableIndex } from './durable-index.ts';
@@ -225,17 +225,17 @@ test('a full inbox takes more only as it is applied', async () => {
     const env = testEnv();
     const engine = await openFolderEngine(new VolumeDisk(), env);
     const fence = await engine.acquire();
-    const journal = new Journal(
+    const machine = new StateMachine(
       engine,
       fence,
       env,
       await new Generations(new PagedLayout(engine), fence, env).open(),
     );
-    const inbox = new FileInbox(journal, engine.folders, () => assert.fail('no page is damaged'), limits);
+    const inbox = new FileInbox(machine, engine.folders, () => assert.fail('no page is damaged'), limits);
     const unapplied: number[] = [];
     for (let last = 5; last <= 30; last += 5) {
       await inbox.receive(between(last - 4, last), undefined);
-      unapplied.push(last - journal.content.head.index);
+      unapplied.push(last - machine.content.head.index);
     }
     assert.deepEqual(unapplied, [0, 5, 10, 5, 10, 5]);
   }

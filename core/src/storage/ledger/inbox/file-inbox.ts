@@ -14,9 +14,9 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import type { GenerationFolder, GenerationFolders } from '../../engine/volume.ts';
 import { assertFollows, assertInEpoch } from '../apply/apply-commit.ts';
 import { applyAcknowledged, applyRecords, verified } from '../apply/from-primary.ts';
-import type { Journal } from '../journal.ts';
 import { Divergence, type EncodedRecord, type Head, type Inbox, type Position } from '../ledger.ts';
 import { DamagedPage } from '../pages/pages.ts';
+import type { StateMachine } from '../state-machine.ts';
 import type { WalEntry } from '../wal/record.ts';
 import { type InboxFile, InboxFiles, type Run } from './files.ts';
 
@@ -33,7 +33,7 @@ const COPIES = 3;
 export type InboxLimits = { readonly bytesMax: number; readonly opsMax: number };
 
 export class FileInbox implements Inbox {
-  readonly #journal: Journal;
+  readonly #machine: StateMachine;
   readonly #folder: () => GenerationFolder;
   readonly #repairPages: () => Promise<void>;
   readonly #limits: InboxLimits;
@@ -49,13 +49,13 @@ export class FileInbox implements Inbox {
   #failure: string | undefined;
 
   constructor(
-    journal: Journal,
+    machine: StateMachine,
     folders: GenerationFolders,
     repairPages: () => Promise<void>,
     limits: InboxLimits = { bytesMax: INBOX_BYTES_MAX, opsMax: INBOX_OPS_MAX },
   ) {
-    this.#journal = journal;
-    this.#folder = () => folders.of(journal.content.rows.generation);
+    this.#machine = machine;
+    this.#folder = () => folders.of(machine.content.rows.generation);
     this.#repairPages = repairPages;
     this.#limits = limits;
     this.#files = new InboxFiles(this.#folder);
@@ -63,7 +63,7 @@ export class FileInbox implements Inbox {
 
   get lastIndex(): number | undefined {
     const { index } = this.#tip();
-    return index > this.#journal.content.head.index ? index : undefined;
+    return index > this.#machine.content.head.index ? index : undefined;
   }
 
   get failure(): string | undefined {
@@ -72,7 +72,7 @@ export class FileInbox implements Inbox {
 
   /** Applies what an earlier run has left. When that fails, as on a full disk, it goes on in the background. */
   async recover(): Promise<void> {
-    const { env, content } = this.#journal;
+    const { env, content } = this.#machine;
     let acknowledged = 0;
     for (const first of await this.#files.stored()) {
       const { bytes, records, lastIndex } = await this.#files.read(first);
@@ -92,14 +92,14 @@ export class FileInbox implements Inbox {
   }
 
   async receive(records: readonly EncodedRecord[], head: Head | undefined): Promise<void> {
-    const journal = this.#journal;
-    if (journal.content.repairing) throw new Divergence('a repair is in progress');
+    const machine = this.#machine;
+    if (machine.content.repairing) throw new Divergence('a repair is in progress');
     const bytes = records.reduce((sum, record) => sum + record.bytes.length, 0);
     while (this.#isFull()) await this.#applyOldest();
     if (await this.#changingFiles.run(() => this.#store(records, bytes, head)))
       return this.#workInBackground();
     await this.drain();
-    await journal.applying(records.length, () => applyRecords(journal, records));
+    await machine.applying(records.length, () => applyRecords(machine, records));
   }
 
   async drain(): Promise<void> {
@@ -121,7 +121,7 @@ export class FileInbox implements Inbox {
 
   /** The last record on this disk. */
   #tip(): Position {
-    return this.#files.all.at(-1)?.last ?? this.#journal.content.head;
+    return this.#files.all.at(-1)?.last ?? this.#machine.content.head;
   }
 
   #total(of: 'bytes' | 'ops'): number {
@@ -134,7 +134,7 @@ export class FileInbox implements Inbox {
 
   /** False when the records must be applied at once instead. */
   async #store(records: readonly EncodedRecord[], bytes: number, head: Head | undefined): Promise<boolean> {
-    const { env, failure } = this.#journal;
+    const { env, failure } = this.#machine;
     if (failure !== undefined) throw failure;
     this.#receivingUntil = Number.POSITIVE_INFINITY;
     try {
@@ -153,7 +153,7 @@ export class FileInbox implements Inbox {
   *#check(records: readonly EncodedRecord[]): Steps<Run | undefined> {
     let run: Run = { last: this.#tip(), ops: 0, head: undefined };
     for (const encoded of records) {
-      const { record } = verified(this.#journal, encoded);
+      const { record } = verified(this.#machine, encoded);
       // A record that the engine refuses would fail every start from here.
       if (record.ops.length > RECORD_OPS_MAX) return undefined;
       if (record.ops.some(({ key }) => APPLIED_AT_ONCE.test(key))) return undefined;
@@ -168,7 +168,7 @@ export class FileInbox implements Inbox {
   #workInBackground(): void {
     if (this.#isWorking) return;
     this.#isWorking = true;
-    const { log } = this.#journal.env;
+    const { log } = this.#machine.env;
     this.#scope.run(
       () => this.#work(),
       (error) => log.write('error', 'stopped applying the received WAL entries', { error: String(error) }),
@@ -176,7 +176,7 @@ export class FileInbox implements Inbox {
   }
 
   async #work(): Promise<void> {
-    const { clock, log, timers } = this.#journal.env;
+    const { clock, log, timers } = this.#machine.env;
     const { signal } = this.#scope;
     let hasFailed = false;
     try {
@@ -185,7 +185,7 @@ export class FileInbox implements Inbox {
           if (clock.monotonic() < this.#receivingUntil) await timers?.sleep?.(QUIET_MS, signal);
           else await this.#applyOldest();
         } catch (error) {
-          if (signal.aborted || this.#journal.failure !== undefined || timers?.sleep === undefined)
+          if (signal.aborted || this.#machine.failure !== undefined || timers?.sleep === undefined)
             throw error;
           if (!hasFailed)
             log.write('error', 'could not apply the received WAL entries; retrying', {
@@ -227,11 +227,11 @@ export class FileInbox implements Inbox {
   }
 
   async #apply(file: InboxFile): Promise<void> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     const { records } = await this.#files.read(file.first);
-    await journal.applying(file.last.index + 1 - file.first, async () => {
-      const waiting = continuing(records, journal.content.head, file.last.index);
-      await applyAcknowledged(journal, waiting, {
+    await machine.applying(file.last.index + 1 - file.first, async () => {
+      const waiting = continuing(records, machine.content.head, file.last.index);
+      await applyAcknowledged(machine, waiting, {
         head: file.head,
         onMismatch: (why) => this.#diverged(why),
       });
@@ -239,19 +239,19 @@ export class FileInbox implements Inbox {
   }
 
   async #finish({ first, last }: InboxFile): Promise<void> {
-    if (this.#journal.content.head.hash !== last.hash) return this.#giveUp();
+    if (this.#machine.content.head.hash !== last.hash) return this.#giveUp();
     await this.#files.remove(first);
   }
 
   /** A file no longer has what was synced to it. Nothing behind the gap can be applied. */
   async #giveUp(): Promise<void> {
-    this.#lost(this.#journal.content.head.index, this.#tip().index);
+    this.#lost(this.#machine.content.head.index, this.#tip().index);
     await this.#files.endNewest();
     for (const { first } of this.#files.all.toReversed()) await this.#files.remove(first);
   }
 
   #lost(kept: number, acknowledged: number): void {
-    const { log, metrics } = this.#journal.env;
+    const { log, metrics } = this.#machine.env;
     const range = { from_index: kept + 1, to_index: acknowledged };
     log.write('error', 'the storage has lost WAL entries that were acknowledged to the primary', range);
     metrics.increment('vault.storage.lost_records', acknowledged - kept);
@@ -261,7 +261,7 @@ export class FileInbox implements Inbox {
   #diverged(divergence: Divergence): void {
     if (this.#divergence !== undefined) return;
     this.#divergence = divergence;
-    this.#journal.env.log.write(
+    this.#machine.env.log.write(
       'error',
       "applied acknowledged WAL entries to data that differs from the primary's",
       {

@@ -7,27 +7,28 @@ import { type Bytes, equalConstantTime, fromHex, toHex, utf8 } from '../../../ba
 import { paceOf } from '../../../base/pace.ts';
 import type { Entry, Key, Write } from '../../engine/engine.ts';
 import { readableValue } from '../copy/fetch.ts';
-import type { Journal } from '../journal.ts';
+import { REPLICATED_CLASSES } from '../merkle/classes.ts';
 import { lookup } from '../merkle/trie.ts';
-import { pagesOf, REPLICATED_CLASSES } from './scan.ts';
+import type { StateMachine } from '../state-machine.ts';
+import { pagesOf } from './scan.ts';
 
 /** Of one commit. */
 const BATCH_ENTRIES_MAX = 128;
 const BATCH_BYTES_MAX: number = 512 * 1024;
 
 /** Writes those of `candidates` that repair a known finding, and returns how many did. */
-export async function heal(journal: Journal, candidates: readonly Write[]): Promise<number> {
-  const waiting = candidates.filter(({ key }) => journal.integrity.has(key));
+export async function heal(machine: StateMachine, candidates: readonly Write[]): Promise<number> {
+  const waiting = candidates.filter(({ key }) => machine.integrity.has(key));
   let healed = 0;
   while (waiting.length > 0) {
-    await journal.exclusive(async () => {
-      const draft = journal.draft();
+    await machine.exclusive(async () => {
+      const draft = machine.draft();
       while (draft.entries.size < BATCH_ENTRIES_MAX && draft.bytes < BATCH_BYTES_MAX) {
         const write = waiting.pop();
         if (write === undefined) break;
-        if (journal.integrity.has(write.key) && isRight(journal, write)) draft.write(write.key, write.value);
+        if (machine.integrity.has(write.key) && isRight(machine, write)) draft.write(write.key, write.value);
       }
-      if (draft.entries.size > 0) await journal.write(draft, 'new', journal.locally);
+      if (draft.entries.size > 0) await machine.write(draft, 'new', machine.locally);
       healed += draft.entries.size;
     });
   }
@@ -39,33 +40,33 @@ export async function heal(journal: Journal, candidates: readonly Write[]): Prom
  * Entries that the index lacks are removed: one whose value belongs to a damaged entry repairs that, and `keep` gets the others.
  */
 export async function salvage(
-  journal: Journal,
+  machine: StateMachine,
   keep: (strays: readonly Entry[]) => Promise<void>,
 ): Promise<number> {
-  const { engine, integrity, sha256 } = journal;
-  const { rows } = journal.content;
-  const pace = paceOf(journal.env);
+  const { engine, integrity, sha256 } = machine;
+  const { rows } = machine.content;
+  const pace = paceOf(machine.env);
   const read: Write[] = [];
   const owners = new Map<string, Key>();
   let healed = 0;
   for (const { keyClass, keyHash, key } of integrity.findings()) {
     const hash = fromHex(keyHash);
-    const valueHash = hash && lookup(journal.content[keyClass], hash);
+    const valueHash = hash && lookup(machine.content[keyClass], hash);
     if (valueHash !== undefined && key !== undefined) {
       owners.set(toHex(valueHash), key);
-      read.push({ key, value: await readableValue(journal, key) });
-      if (read.length === BATCH_ENTRIES_MAX) healed += await heal(journal, read.splice(0));
+      read.push({ key, value: await readableValue(machine, key) });
+      if (read.length === BATCH_ENTRIES_MAX) healed += await heal(machine, read.splice(0));
     }
     await pace();
   }
-  healed += await heal(journal, read);
+  healed += await heal(machine, read);
   if (integrity.isUnlocated || integrity.isIndexLost) return healed;
   for (const keyClass of REPLICATED_CLASSES) {
     for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
       const found = page
         .map(({ key, value }) => ({ key: key.slice(rows.data.length), value }))
         .filter(({ key }) => integrity.has(key));
-      const strays = found.filter(({ key }) => hashInIndex(journal, key) === undefined);
+      const strays = found.filter(({ key }) => hashInIndex(machine, key) === undefined);
       const renamed: Entry[] = [];
       const others: Entry[] = [];
       for (const stray of strays) {
@@ -73,11 +74,11 @@ export async function salvage(
         if (key === undefined) others.push(stray);
         else renamed.push({ key, value: stray.value });
       }
-      await heal(journal, renamed);
-      healed += await heal(journal, found);
+      await heal(machine, renamed);
+      healed += await heal(machine, found);
       if (others.length > 0) await keep(others);
       healed += await heal(
-        journal,
+        machine,
         strays.map(({ key }) => ({ key, value: undefined })),
       );
       await pace();
@@ -87,26 +88,29 @@ export async function salvage(
 }
 
 /** Deletes the damaged values that `isUseless` picks. They stay in the index, as missing entries. */
-export async function discardDamaged(journal: Journal, isUseless: (entry: Entry) => boolean): Promise<void> {
-  for (const { key } of journal.integrity.isIndexLost ? [] : journal.integrity.findings()) {
+export async function discardDamaged(
+  machine: StateMachine,
+  isUseless: (entry: Entry) => boolean,
+): Promise<void> {
+  for (const { key } of machine.integrity.isIndexLost ? [] : machine.integrity.findings()) {
     if (key === undefined) continue;
-    await journal.exclusive(async () => {
-      const row = journal.content.rows.dataRow(key);
-      const value = await journal.engine.get(row);
-      if (value !== undefined && !isRight(journal, { key, value }) && isUseless({ key, value }))
-        await journal.commit([{ key: row, value: undefined }]);
+    await machine.exclusive(async () => {
+      const row = machine.content.rows.dataRow(key);
+      const value = await machine.engine.get(row);
+      if (value !== undefined && !isRight(machine, { key, value }) && isUseless({ key, value }))
+        await machine.commit([{ key: row, value: undefined }]);
     });
   }
 }
 
 /** Whether the index has this value for the key, or lacks the key and there is no value. */
-export function isRight(journal: Journal, { key, value }: Write): boolean {
-  if (journal.integrity.isIndexLost) return false;
-  const expected = hashInIndex(journal, key);
+export function isRight(machine: StateMachine, { key, value }: Write): boolean {
+  if (machine.integrity.isIndexLost) return false;
+  const expected = hashInIndex(machine, key);
   if (expected === undefined || value === undefined) return expected === value;
-  return equalConstantTime(expected, journal.sha256(value));
+  return equalConstantTime(expected, machine.sha256(value));
 }
 
-function hashInIndex({ content, sha256 }: Journal, key: Key): Bytes | undefined {
+function hashInIndex({ content, sha256 }: StateMachine, key: Key): Bytes | undefined {
   return lookup(key.startsWith('shared/') ? content.shared : content.local, sha256(utf8(key)));
 }

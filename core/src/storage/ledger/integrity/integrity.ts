@@ -4,7 +4,7 @@
  */
 import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Key } from '../../engine/engine.ts';
-import type { ReplicatedClass } from './scan.ts';
+import type { ReplicatedClass } from '../merkle/classes.ts';
 
 /** An entry that is damaged, missing, or not in the Merkle index. */
 export type Finding = {

@@ -15,18 +15,17 @@ import {
 } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
 import type { Content } from '../content.ts';
-import type { Journal } from '../journal.ts';
 import { keyClassOf, type RowKeys, valueHashOf } from '../layout/rows.ts';
+import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from '../merkle/classes.ts';
 import { GatheredIndex } from '../merkle/gathered-index.ts';
 import type { Backing } from '../merkle/trie.ts';
 import { EMPTY_TRIE, HASH_BYTES, type Trie, TrieBuilder, TrieEdit } from '../merkle/trie.ts';
 import { TrieSorter } from '../merkle/trie-sorter.ts';
-import type { PagedClass, PagedIndex } from '../pages/paged-index.ts';
+import type { PagedClass } from '../pages/page-writer.ts';
+import type { PagedIndex } from '../pages/paged-index.ts';
+import type { StateMachine } from '../state-machine.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
-export type ReplicatedClass = 'shared' | 'local';
-export const REPLICATED_CLASSES: readonly ReplicatedClass[] = ['shared', 'local'];
-export type Tries<B extends Backing = Backing> = Readonly<Record<ReplicatedClass, Trie<B>>>;
 
 export type Readable = Pick<StorageEngine, 'get' | 'range' | 'limits'>;
 
@@ -128,7 +127,7 @@ export async function pagesOfData(
 }
 
 /** Logs from time to time how many entries it was told of. */
-export function loadProgress({ clock, log }: Journal['env']): (rows: number) => void {
+export function loadProgress({ clock, log }: StateMachine['env']): (rows: number) => void {
   let entries = 0;
   let loggedAt = clock.monotonic();
   return (rows) => {
@@ -145,15 +144,15 @@ export function loadProgress({ clock, log }: Journal['env']): (rows: number) => 
  * is stored now.
  */
 export async function scanOnline<T, B extends Backing>(
-  journal: Journal,
+  machine: StateMachine,
   scan: (keyClass: ReplicatedClass) => Promise<Trie<B>>,
   reread: (key: Key) => Promise<Bytes | undefined>,
   conclude: (tries: Tries<B | 'memory'>, content: Content) => Promise<T>,
 ): Promise<T> {
-  const { sha256 } = journal;
-  const generation = journal.content.rows.generation;
+  const { sha256 } = machine;
+  const generation = machine.content.rows.generation;
   const changed = new Set<Key>();
-  const stop = journal.onChange((keys) => {
+  const stop = machine.onChange((keys) => {
     for (const key of keys) changed.add(key);
   });
   const edits: Record<ReplicatedClass, TrieEdit<B | 'memory'>> = {
@@ -176,12 +175,12 @@ export async function scanOnline<T, B extends Backing>(
       edits[keyClass] = new TrieEdit(await scan(keyClass), sha256);
     }
     for (let round = 0; changed.size > LATE_KEYS_MAX && round < 8; round++) await catchUp();
-    return await journal.exclusive(async () => {
+    return await machine.exclusive(async () => {
       await catchUp();
-      if (journal.content.rows.generation !== generation) {
+      if (machine.content.rows.generation !== generation) {
         throw new Fault('the content of the ledger was replaced while it was scanned');
       }
-      return conclude({ shared: edits.shared.finish(), local: edits.local.finish() }, journal.content);
+      return conclude({ shared: edits.shared.finish(), local: edits.local.finish() }, machine.content);
     });
   } finally {
     stop();
@@ -189,16 +188,16 @@ export async function scanOnline<T, B extends Backing>(
 }
 
 /** Hash of the stored value of `key`. */
-export async function storedHash(journal: Journal, key: Key): Promise<Bytes | undefined> {
-  const value = await journal.engine.get(journal.content.rows.dataRow(key));
-  return value === undefined ? undefined : journal.sha256(value);
+export async function storedHash(machine: StateMachine, key: Key): Promise<Bytes | undefined> {
+  const value = await machine.engine.get(machine.content.rows.dataRow(key));
+  return value === undefined ? undefined : machine.sha256(value);
 }
 
 /** Hash of the value of `key` by its index row. */
-export async function indexedHash(journal: Journal, key: Key): Promise<Bytes | undefined> {
+export async function indexedHash(machine: StateMachine, key: Key): Promise<Bytes | undefined> {
   const keyClass = keyClassOf(key);
   if (keyClass !== 'shared' && keyClass !== 'local') return undefined;
-  const keyHash = toHex(journal.sha256(utf8(key)));
-  const row = await journal.engine.get(journal.content.rows.indexRow(keyClass, keyHash));
+  const keyHash = toHex(machine.sha256(utf8(key)));
+  const row = await machine.engine.get(machine.content.rows.indexRow(keyClass, keyHash));
   return row === undefined || row.length <= HASH_BYTES ? undefined : valueHashOf(row).slice();
 }

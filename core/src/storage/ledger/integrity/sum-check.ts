@@ -12,15 +12,16 @@ import { type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { DamagedData, type Entry, type Key, prefixEnd } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
-import type { Journal } from '../journal.ts';
 import { keyClassOf } from '../layout/rows.ts';
 import type { CheckStep } from '../ledger.ts';
+import type { ReplicatedClass } from '../merkle/classes.ts';
 import { addEntries, addEntry, emptySum, isEmpty } from '../merkle/entry-sum.ts';
 import type { IndexChange } from '../merkle/index-changes.ts';
 import type { CountedPace } from '../merkle/index-store.ts';
 import { hashOfEntries, lookup, partsOf, type Trie } from '../merkle/trie.ts';
 import { Directory } from '../pages/directory.ts';
-import { pagesOf, type ReplicatedClass } from './scan.ts';
+import type { StateMachine } from '../state-machine.ts';
+import { pagesOf } from './scan.ts';
 
 /** One row for each entry of a class. */
 type Rows = {
@@ -33,23 +34,23 @@ type Rows = {
 const IN_KEY_ORDER: readonly ReplicatedClass[] = ['local', 'shared'];
 const STEP_PARTS = 16;
 
-export async function isIntact(journal: Journal, step: CheckStep): Promise<boolean> {
+export async function isIntact(machine: StateMachine, step: CheckStep): Promise<boolean> {
   const {
     index,
     content: { rows },
-  } = journal;
-  const total = journal.content.shared.count + journal.content.local.count;
-  const turn = paceOf(journal.env);
+  } = machine;
+  const total = machine.content.shared.count + machine.content.local.count;
+  const turn = paceOf(machine.env);
   let scanned = 0;
   const pace = async (count = 0) => {
     scanned += count / index.rowsPerEntry;
     await step(Math.min(Math.floor(scanned), total), total);
     await turn();
-    if (journal.content.rows !== rows) throw new Fault('the data was replaced while it was checked');
+    if (machine.content.rows !== rows) throw new Fault('the data was replaced while it was checked');
   };
   try {
-    if (!(await rowsMatch(journal, pace, (keyClass) => dataRows(journal, keyClass)))) return false;
-    return !journal.content.damaged && (await index.isIntact(journal, pace));
+    if (!(await rowsMatch(machine, pace, (keyClass) => dataRows(machine, keyClass)))) return false;
+    return !machine.content.damaged && (await index.isIntact(machine, pace));
   } catch (error) {
     if (error instanceof DamagedData) return false;
     throw error;
@@ -58,16 +59,16 @@ export async function isIntact(journal: Journal, step: CheckStep): Promise<boole
 
 /** Whether the rows of both classes have exactly the hashes of the tries. */
 export async function rowsMatch(
-  journal: Journal,
+  machine: StateMachine,
   pace: CountedPace,
   rowsOf: (keyClass: ReplicatedClass) => Rows,
 ): Promise<boolean> {
   for (const keyClass of IN_KEY_ORDER)
-    if (!(await new SumCheck(journal, rowsOf(keyClass)).run(pace))) return false;
+    if (!(await new SumCheck(machine, rowsOf(keyClass)).run(pace))) return false;
   return true;
 }
 
-function dataRows({ content: { rows }, sha256 }: Journal, keyClass: ReplicatedClass): Rows {
+function dataRows({ content: { rows }, sha256 }: StateMachine, keyClass: ReplicatedClass): Rows {
   return {
     keyClass,
     prefix: rows.dataRow(`${keyClass}/`),
@@ -77,7 +78,7 @@ function dataRows({ content: { rows }, sha256 }: Journal, keyClass: ReplicatedCl
 }
 
 class SumCheck {
-  readonly #journal: Journal;
+  readonly #machine: StateMachine;
   readonly #rows: Rows;
   readonly #balance = emptySum();
   /** The last row that was subtracted. */
@@ -85,19 +86,19 @@ class SumCheck {
   /** The key hashes of later rows that were written since the current page was requested. */
   #written: Map<Key, Bytes> | undefined;
 
-  constructor(journal: Journal, rows: Rows) {
-    this.#journal = journal;
+  constructor(machine: StateMachine, rows: Rows) {
+    this.#machine = machine;
     this.#rows = rows;
   }
 
   async run(pace: CountedPace): Promise<boolean> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     const { keyClass, prefix } = this.#rows;
-    const stop = journal.onIndexChange((changes) => this.#follow(changes));
+    const stop = machine.onIndexChange((changes) => this.#follow(changes));
     try {
-      if (!(await this.#addIndex(journal.content[keyClass], pace))) return false;
+      if (!(await this.#addIndex(machine.content[keyClass], pace))) return false;
       this.#written = new Map();
-      for await (const page of pagesOf(journal.engine, prefix)) {
+      for await (const page of pagesOf(machine.engine, prefix)) {
         await this.#subtract(page, page.at(-1)?.key ?? prefix);
         await pace(page.length);
       }
@@ -122,7 +123,7 @@ class SumCheck {
   /** `page` has all rows up to `last`. */
   async #subtract(page: readonly Entry[], last: Key): Promise<void> {
     // The page may show a commit that has not yet been announced.
-    await this.#journal.settled();
+    await this.#machine.settled();
     for (const row of page)
       if (!this.#written?.size || !this.#written.has(row.key))
         addEntry(this.#balance, -1, ...this.#rows.hashesOf(row));
@@ -133,13 +134,13 @@ class SumCheck {
   }
 
   #subtractIndexed(keyHash: Bytes): void {
-    const valueHash = lookup(this.#journal.content[this.#rows.keyClass], keyHash);
+    const valueHash = lookup(this.#machine.content[this.#rows.keyClass], keyHash);
     if (valueHash !== undefined) addEntry(this.#balance, -1, keyHash, valueHash);
   }
 
   /** False when entries do not have the hash that their parent has for them. */
   async #addIndex(trie: Trie, pace: Pace): Promise<boolean> {
-    const { sha256 } = this.#journal;
+    const { sha256 } = this.#machine;
     let parts = 0;
     for (const part of partsOf(trie, Directory.depthFor(trie.count), undefined, sha256)) {
       if (part.kind !== 'entries' || part.entries.length === 0) continue;

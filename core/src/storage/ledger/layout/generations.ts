@@ -17,9 +17,9 @@ import {
   type Write,
 } from '../../engine/engine.ts';
 import { type Content, emptyContent, featuresIn, type HeadDocument, headRow, rootsOf } from '../content.ts';
+import type { LedgerEnv } from '../env.ts';
 import { EPOCHS_KEY, storedEpochs } from '../epochs.ts';
 import { assertSupported } from '../features.ts';
-import type { LedgerEnv } from '../journal.ts';
 import type { BackingOf, Generation, IndexStore, LoadedIndex } from '../merkle/index-store.ts';
 import type { Layout } from './layout.ts';
 import {

@@ -4,16 +4,17 @@ import { testEnv } from '../../../base/testing/env.ts';
 import type { EmbeddedEngine, RowEngine, StorageEngine } from '../../engine/engine.ts';
 import { memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
-import type { Seen, StorageFollower } from '../apply/from-shared-storage.ts';
+import type { StorageFollower } from '../apply/from-shared-storage.ts';
 import type { Content } from '../content.ts';
 import type { FolderEngine } from '../folder/engine.ts';
 import { openFolderEngine } from '../folder/testing/store.ts';
-import type { Journal } from '../journal.ts';
+import type { Seen } from '../following-ledger.ts';
 import type { IndexRows } from '../merkle/index-rows.ts';
 import type { Generation } from '../merkle/index-store.ts';
 import type { storedTrie } from '../merkle/trie.ts';
 import { type followLedger, openLedger } from '../open.ts';
 import type { IndexPages } from '../pages/index-pages.ts';
+import type { StateMachine } from '../state-machine.ts';
 import { write } from '../testing/world.ts';
 import { RowKeys } from './rows.ts';
 
@@ -23,7 +24,7 @@ type Refused<Result extends false> = Result;
 
 type Followed = Parameters<typeof followLedger>[0];
 type Read = ConstructorParameters<typeof StorageFollower>[0];
-type PagedContent = Journal<IndexPages>['content'];
+type PagedContent = StateMachine<IndexPages>['content'];
 
 /** The compiler runs this test: neither pages nor a trie that has any reach a store of rows. */
 export type PagesStayInTheirStore = [
@@ -31,15 +32,17 @@ export type PagesStayInTheirStore = [
   Refused<Fits<FolderEngine, Followed>>,
   Refused<Fits<StorageEngine, Followed>>,
   Refused<Fits<RowEngine, EmbeddedEngine>>,
-  Accepted<Fits<Journal<IndexRows>, Read>>,
-  Refused<Fits<Journal<IndexPages>, Read>>,
-  Refused<Fits<Journal, Read>>,
-  Accepted<Fits<Journal<IndexRows>['content'], Seen['content']>>,
+  Accepted<Fits<StateMachine<IndexRows>, Read>>,
+  Refused<Fits<StateMachine<IndexPages>, Read>>,
+  Refused<Fits<StateMachine, Read>>,
+  Accepted<Fits<StateMachine<IndexRows>['content'], Seen['content']>>,
   Refused<Fits<PagedContent, Seen['content']>>,
   Refused<Fits<Content, Seen['content']>>,
   Refused<Fits<ReturnType<typeof storedTrie>, Seen['content']['shared']>>,
   Refused<Fits<{ content: PagedContent; index: IndexRows }, Generation<IndexRows>>>,
-  Refused<Fits<ReturnType<Journal<IndexPages>['draft']>, Parameters<Journal<IndexRows>['write']>[0]>>,
+  Refused<
+    Fits<ReturnType<StateMachine<IndexPages>['draft']>, Parameters<StateMachine<IndexRows>['write']>[0]>
+  >,
 ];
 
 test('the engine decides between index rows and pages', async () => {

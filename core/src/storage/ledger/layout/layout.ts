@@ -7,9 +7,10 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { Key, StorageEngine, Write } from '../../engine/engine.ts';
 import type { HeadDocument } from '../content.ts';
 import type { FileCopies } from '../copy/by-files.ts';
-import type { Journal, LedgerEnv } from '../journal.ts';
+import type { LedgerEnv } from '../env.ts';
 import type { Inbox, Ledger, Progress } from '../ledger.ts';
 import type { IndexStore } from '../merkle/index-store.ts';
+import type { StateMachine } from '../state-machine.ts';
 import type { Generations } from './generations.ts';
 import type { RowKeys } from './rows.ts';
 
@@ -18,7 +19,7 @@ export interface Layout<Index extends IndexStore = IndexStore> {
   /** Of a generation that has had a commit. */
   indexOf(rows: RowKeys, env: LedgerEnv): Index;
   /** Starts the upkeep of a ledger. */
-  upkeepOf(journal: Journal<Index>, generations: Generations<Index>): Upkeep<Index>;
+  upkeepOf(machine: StateMachine<Index>, generations: Generations<Index>): Upkeep<Index>;
   /** Index of the oldest WAL entry that a stored generation has. */
   oldestOf(rows: RowKeys, document: HeadDocument): Promise<number>;
   /** Whether a generation has WAL entries in its inbox, while no ledger is open. */
@@ -41,7 +42,7 @@ export interface Upkeep<Index extends IndexStore = IndexStore> {
   /** One step of `Generations.sweep`. */
   sweep(): Promise<boolean>;
   compact(): Promise<boolean>;
-  fileCopies(ledgerOver: (staged: Journal<Index>) => Ledger): FileCopies | undefined;
+  fileCopies(ledgerOver: (staged: StateMachine<Index>) => Ledger): FileCopies | undefined;
   /** Waits for its work in the background, and begins no more. `checkpoint` spares the next start the WAL. */
   stop(options: { readonly checkpoint: boolean }): Promise<void>;
 }

@@ -5,10 +5,11 @@ import type { Key, RowEngine, Write } from '../../engine/engine.ts';
 import { prefixEnd } from '../../engine/engine.ts';
 import type { HeadDocument } from '../content.ts';
 import { truncate } from '../copy/repair.ts';
+import type { LedgerEnv } from '../env.ts';
 import { adoptData } from '../integrity/verify.ts';
-import type { Journal, LedgerEnv } from '../journal.ts';
 import { IndexRows } from '../merkle/index-rows.ts';
 import { writeIndexRows } from '../merkle/rewrite-rows.ts';
+import type { StateMachine } from '../state-machine.ts';
 import type { Generations } from './generations.ts';
 import type { Layout, Upkeep } from './layout.ts';
 import { indexRowsOf, type RowKeys } from './rows.ts';
@@ -25,16 +26,16 @@ export class RowLayout implements Layout<IndexRows> {
     return new IndexRows(this.engine, rows, env);
   }
 
-  upkeepOf(journal: Journal<IndexRows>, generations: Generations<IndexRows>): Upkeep<IndexRows> {
+  upkeepOf(machine: StateMachine<IndexRows>, generations: Generations<IndexRows>): Upkeep<IndexRows> {
     return {
       inbox: undefined,
-      repairIndex: (progress) => writeIndexRows(journal, progress),
+      repairIndex: (progress) => writeIndexRows(machine, progress),
       async reindex(progress) {
-        await adoptData(journal);
-        await writeIndexRows(journal, progress);
+        await adoptData(machine);
+        await writeIndexRows(machine, progress);
       },
-      truncate: (index) => journal.exclusive(() => truncate(journal, index)),
-      sweep: () => journal.exclusive(() => generations.sweep()),
+      truncate: (index) => machine.exclusive(() => truncate(machine, index)),
+      sweep: () => machine.exclusive(() => generations.sweep()),
       compact: async () => (await this.engine.compact?.()) ?? false,
       fileCopies: () => undefined,
       stop: async () => undefined,

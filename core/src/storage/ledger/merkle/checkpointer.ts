@@ -7,11 +7,12 @@ import { inTurns, type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
 import { NoRoom } from '../../engine/engine.ts';
-import { pagesOfData, type ReplicatedClass, scanOnline, storedHash, type Tries } from '../integrity/scan.ts';
-import type { Journal } from '../journal.ts';
+import { pagesOfData, scanOnline, storedHash } from '../integrity/scan.ts';
 import type { IndexPages } from '../pages/index-pages.ts';
 import type { PagedClasses, PagedIndex } from '../pages/paged-index.ts';
 import { mayDefer } from '../pages/schedule.ts';
+import type { StateMachine } from '../state-machine.ts';
+import type { ReplicatedClass, Tries } from './classes.ts';
 import { rebased, storedTrie } from './trie.ts';
 
 /** A start replays fewer changes than this sooner than a close writes them. */
@@ -26,7 +27,7 @@ const BACKLOG_QUIET_MS = 1000;
 const THROTTLE_MS_MAX = 250;
 
 export class Checkpointer {
-  readonly #journal: Journal<IndexPages>;
+  readonly #machine: StateMachine<IndexPages>;
   readonly #scope = createScope();
   #isDeferred = false;
   #running: Promise<void> | undefined;
@@ -37,13 +38,13 @@ export class Checkpointer {
   /** The index with a damaged page. It is `hopeless` when the data is damaged too, until that is repaired or adopted. */
   #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
 
-  constructor(journal: Journal<IndexPages>) {
-    this.#journal = journal;
+  constructor(machine: StateMachine<IndexPages>) {
+    this.#machine = machine;
   }
 
   /** After a commit, or a change of the generation. */
   review(): void {
-    const { index, env, failure } = this.#journal;
+    const { index, env, failure } = this.#machine;
     const { pages } = index;
     if (failure !== undefined) return;
     pages.onDamage = () => this.#noteDamage(pages);
@@ -61,7 +62,7 @@ export class Checkpointer {
 
   /** Before each batch of a backlog, outside `exclusive`. It slows a backlog that outruns its checkpoints, and so bounds its memory. */
   async beforeBatch(): Promise<void> {
-    const { index, env } = this.#journal;
+    const { index, env } = this.#machine;
     this.#backlogUntil = env.clock.monotonic() + BACKLOG_QUIET_MS;
     if (this.#running === undefined || !index.pages.isOutrun) return;
     const wait = createScope();
@@ -71,7 +72,7 @@ export class Checkpointer {
 
   /** Writes a checkpoint of the index as it is now. */
   async write(): Promise<void> {
-    const { pages } = this.#journal.index;
+    const { pages } = this.#machine.index;
     await pages.exclusively(() => this.#write(pages));
   }
 
@@ -84,18 +85,18 @@ export class Checkpointer {
     rule: 'only-if-intact' | 'despite-damage' | 'accept-data',
     progress?: (entries: number) => void,
   ): Promise<void> {
-    const journal = this.#journal;
-    const [{ pages }, { rows }] = [journal.index, journal.content];
+    const machine = this.#machine;
+    const [{ pages }, { rows }] = [machine.index, machine.content];
     await pages.exclusively(async () => {
       const pace = this.#paceFor(pages);
       const built: Partial<Record<ReplicatedClass, PagedClasses[ReplicatedClass]>> = {};
       const scan = async (keyClass: ReplicatedClass) => {
         const paged = await pagesOfData(
-          journal.engine,
+          machine.engine,
           rows,
           keyClass,
           pages,
-          journal.sha256,
+          machine.sha256,
           pace,
           progress,
         );
@@ -103,22 +104,22 @@ export class Checkpointer {
         return storedTrie(paged.pages);
       };
       const reread = async (key: string) => {
-        pages.note(journal.sha256(utf8(key)), utf8(key));
-        return storedHash(journal, key);
+        pages.note(machine.sha256(utf8(key)), utf8(key));
+        return storedHash(machine, key);
       };
-      await scanOnline(journal, scan, reread, async (tries, content) => {
+      await scanOnline(machine, scan, reread, async (tries, content) => {
         const { shared, local } = built;
         if (shared === undefined || local === undefined) return;
-        const mustMatch = rule === 'only-if-intact' || journal.membership?.hasIntactPeer() === true;
+        const mustMatch = rule === 'only-if-intact' || machine.membership?.hasIntactPeer() === true;
         if (mustMatch && !hasSameRoots(tries, content)) {
           this.#damaged = { pages, kind: 'hopeless' };
-          journal.integrity.report();
+          machine.integrity.report();
           throw new Fault('the stored data is damaged too: it does not match the latest WAL entry');
         }
-        const draft = journal.draft({ ...content, ...tries });
+        const draft = machine.draft({ ...content, ...tries });
         if (rule === 'accept-data' && !mustMatch) draft.set({ damaged: false });
         else if (!hasSameRoots(tries, content)) draft.set({ damaged: true });
-        await journal.write(draft, 'new', journal.locally);
+        await machine.write(draft, 'new', machine.locally);
         pages.use({ shared, local }, 'kept');
       });
       this.#damaged = undefined;
@@ -130,23 +131,23 @@ export class Checkpointer {
   async repairPages(): Promise<void> {
     this.review();
     await this.#running;
-    if (this.#damaged?.pages === this.#journal.index.pages) await this.rebuild('despite-damage');
+    if (this.#damaged?.pages === this.#machine.index.pages) await this.rebuild('despite-damage');
   }
 
   /** Waits for the work in the background, and begins no more. `checkpoint` spares the next start the WAL. */
   async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
-    const { index, env } = this.#journal;
+    const { index, env } = this.#machine;
     this.#deadline = env.clock.monotonic() + (checkpoint ? CLOSING_MS_MAX : 0);
     await this.#scope.end();
     await this.#running;
     const { pages } = index;
-    if (!checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#journal.failure) return;
+    if (!checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#machine.failure) return;
     await this.write().catch((error: unknown) => this.#failed(pages, error, false));
   }
 
   #isDue(pages: PagedIndex): boolean {
     if (!pages.isDue) return false;
-    const { content, env } = this.#journal;
+    const { content, env } = this.#machine;
     const isBacklog = env.clock.monotonic() < this.#backlogUntil;
     if (!isBacklog || pages.isOverdue || !mayDefer(pages.changes, content.shared.count + content.local.count))
       return true;
@@ -158,7 +159,7 @@ export class Checkpointer {
   #reviewLater(): void {
     if (this.#isDeferred) return;
     this.#isDeferred = true;
-    this.#journal.env.timers?.sleep?.(BACKLOG_QUIET_MS, this.#scope.signal).then(
+    this.#machine.env.timers?.sleep?.(BACKLOG_QUIET_MS, this.#scope.signal).then(
       () => {
         this.#isDeferred = false;
         this.review();
@@ -177,20 +178,20 @@ export class Checkpointer {
     pages: PagedIndex,
     work: () => Promise<T>,
   ): Promise<{ atCut: T; classes: PagedClasses }> {
-    const journal = this.#journal;
+    const machine = this.#machine;
     const pace = this.#paceFor(pages);
     await pace();
-    const [atCut, checkpoint] = await journal.exclusive(
+    const [atCut, checkpoint] = await machine.exclusive(
       async () => [await work(), pages.beginCheckpoint(this.#triesOf(pages))] as const,
     );
     const classes = await checkpoint.write(pace);
     await pages.save(classes, checkpoint.position, pace);
-    await journal.exclusive(async () => {
+    await machine.exclusive(async () => {
       const before = this.#triesOf(pages);
-      const turns = paceOf(journal.env);
-      const shared = await inTurns(rebased(before.shared, classes.shared.pages, journal.sha256), turns);
-      const local = await inTurns(rebased(before.local, classes.local.pages, journal.sha256), turns);
-      journal.rest({ shared, local });
+      const turns = paceOf(machine.env);
+      const shared = await inTurns(rebased(before.shared, classes.shared.pages, machine.sha256), turns);
+      const local = await inTurns(rebased(before.local, classes.local.pages, machine.sha256), turns);
+      machine.rest({ shared, local });
       pages.use(classes);
     });
     await pages.removeOldFiles();
@@ -198,13 +199,13 @@ export class Checkpointer {
   }
 
   #triesOf(pages: PagedIndex): Tries {
-    const { content, index } = this.#journal;
+    const { content, index } = this.#machine;
     if (index.pages !== pages) throw new Fault('the data was replaced during a checkpoint');
     return content;
   }
 
   #paceFor(pages: PagedIndex): Pace {
-    const { env } = this.#journal;
+    const { env } = this.#machine;
     const pace = paceOf(env);
     return async () => {
       if (pages.isClosed || env.clock.monotonic() >= this.#deadline) throw new Fault('the ledger is closed');
@@ -216,14 +217,14 @@ export class Checkpointer {
     if (this.#damaged?.pages !== pages) {
       this.#damaged = { pages, kind: 'rebuilding' };
       this.#retryAt = 0;
-      this.#journal.env.log.write('warn', 'the Merkle tree is damaged and is being rebuilt');
+      this.#machine.env.log.write('warn', 'the Merkle tree is damaged and is being rebuilt');
     }
     // Not within the lookup that has found it.
     void Promise.resolve().then(() => this.review());
   }
 
   #failed(pages: PagedIndex, error: unknown, wasRebuild: boolean): void {
-    const { env, index, failure } = this.#journal;
+    const { env, index, failure } = this.#machine;
     // A checkpoint that has found damage is followed by the rebuild at once.
     if (wasRebuild || this.#damaged?.kind !== 'rebuilding') this.#retryAt = env.clock.monotonic() + RETRY_MS;
     if (pages.isClosed || index.pages !== pages || failure !== undefined) return;

@@ -6,12 +6,13 @@ import { paceOf } from '../../../base/pace.ts';
 import type { Key, RowEngine, Write } from '../../engine/engine.ts';
 import { readTrie } from '../apply/from-own-wal.ts';
 import type { Content } from '../content.ts';
-import type { ReplicatedClass, Tries } from '../integrity/scan.ts';
+import type { LedgerEnv } from '../env.ts';
 import { indexedHash, scanOnline, trieOfIndex } from '../integrity/scan.ts';
 import { rowsMatch } from '../integrity/sum-check.ts';
 import { differingPaths } from '../integrity/verify.ts';
-import type { Journal, LedgerEnv } from '../journal.ts';
 import { encodeIndexRow, type RowKeys } from '../layout/rows.ts';
+import type { StateMachine } from '../state-machine.ts';
+import type { ReplicatedClass, Tries } from './classes.ts';
 import type { GatheredClasses } from './gathered-index.ts';
 import type { CountedPace, IndexStore, LoadedIndex } from './index-store.ts';
 import { HASH_BYTES } from './trie.ts';
@@ -68,33 +69,33 @@ export class IndexRows implements IndexStore<'memory'> {
   beginFilling(): void {}
 
   async endFilling(
-    journal: Journal,
+    machine: StateMachine,
     { shared, local }: GatheredClasses,
     writeHead: (tries: Tries) => Promise<void>,
   ): Promise<void> {
     const pace = paceOf(this.#env);
     const tries = { shared: await shared.trie(pace), local: await local.trie(pace) };
-    await journal.exclusive(() => writeHead(tries));
+    await machine.exclusive(() => writeHead(tries));
   }
 
-  isIntact(journal: Journal, pace: CountedPace): Promise<boolean> {
-    return rowsMatch(journal, pace, (keyClass) => ({
+  isIntact(machine: StateMachine, pace: CountedPace): Promise<boolean> {
+    return rowsMatch(machine, pace, (keyClass) => ({
       keyClass,
       prefix: this.#rows.index(keyClass),
       rowOf: (_, keyHash) => this.#rowAt(keyClass, keyHash),
       hashesOf: ({ key, value }) => {
-        const keyHash = journal.sha256(value.subarray(HASH_BYTES));
+        const keyHash = machine.sha256(value.subarray(HASH_BYTES));
         return [keyHash, key === this.#rowAt(keyClass, keyHash) ? value : EMPTY];
       },
     }));
   }
 
-  damagedPaths(journal: Journal): Promise<readonly string[]> {
+  damagedPaths(machine: StateMachine): Promise<readonly string[]> {
     return scanOnline(
-      journal,
-      (keyClass) => trieOfIndex(this.#engine, this.#rows, keyClass, journal.sha256),
-      (key) => indexedHash(journal, key),
-      async (tries, content) => differingPaths(tries, content, journal),
+      machine,
+      (keyClass) => trieOfIndex(this.#engine, this.#rows, keyClass, machine.sha256),
+      (key) => indexedHash(machine, key),
+      async (tries, content) => differingPaths(tries, content, machine),
     );
   }
 

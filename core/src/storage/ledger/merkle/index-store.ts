@@ -7,9 +7,9 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { Key } from '../../engine/engine.ts';
 import type { Content } from '../content.ts';
 import type { IndexWriter } from '../draft.ts';
-import type { ReplicatedClass, Tries } from '../integrity/scan.ts';
-import type { Journal } from '../journal.ts';
 import type { SharedIndex } from '../pages/shared-index.ts';
+import type { StateMachine } from '../state-machine.ts';
+import type { ReplicatedClass, Tries } from './classes.ts';
 import type { GatheredClasses } from './gathered-index.ts';
 import type { Backing } from './trie.ts';
 
@@ -35,15 +35,15 @@ export interface IndexStore<B extends Backing = Backing> extends IndexWriter {
   beginFilling(): void;
   /** Makes `gathered` the index, once its rows are stored. `writeHead` runs in `exclusive`. */
   endFilling(
-    journal: Journal,
+    machine: StateMachine,
     gathered: GatheredClasses,
     writeHead: (tries: Tries) => Promise<void>,
   ): Promise<void>;
 
-  /** Whether its stored form matches the tries of `journal`. It needs little memory, and commits go on. */
-  isIntact(journal: Journal, pace: CountedPace): Promise<boolean>;
+  /** Whether its stored form matches the tries of `machine`. It needs little memory, and commits go on. */
+  isIntact(machine: StateMachine, pace: CountedPace): Promise<boolean>;
   /** Where it does not, as class and trie path. The data has just been compared. */
-  damagedPaths(journal: Journal): Promise<readonly string[]>;
+  damagedPaths(machine: StateMachine): Promise<readonly string[]>;
 
   close(): Promise<void>;
 }

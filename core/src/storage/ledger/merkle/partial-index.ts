@@ -10,7 +10,7 @@ import { Mutex } from '../../../base/mutex.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type Key, keyAfter } from '../../engine/engine.ts';
-import type { LedgerEnv } from '../journal.ts';
+import type { LedgerEnv } from '../env.ts';
 import type { Head, Ledger, TrieNode } from '../ledger.ts';
 import { lookup, type Trie, TrieEdit, viewAt } from './trie.ts';
 import { trieNode } from './trie-node.ts';

@@ -1,7 +1,7 @@
 /** A part of a trie in the form in which two clusters compare it. */
 import { toHex } from '../../../base/bytes.ts';
-import type { ReplicatedClass } from '../integrity/scan.ts';
 import type { TrieNode } from '../ledger.ts';
+import type { ReplicatedClass } from './classes.ts';
 import type { TrieView } from './trie.ts';
 
 export function trieNode(keyClass: ReplicatedClass, path: string, view: TrieView): TrieNode {

@@ -5,10 +5,10 @@ import { testEnv } from '../../../base/testing/env.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
 import { openFolderEngine } from '../folder/testing/store.ts';
 import { isIntact } from '../integrity/sum-check.ts';
-import { Journal } from '../journal.ts';
 import { Generations } from '../layout/generations.ts';
 import { Checkpointer } from '../merkle/checkpointer.ts';
 import { EMPTY_TRIE, TrieEdit } from '../merkle/trie.ts';
+import { StateMachine } from '../state-machine.ts';
 import { dice } from '../testing/world.ts';
 import { PagedLayout } from './paged-layout.ts';
 import { CHANGES_MAX, mayDefer } from './schedule.ts';
@@ -21,23 +21,23 @@ async function start() {
     beforeEffect: () => disk.held,
   });
   const fence = await engine.acquire();
-  const journal = new Journal(
+  const machine = new StateMachine(
     engine,
     fence,
     env,
     await new Generations(new PagedLayout(engine), fence, env).open(),
   );
   const write = (keys: readonly string[], value?: string) =>
-    journal.exclusive(() => {
-      const draft = journal.draft();
+    machine.exclusive(() => {
+      const draft = machine.draft();
       for (const key of keys) draft.write(key, value === undefined ? undefined : utf8(value));
-      return journal.write(draft);
+      return machine.write(draft);
     });
-  return { env, disk, journal, write, pages: journal.index.pages, checkpointer: new Checkpointer(journal) };
+  return { env, disk, machine, write, pages: machine.index.pages, checkpointer: new Checkpointer(machine) };
 }
 
 test('pages keep every key through insertions, deletions and changes of their depth', async () => {
-  const { env, journal, write, pages, checkpointer } = await start();
+  const { env, machine, write, pages, checkpointer } = await start();
   const next = dice(env);
   const depths = [];
   let [keys, made] = [[] as string[], 0];
@@ -58,25 +58,25 @@ test('pages keep every key through insertions, deletions and changes of their de
     for (const isWritten of [false, true]) {
       if (isWritten) await checkpointer.write();
       assert.deepEqual(
-        await Promise.all(keys.map((key) => pages.keyOf('shared', journal.sha256(utf8(key))))),
+        await Promise.all(keys.map((key) => pages.keyOf('shared', machine.sha256(utf8(key))))),
         keys,
       );
     }
-    assert.ok(await isIntact(journal, async () => undefined));
+    assert.ok(await isIntact(machine, async () => undefined));
     depths.push(pages.stored?.shared.pages.depth);
   }
   assert.deepEqual(depths, [0, 0, 1, 2, 2, 1, 0]);
 });
 
 test('pages keep their keys when a checkpoint splits them in several batches', async () => {
-  const { journal, write, pages, checkpointer } = await start();
+  const { machine, write, pages, checkpointer } = await start();
   const keys = Array.from({ length: 12_300 }, (_, n) => `shared/${n}`);
   for (const part of [keys.slice(100), keys.slice(0, 100)]) {
     await write(part, '1');
     await checkpointer.write();
   }
   assert.equal(pages.stored?.shared.pages.depth, 3);
-  assert.ok(await isIntact(journal, async () => undefined));
+  assert.ok(await isIntact(machine, async () => undefined));
 });
 
 test('the first change to a page gives the same Merkle root and replaced hash as in memory', async () => {
@@ -88,19 +88,19 @@ test('the first change to a page gives the same Merkle root and replaced hash as
     [32, 16],
     [40, 16],
   ] as const) {
-    const { journal, write, checkpointer } = await start();
-    const hashOf = (text: string) => journal.sha256(utf8(text));
+    const { machine, write, checkpointer } = await start();
+    const hashOf = (text: string) => machine.sha256(utf8(text));
     const keys: string[] = [];
     for (let n = 0; keys.length < count + 2; n++)
       if ((hashOf(`shared/${n}`)[0] ?? 0) < bound) keys.push(`shared/${n}`);
-    const memory = new TrieEdit(EMPTY_TRIE, journal.sha256);
+    const memory = new TrieEdit(EMPTY_TRIE, machine.sha256);
     for (const key of keys.slice(2)) memory.set(hashOf(key), hashOf('old'));
     await write(keys.slice(2), 'old');
     await checkpointer.write();
-    const [paged, expected] = [journal.content.shared, memory.finish()].map((trie) =>
+    const [paged, expected] = [machine.content.shared, memory.finish()].map((trie) =>
       keys
         .map((key) => {
-          const edit = new TrieEdit(trie, journal.sha256);
+          const edit = new TrieEdit(trie, machine.sha256);
           return { edit, was: edit.set(hashOf(key), hashOf('new')) };
         })
         .map(({ edit, was }) => ({ was, root: edit.finish().root })),

@@ -6,13 +6,14 @@ import type { EmbeddedEngine, Key } from '../../engine/engine.ts';
 import type { GenerationFolders } from '../../engine/volume.ts';
 import { readPages } from '../apply/from-own-wal.ts';
 import type { Content } from '../content.ts';
-import type { ReplicatedClass, Tries } from '../integrity/scan.ts';
+import type { LedgerEnv } from '../env.ts';
 import { readEach } from '../integrity/verify.ts';
-import type { Journal, LedgerEnv } from '../journal.ts';
 import type { RowKeys } from '../layout/rows.ts';
+import type { ReplicatedClass, Tries } from '../merkle/classes.ts';
 import type { GatheredClasses } from '../merkle/gathered-index.ts';
 import type { CountedPace, IndexStore, LoadedIndex } from '../merkle/index-store.ts';
 import type { Backing } from '../merkle/trie.ts';
+import type { StateMachine } from '../state-machine.ts';
 import { PagedIndex, triesOf } from './paged-index.ts';
 import type { SharedIndex } from './shared-index.ts';
 
@@ -60,7 +61,7 @@ export class IndexPages implements IndexStore<'pages'> {
   }
 
   endFilling(
-    journal: Journal,
+    machine: StateMachine,
     { shared, local }: GatheredClasses,
     writeHead: (tries: Tries) => Promise<void>,
   ): Promise<void> {
@@ -71,20 +72,20 @@ export class IndexPages implements IndexStore<'pages'> {
         shared: await shared.pages(pages, 'shared', pace),
         local: await local.pages(pages, 'local', pace),
       };
-      await journal.exclusive(async () => {
+      await machine.exclusive(async () => {
         await pages.install(classes, pace);
         await writeHead(triesOf(classes));
       });
     });
   }
 
-  async isIntact(_: Journal, pace: CountedPace): Promise<boolean> {
+  async isIntact(_: StateMachine, pace: CountedPace): Promise<boolean> {
     return (await this.pages.damagedPaths(pace)).length === 0;
   }
 
-  async damagedPaths(journal: Journal): Promise<readonly string[]> {
-    const { integrity } = journal;
-    if (integrity.isUnlocated || integrity.findings().some((one) => one.isMisplaced)) await readEach(journal);
+  async damagedPaths(machine: StateMachine): Promise<readonly string[]> {
+    const { integrity } = machine;
+    if (integrity.isUnlocated || integrity.findings().some((one) => one.isMisplaced)) await readEach(machine);
     return this.pages.damagedPaths(paceOf(this.#env));
   }
 

@@ -10,6 +10,7 @@ import { BATCH_PAGES, type Pages, type ReadBuffer, STEP_PAGES } from './pages.ts
 
 /** `size` is where the next page goes. */
 export type PageFile = { readonly name: string; readonly file: VolumeFile; size: number };
+export type PagedClass = { readonly pages: Pages; readonly file: PageFile };
 
 const WRITE_BYTES: number = 256 * 1024;
 /** The kernel would otherwise write a large file all at once, while commits wait for their syncs. */

@@ -3,21 +3,20 @@ import { Mutex } from '../../../base/mutex.ts';
 import type { Pace } from '../../../base/pace.ts';
 import { type Key, NoRoom, type Write } from '../../engine/engine.ts';
 import type { GenerationFolder, WalPosition } from '../../engine/volume.ts';
+import type { LedgerEnv } from '../env.ts';
 import { readChecked, writeChecked } from '../folder/checked-file.ts';
 import { WAL_START } from '../folder/segments.ts';
-import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from '../integrity/scan.ts';
-import type { LedgerEnv } from '../journal.ts';
+import { REPLICATED_CLASSES, type ReplicatedClass, type Tries } from '../merkle/classes.ts';
 import { EMPTY_TRIE, storedTrie, type Trie } from '../merkle/trie.ts';
 import { DEPTH_MAX, Directory } from './directory.ts';
 import { NewKeys } from './new-keys.ts';
 import type { KeySource, PageKeys } from './page-keys.ts';
 import { keptKeys, listedKeys } from './page-keys.ts';
-import { type PageFile, type PageWork, PageWriter } from './page-writer.ts';
+import { type PagedClass, type PageFile, type PageWork, PageWriter } from './page-writer.ts';
 import { DamagedPage, Pages } from './pages.ts';
 import { CHANGES_MAX } from './schedule.ts';
 import { Marks, type SharedIndex, sharedClass } from './shared-index.ts';
 
-export type PagedClass = { readonly pages: Pages; readonly file: PageFile };
 export type PagedClasses = Readonly<Record<ReplicatedClass, PagedClass>>;
 
 type IndexDocument = { readonly position: WalPosition } & Readonly<

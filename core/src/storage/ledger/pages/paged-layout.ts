@@ -6,15 +6,16 @@ import type { FileCopies } from '../copy/by-files.ts';
 import { exportCheckpoint, importCheckpoint } from '../copy/files/dr-checkpoint.ts';
 import { awaitExports } from '../copy/files/sender.ts';
 import { sweepLog, truncate } from '../copy/repair.ts';
+import type { LedgerEnv } from '../env.ts';
 import { STORE_FORMAT } from '../folder/checked-file.ts';
 import { FileInbox } from '../inbox/file-inbox.ts';
 import { InboxFiles } from '../inbox/files.ts';
-import type { Journal, LedgerEnv } from '../journal.ts';
 import type { Generations } from '../layout/generations.ts';
 import type { Layout, Upkeep } from '../layout/layout.ts';
 import type { RowKeys } from '../layout/rows.ts';
 import type { Ledger, Progress } from '../ledger.ts';
 import { Checkpointer } from '../merkle/checkpointer.ts';
+import type { StateMachine } from '../state-machine.ts';
 import { IndexPages } from './index-pages.ts';
 
 export class PagedLayout implements Layout<IndexPages> {
@@ -28,8 +29,8 @@ export class PagedLayout implements Layout<IndexPages> {
     return new IndexPages(this.engine, rows, env);
   }
 
-  upkeepOf(journal: Journal<IndexPages>, generations: Generations<IndexPages>): Upkeep<IndexPages> {
-    return new PagedUpkeep(journal, generations);
+  upkeepOf(machine: StateMachine<IndexPages>, generations: Generations<IndexPages>): Upkeep<IndexPages> {
+    return new PagedUpkeep(machine, generations);
   }
 
   /** The oldest WAL entries are gone when somebody has deleted their segments. */
@@ -55,24 +56,24 @@ export class PagedLayout implements Layout<IndexPages> {
 
 class PagedUpkeep implements Upkeep<IndexPages> {
   readonly inbox: FileInbox | undefined;
-  readonly #journal: Journal<IndexPages>;
+  readonly #machine: StateMachine<IndexPages>;
   readonly #generations: Generations<IndexPages>;
   readonly #checkpointer: Checkpointer;
 
-  constructor(journal: Journal<IndexPages>, generations: Generations<IndexPages>) {
-    this.#journal = journal;
+  constructor(machine: StateMachine<IndexPages>, generations: Generations<IndexPages>) {
+    this.#machine = machine;
     this.#generations = generations;
     // An inbox would let a Raft cluster acknowledge WAL entries from one disk.
-    if (journal.membership === undefined)
-      this.inbox = new FileInbox(journal, journal.index.folders, () => this.#checkpointer.repairPages());
-    this.#checkpointer = new Checkpointer(journal);
-    journal.beforeBatch = () => this.#checkpointer.beforeBatch();
-    journal.onWritten = () => this.#checkpointer.review();
+    if (machine.membership === undefined)
+      this.inbox = new FileInbox(machine, machine.index.folders, () => this.#checkpointer.repairPages());
+    this.#checkpointer = new Checkpointer(machine);
+    machine.beforeBatch = () => this.#checkpointer.beforeBatch();
+    machine.onWritten = () => this.#checkpointer.review();
     this.#checkpointer.review();
   }
 
   async repairIndex(progress: Progress): Promise<void> {
-    if (!this.#journal.integrity.isDamaged) await this.#rebuild('only-if-intact', progress);
+    if (!this.#machine.integrity.isDamaged) await this.#rebuild('only-if-intact', progress);
   }
 
   reindex(progress: Progress): Promise<void> {
@@ -81,8 +82,8 @@ class PagedUpkeep implements Upkeep<IndexPages> {
 
   /** The store deletes log rows only from either end, so what a repair has left behind goes first. */
   truncate(index: number): Promise<boolean> {
-    const journal = this.#journal;
-    return journal.exclusive(async () => !(await sweepLog(journal)) && truncate(journal, index));
+    const machine = this.#machine;
+    return machine.exclusive(async () => !(await sweepLog(machine)) && truncate(machine, index));
   }
 
   /** Commits need not wait while a folder is deleted. */
@@ -91,20 +92,20 @@ class PagedUpkeep implements Upkeep<IndexPages> {
   }
 
   async compact(): Promise<boolean> {
-    await this.#journal.index.pages.rewriteNext();
+    await this.#machine.index.pages.rewriteNext();
     await this.#checkpointer.write();
-    const isErased = (await this.#journal.engine.compact?.()) ?? false;
-    await awaitExports(this.#journal);
+    const isErased = (await this.#machine.engine.compact?.()) ?? false;
+    await awaitExports(this.#machine);
     return isErased;
   }
 
-  fileCopies(ledgerOver: (staged: Journal<IndexPages>) => Ledger): FileCopies {
-    const [journal, generations] = [this.#journal, this.#generations];
+  fileCopies(ledgerOver: (staged: StateMachine<IndexPages>) => Ledger): FileCopies {
+    const [machine, generations] = [this.#machine, this.#generations];
     return {
       format: STORE_FORMAT,
-      export: () => exportCheckpoint(journal, this.#checkpointer),
+      export: () => exportCheckpoint(machine, this.#checkpointer),
       import: (checkpoint, receiving) =>
-        importCheckpoint(journal, generations, checkpoint, receiving).then(ledgerOver),
+        importCheckpoint(machine, generations, checkpoint, receiving).then(ledgerOver),
     };
   }
 
@@ -113,7 +114,7 @@ class PagedUpkeep implements Upkeep<IndexPages> {
   }
 
   async #rebuild(rule: 'only-if-intact' | 'accept-data', progress: Progress): Promise<void> {
-    const { shared, local } = this.#journal.content;
+    const { shared, local } = this.#machine.content;
     const total = shared.count + local.count;
     let done = 0;
     await this.#checkpointer.rebuild(rule, (entries) => {

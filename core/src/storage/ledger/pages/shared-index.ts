@@ -5,9 +5,9 @@
  */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { VolumeFile } from '../../engine/volume.ts';
-import type { ReplicatedClass } from '../integrity/scan.ts';
+import type { ReplicatedClass } from '../merkle/classes.ts';
 import { Directory } from './directory.ts';
-import type { PagedClass } from './paged-index.ts';
+import type { PagedClass } from './page-writer.ts';
 import { Pages } from './pages.ts';
 
 type SharedClass = {

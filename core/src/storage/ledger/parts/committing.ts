@@ -2,22 +2,22 @@
 
 import { Committer } from '../commit/committer.ts';
 import { Transaction } from '../commit/transaction.ts';
-import type { Journal } from '../journal.ts';
 import type { Upkeep } from '../layout/layout.ts';
 import type { Committing } from '../ledger.ts';
-import { writerAccess } from '../writer-access.ts';
+import type { StateMachine } from '../state-machine.ts';
+import type { WriterAccess } from '../writer-access.ts';
 
 export type CommittingDeps = Pick<Committing, 'compact'> & {
-  readonly journal: Journal;
+  readonly machine: StateMachine;
   readonly upkeep: Pick<Upkeep, 'inbox' | 'truncate'>;
 };
 
-export function committing({ journal, upkeep, compact }: CommittingDeps): Committing {
-  const committer = new Committer(journal, upkeep.inbox);
+export function committing({ machine, upkeep, compact }: CommittingDeps): Committing {
+  const committer = new Committer(machine, upkeep.inbox);
   return {
     commit: (transaction) => committer.commit(Transaction.of(transaction)),
-    idleSequence: () => journal.idleSequence(),
-    writerAccess: () => writerAccess(journal, committer),
+    idleSequence: () => machine.idleSequence(),
+    writerAccess: () => writerAccess(machine, committer),
     openEpoch: (epoch, transaction) => committer.commit(Transaction.of(transaction), epoch),
     freeze: (reason) => committer.freeze(reason),
     resume: () => committer.resume(),
@@ -26,5 +26,23 @@ export function committing({ journal, upkeep, compact }: CommittingDeps): Commit
       for (let isDone = false; !isDone; ) isDone = await upkeep.truncate(index);
     },
     compact,
+  };
+}
+
+function writerAccess(machine: StateMachine, committer: Committer): WriterAccess {
+  return {
+    sequence: () => machine.sequence,
+    settled: () => machine.settled(),
+    resume(sequence, keys, ranges) {
+      const transaction = new Transaction(machine);
+      transaction.observeSince(sequence, keys, ranges);
+      return transaction;
+    },
+    sharedIndex: () => machine.index.shared(),
+    getUnchecked: (key) => machine.engine.get(machine.content.rows.dataRow(key)),
+    watch(watcher) {
+      machine.recent.onNote = watcher?.writing;
+      committer.onFreeze = watcher?.frozen;
+    },
   };
 }

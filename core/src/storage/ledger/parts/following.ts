@@ -3,12 +3,12 @@
 import { applyRecords, patch, patchRecords } from '../apply/from-primary.ts';
 import { BulkFilling } from '../copy/filling.ts';
 import { beginRepair, settle } from '../copy/repair.ts';
-import type { Journal } from '../journal.ts';
 import type { Following, Inbox } from '../ledger.ts';
+import type { StateMachine } from '../state-machine.ts';
 import type { StoredLog } from '../wal/stored-log.ts';
 
 export type FollowingDeps = {
-  readonly journal: Journal;
+  readonly machine: StateMachine;
   readonly log: StoredLog;
   readonly inbox: Inbox | undefined;
   /** Only a staged ledger can be filled. */
@@ -16,28 +16,28 @@ export type FollowingDeps = {
   sweep(): void;
 };
 
-export function following({ journal, log, inbox, isFillable, sweep }: FollowingDeps): Following {
-  let filling = isFillable ? new BulkFilling(journal) : undefined;
+export function following({ machine, log, inbox, isFillable, sweep }: FollowingDeps): Following {
+  let filling = isFillable ? new BulkFilling(machine) : undefined;
   return {
     inbox,
     async apply(records) {
       if (inbox !== undefined) await inbox.drain();
-      return journal.applying(records.length, () => applyRecords(journal, records));
+      return machine.applying(records.length, () => applyRecords(machine, records));
     },
 
     async beginRepair() {
       await inbox?.drain();
-      return journal.exclusive(() => beginRepair(journal));
+      return machine.exclusive(() => beginRepair(machine));
     },
-    patch: (writes) => journal.exclusive(() => patch(journal, writes)),
+    patch: (writes) => machine.exclusive(() => patch(machine, writes)),
     filling() {
-      const { shared, local } = journal.content;
+      const { shared, local } = machine.content;
       if (shared.count + local.count > 0 || filling?.isFinished) filling = undefined;
       return filling;
     },
-    patchRecords: (records) => journal.exclusive(() => patchRecords(journal, records)),
+    patchRecords: (records) => machine.exclusive(() => patchRecords(machine, records)),
     async settle(head) {
-      await journal.exclusive(() => settle(journal, head));
+      await machine.exclusive(() => settle(machine, head));
       log.beginAnew();
       sweep();
     },

@@ -9,12 +9,12 @@ import type { Progress, Repairing } from '../ledger.ts';
 import type { Background } from './background.ts';
 import type { ReadingDeps } from './reading.ts';
 
-export type RepairingDeps = Pick<ReadingDeps, 'journal' | 'indexRepair'> & {
+export type RepairingDeps = Pick<ReadingDeps, 'machine' | 'indexRepair'> & {
   readonly upkeep: Pick<Upkeep, 'repairIndex' | 'reindex'>;
   readonly background: Background;
 };
 
-export function repairing({ journal, upkeep, background, indexRepair }: RepairingDeps): Repairing {
+export function repairing({ machine, upkeep, background, indexRepair }: RepairingDeps): Repairing {
   function untilClosed(progress: Progress): Progress {
     return (done, total) => {
       if (background.isClosed) throw new Fault('the ledger is closed');
@@ -24,19 +24,19 @@ export function repairing({ journal, upkeep, background, indexRepair }: Repairin
   return {
     async verify() {
       await indexRepair();
-      return verify(journal);
+      return verify(machine);
     },
     async isIntact(step) {
       await indexRepair();
-      return isIntact(journal, step);
+      return isIntact(machine, step);
     },
-    heal: (candidates) => heal(journal, candidates),
-    salvage: (keep) => salvage(journal, keep),
+    heal: (candidates) => heal(machine, candidates),
+    salvage: (keep) => salvage(machine, keep),
     repairIndex: (progress) => upkeep.repairIndex(untilClosed(progress)),
     async reindex(progress, isUseless) {
-      if (isUseless !== undefined) await discardDamaged(journal, isUseless);
+      if (isUseless !== undefined) await discardDamaged(machine, isUseless);
       await upkeep.reindex(untilClosed(progress));
-      journal.integrity.compared([], false);
+      machine.integrity.compared([], false);
     },
   };
 }

@@ -2,21 +2,22 @@
  * Reads the retained WAL. The data does not depend on it, so a damaged entry is only a hole: whoever needs an unbroken WAL
  * treats it as truncated there. The entries before a hole stay until retention removes them, because they may be stranded writes.
  */
-import type { Journal } from '../journal.ts';
+
 import { decodeLogRow } from '../layout/rows.ts';
 import type { EncodedRecord } from '../ledger.ts';
+import type { StateMachine } from '../state-machine.ts';
 
 /** Most log rows read from the engine in one go. */
 const READ_ROWS_MAX = 1024;
 
 export class StoredLog {
-  readonly #journal: Journal;
+  readonly #machine: StateMachine;
   /** The last damaged entry that a read has met. Each log has an object of its own, so a late read cannot mark the next log. */
   #hole = { index: 0 };
 
-  constructor(journal: Journal) {
-    this.#journal = journal;
-    journal.onReplace(() => this.beginAnew());
+  constructor(machine: StateMachine) {
+    this.#machine = machine;
+    machine.onReplace(() => this.beginAnew());
   }
 
   beginAnew(): void {
@@ -25,12 +26,12 @@ export class StoredLog {
 
   /** As `Ledger.unbrokenFrom`. */
   unbrokenFrom(): number {
-    return Math.max(this.#journal.content.oldest, this.#hole.index + 1);
+    return Math.max(this.#machine.content.oldest, this.#hole.index + 1);
   }
 
   /** As `Ledger.read`. */
   async read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]> {
-    const { engine, content, tail, sha256 } = this.#journal;
+    const { engine, content, tail, sha256 } = this.#machine;
     const { rows, head, oldest } = content;
     if (index < oldest || index > head.index) return [];
     const newest = tail.from(index, bytesMax);
@@ -59,12 +60,12 @@ export class StoredLog {
   #noteHole(first: number, last: number): void {
     if (last < this.unbrokenFrom()) return;
     const hole = this.#hole;
-    const journal = this.#journal;
+    const machine = this.#machine;
     hole.index = last;
     // Rows also vanish while the WAL is truncated, and the new oldest index is known only after that commit.
-    void journal.settled().then(() => {
-      if (hole !== this.#hole || last < journal.content.oldest || journal.reads) return;
-      journal.env.log.write(
+    void machine.settled().then(() => {
+      if (hole !== this.#hole || last < machine.content.oldest || machine.reads) return;
+      machine.env.log.write(
         'warn',
         'an old WAL entry is damaged; a Merkle sync or a full backup replaces it where it is needed. Check the disk',
         { from_index: first, to_index: last },

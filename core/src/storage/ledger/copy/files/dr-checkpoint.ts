@@ -14,17 +14,18 @@ import type { FileSource } from '../../../engine/volume.ts';
 import type { Content } from '../../content.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../../epochs.ts';
 import { FEATURE_FOLDERS, type Features, featuresAfter } from '../../features.ts';
-import { pagesOf, REPLICATED_CLASSES, type Readable, type ReplicatedClass } from '../../integrity/scan.ts';
-import { Journal } from '../../journal.ts';
+import { pagesOf, type Readable } from '../../integrity/scan.ts';
 import type { Generations } from '../../layout/generations.ts';
 import { Divergence, type Head } from '../../ledger.ts';
 import type { Checkpointer } from '../../merkle/checkpointer.ts';
+import { REPLICATED_CLASSES, type ReplicatedClass } from '../../merkle/classes.ts';
 import type { Generation } from '../../merkle/index-store.ts';
 import { ENTRY_BYTES } from '../../merkle/trie.ts';
 import { DEPTH_MAX, Directory } from '../../pages/directory.ts';
 import { isConsistent } from '../../pages/directory-check.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
 import { triesOf } from '../../pages/paged-index.ts';
+import { StateMachine } from '../../state-machine.ts';
 import type { Checkpoint, FileExport, FileStream, Receiving } from '../by-files.ts';
 import { settle } from '../repair.ts';
 import { receiveFiles, type Sizes, type Target } from './receiver.ts';
@@ -39,12 +40,12 @@ type ReceivedIndex = {
 };
 
 export function exportCheckpoint(
-  journal: Journal<IndexPages>,
+  machine: StateMachine<IndexPages>,
   checkpointer: Checkpointer,
 ): Promise<Checkpoint & FileExport> {
-  return exportFiles(journal, async (folder, path, index) => {
+  return exportFiles(machine, async (folder, path, index) => {
     const { atCut, classes } = await checkpointer.writeInTurn(index, async () => {
-      const { head, damaged, repairing } = journal.content;
+      const { head, damaged, repairing } = machine.content;
       if (damaged || repairing) throw new Fault('the stored data does not match the latest WAL entry');
       return { head, table: await folder.linkData(`${path}/data`) };
     });
@@ -66,11 +67,11 @@ export function exportCheckpoint(
 
 /** A staged generation beside `current`, at the head of the checkpoint. */
 export function importCheckpoint(
-  current: Journal<IndexPages>,
+  current: StateMachine<IndexPages>,
   generations: Generations<IndexPages>,
   checkpoint: Checkpoint & FileStream,
   receiving: Receiving,
-): Promise<Journal<IndexPages>> {
+): Promise<StateMachine<IndexPages>> {
   const { folders } = current.index;
   const empty = generations.reserve();
   const { generation } = empty.rows;
@@ -112,11 +113,11 @@ function planIndex(keyClass: ReplicatedClass, sizes: Sizes, refuse: (why: string
 }
 
 async function stage(
-  { engine, fence, env, sha256 }: Journal<IndexPages>,
+  { engine, fence, env, sha256 }: StateMachine<IndexPages>,
   { content, index }: Generation<IndexPages>,
   received: Readonly<Record<ReplicatedClass, ReceivedIndex>>,
   head: Head,
-): Promise<Journal<IndexPages>> {
+): Promise<StateMachine<IndexPages>> {
   const { pages } = index;
   const open = async ({ directory, file, bytes }: ReceivedIndex) => {
     if (!(await inTurns(isConsistent(directory, bytes, sha256), paceOf(env))))
@@ -127,7 +128,7 @@ async function stage(
     const classes = { shared: await open(received.shared), local: await open(received.local) };
     await pages.install(classes, paceOf(env));
     const copied = { ...content, ...triesOf(classes), ...(await stateIn(engine, content)), repairing: true };
-    const staged = new Journal(engine, fence, env, { content: copied, index });
+    const staged = new StateMachine(engine, fence, env, { content: copied, index });
     await staged.exclusive(async () => {
       await staged.write(staged.draft());
       await settle(staged, head);

@@ -4,8 +4,8 @@
  */
 import type { GenerationFolders } from '../../../engine/volume.ts';
 import { linkFile } from '../../folder/generation-store.ts';
-import type { Journal } from '../../journal.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
+import type { StateMachine } from '../../state-machine.ts';
 import type { FileExport, FileStream, Receiving } from '../by-files.ts';
 import { receiveFiles } from './receiver.ts';
 import { exportFiles } from './sender.ts';
@@ -13,8 +13,8 @@ import { exportFiles } from './sender.ts';
 const GENERATION_FILE = /^(state|synced|index|wal-\d{8,15}|pages-(shared|local)-\d{1,15})$/;
 
 /** It holds up no commit. It also works during a repair and on a full disk, because this may be the last store with the data. */
-export function exportGeneration(journal: Journal<IndexPages>): Promise<FileExport> {
-  return exportFiles(journal, async (folder, path) => {
+export function exportGeneration(machine: StateMachine<IndexPages>): Promise<FileExport> {
+  return exportFiles(machine, async (folder, path) => {
     const sources = [...(await folder.linkAll(path))];
     for (const name of await folder.volume.list(folder.path))
       if (name === 'index' || name.startsWith('pages-')) sources.push(await linkFile(folder, name, path));

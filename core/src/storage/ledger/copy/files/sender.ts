@@ -8,9 +8,9 @@ import { type Bytes, EMPTY, toHex } from '../../../../base/bytes.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import type { FileSource, GenerationFolder, VolumeFile } from '../../../engine/volume.ts';
 import { EXPORTS_FOLDER } from '../../folder/generation-store.ts';
-import type { Journal } from '../../journal.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
 import type { PagedIndex } from '../../pages/paged-index.ts';
+import type { StateMachine } from '../../state-machine.ts';
 import { type FileExport, PIECE_BYTES_MAX } from '../by-files.ts';
 
 type Links = {
@@ -23,12 +23,12 @@ const EXPORTS_POLL_MS = 1000;
 
 /** `link` links the files of the copy into the new folder `path`. No file of the Merkle index changes meanwhile. */
 export async function exportFiles<Linked extends Links>(
-  journal: Journal<IndexPages>,
+  machine: StateMachine<IndexPages>,
   link: (folder: GenerationFolder, path: string, pages: PagedIndex) => Promise<Linked>,
 ): Promise<Linked & FileExport> {
-  const { generation } = journal.content.rows;
-  const { pages, folders } = journal.index;
-  const path = `${EXPORTS_FOLDER}/${toHex(journal.env.entropy.bytes(8))}`;
+  const { generation } = machine.content.rows;
+  const { pages, folders } = machine.index;
+  const path = `${EXPORTS_FOLDER}/${toHex(machine.env.entropy.bytes(8))}`;
   try {
     await folders.volume.makeFolder(path);
     return await pages.exclusively(async () => {
@@ -44,7 +44,7 @@ export async function exportFiles<Linked extends Links>(
 }
 
 /** Resolves when the copies that are under way have ended. */
-export async function awaitExports({ index, env }: Journal<IndexPages>): Promise<void> {
+export async function awaitExports({ index, env }: StateMachine<IndexPages>): Promise<void> {
   const { volume } = index.folders;
   const begun = await volume.list(EXPORTS_FOLDER);
   while ((await volume.list(EXPORTS_FOLDER)).some((name) => begun.includes(name))) {

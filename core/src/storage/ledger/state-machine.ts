@@ -1,12 +1,15 @@
 /**
- * The one place where a ledger writes: content that is durable, one commit at a time, and everybody who must
- * hear of it. After a commit that failed nothing is written any more (fail-stop): what is on disk is unknown
- * until it is read again. A full disk is no such failure: the engine says that nothing was written.
+ * The state machine of a ledger: its current content, which drafts replace one at a time, and the listeners to that. A draft comes
+ * from this node's transactions (`commit/`), or from what was committed elsewhere (`apply/`).
+ *
+ * Invariants
+ *   R1  The content advances, and listeners hear of it, only after the commit is durable.
+ *   -   After a failed commit nothing is written any more, because what is on disk is unknown until it is read again. A full disk
+ *       is no such failure: the engine says that nothing was written.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
-import type { Crypto } from '../../base/crypto.ts';
-import type { Clock, Entropy, Log, Metrics, Signal, Timers } from '../../base/env.ts';
+import type { Signal } from '../../base/env.ts';
 import { LOG_TAIL_ALONE_BYTES_MAX, LOG_TAIL_BYTES_MAX } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { inTurns, paceOf } from '../../base/pace.ts';
@@ -17,23 +20,13 @@ import { OwnMemory } from './commit/own-memory.ts';
 import { RecentWrites } from './commit/recent-writes.ts';
 import type { Content } from './content.ts';
 import { Draft } from './draft.ts';
+import type { LedgerEnv } from './env.ts';
 import { Integrity } from './integrity/integrity.ts';
-import type { Tries } from './integrity/scan.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
+import type { Tries } from './merkle/classes.ts';
 import type { IndexChange } from './merkle/index-changes.ts';
 import type { BackingOf, Generation, IndexStore } from './merkle/index-store.ts';
 import { LogTail } from './wal/log-tail.ts';
-
-export type LedgerEnv = {
-  readonly clock: Clock;
-  readonly entropy: Entropy;
-  readonly crypto: Crypto;
-  readonly log: Log;
-  readonly metrics: Metrics;
-  /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
-  readonly timers?: Partial<Timers>;
-  readonly entryBytesMax?: number;
-};
 
 /** So many of another ledger's WAL entries at once are a batch of a backlog. */
 const BACKLOG_RECORDS_MIN = 128;
@@ -57,7 +50,7 @@ export type Membership = {
   hasIntactPeer(): boolean;
 };
 
-export class Journal<Index extends IndexStore = IndexStore> {
+export class StateMachine<Index extends IndexStore = IndexStore> {
   readonly membership: Membership | undefined;
   readonly engine: StorageEngine;
   readonly env: LedgerEnv;
@@ -207,7 +200,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
     this.#take(draft, draft.content());
   }
 
-  /** Another node has dropped records of the log before `oldest`. */
+  /** Another node has dropped the WAL entries before `oldest`. */
   trimmed(oldest: number): void {
     this.#content = { ...this.#content, oldest };
   }
@@ -223,7 +216,7 @@ export class Journal<Index extends IndexStore = IndexStore> {
   }
 
   /**
-   * From now on this ledger writes, on top of `content`. What others wrote below own/ is in no record: whatever was read
+   * From now on this ledger writes, on top of `content`. What others wrote below own/ is in no WAL entry: whatever was read
    * before counts as changed.
    */
   begin(fence: FencingToken, { content, index }: Generation<Index> = this): void {

@@ -1,0 +1,14 @@
+/** What a ledger needs of its host. */
+import type { Crypto } from '../../base/crypto.ts';
+import type { Clock, Entropy, Log, Metrics, Timers } from '../../base/env.ts';
+
+export type LedgerEnv = {
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+  readonly crypto: Crypto;
+  readonly log: Log;
+  readonly metrics: Metrics;
+  /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
+  readonly timers?: Partial<Timers>;
+  readonly entryBytesMax?: number;
+};
