@@ -236,7 +236,7 @@ async function keepWhatIsMissing(dr: Dr, staged: Staged, setId: string): Promise
   const known = await hashAt(ledger, index);
   const fork = known === hash ? index : undefined;
   const facts = { setId, fork, assumed: Math.min(index, last.index), now: env.clock.now() };
-  const { set, before } = await keepStranded(barrier, ledger, { ...facts, cause: 'restore' });
+  const { set, before } = await keepStranded(barrier, { ...facts, cause: 'restore' });
   if (isEmpty(set)) return undefined;
   dr.stranded.add(set, before);
   if (!set.complete) await keepDifferences(barrier, staged.ledger, set.id);

@@ -75,7 +75,7 @@ async function strand(
   const fork = await findFork(ledger, primary, limit);
   if (fork === ledger.head().index) return undefined;
   const facts = { setId: identity.setId, fork, assumed: assumedFork, now: env.clock.now() };
-  const { set, before } = await keepStranded(barrier, ledger, facts);
+  const { set, before } = await keepStranded(barrier, facts);
   if (set !== before) {
     kept(set, before);
     logStranded(log, set);

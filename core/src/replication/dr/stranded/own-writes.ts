@@ -23,7 +23,6 @@ import { relate } from '../../sync/lineage.ts';
 /** Saves the WAL entries after `fork`. When the fork is unknown it saves those after `assumed`, or else all that are retained. */
 export function keepStranded(
   barrier: BarrierControl,
-  ledger: Reading,
   facts: {
     readonly setId: string;
     readonly fork: number | undefined;
@@ -32,6 +31,7 @@ export function keepStranded(
     readonly cause?: 'restore';
   },
 ): Promise<Kept> {
+  const { ledger } = barrier;
   const { fork, assumed, now: kept, ...origin } = facts;
   const { epoch, index, hash } = ledger.head();
   const id = `${index}-${hash.slice(0, 16)}`;
@@ -87,7 +87,7 @@ export async function keepOwnWrites(options: {
   const fork = await findFork(ledger, primary, limit);
   if (fork === head.index) return undefined;
   const assumed = partial ? undefined : limit;
-  const kept = await keepStranded(barrier, ledger, { setId, fork, assumed, now });
+  const kept = await keepStranded(barrier, { setId, fork, assumed, now });
   if (!kept.set.complete) await keepDifferences(barrier, staged, kept.set.id);
   return isEmpty(kept.set) ? undefined : kept;
 }

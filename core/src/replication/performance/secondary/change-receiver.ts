@@ -25,6 +25,7 @@ import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import type { Receiver } from '../../skeleton/follower.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import type { Session } from '../../skeleton/session.ts';
+import { ownStrandedRows } from '../../skeleton/stranded/rows.ts';
 import { SyncRequests } from '../../sync/client.ts';
 import type { TrieRequest } from '../../sync/frames.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
@@ -38,7 +39,7 @@ import { MemberExchange, ownMember } from '../members.ts';
 import { stalenessOf } from '../rows.ts';
 import { selectionOf } from '../selection.ts';
 import { filterStrandedSets } from '../stranded/apply-filter.ts';
-import { StrandedKeeper, strandedRows } from '../stranded/keeper.ts';
+import { StrandedKeeper } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
 import { Calls, type Outcome } from './calls.ts';
 import { type Connected, PrimaryStopped } from './connect.ts';
@@ -256,7 +257,10 @@ export class ChangeReceiver implements Receiver {
         return this.members.take(frame);
       }
       case 'stranded-request':
-        return this.#session.send({ kind: 'stranded-answer', rows: await strandedRows(barrier, frame) });
+        return this.#session.send({
+          kind: 'stranded-answer',
+          rows: await ownStrandedRows(barrier, 'performance')(frame.prefix, frame.after),
+        });
       case 'mounts':
         await filterStrandedSets(barrier, frame.filter, paceOf(this.#parts.deps.env));
         return this.#takeMounts(frame);

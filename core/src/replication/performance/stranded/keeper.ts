@@ -16,7 +16,6 @@ import { joinKept } from '../../../storage/barrier/kept-keyrings.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import { Batch } from '../../skeleton/stranded/batch.ts';
-import type { StrandedRequest } from '../../skeleton/stranded/frames.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { keyringIn, ownStrandedRows } from '../../skeleton/stranded/rows.ts';
 import {
@@ -37,11 +36,6 @@ import { findLostRange } from './lost-range.ts';
 const UNFINISHED_KEY = 'own/replication/performance/unfinished-stranded-set';
 
 type Open = (key: string, stored: Bytes) => Bytes | undefined;
-
-/** Serves the primary's request. The sets of DR hold local entries, and are not shown. */
-export function strandedRows(barrier: BarrierControl, { prefix, after }: StrandedRequest) {
-  return ownStrandedRows(barrier, 'performance')(prefix, after);
-}
 
 /** Lasts for one connection. */
 export class StrandedKeeper {

@@ -18,7 +18,7 @@ export type StrandedRows = (prefix: string, after: string) => Promise<readonly E
 const WHOLE_ID = /^\d{1,16}-[0-9a-f]{16}$/;
 const PAGE_BYTES = 512 * 1024;
 
-/** With `only`, the sets of the other kind do not exist for the reader. */
+/** With `only`, the sets of the other kind do not exist for the reader. A performance primary must not get DR's local entries. */
 export function ownStrandedRows(store: Store, only?: ReplicationKind): StrandedRows {
   return (prefix, after) => store.read((tx) => rowsIn(tx, only)(prefix, after));
 }
