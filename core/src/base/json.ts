@@ -142,6 +142,15 @@ export function exactNumber(value: bigint): object {
   return rawJSON(String(value));
 }
 
+/** Undefined for a text that is no JSON. */
+export function jsonIn(given: string): unknown {
+  try {
+    return JSON.parse(given);
+  } catch {
+    return undefined;
+  }
+}
+
 function tooLong(): Refusal {
   return new Refusal(413, 'JSON body has a string that is too long');
 }

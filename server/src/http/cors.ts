@@ -28,7 +28,6 @@ export function decideCors(
   const headers = {
     'access-control-allow-origin': origin,
     vary: 'Origin',
-    ...(rules.allowCredentials === true && { 'access-control-allow-credentials': 'true' }),
   };
   if (method !== 'OPTIONS') return { kind: 'pass', headers };
   return {

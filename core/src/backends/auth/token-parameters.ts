@@ -1,7 +1,7 @@
 /** The token_* settings that auth methods keep for each user or role. */
 
-import { isTokenRange, shortRange } from '../../base/cidr.ts';
-import { badRequest } from '../../base/refusal.ts';
+import { inRanges, isTokenRange, shortRange } from '../../base/cidr.ts';
+import { badRequest, permissionDenied } from '../../base/refusal.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../model/logical/duration.ts';
 import type { Grant } from '../../model/logical/request.ts';
@@ -77,6 +77,11 @@ export function withTokenFields(before: TokenParameters, given: GivenTokenFields
   };
   check(after);
   return after;
+}
+
+/** Refusal 403 for a login from an address that its token could not be used from. */
+export function checkBoundCidrs({ boundCidrs }: TokenParameters, address: string): void {
+  if (boundCidrs.length > 0 && !inRanges(address, boundCidrs)) throw permissionDenied();
 }
 
 function check(parameters: TokenParameters): void {

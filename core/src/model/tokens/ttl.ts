@@ -2,8 +2,10 @@
  * How long a token or lease lives. All values are milliseconds; 0 means "not given", never "for ever".
  * Follows Vault's order: period, else increment, else the backend's TTL, else the default; then the cap.
  */
+
 import { DURATION_MS_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { goDuration } from '../../base/time.ts';
 
 /** Default and maximum of the mount, or of the system where the mount sets none. */
 export type TtlLimits = { readonly defaultTtlMs: number; readonly maxTtlMs: number };
@@ -70,21 +72,8 @@ export function calculateTtl(limits: TtlLimits, wish: TtlWish, now: number): Gra
 
 /** A duration as Go prints it, without zero parts at the end: "768h", "1h30m", "1.5s", "0s". */
 export function durationText(ms: number): string {
-  const whole = Math.round(Math.min(Math.abs(ms), DURATION_MS_MAX));
-  const sign = ms < 0 ? '-' : '';
-  if (whole === 0) return '0s';
-  if (whole < 1000) return `${sign}${whole}ms`;
-  const hours = Math.floor(whole / 3_600_000);
-  const minutes = Math.floor(whole / 60_000) % 60;
-  const seconds = (whole % 60_000) / 1000;
-  const parts = [
-    hours > 0 ? `${hours}h` : '',
-    minutes > 0 ? `${minutes}m` : '',
-    seconds > 0 ? `${seconds}s` : '',
-  ];
-  // Go prints the zero minutes between hours and seconds.
-  if (hours > 0 && minutes === 0 && seconds > 0) parts[1] = '0m';
-  return sign + parts.join('');
+  const bounded = Math.sign(ms) * Math.min(Math.abs(ms), DURATION_MS_MAX);
+  return goDuration(bounded).replace(/(?<=h)0m0s$|(?<=m)0s$/, '');
 }
 
 function wholeSeconds(ms: number): number {

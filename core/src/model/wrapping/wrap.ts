@@ -59,13 +59,7 @@ export async function wrapResponse(tx: Tx, deps: TokenDeps, options: WrapOptions
   return wrapText(tx, deps, text, options);
 }
 
-/** The answer inside a wrapping token, which this ends. Undefined when the token is none of ours. */
-export async function unwrapToken(tx: Tx, deps: TokenDeps, text: string): Promise<Json | undefined> {
-  const entry = await findToken(tx, deps, text);
-  return entry === undefined || !isWrappingToken(entry) ? undefined : envelopeOf(await take(tx, deps, entry));
-}
-
-/** Like `unwrapToken`, for clients. Refusal 400 for anything that is no live wrapping token of ours. */
+/** The response inside a wrapping token, which this revokes. Refusal 400 for anything that is no live wrapping token of ours. */
 export async function unwrap(tx: Tx, deps: TokenDeps, text: string): Promise<Json> {
   return envelopeOf(await take(tx, deps, await wrappingTokenOf(tx, deps, text)));
 }

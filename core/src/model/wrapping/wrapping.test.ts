@@ -7,7 +7,7 @@ import { cubbyholePrefix } from '../tokens/keys.ts';
 import { lookupToken } from '../tokens/lookup.ts';
 import { tokenWorld } from '../tokens/testing/world.ts';
 import { jwtTokenText, parseJwt, signWrappingJwt, verifyWrappingJwt } from './jwt.ts';
-import { lookupWrapping, rewrap, unwrap, unwrapToken, type WrapOptions, wrapResponse } from './wrap.ts';
+import { lookupWrapping, rewrap, unwrap, type WrapOptions, wrapResponse } from './wrap.ts';
 
 /** The two JWTs that the Vault guide of 2018 shows. */
 const SEED_1 =
@@ -162,7 +162,6 @@ test('what is not a wrapping token does not unwrap, and is not spent by trying',
   });
   for (const text of ['', 'x', 'hvs.x', ordinary.text, forger.text, 'hvb.AAAA']) {
     await assert.rejects(world.unwrap(text), isRefusal(INVALID), text);
-    assert.equal(await world.store.transact((tx) => unwrapToken(tx, world.deps, text)), undefined);
   }
   assert.ok(await world.lookup(ordinary.text));
   assert.ok(await world.lookup(forger.text));

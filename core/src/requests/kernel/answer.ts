@@ -31,8 +31,6 @@ export type CorsRules = {
   /** `["*"]` allows every origin. */
   readonly allowedOrigins: readonly string[];
   readonly allowedHeaders: readonly string[];
-  /** Lets pages send cookies and client certificates. */
-  readonly allowCredentials?: boolean;
 };
 
 /** Where a request is to go that this node does not answer itself. */

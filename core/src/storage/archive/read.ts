@@ -4,6 +4,7 @@ import { MalformedBinary } from '../../base/binary.ts';
 import { type Bytes, fromBase64, text, toHex } from '../../base/bytes.ts';
 import { badRequest, Fault } from '../../base/refusal.ts';
 import type { Entry } from '../engine/engine.ts';
+import { isCount } from '../ledger/epochs.ts';
 import { FEATURES, unsupported } from '../ledger/features.ts';
 import type { Following, Reading } from '../ledger/ledger.ts';
 import { Divergence, type EncodedRecord, type Head } from '../ledger/ledger.ts';
@@ -136,10 +137,6 @@ function endOf(value: Bytes): { readonly head: Head; readonly entries: number; r
   if (!sound) throw badRequest(DAMAGED);
   // Every member was looked at.
   return { head: head as Head, entries, records };
-}
-
-function isCount(value: unknown): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
 
 function parse(value: Bytes): unknown {

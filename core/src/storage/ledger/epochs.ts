@@ -106,6 +106,6 @@ function epochOf(value: unknown): Epoch | undefined {
   return valid ? { counter, id, clusterId, fromIndex, fromHash, time } : undefined;
 }
 
-function isCount(value: unknown): value is number {
+export function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }

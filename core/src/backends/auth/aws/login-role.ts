@@ -1,9 +1,9 @@
 /** The role that a login asks for. */
 
-import { inRanges } from '../../../base/cidr.ts';
-import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { sameJson } from '../../../model/logical/lost-writes.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Account, accountIn } from './account.ts';
 import { type AuthType, getRole, type Role } from './role.ts';
 
@@ -16,8 +16,7 @@ export async function roleForLogin(
 ): Promise<Role> {
   const role = await getRole(view, name);
   if (role === undefined) throw badRequest(`entry for role ${type === 'ec2' ? `"${name}"` : name} not found`);
-  const { boundCidrs } = role.token;
-  if (boundCidrs.length > 0 && !inRanges(remoteAddress, boundCidrs)) throw permissionDenied();
+  checkBoundCidrs(role.token, remoteAddress);
   if (role.authType !== type) throw badRequest(`auth method ${type} not allowed for role ${name}`);
   return role;
 }

@@ -4,14 +4,15 @@
  * The handshake proved that the client has the key of its certificate; whose certificate it is, and whether it is good, is
  * found out beforehand. Role and revocation lists have the last word within the transaction of the login.
  */
+
 import { certLogin } from '@holdfast/api/endpoints/cert';
-import { inRanges } from '../../../base/cidr.ts';
-import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { reasonOf } from '../jose/answer.ts';
+import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Config, getConfig } from './config.ts';
 import { isListed } from './lists.ts';
 import {
@@ -89,8 +90,7 @@ async function handle({ view, request }: Call, { name, role, chain }: Match): Pr
   if (certificate === undefined || revoked) {
     throw badRequest('no chain matching all constraints could be found for this login certificate');
   }
-  const { boundCidrs } = role.token;
-  if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw permissionDenied();
+  checkBoundCidrs(role.token, request.remoteAddress);
   const metadata = metadataOf(name, role, certificate);
   const alias = aliasName(role, certificate);
   // Vault's words, and what is the matter.

@@ -1,10 +1,10 @@
 /** The check that logins and renewals share: whom GitHub takes a token for, and what that user gets here. */
 
-import { inRanges } from '../../../base/cidr.ts';
-import { permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { Refusal } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type Asking, reasonOf } from '../jose/answer.ts';
+import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Config, getConfig } from './config.ts';
 import { mappedPolicies, TEAMS, USERS } from './mappings.ts';
 import { BadCredentials, type Client, getUser, listOrganizations, listTeams } from './rest-api.ts';
@@ -28,8 +28,7 @@ export class NoMember extends Refusal {
 export async function configFor(view: ReadTx, { remoteAddress }: Request): Promise<Config> {
   const config = await getConfig(view);
   if (config === undefined) throw new Refusal(500, 'configuration has not been set');
-  const { boundCidrs } = config.token;
-  if (boundCidrs.length > 0 && !inRanges(remoteAddress, boundCidrs)) throw permissionDenied();
+  checkBoundCidrs(config.token, remoteAddress);
   return config;
 }
 

@@ -4,11 +4,11 @@
  * Whether the issuer signed the token is found out beforehand; what the token claims is compared with the role within the
  * transaction of the login. A configuration that changed in between has no say for the old one's keys.
  */
+
 import { jwtLogin } from '@holdfast/api/endpoints/jwt';
 import { pastedText } from '@holdfast/api/text';
-import { inRanges } from '../../../base/cidr.ts';
 import { Outage, statusAfter } from '../../../base/outage.ts';
-import { badRequest, Fault, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -17,6 +17,7 @@ import { unsigned } from '../jose/key-set.ts';
 import { audiencesOf, wrongClaim } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
+import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Config, getConfig, isSameConfig, keySourceOf } from './config.ts';
 import { discover } from './discovery.ts';
 import { grantFor } from './identity.ts';
@@ -58,11 +59,6 @@ export async function namedRole(
   return { name, role };
 }
 
-/** Refusal 403 when the role binds its tokens to other addresses. */
-export function checkAddress({ token: { boundCidrs } }: Role, address: string): void {
-  if (boundCidrs.length > 0 && !inRanges(address, boundCidrs)) throw permissionDenied();
-}
-
 /** Refusal 503, after which clients try again, when the configuration is not the one that something was found with. */
 export function checkUnchanged(config: Config, found: Config): void {
   if (!isSameConfig(config, found)) {
@@ -76,7 +72,7 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   if (role.type === 'oidc') throw badRequest('role with oidc role_type is not allowed');
   const jwt = pastedText(fields.jwt ?? '');
   if (jwt === '') throw badRequest('missing token');
-  checkAddress(role, request.remoteAddress);
+  checkBoundCidrs(role.token, request.remoteAddress);
   return { config, jwt };
 }
 

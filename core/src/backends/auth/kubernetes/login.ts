@@ -4,9 +4,9 @@
  * The claims of a token only say whom to look for: whether it is good says the API server each time, so that a deleted
  * service account is out at once. Keys in the configuration are a check before that one.
  */
+
 import { kubernetesLogin } from '@holdfast/api/endpoints/kubernetes';
 import { pastedText } from '@holdfast/api/text';
-import { inRanges } from '../../../base/cidr.ts';
 import { matchesAny } from '../../../base/glob.ts';
 import { OUTAGE_STATUS, Outage } from '../../../base/outage.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
@@ -18,6 +18,7 @@ import { reasonOf } from '../jose/answer.ts';
 import { audiencesOf, NO_LEEWAYS, wrongClaim } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
+import { checkBoundCidrs } from '../token-parameters.ts';
 import { type ServiceAccount, serviceAccountOf } from './account.ts';
 import { type ApiServer, annotationsOf, apiServerOf, labelsOfNamespace, reviewOf } from './api-server.ts';
 import { type Config, getConfig } from './config.ts';
@@ -58,8 +59,7 @@ async function rulesOf(view: ReadTx, { fields, request }: Call): Promise<Rules> 
   const { role: name = '' } = fields;
   const role = await getRole(view, name.toLowerCase());
   if (role === undefined) throw badRequest(`invalid role name "${name}"`);
-  const { boundCidrs } = role.token;
-  if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw permissionDenied();
+  checkBoundCidrs(role.token, request.remoteAddress);
   const config = await getConfig(view);
   if (config === undefined) throw badRequest('could not load backend configuration');
   return { name, role, config };

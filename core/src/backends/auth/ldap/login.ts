@@ -1,8 +1,8 @@
 /** auth/<mount>/login/{username}. */
+
 import { ldapAuthLogin } from '@holdfast/api/endpoints/ldap-auth';
-import { inRanges } from '../../../base/cidr.ts';
 import { DirectoryFailure } from '../../../base/directories.ts';
-import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { entityByFactors } from '../../../model/identity/entity.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { sameJson } from '../../../model/logical/lost-writes.ts';
@@ -13,6 +13,7 @@ import { getConnection, getRoot, type Root, urlsIn } from '../../directory/conne
 import { isUsableName } from '../../directory/names.ts';
 import { hasRootAccount } from '../../directory/rotation.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
+import { checkBoundCidrs } from '../token-parameters.ts';
 import type { Config } from './config.ts';
 import { groupWarnings } from './groups.ts';
 import { rightsOf, storedName } from './mappings.ts';
@@ -76,12 +77,8 @@ async function ask({ view, fields, request }: Call) {
   if (password.length > PASSWORD_LENGTH_MAX)
     throw badRequest(`password length exceeds ${PASSWORD_LENGTH_MAX} characters`);
   const root = await rootForLogins(view);
-  checkAddress(root.connection, request.remoteAddress);
+  checkBoundCidrs(root.connection.token, request.remoteAddress);
   return { root, name, password, urls: urlsOf(root.connection) };
-}
-
-function checkAddress({ token: { boundCidrs } }: Config, address: string): void {
-  if (boundCidrs.length > 0 && !inRanges(address, boundCidrs)) throw permissionDenied();
 }
 
 async function handle({ tx, view, mount, fields, request }: Call, finding: Finding): Promise<Response> {
@@ -94,7 +91,7 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
     throw new WrongCredentials('invalid credentials', isKnown);
   }
   const config = await configFor(view, finding);
-  checkAddress(config, request.remoteAddress);
+  checkBoundCidrs(config.token, request.remoteAddress);
   const alias = aliasOf(config, person);
   // Vault shows the name as it was typed. Here a user can choose only between the entry's spelling and lower case.
   const name = fields.username === storedName(config, person.name) ? fields.username : person.name;

@@ -4,15 +4,16 @@
  * An unknown user costs a comparison with a hash that no password has, so that neither the answer nor its time
  * tells who exists (CVE-2025-6011).
  */
+
 import { userpassLogin } from '@holdfast/api/endpoints/userpass';
 import { utf8 } from '../../../base/bytes.ts';
-import { inRanges } from '../../../base/cidr.ts';
 import { PASSWORD_BYTES_MAX } from '../../../base/limits.ts';
-import { badRequest, permissionDenied } from '../../../base/refusal.ts';
+import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
+import { checkBoundCidrs } from '../token-parameters.ts';
 import { aroundPassword, getUser, userName } from './user.ts';
 
 type Call = Context<typeof userpassLogin>;
@@ -48,9 +49,7 @@ async function handle({ view, fields, request }: Call, { hash, matches }: Findin
     throw new WrongCredentials(errors, user !== undefined);
   }
   const { token } = user;
-  if (token.boundCidrs.length > 0 && !inRanges(request.remoteAddress, token.boundCidrs)) {
-    throw permissionDenied();
-  }
+  checkBoundCidrs(token, request.remoteAddress);
   return {
     grant: {
       ...token,

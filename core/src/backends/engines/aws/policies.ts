@@ -1,6 +1,8 @@
 /** IAM policy documents, and the session policies that a role gives its STS credentials. */
+
 import { isObject } from '@holdfast/api/values';
 import { AwsFailure, type AwsParameters } from '../../../base/aws.ts';
+import { jsonIn } from '../../../base/json.ts';
 import { itemsAt, textAt } from '../../../base/parsed.ts';
 import type { AwsClient } from '../../../model/logical/aws-client.ts';
 import { listAll } from '../../accounts/aws-iam.ts';
@@ -11,7 +13,7 @@ const POLICY_VERSION = '2012-10-17';
 /** Without the white space that counts against AWS's limits, and otherwise as written. Undefined unless it is a JSON object. */
 export function compactPolicy(text: string): string | undefined {
   const document = text.replace(/^\uFEFF/, '');
-  if (!isObject(parsed(document))) return undefined;
+  if (!isObject(jsonIn(document))) return undefined;
   return document.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1');
 }
 
@@ -38,7 +40,7 @@ export async function sessionPolicies(iam: AwsClient, role: Role): Promise<AwsPa
 /** A document that cannot be read fails the request: it may hold a Deny. */
 function combined(documents: readonly string[]): string {
   const Statement = documents.flatMap((document) => {
-    const statements = itemsAt(parsed(document), 'Statement');
+    const statements = itemsAt(jsonIn(document), 'Statement');
     if (statements.length === 0) throw new AwsFailure('refused', 'a policy document has no Statement');
     return statements;
   });
@@ -48,16 +50,8 @@ function combined(documents: readonly string[]): string {
 /** IAM returns documents percent-encoded; compatible servers may not. */
 function decoded(document: string): string {
   try {
-    return parsed(document) === undefined ? decodeURIComponent(document) : document;
+    return jsonIn(document) === undefined ? decodeURIComponent(document) : document;
   } catch {
     return '';
-  }
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }

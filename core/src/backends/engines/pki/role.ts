@@ -9,6 +9,7 @@ import {
   type KeyUsage,
   type Profile,
 } from '../../../base/certificate-profile.ts';
+import { jsonIn } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { KeyFacts } from '../../../base/x509/key-facts.ts';
 import { isObjectId } from '../../../base/x509/write-values.ts';
@@ -128,15 +129,6 @@ export function roleProfile(role: Role, key: KeyFacts): Profile {
     policies: [...new Map(role.policy_identifiers.map(parsePolicy).map((one) => [one.oid, one])).values()],
     ...(role.basic_constraints_valid_for_non_ca && { isAuthority: false }),
   };
-}
-
-/** Undefined for a text that is no JSON. */
-export function jsonIn(given: string): unknown {
-  try {
-    return JSON.parse(given);
-  } catch {
-    return undefined;
-  }
 }
 
 /** The members of a JSON object; none for any other value. */

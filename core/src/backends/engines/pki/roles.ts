@@ -2,6 +2,7 @@
 
 import { pkiRole, pkiRoles, ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { isCidr } from '../../../base/cidr.ts';
+import { jsonIn } from '../../../base/json.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
@@ -17,7 +18,6 @@ import {
   checkUsageIds,
   defaultRole,
   getRole,
-  jsonIn,
   parsePolicy,
   ROLE_PREFIX,
   type Role,

@@ -1,5 +1,7 @@
 /** The value of the lease record: who has claimed the lease last, and whose promises count. Pure. */
+
 import { isObject } from '@holdfast/api/values';
+import { jsonIn } from '../../../base/json.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { Term } from './ports.ts';
 
@@ -23,7 +25,7 @@ export function encodeClaim(claim: Claim): string {
 
 /** Undefined for a damaged value, which the next claim replaces. */
 export function decodeClaim(stored: string): Claim | undefined {
-  const document = parsed(stored);
+  const document = jsonIn(stored);
   if (!isObject(document)) return undefined;
   const { format, term, node, edition, generation, voters, ms } = document;
   if (typeof format === 'number' && format > FORMAT)
@@ -50,12 +52,4 @@ export function isMajority(voters: readonly string[], counts: (node: string) => 
 /** Whether every majority includes one that counts. */
 export function meetsEveryMajority(voters: readonly string[], counts: (node: string) => boolean): boolean {
   return !isMajority(voters, (node) => !counts(node));
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

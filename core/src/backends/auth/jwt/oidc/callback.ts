@@ -4,6 +4,7 @@
  * The client that began the login asks with what the issuer gave to the browser. With response mode "form_post" the browser
  * brings that here first, and then tells the page that began the login to ask.
  */
+
 import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
 import { Outage, statusAfter } from '../../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
@@ -12,11 +13,12 @@ import { reaching, type World } from '../../../../model/logical/reach.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { reasonOf } from '../../jose/answer.ts';
 import type { Claims } from '../../jose/signed-token.ts';
+import { checkBoundCidrs } from '../../token-parameters.ts';
 import { claimAt } from '../claims.ts';
 import { type Config, getConfig, hasBrowserLogins, issuerOf } from '../config.ts';
 import { type Discovery, discover } from '../discovery.ts';
 import { grantFor } from '../identity.ts';
-import { checkAddress, checkUnchanged } from '../login.ts';
+import { checkUnchanged } from '../login.ts';
 import { getRole, type Role } from '../role.ts';
 import { exchange, userInfo } from './exchange.ts';
 import { provenClaims } from './id-token.ts';
@@ -69,7 +71,7 @@ async function reach(question: Question, world: World): Promise<Finding> {
   if (login.clientNonce !== '' && login.clientNonce !== clientNonce) throw badRequest('invalid client_nonce');
   const role = await world.read((view) => getRole(view, login.role));
   if (role === undefined) throw failed('Role could not be found');
-  checkAddress(role, remoteAddress);
+  checkBoundCidrs(role.token, remoteAddress);
   try {
     const discovery = await discover(world, issuerOf(world.instance, config));
     const claims = await claimsOf(world, question, login, role, discovery);
@@ -138,7 +140,7 @@ async function handle({ view, request }: Call, { config: found, name, claims }: 
   checkUnchanged(config, found);
   const role = await getRole(view, name);
   if (role === undefined) throw failed('Role could not be found');
-  checkAddress(role, request.remoteAddress);
+  checkBoundCidrs(role.token, request.remoteAddress);
   if (role.boundSubject !== '' && role.boundSubject !== claims['sub']) {
     throw failed('sub claim does not match bound subject');
   }
