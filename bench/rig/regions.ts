@@ -5,7 +5,7 @@ import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
 import type { Run } from '../measurement.ts';
 import { clientOf } from './client.ts';
-import { Server } from './server.ts';
+import { Server, type ServerOptions } from './server.ts';
 
 export const PERFORMANCE = 'sys/replication/performance';
 export const SECONDARY_ID = 'region';
@@ -43,9 +43,9 @@ export class Regions {
   }
 
   /** A new secondary that is in step, and whose client has logged in. */
-  async join(run: Run): Promise<Server> {
+  async join(run: Run, options: ServerOptions = {}): Promise<Server> {
     const { primary } = this;
-    const secondary = await Server.fresh(run, 'secondary');
+    const secondary = await Server.fresh(run, 'secondary', options);
     const made = await primary.client.json('POST', `${PERFORMANCE}/primary/secondary-token`, {
       id: SECONDARY_ID,
     });

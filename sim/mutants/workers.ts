@@ -57,6 +57,15 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
     setup: 'workers',
   },
   {
+    name: 'a-worker-does-not-catch-up',
+    file: 'requests/workers/read-source.ts',
+    find: "await this.#deps.writer.call('catchUp', cohort);",
+    replace: '',
+    breaks: 'a worker of a standby node serves a read without the last acknowledged write',
+    profile: 'standby-reads-mostly',
+    setup: 'workers',
+  },
+  {
     name: 'workers-know-no-unconfirmed-key',
     file: 'requests/workers/publisher.ts',
     find: 'replication.keys.isIdle ? 0 : 1',

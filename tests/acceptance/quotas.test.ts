@@ -1,7 +1,9 @@
 /** Lease count quotas on real servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../../tools/cluster/node.ts';
 import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
+import { metricsOf } from './workers/server.ts';
 
 const QUOTA = 'sys/quotas/lease-count/logins';
 
@@ -39,10 +41,25 @@ test('the leases of the former primary count after a promotion', async (t) => {
 test('each cluster of a performance replication set has the whole limit, also on request workers', async (t) => {
   const [primary, secondary] = await Promise.all([
     startSite(t, 'eu', { extraConfig: 'request_workers = 2' }),
-    startSite(t, 'us'),
+    startSite(t, 'us', { extraConfig: 'request_workers = 2' }),
   ]);
   await withQuota(primary);
   assert.equal(await admitted(primary, 80), 25);
+  await primary.must('POST', 'sys/mounts/kv', { type: 'kv' });
+  const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
+  await primary.must('PUT', 'sys/policies/acl/all', { policy });
+  await primary.must('POST', 'auth/approle/role/web', { token_policies: ['all'] });
   await joinPerformanceSet(primary, secondary);
-  assert.equal(await admitted(secondary, 40), 25);
+  const { auth } = await secondary.must('POST', 'auth/approle/login', { role_id: 'web' });
+  secondary.rootToken = auth.client_token;
+  assert.equal(await admitted(secondary, 40), 24);
+
+  const onWorkers = async () => (await metricsOf(secondary)).sum('vault_core_worker_served');
+  let n = 0;
+  await until('a worker of the secondary reads a forwarded write', async () => {
+    await secondary.must('POST', 'kv/x', { n: ++n });
+    const before = await onWorkers();
+    assert.deepEqual((await secondary.must('GET', 'kv/x')).data, { n });
+    return (await onWorkers()) === before + 1;
+  });
 });

@@ -13,7 +13,7 @@ const SECRET = 'secret/data/x';
 /** With it a node redirects what it does not serve itself. */
 const HERE = { headers: { 'x-vault-no-request-forwarding': '1' } };
 
-const READING = { extraConfig: 'disable_performance_standby = false' };
+const READING = { extraConfig: 'disable_performance_standby = false\nrequest_workers = 2' };
 
 async function readsEveryWriteAndRevocation(active: Site, standby: Site): Promise<void> {
   await until('the standby serves reads', async () => (await healthOf(standby.node)) === 473);
@@ -24,6 +24,10 @@ async function readsEveryWriteAndRevocation(active: Site, standby: Site): Promis
       const answer = await standby.call('GET', SECRET, undefined, { ...HERE, token });
       return answer.status !== 307 && answer;
     });
+  const onWorkers = async () =>
+    Number(/^vault_core_worker_served\S* (\d+)/m.exec(await metricsAfterRead(standby))?.[1] ?? 0);
+  await until('its request workers serve', async () => (await onWorkers()) > 0);
+  const before = await onWorkers();
   for (let n = 0; n < 10; n++) {
     const token = (await active.must('POST', 'auth/token/create', {})).auth.client_token;
     await (n % 2 === 0 ? active : standby).must('POST', SECRET, { data: { n } });
@@ -31,6 +35,7 @@ async function readsEveryWriteAndRevocation(active: Site, standby: Site): Promis
     await active.must('POST', 'auth/token/revoke', { token });
     assert.equal((await read(token)).status, 403);
   }
+  assert.ok((await onWorkers()) > before + 1, 'request workers have served reads');
   assert.equal((await standby.call('POST', SECRET, { data: {} }, HERE)).status, 307);
 }
 

@@ -1,6 +1,6 @@
 /** Performance standbys, in whole clusters of several nodes. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { testEnv } from '../../base/testing/env.ts';
 import type { Json } from '../../model/logical/request.ts';
@@ -10,6 +10,7 @@ import { loadProgress, storeProgress } from '../../replication/performance/rows.
 import { MemoryNetwork } from '../../replication/testing/memory-network.ts';
 import type { CoreConfig } from '../../requests/kernel/core.ts';
 import { tokenDeps } from '../../requests/kernel/matrix/steps.ts';
+import { GRANT_RENEW_MS } from '../../requests/workers/publisher.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { type Answered, type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { DR, PERFORMANCE } from '../../testing/sites.ts';
@@ -58,10 +59,16 @@ class Cluster extends SeveralNodes {
       'the standby serves',
       async () => (await this.outcome('read', 'sys/mounts')) === '200 standby',
     );
+    const { workers } = this.standby;
+    if (workers === undefined) return;
+    await this.env.clock.advance(GRANT_RENEW_MS);
+    const { served } = workers;
+    await this.send('read', 'kv/a');
+    assert.equal(workers.served, served + 1);
   }
 }
 
-async function clusters(config: Partial<CoreConfig>, ...prefixes: string[]) {
+async function clustersWith(workers: number, config: Partial<CoreConfig>, ...prefixes: string[]) {
   const env = testEnv();
   const network = new MemoryNetwork(env.timers);
   const all: Cluster[] = [];
@@ -80,6 +87,7 @@ async function clusters(config: Partial<CoreConfig>, ...prefixes: string[]) {
         ] as Json;
       },
     });
+    if (workers > 0) cluster.workers = { count: workers };
     all.push(cluster);
     await cluster.begin(2);
   }
@@ -94,13 +102,20 @@ async function clusters(config: Partial<CoreConfig>, ...prefixes: string[]) {
   return { a, b, link, clock: env.clock };
 }
 
+type Clusters = (config: Partial<CoreConfig>, ...prefixes: string[]) => ReturnType<typeof clustersWith>;
+
+function onEachThread(name: string, body: (clusters: Clusters, t: TestContext) => Promise<void>): void {
+  test(name, (t) => body((...given) => clustersWith(0, ...given), t));
+  test(`${name}, on a request worker`, (t) => body((...given) => clustersWith(1, ...given), t));
+}
+
 async function join(primary: Cluster, secondary: Cluster, paths: string): Promise<void> {
   await primary.write(`${paths}/primary/enable`);
   const token = at(await primary.write(`${paths}/primary/secondary-token`, { id: 'b' }), 'wrap_info.token');
   await secondary.write(`${paths}/secondary/enable`, { token });
 }
 
-test('a performance standby', async (t) => {
+onEachThread('a performance standby', async (clusters, t) => {
   const { a } = await clusters({ forwardsViaHeader: true }, 'a');
   await a.serves();
 
@@ -249,110 +264,138 @@ test('a performance standby', async (t) => {
   await a.close();
 });
 
-test('the standby of a DR primary keeps the promises of key material and stop_reads', async () => {
-  const safety = { ...SAFETY_DEFAULTS, writeLease: { secondaries: 1, ttlMs: 10_000, stopsReads: true } };
-  const { a, b, link, clock } = await clusters({ safety }, 'a', 'b');
-  await a.write('transit/keys/old');
+onEachThread(
+  'the standby of a DR primary keeps the promises of key material and stop_reads',
+  async (clusters) => {
+    const safety = { ...SAFETY_DEFAULTS, writeLease: { secondaries: 1, ttlMs: 10_000, stopsReads: true } };
+    const { a, b, link, clock } = await clusters({ safety }, 'a', 'b');
+    await a.write('transit/keys/old');
+    await join(a, b, DR);
+    await b.until('the secondary reports itself', async () => (await b.health()) === 472);
+    await clock.advance(3000);
+    await a.serves();
+    assert.equal(await b.outcome('read', 'kv/a', {}, a.token), '400 active');
+
+    link('cut');
+    await a.write('transit/keys/unconfirmed');
+    const uses = [
+      await a.outcome('update', 'transit/encrypt/unconfirmed', PLAIN),
+      await a.outcome('update', 'transit/encrypt/old', PLAIN),
+    ];
+    assert.deepEqual(uses, ['200 active', '200 standby']);
+
+    const { replication } = (a.active() as Node).vault.core;
+    await a.until('the write lease lapses', () => replication.isOutOfService());
+    assert.equal(await a.outcome('read', 'kv/a'), '503 active');
+    link('heal');
+    await a.until(
+      'the key is confirmed',
+      async () => (await a.outcome('update', 'transit/encrypt/unconfirmed', PLAIN)) === '200 standby',
+    );
+
+    await a.write(`${DR}/primary/demote`);
+    assert.equal(await a.outcome('read', 'kv/a'), '400 active');
+    for (const cluster of [a, b]) await cluster.close();
+  },
+);
+
+onEachThread(
+  'the standby of a performance secondary serves, unless it lacks a state or the data is partial',
+  async (clusters) => {
+    const { a, b, link, clock } = await clusters({}, 'a', 'b');
+    await join(a, b, PERFORMANCE);
+    const { core } = (b.active() as Node).vault;
+    b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
+    await b.serves();
+    assert.equal(await b.outcome('update', 'kv/a', { n: 1 }), '204 active');
+    assert.equal(at(await b.send('read', 'kv/a'), 'data.n'), 1);
+
+    link('cut');
+    const headers = { 'x-vault-index': String((await a.write('kv/a', { n: 2 })).headers['x-vault-index']) };
+    assert.equal(await b.outcome('read', 'kv/a'), '200 standby');
+    assert.equal(await b.outcome('read', 'kv/a', {}, b.token, { headers }), '412 active');
+    assert.equal(
+      await b.outcome('read', 'kv/a', {}, b.token, { headers: { 'x-vault-forward': 'active-node' } }),
+      '400 standby',
+    );
+    link('heal');
+    await b.until(
+      'the state arrives',
+      async () => (await b.outcome('read', 'kv/a', {}, b.token, { headers })) === '200 standby',
+    );
+
+    // The end of a connection stores the progress.
+    link('cut');
+    await clock.advance(100);
+    await core.store.transact(async (tx) =>
+      storeProgress(tx, { ...(await loadProgress(tx)), partial: true }),
+    );
+    assert.equal((await b.ask(b.standby, 'read', 'kv/a')).misdirected, true);
+    await b.until('health says so', async () => (await b.health()) === 429);
+    for (const cluster of [a, b]) await cluster.close();
+  },
+);
+
+onEachThread(
+  'after a promotion no standby node answers 412 to an index of the former primary',
+  async (clusters) => {
+    const { a, b, link } = await clusters({}, 'a', 'b');
+    await join(a, b, PERFORMANCE);
+    const { core } = (b.active() as Node).vault;
+    b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
+    link('cut');
+    for (let n = 1; n < 50; n++) await a.write('kv/a', { n });
+    const headers = { 'x-vault-index': String((await a.write('kv/a', { n: 50 })).headers['x-vault-index']) };
+    const read = async (cluster: Cluster) => {
+      await cluster.serves();
+      return cluster.outcome('read', 'kv/a', {}, cluster.token, { headers });
+    };
+    assert.equal(await read(b), '412 active');
+
+    await b.write(`${PERFORMANCE}/secondary/promote`);
+    assert.equal(await read(b), '200 standby');
+    link('heal');
+    await a.until('a is fenced', () => a.active()?.vault.core.replication.performance.mode() === 'secondary');
+    assert.equal(await read(a), '200 standby');
+    const token = at(await b.write(`${PERFORMANCE}/primary/secondary-token`, { id: 'a' }), 'wrap_info.token');
+    await a.write(`${PERFORMANCE}/secondary/update-primary`, { token });
+    await a.until('a has the data of b', async () => at(await a.send('read', 'kv/a'), 'data.n') === 0);
+    assert.equal(await read(a), '200 standby');
+    for (const cluster of [a, b]) await cluster.close();
+  },
+);
+
+onEachThread(
+  'a standby node does not serve the older data to a writer whose forwarded write has not arrived',
+  async (clusters, t) => {
+    const { a, b } = await clusters({}, 'a', 'b');
+    await join(a, b, PERFORMANCE);
+    const { core } = (b.active() as Node).vault;
+    b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
+    await b.serves();
+    const { ledger } = (a.active() as Node).vault.core.barrier;
+    const read = ledger.read.bind(ledger);
+    const stall = Promise.withResolvers<void>();
+    t.mock.method(ledger, 'read', (from: number, bytes: number) =>
+      stall.promise.then(() => read(from, bytes)),
+    );
+    assert.match(String(at(await b.write('kv/a', { n: 1 }), 'warnings')), /has not reached this secondary/);
+    assert.equal(await b.outcome('read', 'kv/a'), '412 active');
+    stall.resolve();
+    await b.serves();
+    assert.equal(at(await b.send('read', 'kv/a'), 'data.n'), 1);
+    for (const cluster of [a, b]) await cluster.close();
+  },
+);
+
+test('a worker of a standby node learns that its cluster has become a DR primary', async () => {
+  const { a, b, link } = await clustersWith(1, {}, 'a', 'b');
+  await a.serves();
   await join(a, b, DR);
   await b.until('the secondary reports itself', async () => (await b.health()) === 472);
-  await clock.advance(3000);
   await a.serves();
-  assert.equal(await b.outcome('read', 'kv/a', {}, a.token), '400 active');
-
   link('cut');
   await a.write('transit/keys/unconfirmed');
-  const uses = [
-    await a.outcome('update', 'transit/encrypt/unconfirmed', PLAIN),
-    await a.outcome('update', 'transit/encrypt/old', PLAIN),
-  ];
-  assert.deepEqual(uses, ['200 active', '200 standby']);
-
-  const { replication } = (a.active() as Node).vault.core;
-  await a.until('the write lease lapses', () => replication.isOutOfService());
-  assert.equal(await a.outcome('read', 'kv/a'), '503 active');
-  link('heal');
-  await a.until(
-    'the key is confirmed',
-    async () => (await a.outcome('update', 'transit/encrypt/unconfirmed', PLAIN)) === '200 standby',
-  );
-
-  await a.write(`${DR}/primary/demote`);
-  assert.equal(await a.outcome('read', 'kv/a'), '400 active');
-  for (const cluster of [a, b]) await cluster.close();
-});
-
-test('the standby of a performance secondary serves, unless it lacks a state or the data is partial', async () => {
-  const { a, b, link, clock } = await clusters({}, 'a', 'b');
-  await join(a, b, PERFORMANCE);
-  const { core } = (b.active() as Node).vault;
-  b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
-  await b.serves();
-  assert.equal(await b.outcome('update', 'kv/a', { n: 1 }), '204 active');
-  assert.equal(at(await b.send('read', 'kv/a'), 'data.n'), 1);
-
-  link('cut');
-  const headers = { 'x-vault-index': String((await a.write('kv/a', { n: 2 })).headers['x-vault-index']) };
-  assert.equal(await b.outcome('read', 'kv/a'), '200 standby');
-  assert.equal(await b.outcome('read', 'kv/a', {}, b.token, { headers }), '412 active');
-  assert.equal(
-    await b.outcome('read', 'kv/a', {}, b.token, { headers: { 'x-vault-forward': 'active-node' } }),
-    '400 standby',
-  );
-  link('heal');
-  await b.until(
-    'the state arrives',
-    async () => (await b.outcome('read', 'kv/a', {}, b.token, { headers })) === '200 standby',
-  );
-
-  // The end of a connection stores the progress.
-  link('cut');
-  await clock.advance(100);
-  await core.store.transact(async (tx) => storeProgress(tx, { ...(await loadProgress(tx)), partial: true }));
-  assert.equal((await b.ask(b.standby, 'read', 'kv/a')).misdirected, true);
-  await b.until('health says so', async () => (await b.health()) === 429);
-  for (const cluster of [a, b]) await cluster.close();
-});
-
-test('after a promotion no standby node answers 412 to an index of the former primary', async () => {
-  const { a, b, link } = await clusters({}, 'a', 'b');
-  await join(a, b, PERFORMANCE);
-  const { core } = (b.active() as Node).vault;
-  b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
-  link('cut');
-  for (let n = 1; n < 50; n++) await a.write('kv/a', { n });
-  const headers = { 'x-vault-index': String((await a.write('kv/a', { n: 50 })).headers['x-vault-index']) };
-  const read = async (cluster: Cluster) => {
-    await cluster.serves();
-    return cluster.outcome('read', 'kv/a', {}, cluster.token, { headers });
-  };
-  assert.equal(await read(b), '412 active');
-
-  await b.write(`${PERFORMANCE}/secondary/promote`);
-  assert.equal(await read(b), '200 standby');
-  link('heal');
-  await a.until('a is fenced', () => a.active()?.vault.core.replication.performance.mode() === 'secondary');
-  assert.equal(await read(a), '200 standby');
-  const token = at(await b.write(`${PERFORMANCE}/primary/secondary-token`, { id: 'a' }), 'wrap_info.token');
-  await a.write(`${PERFORMANCE}/secondary/update-primary`, { token });
-  await a.until('a has the data of b', async () => at(await a.send('read', 'kv/a'), 'data.n') === 0);
-  assert.equal(await read(a), '200 standby');
-  for (const cluster of [a, b]) await cluster.close();
-});
-
-test('a standby node does not serve the older data to a writer whose forwarded write has not arrived', async (t) => {
-  const { a, b } = await clusters({}, 'a', 'b');
-  await join(a, b, PERFORMANCE);
-  const { core } = (b.active() as Node).vault;
-  b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
-  await b.serves();
-  const { ledger } = (a.active() as Node).vault.core.barrier;
-  const read = ledger.read.bind(ledger);
-  const stall = Promise.withResolvers<void>();
-  t.mock.method(ledger, 'read', (from: number, bytes: number) => stall.promise.then(() => read(from, bytes)));
-  assert.match(String(at(await b.write('kv/a', { n: 1 }), 'warnings')), /has not reached this secondary/);
-  assert.equal(await b.outcome('read', 'kv/a'), '412 active');
-  stall.resolve();
-  await b.serves();
-  assert.equal(at(await b.send('read', 'kv/a'), 'data.n'), 1);
+  assert.equal(await a.outcome('update', 'transit/encrypt/unconfirmed', PLAIN), '200 active');
   for (const cluster of [a, b]) await cluster.close();
 });

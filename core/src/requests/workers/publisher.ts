@@ -171,7 +171,6 @@ export class Publisher {
     const node = this.#node;
     const { barrier, ha } = node.core;
     if (this.access.sequence() < this.#factsChangedIn || barrier.ledger.frozen()) return 0;
-    if (node.standby !== undefined || node.core.replication.performance.mode() === 'secondary') return 0;
     if (!hasWholeData(node.core) || hasLateWrites(node.core) || ha.database.isUnreachable()) return 0;
     const leaseMs = node.standby === undefined ? ha.leaseLeftMs?.() : undefined;
     return Math.min(GRANT_MS_MAX, node.servesForMs(), leaseMs ?? GRANT_MS_MAX);

@@ -1,11 +1,11 @@
-/** Workers on the primaries of DR and performance replication, and on the active node of a cluster. */
+/** Workers on a DR primary, on the clusters of a performance replication set, and on the active node of a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { untilIdle } from '../../base/testing/env.ts';
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
 import { RaftNodes } from '../../testing/raft-nodes.ts';
 import { Regions } from '../../testing/regions.ts';
-import { sitesWithWorkers, workersOf } from '../../testing/served.ts';
+import { AuditFiles, sitesWithWorkers, statuses, workersOf } from '../../testing/served.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { DR, PERFORMANCE, Sites } from '../../testing/sites.ts';
 import { INDEX_HEADER } from '../kernel/consistency/index-header.ts';
@@ -94,23 +94,98 @@ test('with stop_reads, no answer of a worker leaves after the write lease', asyn
   assert.match((await late).text('errors'), /write lease of this primary has lapsed/);
 });
 
-test('the workers of a performance primary write for its secondary, whose own workers hand over', async () => {
+async function performancePair() {
   const regions = sitesWithWorkers(new Regions());
+  const audit = new AuditFiles();
+  regions.openAuditDevice = audit.open;
   const [a, b] = [await regions.add('a'), await regions.add('b')];
   await a.write('sys/mounts/kv', { type: 'kv-v2' });
+  await a.write('kv/data/x', { data: { value: 0 } });
   await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
   await regions.join(a, b);
-  await regions.env.clock.advance(GRANT_RENEW_MS);
+  const inStep = () => regions.inStep(a, b).then(() => regions.env.clock.advance(GRANT_RENEW_MS));
+  await inStep();
+  const [reader] = workersOf(b);
+  assert.equal(await reader.get('x'), 0);
+  return { regions, a, b, reader, audit, inStep };
+}
+
+test('the workers of a performance secondary follow writes, the set keyring and the filter', async () => {
+  const { regions, a, reader, inStep } = await performancePair();
   const [one, two] = workersOf(a);
   const index = (await one.put('x', 1)).headers[INDEX_HEADER];
   assert.ok(index);
   assert.notEqual((await two.put('x', 2)).headers[INDEX_HEADER], index);
-  await regions.inStep(a, b);
-  const served = b.workers?.served;
-  assert.equal((await b.read('kv/data/x')).at('data.data.value'), 2);
-  await regions.settle(b.write('kv/data/x', { data: { value: 3 } }));
-  assert.equal(b.workers?.served, served);
-  assert.equal(await one.get('x'), 3);
+  await regions.settle(reader.try('update', 'kv/data/x', { data: { value: 3 } }));
+  assert.deepEqual([await one.get('x'), await reader.get('x')], [3, 3]);
+  await a.write('sys/rotate');
+  await a.write('kv/data/x', { data: { value: 4 } });
+  await inStep();
+  assert.equal(await reader.get('x'), 4);
+  await regions.settle(a.write(`${PERFORMANCE}/primary/paths-filter/b`, { mode: 'deny', paths: ['kv/'] }));
+  await inStep();
+  assert.equal((await regions.settle(reader.try('read', 'kv/data/x'))).status, 404);
+});
+
+test('a request that turns out to write shared data leaves its worker with one token use and one audit entry', async () => {
+  const { regions, a, b, reader, audit, inStep } = await performancePair();
+  await a.write('sys/mounts/transit', { type: 'transit' });
+  await inStep();
+  const token = (await b.write('auth/token/create', { num_uses: 2 })).text('auth.client_token');
+  await b.write('sys/audit/own', { type: 'file', local: true, options: { file_path: 'b' } });
+  const encrypt = ['update', 'transit/encrypt/new', { plaintext: 'eA==' }, token] as const;
+  assert.equal((await regions.settle(reader.try(...encrypt))).status, 200);
+  assert.deepEqual(audit.lines, ['b request transit/encrypt/new', 'b response transit/encrypt/new']);
+  assert.equal((await reader.send(...encrypt)).status, 200);
+  assert.equal((await reader.try(...encrypt)).status, 403);
+});
+
+test('the batch tokens of a performance secondary count towards the rotation of the set keyring', async () => {
+  const { b, reader } = await performancePair();
+  await reader.try('update', 'auth/token/create', { type: 'batch', policies: ['default'] });
+  assert.equal(b.vault.core.barrier.takeCipherUses(), 1);
+});
+
+test('no worker of a performance secondary answers without a required state, or the late write of a client', async (t) => {
+  const { regions, a, b, reader, inStep } = await performancePair();
+  const { ledger } = a.vault.core.barrier;
+  const read = ledger.read.bind(ledger);
+  const stall = Promise.withResolvers<void>();
+  t.mock.method(ledger, 'read', (from: number, bytes: number) => stall.promise.then(() => read(from, bytes)));
+  const { headers } = await a.write('kv/data/x', { data: { value: 1 } });
+  const withIndex = ['read', 'kv/data/x', {}, b.keys.root, undefined, headers] as const;
+  assert.equal((await regions.settle(reader.try(...withIndex))).status, 412);
+  assert.equal(await reader.get('x'), 0);
+  const ownWrite = b.write('kv/data/x', { data: { value: 2 } }).then(() => reader.try('read', 'kv/data/x'));
+  assert.equal((await regions.settle(ownWrite)).status, 412);
+  stall.resolve();
+  await inStep();
+  assert.equal((await reader.send(...withIndex)).at('data.data.value'), 2);
+});
+
+test('no worker answers from the partial data of a resynchronization, not even a read that began before', async () => {
+  const { regions, a, b, reader, inStep } = await performancePair();
+  const { network } = regions;
+  network.cut(a.address, b.address);
+  for (const name of ['x', 'y']) await a.write(`kv/data/${name}`, { data: { value: 1 } });
+  const { ledger } = a.vault.core.barrier;
+  await ledger.truncateBefore(ledger.head().index + 1);
+  const deliver = reader.worker.toWriter.hold();
+  const reads = [reader.try('list', 'kv/metadata/')];
+  const { barrier, replication } = b.vault.core;
+  const unwatch = barrier.ledger.onChange(() => {
+    if (!replication.performance.isPartial()) return;
+    unwatch();
+    network.cut(a.address, b.address);
+    deliver();
+    reads.push(reader.try('read', 'kv/data/x'));
+  });
+  network.heal(a.address, b.address);
+  await regions.until('partial', () => reads.length === 2);
+  assert.deepEqual(statuses(await regions.settle(Promise.all(reads))), { 503: 2 });
+  network.heal(a.address, b.address);
+  await inStep();
+  assert.equal(await reader.get('x'), 1);
 });
 
 async function servedValue(nodes: SeveralNodes, node: Node): Promise<unknown> {
