@@ -46,8 +46,8 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'forwarded-is-authorized',
     file: 'requests/kernel/matrix/matrix.ts',
-    find: "inside: [\n      'confirmReplicated',\n      FORWARDED_CALLER,",
-    replace: "inside: ['confirmReplicated', { token: ['adoptCaller'], open: ['identify'] },",
+    find: "['adoptCaller', 'authorize']",
+    replace: "['adoptCaller']",
     breaks: 'the primary trusts the stale policies of a secondary',
     profile: 'performance',
   },

@@ -8,19 +8,18 @@ import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import { confirmRead } from '../consistency/standby-read.ts';
 import { refusalOf } from '../response/respond.ts';
 import { countFailedLogin } from './lockout.ts';
-import type { FailureStep } from './matrix.ts';
 import { auditRecord, type Pass } from './pass.ts';
 import { tokenDeps } from './steps.ts';
 
-export const FAILURE_STEPS: {
-  readonly [step in FailureStep]: (pass: Pass, refusal: Refusal) => Promise<Refusal>;
-} = {
+export type FailureStep = keyof typeof FAILURE_STEPS;
+
+export const FAILURE_STEPS = {
   countFailedLogin,
   undoIntent,
   spendUse,
   confirmRead: (pass, refusal) => confirmRead(pass).then(() => refusal),
   auditRefusal,
-};
+} as const satisfies Record<string, (pass: Pass, refusal: Refusal) => Promise<Refusal>>;
 
 /** Revokes a dynamic secret that no client will get. If its creation has an unknown outcome, or this fails, its lease expires. */
 async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Promise<Refusal> {

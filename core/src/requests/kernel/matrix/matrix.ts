@@ -13,46 +13,8 @@
  * What is not in the table cannot happen: a step that a row does not name never runs for that kind.
  */
 
-export type Step =
-  | 'validate'
-  | 'identify'
-  | 'authenticate'
-  | 'confirmReplicated'
-  | 'adoptCaller'
-  | 'authorize'
-  | 'authorizeDrOperation'
-  | 'spendUse'
-  | 'auditRequest'
-  | 'refuseLocked'
-  | 'place'
-  | 'admitForwarded'
-  | 'describe'
-  | 'takeCall'
-  | 'ask'
-  | 'intend'
-  | 'reserveAhead'
-  | 'handle'
-  | 'takeResponse'
-  | 'confirmWhole'
-  | 'confirmSharedData'
-  | 'confirmRead'
-  | 'writeIdentity'
-  | 'forgetFailures'
-  | 'requireMfa'
-  | 'grantToken'
-  | 'registerLease'
-  | 'compose'
-  | 'composeForwarded'
-  | 'wrap'
-  | 'reserveLeases'
-  | 'wrapLate'
-  | 'refuseCommitted'
-  | 'awaitSecondaries'
-  | 'awaitKeys'
-  | 'auditResponse'
-  | 'recordLocally';
-
-export type FailureStep = 'countFailedLogin' | 'undoIntent' | 'spendUse' | 'confirmRead' | 'auditRefusal';
+import type { FailureStep } from './failure-steps.ts';
+import type { Step } from './steps.ts';
 
 export type Row = {
   readonly before: readonly Step[];
@@ -86,7 +48,15 @@ export type Kind =
   | 'help';
 
 const CALLER = { token: ['authenticate', 'authorize', 'spendUse'], open: ['identify'] } as const;
-const FORWARDED_CALLER = { token: ['adoptCaller', 'authorize'], open: ['identify'] } as const;
+
+/** The primary trusts no secondary: it checks filter, policies and placement again in each transaction. */
+const CHECKS_OF_PRIMARY: Column<Step> = [
+  'confirmReplicated',
+  { token: ['adoptCaller', 'authorize'], open: ['identify'] },
+  'validate',
+  'auditRequest',
+  'admitForwarded',
+];
 
 export const MATRIX: { readonly [kind in Kind]: Readonly<Record<Variant, Row>> } = {
   bare: row({ before: ['validate', 'handle', 'compose'], failed: ['auditRefusal'] }),
@@ -155,25 +125,8 @@ export const MATRIX: { readonly [kind in Kind]: Readonly<Record<Variant, Row>> }
     failed: [{ token: ['spendUse'] }, 'auditRefusal'],
   }),
   forwarded: row({
-    ahead: [
-      'confirmReplicated',
-      FORWARDED_CALLER,
-      'validate',
-      'auditRequest',
-      'admitForwarded',
-      'takeCall',
-      'ask',
-    ],
-    inside: [
-      'confirmReplicated',
-      FORWARDED_CALLER,
-      'validate',
-      'auditRequest',
-      'admitForwarded',
-      'handle',
-      { open: ['writeIdentity'] },
-      'composeForwarded',
-    ],
+    ahead: [...CHECKS_OF_PRIMARY, 'takeCall', 'ask'],
+    inside: [...CHECKS_OF_PRIMARY, 'handle', { open: ['writeIdentity'] }, 'composeForwarded'],
     after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['auditRefusal'],
   }),

@@ -21,10 +21,10 @@ import type { StepAside } from '../routing/gate.ts';
 import { confirmMount } from '../routing/locate-target.ts';
 import { reroute } from '../routing/reroute.ts';
 import { FAILURE_STEPS } from './failure-steps.ts';
-import { type Kind, MATRIX, type Row, type Step } from './matrix.ts';
+import { type Kind, MATRIX, type Row } from './matrix.ts';
 import { enter, type Pass, restart } from './pass.ts';
 import { inItsTurn } from './serial.ts';
-import { handlerOf, keepIntent, STEPS } from './steps.ts';
+import { handlerOf, keepIntent, STEPS, type Step } from './steps.ts';
 
 export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   const isAboutStandby = pass.state === 'standby' && pass.standby === undefined;

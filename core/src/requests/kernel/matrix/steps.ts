@@ -51,7 +51,6 @@ import { type Validated, validateFields } from '../validation/fields.ts';
 import { checkRequestSyntax } from '../validation/strict-parsing.ts';
 import { refuseUnsupportedHeaders } from '../validation/unsupported.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
-import type { Step } from './matrix.ts';
 import { refuseCommitted, requireMfa } from './mfa.ts';
 import { auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
 
@@ -454,7 +453,9 @@ async function recordLocally(pass: Pass): Promise<void> {
   }
 }
 
-export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | void } = {
+export type Step = keyof typeof STEPS;
+
+export const STEPS = {
   validate,
   identify,
   authenticate,
@@ -492,4 +493,4 @@ export const STEPS: { readonly [step in Step]: (pass: Pass) => Promise<void> | v
   awaitKeys,
   auditResponse,
   recordLocally,
-};
+} as const satisfies Record<string, (pass: Pass) => Promise<void> | void>;
