@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { untilIdle } from '@holdfast/core/base/testing/env';
-import { decodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
+import { DR_CODEC } from '@holdfast/core/replication/dr/protocol/frames';
 import { enable } from '@holdfast/core/replication/testing/pair';
 import { type Cluster, World } from '@holdfast/core/replication/testing/world';
 import { MemoryDisk, memoryEngine } from '@holdfast/core/storage/engine/memory';
@@ -132,7 +132,7 @@ function countQuestions({ network }: World): () => number {
       const connection = await at(address).connect(...asked);
       const send = connection.send.bind(connection);
       connection.send = (bytes) => {
-        if (!['ping', 'pong', 'ack'].includes(decodeFrame(bytes).kind)) questions += 1;
+        if (!['ping', 'pong', 'ack'].includes(DR_CODEC.decode(bytes).kind)) questions += 1;
         return send(bytes);
       };
       return connection;

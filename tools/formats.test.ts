@@ -13,7 +13,7 @@ import {
   toHex,
   utf8,
 } from '@holdfast/core/base/bytes';
-import { encodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
+import { DR_CODEC } from '@holdfast/core/replication/dr/protocol/frames';
 import { openActivation } from '@holdfast/core/replication/link/enroll/activation';
 import { parsePublicKey } from '@holdfast/core/replication/link/enroll/public-key';
 import { encodeMessages } from '@holdfast/core/storage/archive/message';
@@ -87,9 +87,9 @@ test('frames.md', () => {
   const onTheWire = (frame: Bytes) => frame.length.toString(16).padStart(8, '0') + toHex(frame);
   assert.equal(
     example('frames.md', 'follow'),
-    onTheWire(encodeFrame({ kind: 'follow', index: 258, hash: 'aa'.repeat(32) })),
+    onTheWire(DR_CODEC.encode({ kind: 'follow', index: 258, hash: 'aa'.repeat(32) })),
   );
-  assert.equal(example('frames.md', 'ack'), onTheWire(encodeFrame({ kind: 'ack', index: 258 })));
+  assert.equal(example('frames.md', 'ack'), onTheWire(DR_CODEC.encode({ kind: 'ack', index: 258 })));
 });
 
 test('snapshot.md', () => {

@@ -1,7 +1,7 @@
 /** Valid frames and records to begin with: one of each shape. */
 
 import { FETCH_KEYS_MAX, RECORD_OPS_MAX } from '../../core/src/base/limits.ts';
-import { encodeFrame, type Frame } from '../../core/src/replication/dr/protocol/frames.ts';
+import { DR_CODEC, type Frame } from '../../core/src/replication/dr/protocol/frames.ts';
 import type { Epoch, Head } from '../../core/src/storage/ledger/ledger.ts';
 import { encodeRecord } from '../../core/src/storage/ledger/wal/record.ts';
 
@@ -80,7 +80,7 @@ export function frameSeeds(): readonly Uint8Array[] {
     { kind: 'scan-request', id: 4, after: 'local/a', bytes: 4096 },
     { kind: 'range-request', id: 4, class: 'local', path: 'ff' },
   ];
-  return frames.map(encodeFrame);
+  return frames.map((frame) => DR_CODEC.encode(frame));
 }
 
 /** The most changes that a record may have, and one change of a large value. */
@@ -106,5 +106,5 @@ export function largeFrames(): readonly Uint8Array[] {
     { kind: 'entries-answer', id: 1, entries, more: true },
     { kind: 'fetch-request', id: 3, class: 'local', keys: entries.map(() => HASH) },
   ];
-  return frames.map(encodeFrame);
+  return frames.map((frame) => DR_CODEC.encode(frame));
 }

@@ -20,7 +20,7 @@ import { parseDuration } from '../../core/src/base/time.ts';
 import { compileAcl } from '../../core/src/model/policy/compile.ts';
 import { parsePolicy } from '../../core/src/model/policy/policy.ts';
 import { parseJwt } from '../../core/src/model/wrapping/jwt.ts';
-import { decodeFrame, encodeFrame } from '../../core/src/replication/dr/protocol/frames.ts';
+import { DR_CODEC } from '../../core/src/replication/dr/protocol/frames.ts';
 import { MalformedFrame } from '../../core/src/replication/link/frames/wire.ts';
 import { decodeRecord, encodeRecord } from '../../core/src/storage/ledger/wal/record.ts';
 import { canonicalPath, readQuery, readTarget } from '../../server/src/http/path.ts';
@@ -248,9 +248,9 @@ export const TARGETS: readonly Target[] = [
     seeds: frameSeeds(),
     dictionary: ['\u0000\u0000\u0000\u0000', '\u007f\u007f\u007f\u007f', 'shared/', 'local/'],
     run: (input) => {
-      const frame = decodeFrame(input);
+      const frame = DR_CODEC.decode(input);
       // Large ones are there for what reading costs.
-      return input.length > 64 * KIBIBYTE ? frame : decodeFrame(encodeFrame(frame));
+      return input.length > 64 * KIBIBYTE ? frame : DR_CODEC.decode(DR_CODEC.encode(frame));
     },
     refuses: (failure) => failure instanceof MalformedFrame,
     inputBytesMax: 64 * KIBIBYTE,

@@ -1,6 +1,6 @@
 /** What happens to the content of disks behind everybody's back: rot, clones, and formats of a later release. */
 import { toHex } from '@holdfast/core/base/bytes';
-import { decodeFrame, encodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
+import { DR_CODEC } from '@holdfast/core/replication/dr/protocol/frames';
 import { CURRENT_ROW, encodeDocument } from '@holdfast/core/storage/ledger/layout/rows';
 import { hashOf } from '../world/crypto.ts';
 import type { SimDisk } from '../world/disk.ts';
@@ -96,7 +96,7 @@ export async function startOverFutureStore(world: World, machine: Machine): Prom
 export function speakFuture(world: World, from: Machine, to: Machine, random: Random): () => void {
   world.network.tamper = (sender, receiver, frame) => {
     if (sender !== from.name || receiver !== to.name || frame[0] !== 8 || !random.chance(0.2)) return frame;
-    const decoded = decodeFrame(frame);
+    const decoded = DR_CODEC.decode(frame);
     if (decoded.kind !== 'records') return frame;
     const sha256 = hashOf(world.scenario.realCrypto);
     const records = decoded.records.map((record) => {
@@ -105,7 +105,7 @@ export function speakFuture(world: World, from: Machine, to: Machine, random: Ra
       return { index: record.index, hash: toHex(sha256(bytes)), bytes };
     });
     world.note('fault', `records for ${to.name} are of a later release`);
-    return encodeFrame({ ...decoded, records });
+    return DR_CODEC.encode({ ...decoded, records });
   };
   return () => {
     world.network.tamper = undefined;

@@ -1,12 +1,12 @@
 /** Frames as the checkers read them: what was changed on its way is none. */
-import { decodeFrame, type Frame } from '@holdfast/core/replication/dr/protocol/frames';
+import { DR_CODEC, type Frame } from '@holdfast/core/replication/dr/protocol/frames';
 import { CODEC } from '@holdfast/core/replication/performance/frames';
 import type { Route } from '../world/network.ts';
 import type { Transmission } from './checker.ts';
 
 export function frameIn(bytes: Uint8Array): Frame | undefined {
   try {
-    return decodeFrame(bytes);
+    return DR_CODEC.decode(bytes);
   } catch {
     return undefined;
   }

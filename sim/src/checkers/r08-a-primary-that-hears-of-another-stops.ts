@@ -1,5 +1,5 @@
-import { decodeFrame } from '@holdfast/core/replication/dr/protocol/frames';
-import type { Hello } from '@holdfast/core/replication/dr/protocol/hello';
+import { DR_CODEC } from '@holdfast/core/replication/dr/protocol/frames';
+import type { Hello } from '@holdfast/core/replication/dr/protocol/handshake';
 import type { Epoch } from '@holdfast/core/storage/ledger/ledger';
 import { succeeded } from '../world/api.ts';
 import { EPOCHS_KEY } from '../world/history.ts';
@@ -72,13 +72,13 @@ export const R8: Invariant = {
 
 function refusedAsStranger(frame: Uint8Array): boolean {
   if (frame[0] !== REFUSE) return false;
-  const decoded = decodeFrame(frame);
+  const decoded = DR_CODEC.decode(frame);
   return decoded.kind === 'refuse' && decoded.code !== 'fenced';
 }
 
 function helloIn(frame: Uint8Array): Hello | undefined {
   try {
-    const decoded = decodeFrame(frame);
+    const decoded = DR_CODEC.decode(frame);
     return decoded.kind === 'hello' ? decoded : undefined;
   } catch {
     return undefined;

@@ -4,7 +4,7 @@ import type { ReplicationDeps } from './deps.ts';
 import type { LocalCluster } from './local-cluster.ts';
 import type { RpcHandler } from './peer-rpc.ts';
 import type { SessionView } from './primary/session-view.ts';
-import type { Hello } from './protocol/hello.ts';
+import type { Hello } from './protocol/handshake.ts';
 import type { Role } from './role.ts';
 import type { RoleRow } from './rows.ts';
 import type { SecondaryView } from './secondary/view.ts';

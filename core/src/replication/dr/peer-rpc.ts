@@ -19,7 +19,7 @@ import { MalformedFrame } from '../link/frames/wire.ts';
 import type { Connection, ReplicationNetwork } from '../link/network.ts';
 import { addressesOf, materialOf, type PrimaryLink } from '../link/primary-link.ts';
 import { ALPN_DR, type Channel, channelOver } from './protocol/frames.ts';
-import type { RpcFrame } from './protocol/rpc.ts';
+import type { RpcFrame } from './protocol/handshake.ts';
 import type { Peer } from './rows.ts';
 
 /** `rekey` is JSON. `proof` is its MAC under the lineage key, so a token alone cannot install key shares of its choice. */

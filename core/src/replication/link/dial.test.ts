@@ -5,7 +5,7 @@ import { createScope } from '../../base/scope.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { contents, open, write } from '../../storage/ledger/testing/world.ts';
 import { SyncRequests } from '../sync/client.ts';
-import { SYNC_FRAMES, type SyncFrame, type SyncRequest, type SyncResponse } from '../sync/frames.ts';
+import { SYNC_FRAMES, type SyncRequest, type SyncResponse } from '../sync/frames.ts';
 import { newProgress } from '../sync/progress.ts';
 import { runSync } from '../sync/run.ts';
 import { serveSyncRequest } from '../sync/server.ts';
@@ -14,19 +14,15 @@ import { type ClientProtocol, dial, RefusedByPrimary } from './dial.ts';
 import { createSecondaryLeaf, createSetCa } from './enroll/ca.ts';
 import { storeCertificate, storeKeyPair } from './enroll/credentials.ts';
 import { expectFrame, FrameChannel } from './frames/channel.ts';
-import { FrameCodec, type FrameTable } from './frames/codec.ts';
+import { FrameCodec } from './frames/codec.ts';
+import * as fields from './frames/fields.ts';
 import type { Connection } from './network.ts';
 import type { PrimaryLink } from './primary-link.ts';
 
 /** A protocol other than DR's: one frame of its own, and the sync frames. */
-type Greeting = { readonly kind: 'greeting'; readonly text: string };
-type Frame = Greeting | SyncFrame;
-const GREETING: FrameTable<Greeting>['greeting'] = {
-  number: 1,
-  write: (to, { text }) => to.text(text),
-  read: (from) => ({ kind: 'greeting', text: from.text() }),
-};
-const CODEC = new FrameCodec<Frame>({ greeting: GREETING, ...SYNC_FRAMES });
+const GREETING = fields.frame(1, 'greeting', { text: fields.text });
+type Frame = fields.Of<typeof GREETING> | SyncRequest | SyncResponse;
+const CODEC = new FrameCodec<Frame>([GREETING, ...SYNC_FRAMES]);
 const WAIT_MS = 1000;
 
 function protocol(text: string): ClientProtocol<Frame, void> {
@@ -109,6 +105,6 @@ test('nothing is sent to a peer that does not match the pin', async () => {
 });
 
 test('a frame table that uses a number twice is rejected', () => {
-  const table = { greeting: { ...GREETING, number: SYNC_FRAMES['head-request'].number }, ...SYNC_FRAMES };
+  const table = [{ ...GREETING, number: 13 }, ...SYNC_FRAMES];
   assert.throws(() => new FrameCodec<Frame>(table), /used twice/);
 });

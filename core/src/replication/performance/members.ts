@@ -1,6 +1,6 @@
 /** The clusters of a replication set as they report each other, for the topology. A promotion records their IDs (`gap.ts`). */
 import { SECONDARIES_MAX } from '../../base/limits.ts';
-import type { FrameReader, FrameWriter } from '../link/frames/wire.ts';
+import { frame, list, mapped, type Of, shown, signed, struct } from '../link/frames/fields.ts';
 import type { LinkedCluster, PerformanceDeps } from './deps.ts';
 
 export type SetMember = LinkedCluster & {
@@ -9,11 +9,33 @@ export type SetMember = LinkedCluster & {
   readonly drSecondaries: readonly LinkedCluster[];
 };
 
-/** A secondary sends itself, and a primary every member that it knows. */
-export type Members = { readonly kind: 'members'; readonly members: readonly SetMember[] };
-
 const DR_SECONDARIES_MAX = 8;
 const TEXT_LENGTH_MAX = 200;
+
+const SHOWN = shown(TEXT_LENGTH_MAX);
+const CLUSTER = {
+  clusterName: SHOWN,
+  apiAddress: SHOWN,
+  connected: mapped(
+    signed,
+    (is: boolean | null) => Number(is ?? -1),
+    (sent) => (sent < 0 ? null : sent > 0),
+  ),
+  lagSeconds: mapped(
+    signed,
+    (lag: number | null) => lag ?? -1,
+    (sent) => (sent < 0 ? null : sent),
+  ),
+};
+const MEMBER = struct({
+  secondaryId: SHOWN,
+  ...CLUSTER,
+  drSecondaries: list(DR_SECONDARIES_MAX, struct(CLUSTER)),
+});
+
+/** A secondary sends itself, and a primary every member that it knows. */
+export const MEMBERS = frame(66, 'members', { members: list(SECONDARIES_MAX + 1, MEMBER) });
+export type Members = Of<typeof MEMBERS>;
 
 export function ownMember(deps: PerformanceDeps, secondaryId: string): SetMember {
   const { clusterName = '', apiAddress } = deps.identity('');
@@ -46,45 +68,4 @@ export class MemberExchange {
     this.#sent = json;
     await send({ kind: 'members', members });
   }
-}
-
-export function writeMembers(to: FrameWriter, { members }: Members): void {
-  to.list(members, (member) =>
-    writeCluster(to.text(member.secondaryId), member).list(member.drSecondaries, (dr) =>
-      writeCluster(to, dr),
-    ),
-  );
-}
-
-export function readMembers(from: FrameReader): Members {
-  const member = () => ({
-    secondaryId: readText(from),
-    ...readCluster(from),
-    drSecondaries: from.list(DR_SECONDARIES_MAX, () => readCluster(from)),
-  });
-  return { kind: 'members', members: from.list(SECONDARIES_MAX + 1, member) };
-}
-
-function writeCluster(to: FrameWriter, { clusterName, apiAddress, connected, lagSeconds }: LinkedCluster) {
-  return to
-    .text(clusterName.slice(0, TEXT_LENGTH_MAX))
-    .text(apiAddress.slice(0, TEXT_LENGTH_MAX))
-    .signed(connected === null ? -1 : Number(connected))
-    .signed(lagSeconds ?? -1);
-}
-
-function readCluster(from: FrameReader): LinkedCluster {
-  const [clusterName, apiAddress] = [readText(from), readText(from)];
-  const [connected, lag] = [from.signed(), from.signed()];
-  return {
-    clusterName,
-    apiAddress,
-    connected: connected < 0 ? null : connected > 0,
-    lagSeconds: lag < 0 ? null : lag,
-  };
-}
-
-/** It appears in terminals, so control characters are removed. */
-function readText(from: FrameReader): string {
-  return from.text().replace(/\p{C}/gu, '').slice(0, TEXT_LENGTH_MAX);
 }

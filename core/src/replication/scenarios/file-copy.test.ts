@@ -9,7 +9,7 @@ import { memoryVolume, VolumeDisk } from '../../storage/engine/testing/memory-vo
 import type { Volume } from '../../storage/engine/volume.ts';
 import { convertStore } from '../../storage/ledger/folder/conversion.ts';
 import { FolderEngine } from '../../storage/ledger/folder/engine.ts';
-import { decodeFrame } from '../dr/protocol/frames.ts';
+import { DR_CODEC } from '../dr/protocol/frames.ts';
 import { enable, promote } from '../testing/pair.ts';
 import { type Cluster, type ClusterOptions, CONNECT, World } from '../testing/world.ts';
 
@@ -72,7 +72,7 @@ async function setUp(options: { a?: ClusterOptions; b?: ClusterOptions } = {}) {
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
   const traffic: Bytes[] = [];
   world.network.onFrame = (frame) => traffic.push(frame.slice());
-  const count = (kind: string) => traffic.filter((frame) => decodeFrame(frame).kind === kind).length;
+  const count = (kind: string) => traffic.filter((frame) => DR_CODEC.decode(frame).kind === kind).length;
   /** Resolves when some of the files have arrived. */
   const begin = async () => {
     const token = await a.token('b');
@@ -126,7 +126,7 @@ test('no own entry is in the traffic, whether it is current, overwritten or dele
   }
   await enable(a, b);
   const pieces = traffic
-    .map(decodeFrame)
+    .map((frame) => DR_CODEC.decode(frame))
     .flatMap((frame) => (frame.kind === 'piece-answer' ? frame.piece : []));
   assert.ok(Buffer.concat(pieces).includes('replicated in the same commit'));
   for (const text of ['MARK', 'own/']) assert.equal(Buffer.concat(traffic).includes(text), false, text);

@@ -9,9 +9,9 @@ import {
 } from '../../base/limits.ts';
 import { createScope } from '../../base/scope.ts';
 import type { Epoch } from '../../storage/ledger/ledger.ts';
-import { ALPN_DR, decodeFrame, encodeFrame, type Frame } from '../dr/protocol/frames.ts';
+import { ALPN_DR, DR_CODEC, type Frame } from '../dr/protocol/frames.ts';
 import { NO_HEAD } from '../dr/protocol/greeting.ts';
-import type { Hello } from '../dr/protocol/hello.ts';
+import type { Hello } from '../dr/protocol/handshake.ts';
 import { proven } from '../dr/protocol/lineage-proof.ts';
 import { linkOfPayload } from '../link/enroll/activation.ts';
 import { type KeyPair, loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
@@ -49,10 +49,10 @@ async function stage(): Promise<{
   };
   const connect = async (hello: Partial<Hello> = {}, sign = (plain: Hello) => plain): Promise<Attacker> => {
     const connection = await dial();
-    const send = (frame: Frame) => connection.send(encodeFrame(frame));
+    const send = (frame: Frame) => connection.send(DR_CODEC.encode(frame));
     const next = async () => {
       const bytes = await world.settle(connection.receive());
-      return bytes === undefined ? undefined : decodeFrame(bytes);
+      return bytes === undefined ? undefined : DR_CODEC.decode(bytes);
     };
     const plain: Hello = {
       kind: 'hello',

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../base/scope.ts';
-import { ALPN_DR, decodeFrame, encodeFrame } from '../dr/protocol/frames.ts';
+import { ALPN_DR, DR_CODEC } from '../dr/protocol/frames.ts';
 import { helloOf } from '../dr/protocol/greeting.ts';
 import { readRole } from '../dr/role-store.ts';
 import { TEXT } from '../dr/texts.ts';
@@ -129,9 +129,9 @@ test('an initial sync waits while another process of the same cluster is connect
   const twin = await world.network.at('twin:8201').connect(a.address, options, createScope().signal);
   const who = { setId, clusterId: c.clusterId, instanceId: 'twin', software: '' };
   const hello = { ...who, apiAddress: '', clusterAddresses: [] };
-  await twin.send(encodeFrame(helloOf(c.env, hello, link.secondaryId, 'bootstrap', c.ledger)));
+  await twin.send(DR_CODEC.encode(helloOf(c.env, hello, link.secondaryId, 'bootstrap', c.ledger)));
   const answer = await world.settle(twin.receive());
-  assert.equal(answer && decodeFrame(answer).kind, 'welcome');
+  assert.equal(answer && DR_CODEC.decode(answer).kind, 'welcome');
   world.network.heal(a.address, c.address);
   await world.until('c is refused', async () =>
     String((await c.status())['last_error']).includes('another process'),

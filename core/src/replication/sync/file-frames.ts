@@ -2,86 +2,40 @@
  * The requests and responses of a file copy. The secondary names no file and no offset: it can only ask for the next bytes of
  * the checkpoint that the primary has taken for it.
  */
-import type { Bytes } from '../../base/bytes.ts';
 import { type Checkpoint, PIECE_BYTES_MAX } from '../../storage/ledger/copy/by-files.ts';
-import type { FrameTable } from '../link/frames/codec.ts';
 import {
-  type FrameReader,
-  type FrameWriter,
-  MalformedFrame,
-  readHead,
-  writeHead,
-} from '../link/frames/wire.ts';
+  bytes,
+  checked,
+  type Field,
+  frame,
+  list,
+  number,
+  type Of,
+  optional,
+  struct,
+  textUpTo,
+} from '../link/frames/fields.ts';
+import { HEAD } from '../link/frames/ledger-fields.ts';
 
 /** Enough for a terabyte in tables of 16 MiB. */
 const FILES_MAX = 100_000;
 const NAME_BYTES_MAX = 64;
 
-/** `format` is that of the secondary's store. */
-export type CheckpointRequest = {
-  readonly kind: 'checkpoint-request';
-  readonly id: number;
-  readonly format: number;
-};
-/** No checkpoint: the primary has another storage engine or format, or could not take one. */
-type CheckpointAnswer = {
-  readonly kind: 'checkpoint-answer';
-  readonly id: number;
-  readonly checkpoint: Checkpoint | undefined;
-};
+const FILES = list(FILES_MAX, struct({ name: textUpTo(NAME_BYTES_MAX), bytes: number }));
+const CHECKPOINT: Field<Checkpoint> = struct({ head: HEAD, entries: number, files: FILES });
+const PIECE_BYTES = checked(number, (size) => size > 0 && size <= PIECE_BYTES_MAX, 'invalid size of a piece');
 
-export type PieceRequest = { readonly kind: 'piece-request'; readonly id: number; readonly bytes: number };
-type PieceAnswer = { readonly kind: 'piece-answer'; readonly id: number; readonly piece: Bytes };
+/** `format` is that of the secondary's store. */
+const CHECKPOINT_REQUEST = frame(28, 'checkpoint-request', { id: number, format: number });
+export type CheckpointRequest = Of<typeof CHECKPOINT_REQUEST>;
+/** No checkpoint: the primary has another storage engine or format, or could not take one. */
+const CHECKPOINT_ANSWER = frame(29, 'checkpoint-answer', { id: number, checkpoint: optional(CHECKPOINT) });
+
+const PIECE_REQUEST = frame(30, 'piece-request', { id: number, bytes: PIECE_BYTES });
+export type PieceRequest = Of<typeof PIECE_REQUEST>;
+const PIECE_ANSWER = frame(31, 'piece-answer', { id: number, piece: bytes });
 
 export type FileRequest = CheckpointRequest | PieceRequest;
-export type FileResponse = CheckpointAnswer | PieceAnswer;
-export type FileFrame = FileRequest | FileResponse;
+export type FileResponse = Of<typeof CHECKPOINT_ANSWER | typeof PIECE_ANSWER>;
 
-export const FILE_FRAMES: FrameTable<FileFrame> = {
-  'checkpoint-request': {
-    number: 28,
-    write: (to, { id, format }) => to.number(id).number(format),
-    read: (from) => ({ kind: 'checkpoint-request', id: from.number(), format: from.number() }),
-  },
-  'checkpoint-answer': { number: 29, write: writeCheckpointAnswer, read: readCheckpointAnswer },
-  'piece-request': {
-    number: 30,
-    write: (to, { id, bytes }) => to.number(id).number(bytes),
-    read: readPieceRequest,
-  },
-  'piece-answer': {
-    number: 31,
-    write: (to, { id, piece }) => to.number(id).bytes(piece),
-    read: (from) => ({ kind: 'piece-answer', id: from.number(), piece: from.bytes() }),
-  },
-};
-
-function writeCheckpointAnswer(to: FrameWriter, { id, checkpoint }: CheckpointAnswer): void {
-  to.number(id).flag(checkpoint !== undefined);
-  if (checkpoint === undefined) return;
-  writeHead(to, checkpoint.head);
-  to.number(checkpoint.entries).list(checkpoint.files, ({ name, bytes }) => to.text(name).number(bytes));
-}
-
-function readCheckpointAnswer(from: FrameReader): CheckpointAnswer {
-  return {
-    kind: 'checkpoint-answer',
-    id: from.number(),
-    checkpoint: from.flag() ? readCheckpoint(from) : undefined,
-  };
-}
-
-function readCheckpoint(from: FrameReader): Checkpoint {
-  return {
-    head: readHead(from),
-    entries: from.number(),
-    files: from.list(FILES_MAX, () => ({ name: from.text(NAME_BYTES_MAX), bytes: from.number() })),
-  };
-}
-
-function readPieceRequest(from: FrameReader): PieceRequest {
-  const request: PieceRequest = { kind: 'piece-request', id: from.number(), bytes: from.number() };
-  if (request.bytes === 0 || request.bytes > PIECE_BYTES_MAX)
-    throw new MalformedFrame('invalid size of a piece');
-  return request;
-}
+export const FILE_FRAMES = [CHECKPOINT_REQUEST, CHECKPOINT_ANSWER, PIECE_REQUEST, PIECE_ANSWER] as const;

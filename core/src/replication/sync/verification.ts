@@ -3,7 +3,7 @@
  * pongs repeat it once a check that began afterwards has passed. Older versions send neither, so nothing counts as verified.
  */
 import type { Integrity, Passed } from '../../storage/ledger/integrity/integrity.ts';
-import type { FrameReader, FrameWriter } from '../link/frames/wire.ts';
+import type { Field } from '../link/frames/fields.ts';
 
 export type Verified = Passed & { readonly request: number };
 
@@ -24,17 +24,10 @@ export class VerificationRequests {
   }
 }
 
-export function readVerifyRequest(from: FrameReader): { readonly verifyRequest?: number } {
-  const verifyRequest = from.more ? from.number() : 0;
-  return verifyRequest === 0 ? {} : { verifyRequest };
-}
-
-export function writeVerified(to: FrameWriter, verified: Verified | undefined): void {
-  to.number(verified?.request ?? 0);
-  if (verified !== undefined) to.number(verified.adoptedAt);
-}
-
-export function readVerified(from: FrameReader): { readonly verified?: Verified } {
-  const request = from.more ? from.number() : 0;
-  return request === 0 ? {} : { verified: { request, adoptedAt: from.number() } };
-}
+export const VERIFIED: Field<Verified | undefined> = {
+  write: (to, verified) => (verified ? to.number(verified.request).number(verified.adoptedAt) : to.number(0)),
+  read(from) {
+    const request = from.number();
+    return request === 0 ? undefined : { request, adoptedAt: from.number() };
+  },
+};

@@ -1,8 +1,8 @@
 /** Somebody who holds the key of a primary and sits at its address, and says what a test wants. */
 
 import assert from 'node:assert/strict';
-import { ALPN_DR, decodeFrame, encodeFrame, type Frame } from '../dr/protocol/frames.ts';
-import type { Welcome } from '../dr/protocol/welcome.ts';
+import { ALPN_DR, DR_CODEC, type Frame } from '../dr/protocol/frames.ts';
+import type { Welcome } from '../dr/protocol/handshake.ts';
 import { readRole } from '../dr/role-store.ts';
 import { loadCertificate } from '../link/enroll/credentials.ts';
 import type { Cluster } from './world.ts';
@@ -40,10 +40,10 @@ export async function inPlaceOf(
     }),
     accept: (connection) => {
       const guest: Guest = {
-        send: (frame) => connection.send(encodeFrame(frame)),
+        send: (frame) => connection.send(DR_CODEC.encode(frame)),
         async next() {
           const bytes = await connection.receive();
-          return bytes === undefined ? undefined : decodeFrame(bytes);
+          return bytes === undefined ? undefined : DR_CODEC.decode(bytes);
         },
       };
       // A link that the other side ends is nobody's failure.

@@ -9,7 +9,7 @@ import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import type { Announcement } from '../../skeleton/announcer.ts';
 import { type Dialled, DrRefusal, dialPrimary, greetOver } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import { isProven, proven } from '../protocol/lineage-proof.ts';
 import type { Link, Peer } from '../rows.ts';
 import { type Threat, threatOf } from './threat.ts';

@@ -13,7 +13,7 @@ import { peerPin } from '../../link/dial.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';
 import { addressesOf, materialOf } from '../../link/primary-link.ts';
 import { ALPN_DR, channelOver } from '../protocol/frames.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import type { Link } from '../rows.ts';
 
 /** Whether the original behind `link` answers at one of its addresses within STARTUP_CHECK_MS_MAX. */

@@ -10,7 +10,7 @@ import { loadCertificate } from '../../link/enroll/credentials.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
 import { helloOf } from '../protocol/greeting.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import { proven } from '../protocol/lineage-proof.ts';
 import type { Link, Peer, PrimaryRow } from '../rows.ts';
 import { originalRuns } from './ask-original.ts';

@@ -7,7 +7,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import type { DrParts } from '../parts.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import { type FencedState, fenceIn, type Peer, type Succession } from '../rows.ts';
 import { fencedRefusal, fencedText, fenceOf, withSuccessor } from './fence.ts';
 import type { Threat } from './threat.ts';

@@ -12,7 +12,7 @@ import { materialOf } from '../../link/primary-link.ts';
 import { announce } from '../../skeleton/announcer.ts';
 import type { DrParts } from '../parts.ts';
 import { welcomeTo } from '../protocol/greeting.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import type { Link, PrimaryRow } from '../rows.ts';
 import { type AnnounceDeps, announcementOf, answerCall } from './announce.ts';
 import { linkToOriginal, threatOfOriginal } from './copy.ts';

@@ -17,10 +17,8 @@ import { materialOf } from '../../link/primary-link.ts';
 import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 import { ALPN_DR, type Channel, channelOver } from '../protocol/frames.ts';
 import { helloOf } from '../protocol/greeting.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello, RpcFrame, Welcome } from '../protocol/handshake.ts';
 import { isProven, proven } from '../protocol/lineage-proof.ts';
-import type { RpcFrame } from '../protocol/rpc.ts';
-import type { Welcome } from '../protocol/welcome.ts';
 import type { Link } from '../rows.ts';
 import type { Threat } from './threat.ts';
 

@@ -19,7 +19,7 @@ import type { SyncClient } from '../../sync/client.ts';
 import type { DrContext } from '../context.ts';
 import { askOver } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import type { Link } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import type { Activation, ShareConflict } from './share-conflict.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ABILITIES } from '../../link/program.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import { type AdmissionFacts, decideAdmission } from './admission.ts';
 
 const E1 = { counter: 1, id: 'e1', clusterId: 'A', fromIndex: 1, fromHash: NO_HEAD.hash, time: 0 };

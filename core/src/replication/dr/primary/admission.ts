@@ -6,8 +6,7 @@ import type { History } from '../../sync/lineage.ts';
 import { type Threat, threatOf } from '../fencing/threat.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import { PROTOCOL_VERSION_MIN } from '../protocol/frames.ts';
-import type { Hello } from '../protocol/hello.ts';
-import type { RefuseCode } from '../protocol/welcome.ts';
+import type { Hello, RefuseCode } from '../protocol/handshake.ts';
 import { TEXT } from '../texts.ts';
 
 export type Admission =

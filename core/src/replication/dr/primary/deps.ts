@@ -7,7 +7,7 @@ import type { AlternateIdentity, ReplicationNetwork } from '../../link/network.t
 import type { Threat } from '../fencing/threat.ts';
 import type { KeyGuard } from '../keys/key-guard.ts';
 import type { RpcHandler } from '../peer-rpc.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Peer, PrimaryRow, Succession } from '../rows.ts';
 import type { WriteGuard } from '../safety/write-guard.ts';

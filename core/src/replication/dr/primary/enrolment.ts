@@ -5,7 +5,7 @@ import type { Store } from '../../../storage/barrier/store.ts';
 import { sealTo } from '../../link/enroll/sealed-box.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { findSecondary, type KnownSecondary, listSecondaries, saveSecondary } from '../known-secondaries.ts';
-import type { Hello } from '../protocol/hello.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import type { PrimaryDeps } from './deps.ts';
 
 const X25519_BYTES = 32;

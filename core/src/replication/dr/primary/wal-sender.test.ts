@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createScope } from '../../../base/scope.ts';
 import { Session } from '../../skeleton/session.ts';
 import { World } from '../../testing/world.ts';
-import { channelOver, decodeFrame, encodeFrame, type Frame } from '../protocol/frames.ts';
+import { channelOver, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import { WalSender } from './wal-sender.ts';
 
@@ -36,11 +36,11 @@ async function keepsLog(first: Frame): Promise<void> {
     bytesReceived: 0,
     hasFrame: () => false,
     send: async (bytes: Uint8Array) => {
-      responses.push(decodeFrame(bytes));
+      responses.push(DR_CODEC.decode(bytes));
     },
     receive: async () => {
       const frame = await requests.shift()?.();
-      return frame && encodeFrame(frame);
+      return frame && DR_CODEC.encode(frame);
     },
     close: () => undefined,
   };

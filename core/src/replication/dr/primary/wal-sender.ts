@@ -30,11 +30,10 @@ import { healFrom, intactEntriesOf, reportHealed } from '../../sync/intact-copie
 import { serveSyncRequest, serveTrieRequest } from '../../sync/server.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
 import { type Frame, type FrameKind, HEAL_VERSION, STRANDED_VERSION } from '../protocol/frames.ts';
+import type { Hello, SaidSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
-import type { Hello } from '../protocol/hello.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow, Records } from '../protocol/stream.ts';
-import type { SaidSuccessor } from '../protocol/successor.ts';
 import { TEXT } from '../texts.ts';
 import { LeaseRequests } from './lease-requests.ts';
 import type { Heartbeat, Moment, SessionView } from './session-view.ts';

@@ -12,8 +12,7 @@ import { expectFrame } from '../../link/frames/channel.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import type { Link } from '../rows.ts';
 import { ALPN_DR, DR_CODEC, type Frame, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN } from './frames.ts';
-import type { Hello } from './hello.ts';
-import type { Refuse, RefuseCode, Welcome } from './welcome.ts';
+import type { Hello, Refuse, RefuseCode, Welcome } from './handshake.ts';
 
 export class DrRefusal extends RefusedByPrimary {
   readonly code: RefuseCode;

@@ -4,7 +4,7 @@ import { seededEntropy } from '../../../base/testing/env.ts';
 import type { Epoch, Head } from '../../../storage/ledger/ledger.ts';
 import { setChecksum, withoutChecksum } from '../../link/frames/checksum.ts';
 import { FrameReader, FrameWriter, MalformedFrame } from '../../link/frames/wire.ts';
-import { decodeFrame, encodeFrame, type Frame, type FrameKind } from './frames.ts';
+import { DR_CODEC, type Frame, type FrameKind } from './frames.ts';
 
 const withChecksum = (frame: Uint8Array) => setChecksum(Uint8Array.from([...frame, 0, 0, 0, 0]));
 const hash = (digit: string) => digit.repeat(64);
@@ -186,7 +186,7 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
 const frames: readonly Frame[] = Object.values(EVERY).flat();
 
 test('every frame reads back as it was written', () => {
-  for (const frame of frames) assert.deepEqual(decodeFrame(encodeFrame(frame)), frame);
+  for (const frame of frames) assert.deepEqual(DR_CODEC.decode(DR_CODEC.encode(frame)), frame);
 });
 
 test('the numbers of the kinds are those that other releases use', () => {
@@ -226,15 +226,15 @@ test('the numbers of the kinds are those that other releases use', () => {
   };
   for (const [frame] of Object.values(EVERY)) {
     assert.ok(frame !== undefined);
-    assert.equal(encodeFrame(frame)[0], numbers[frame.kind], frame.kind);
+    assert.equal(DR_CODEC.encode(frame)[0], numbers[frame.kind], frame.kind);
   }
   assert.equal(new Set(Object.values(numbers)).size, Object.keys(EVERY).length);
 });
 
 test('a frame with fields that a newer version appended is still read', () => {
   for (const frame of frames) {
-    const longer = withChecksum(new Uint8Array([...withoutChecksum(encodeFrame(frame)), 1, 2, 3]));
-    assert.deepEqual(decodeFrame(longer), frame);
+    const longer = withChecksum(new Uint8Array([...withoutChecksum(DR_CODEC.encode(frame)), 1, 2, 3]));
+    assert.deepEqual(DR_CODEC.decode(longer), frame);
   }
 });
 
@@ -242,8 +242,8 @@ test('a hello and a welcome of a release that knew no abilities, no name, or no 
   for (const frame of [EVERY.hello[0], EVERY.welcome[0]]) {
     assert.ok(frame);
     for (const missing of [1, 3, 4, 5]) {
-      const shorter = withChecksum(withoutChecksum(encodeFrame(frame)).subarray(0, -missing));
-      assert.deepEqual(decodeFrame(shorter), frame);
+      const shorter = withChecksum(withoutChecksum(DR_CODEC.encode(frame)).subarray(0, -missing));
+      assert.deepEqual(DR_CODEC.decode(shorter), frame);
     }
   }
 });
@@ -252,7 +252,7 @@ test('the name of a cluster is bounded and has no control characters', () => {
   const [hello] = EVERY.hello;
   assert.ok(hello);
   const read = (clusterName: string) => {
-    const frame = decodeFrame(encodeFrame({ ...hello, clusterName }));
+    const frame = DR_CODEC.decode(DR_CODEC.encode({ ...hello, clusterName }));
     return frame.kind === 'hello' ? frame.clusterName : '';
   };
   assert.equal(read('site \u001b[2Jbé\u202e\n'), 'site [2Jbé');
@@ -261,10 +261,10 @@ test('the name of a cluster is bounded and has no control characters', () => {
 
 test('a frame cut short anywhere is malformed', () => {
   for (const frame of frames) {
-    const bytes = encodeFrame(frame);
+    const bytes = DR_CODEC.encode(frame);
     for (let length = 0; length < bytes.length; length++) {
       assert.throws(
-        () => decodeFrame(bytes.subarray(0, length)),
+        () => DR_CODEC.decode(bytes.subarray(0, length)),
         MalformedFrame,
         `${frame.kind} at ${length}`,
       );
@@ -274,10 +274,10 @@ test('a frame cut short anywhere is malformed', () => {
 
 test('a frame with a changed bit anywhere is malformed', () => {
   for (const frame of frames) {
-    const bytes = encodeFrame(frame).slice();
+    const bytes = DR_CODEC.encode(frame).slice();
     for (let at = 0; at < bytes.length; at++) {
       bytes[at] = (bytes[at] as number) ^ (1 << (at % 8));
-      assert.throws(() => decodeFrame(bytes), MalformedFrame, `${frame.kind} at ${at}`);
+      assert.throws(() => DR_CODEC.decode(bytes), MalformedFrame, `${frame.kind} at ${at}`);
       bytes[at] = (bytes[at] as number) ^ (1 << (at % 8));
     }
   }
@@ -287,13 +287,13 @@ test('whatever bytes come, a frame or MalformedFrame comes out', () => {
   const entropy = seededEntropy('frames');
   for (let i = 0; i < 20_000; i++) {
     const base = frames[i % frames.length] as Frame;
-    const bytes = encodeFrame(base).slice();
+    const bytes = DR_CODEC.encode(base).slice();
     const noise = entropy.bytes(6);
     for (let n = 0; n < 1 + (i % 3); n++) {
       bytes[((noise[2 * n] as number) * 257 + i) % bytes.length] = noise[2 * n + 1] as number;
     }
     try {
-      decodeFrame(withChecksum(bytes.subarray(0, bytes.length - 4)));
+      DR_CODEC.decode(withChecksum(bytes.subarray(0, bytes.length - 4)));
     } catch (error) {
       assert.ok(error instanceof MalformedFrame, String(error));
     }

@@ -7,9 +7,8 @@ import type { Identity } from '../../link/identity.ts';
 import { ABILITIES } from '../../link/program.ts';
 import type { Peer } from '../rows.ts';
 import { PROTOCOL_VERSION } from './frames.ts';
-import type { Hello, Purpose } from './hello.ts';
+import type { Hello, Purpose, Welcome } from './handshake.ts';
 import { proven } from './lineage-proof.ts';
-import type { Welcome } from './welcome.ts';
 
 const ZERO_HASH = '0'.repeat(64);
 

@@ -8,9 +8,10 @@
 
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
-import { FrameWriter, writeEpoch, writeHead } from '../../link/frames/wire.ts';
-import type { Hello } from './hello.ts';
-import type { Welcome } from './welcome.ts';
+import { HEAD } from '../../link/frames/ledger-fields.ts';
+import { FrameWriter } from '../../link/frames/wire.ts';
+import type { Hello, Welcome } from './handshake.ts';
+import { EPOCHS } from './handshake.ts';
 
 /** `frame` with its proof. Refusal 503 while the barrier is sealed. */
 export function proven<F extends Hello | Welcome>(barrier: BarrierControl, frame: F): F {
@@ -28,7 +29,7 @@ function statementOf(frame: Hello | Welcome): Bytes {
   if (frame.kind === 'hello') {
     to.text(frame.purpose).text(frame.setId).text(frame.secondaryId).text(frame.instanceId);
   }
-  to.list(frame.epochs, (epoch) => writeEpoch(to, epoch));
-  writeHead(to, frame.head);
+  EPOCHS.write(to, frame.epochs);
+  HEAD.write(to, frame.head);
   return to.finish();
 }

@@ -3,7 +3,7 @@
  * none. It holds no message of the key service, because readiness shows it without a token.
  */
 import type { AutoSealHealth } from '../../../storage/seal/seal-health.ts';
-import type { FrameReader, FrameWriter } from '../../link/frames/wire.ts';
+import type { Field } from '../../link/frames/fields.ts';
 import type { OwnSeal } from '../../skeleton/own-seal.ts';
 
 /**
@@ -32,19 +32,17 @@ export type SealReport = { readonly type: string; readonly condition: SealCondit
 
 const TEXT_BYTES_MAX = 64;
 
-export function writeSealReport(to: FrameWriter, report: SealReport | undefined): void {
-  to.text(report?.type ?? '');
-  if (report !== undefined) to.text(report.condition);
-}
-
 /** A condition of a later release reads as unknown. */
-export function readSealReport(from: FrameReader): { readonly seal?: SealReport } {
-  const type = from.more ? from.text(TEXT_BYTES_MAX) : '';
-  if (type === '') return {};
-  const sent = from.text(TEXT_BYTES_MAX);
-  const condition = SEAL_CONDITIONS.find((known) => known === sent) ?? 'unknown';
-  return { seal: { type: type.replace(/\p{C}/gu, ''), condition } };
-}
+export const SEAL_REPORT: Field<SealReport | undefined> = {
+  write: (to, report) => (report ? to.text(report.type).text(report.condition) : to.text('')),
+  read(from) {
+    const type = from.text(TEXT_BYTES_MAX);
+    if (type === '') return undefined;
+    const sent = from.text(TEXT_BYTES_MAX);
+    const condition = SEAL_CONDITIONS.find((known) => known === sent) ?? 'unknown';
+    return { type: type.replace(/\p{C}/gu, ''), condition };
+  },
+};
 
 /** Undefined under a Shamir seal. */
 export function sealReportOf(seal: OwnSeal | undefined): SealReport | undefined {

@@ -1,7 +1,7 @@
 /** The link to the primary, kept current with what the primary advertises. */
 import { withAddressesOf } from '../protocol/dial.ts';
+import type { Welcome } from '../protocol/handshake.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
-import type { Welcome } from '../protocol/welcome.ts';
 import type { Link } from '../rows.ts';
 
 export class StoredLink {

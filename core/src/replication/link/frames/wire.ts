@@ -5,9 +5,8 @@
  */
 
 import { brief, briefUtf8 } from '../../../base/brief.ts';
-import { type Bytes, EMPTY, fromHex, text, toHex } from '../../../base/bytes.ts';
-import { FRAME_TEXT_BYTES_MAX, SHIP_RECORDS_MAX } from '../../../base/limits.ts';
-import type { EncodedRecord, Epoch, Head } from '../../../storage/ledger/ledger.ts';
+import { type Bytes, fromHex, text, toHex } from '../../../base/bytes.ts';
+import { FRAME_TEXT_BYTES_MAX } from '../../../base/limits.ts';
 import type { FrameBuffers } from '../network.ts';
 
 /** A frame that does not decode, or violates the protocol. Its connection is closed. */
@@ -16,8 +15,6 @@ export class MalformedFrame extends Error {
 }
 
 const HASH_BYTES = 32;
-/** A cluster name is truncated to this. It is for display, and identifies nothing. */
-const NAME_LENGTH_MAX = 128;
 
 export class FrameWriter {
   /** Single bytes and whole fields, copied once when the length of all is known. */
@@ -160,80 +157,4 @@ export class FrameReader {
     this.#at += length;
     return part;
   }
-}
-
-export function writeEpoch(to: FrameWriter, epoch: Epoch): void {
-  to.number(epoch.counter)
-    .text(epoch.id)
-    .text(epoch.clusterId)
-    .number(epoch.fromIndex)
-    .hash(epoch.fromHash)
-    .number(epoch.time);
-}
-
-export function readEpoch(from: FrameReader): Epoch {
-  return {
-    counter: from.number(),
-    id: from.text(),
-    clusterId: from.text(),
-    fromIndex: from.number(),
-    fromHash: from.hash(),
-    time: from.number(),
-  };
-}
-
-export function writeHead(to: FrameWriter, head: Head): void {
-  to.number(head.epoch.counter)
-    .text(head.epoch.id)
-    .number(head.index)
-    .hash(head.hash)
-    .hash(head.root)
-    .hash(head.sharedRoot)
-    .hash(head.localRoot)
-    .number(head.time);
-}
-
-export function readHead(from: FrameReader): Head {
-  return {
-    epoch: { counter: from.number(), id: from.text() },
-    index: from.number(),
-    hash: from.hash(),
-    root: from.hash(),
-    sharedRoot: from.hash(),
-    localRoot: from.hash(),
-    time: from.number(),
-  };
-}
-
-export function writeEncodedRecords(to: FrameWriter, records: readonly EncodedRecord[]): void {
-  to.list(records, (record) => to.number(record.index).hash(record.hash).bytes(record.bytes));
-}
-
-export function readEncodedRecords(from: FrameReader): readonly EncodedRecord[] {
-  return from.list(SHIP_RECORDS_MAX, () => ({
-    index: from.number(),
-    hash: from.hash(),
-    bytes: from.bytes(),
-  }));
-}
-
-/** An optional trailing MAC; empty when the sender has none. A frame of an earlier release ends before it. */
-export function writeProof(to: FrameWriter, proof: Bytes = EMPTY): void {
-  to.bytes(proof);
-}
-
-export function readProof(from: FrameReader): { readonly proof?: Bytes } {
-  const proof = from.more ? from.bytes() : EMPTY;
-  return proof.length === 0 ? {} : { proof };
-}
-
-/** The sender's cluster name. A frame of an earlier release ends before it. */
-export function writeName(to: FrameWriter, name = ''): void {
-  to.text(name.slice(0, NAME_LENGTH_MAX));
-}
-
-/** The name appears in terminals and logs, so control characters are removed. */
-export function readName(from: FrameReader): { readonly clusterName?: string } {
-  const name = from.more ? from.text().replace(/\p{C}/gu, '').slice(0, NAME_LENGTH_MAX) : '';
-  return name === '' ? {} : { clusterName: name };
 }

@@ -8,7 +8,7 @@ import { getJson, putJson, renamed } from '../../../storage/barrier/json-entry.t
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
-import type { Hello } from '../../dr/protocol/hello.ts';
+import type { Hello } from '../../dr/protocol/handshake.ts';
 import { type Peer, PROMOTION_KEY, type Promotion } from '../../dr/rows.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import { lastPromotion } from '../facts/former-primary.ts';

@@ -21,7 +21,7 @@ import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { askOver, Declined, reply } from '../../dr/peer-rpc.ts';
 import { ALPN_DR, channelOver } from '../../dr/protocol/frames.ts';
-import type { Hello } from '../../dr/protocol/hello.ts';
+import type { Hello } from '../../dr/protocol/handshake.ts';
 import { isProven } from '../../dr/protocol/lineage-proof.ts';
 import type { Link } from '../../dr/rows.ts';
 import { loadAgreement, type SwitchoverAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
