@@ -162,7 +162,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     also: [
       {
         file: 'storage/ledger/apply/apply-commit.ts',
-        find: 'foreign && !isSameHash(op.was, was)',
+        find: 'foreign && !sameValue(op.was, was)',
         replace: 'false as boolean',
       },
       {

@@ -186,3 +186,8 @@ export function xor(a: Bytes, b: Bytes): Bytes {
   if (a.length !== b.length) throw new RangeError('xor: lengths differ');
   return a.map((byte, i) => byte ^ (b[i] as number));
 }
+
+/** `equalConstantTime`, where either may be absent. */
+export function sameValue(a: Bytes | undefined, b: Bytes | undefined): boolean {
+  return a === undefined || b === undefined ? a === b : equalConstantTime(a, b);
+}

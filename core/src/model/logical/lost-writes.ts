@@ -3,7 +3,7 @@
  * path and either a way back or the reason why there is none.
  */
 
-import { type Bytes, equalConstantTime } from '../../base/bytes.ts';
+import { type Bytes, sameValue } from '../../base/bytes.ts';
 import { Memory } from '../../base/memory.ts';
 import { getJson, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -227,10 +227,6 @@ export const unlessDeleted: Restrictions = async (_at, _rows, { action }) => (ac
 export function onlyRow(rows: LostRows): readonly [key: string, value: Bytes | undefined] {
   const [row = ['', undefined] as const] = rows;
   return row;
-}
-
-export function sameValue(a: Bytes | undefined, b: Bytes | undefined): boolean {
-  return a === undefined || b === undefined ? a === b : equalConstantTime(a, b);
 }
 
 export function sameJson(a: unknown, b: unknown): boolean {

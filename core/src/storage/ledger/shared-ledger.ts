@@ -1,7 +1,7 @@
 /** The ledger of one node over rows that several share. It follows their WAL, and writes once its node has taken over. */
 
 import type { Bytes } from '../../base/bytes.ts';
-import { equalConstantTime } from '../../base/bytes.ts';
+import { sameValue } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { FencingToken, Key } from '../engine/engine.ts';
 import { StorageFollower } from './apply/from-shared-storage.ts';
@@ -92,10 +92,9 @@ export class SharedLedger extends EngineLedger<IndexRows> {
   async #putBackOwn(before: OwnMemory): Promise<void> {
     const tx = this.parts.begin();
     for (const [key, value] of before.all()) {
-      const stored = await tx.get(key);
-      if (value === undefined && stored !== undefined) tx.delete(key);
-      if (value !== undefined && (stored === undefined || !equalConstantTime(stored, value)))
-        tx.put(key, value);
+      if (sameValue(await tx.get(key), value)) continue;
+      if (value === undefined) tx.delete(key);
+      else tx.put(key, value);
     }
     await this.parts.commit(tx);
     this.#machine.own.note(new Map(before.all()));

@@ -13,7 +13,7 @@
  *   R4  A WAL entry is applied only on top of the one whose hash it names.
  *   -   Nothing is stored here. After an error the caller drops the draft, and the ledger is as it was.
  */
-import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
+import { sameValue } from '../../../base/bytes.ts';
 import { inTurns, LARGE_BYTES, type Pace } from '../../../base/pace.ts';
 import type { Write } from '../../engine/engine.ts';
 import type { IndexDraft } from '../draft.ts';
@@ -58,7 +58,7 @@ export async function applyCommit(
       assertFollows(record, position);
       for (const op of record.ops) {
         const was = draft.write(op.key, op.value);
-        if (foreign && !isSameHash(op.was, was))
+        if (foreign && !sameValue(op.was, was))
           foreign.onMismatch(
             new Divergence(`WAL entry ${record.index} replaces a value that we do not have`),
           );
@@ -105,8 +105,4 @@ function stepCounter(): (write: Write) => boolean {
     [writes, bytes] = [0, 0];
     return true;
   };
-}
-
-function isSameHash(a: Bytes | undefined, b: Bytes | undefined): boolean {
-  return a === undefined || b === undefined ? a === b : equalConstantTime(a, b);
 }

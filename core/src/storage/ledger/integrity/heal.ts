@@ -3,7 +3,7 @@
  * needs no trust. The Merkle root does not change, and no WAL entry is written.
  */
 
-import { type Bytes, equalConstantTime, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
+import { type Bytes, fromHex, sameValue, toHex, utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Entry, Key, Write } from '../../engine/engine.ts';
 import { readableValue } from '../copy/fetch.ts';
@@ -106,9 +106,7 @@ export async function discardDamaged(
 /** Whether the index has this value for the key, or lacks the key and there is no value. */
 export function isRight(machine: StateMachine, { key, value }: Write): boolean {
   if (machine.integrity.isIndexLost) return false;
-  const expected = hashInIndex(machine, key);
-  if (expected === undefined || value === undefined) return expected === value;
-  return equalConstantTime(expected, machine.sha256(value));
+  return sameValue(hashInIndex(machine, key), value && machine.sha256(value));
 }
 
 function hashInIndex({ content, sha256 }: StateMachine, key: Key): Bytes | undefined {
