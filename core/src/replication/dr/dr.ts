@@ -7,7 +7,7 @@ import { KeyGuard } from './keys/key-guard.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { ObserverSlot } from './observer-slot.ts';
 import type { DrParts } from './parts.ts';
-import { RoleMachine } from './role-machine.ts';
+import { DrRoleMachine } from './role-machine.ts';
 import { RoleStore } from './role-store.ts';
 import { LeaseGrantor } from './safety/lease-grantor.ts';
 import { SAFETY_DEFAULTS } from './safety/settings.ts';
@@ -15,7 +15,7 @@ import { WriteGuard } from './safety/write-guard.ts';
 import { UnverifiedCopy } from './secondary/unverified-copy.ts';
 import { StrandedTally } from './stranded/tally.ts';
 
-export type Dr = DrParts & { readonly roles: RoleMachine; readonly observer: ObserverSlot };
+export type Dr = DrParts & { readonly roles: DrRoleMachine; readonly observer: ObserverSlot };
 
 /** Attach an observer before the first start. */
 export function createDr(deps: ReplicationDeps): Dr {
@@ -50,6 +50,6 @@ export function createDr(deps: ReplicationDeps): Dr {
     stranded: new StrandedTally(barrier),
     copy: new UnverifiedCopy(barrier),
   };
-  const roles: RoleMachine = new RoleMachine(parts);
+  const roles: DrRoleMachine = new DrRoleMachine(parts);
   return { ...parts, state: roles, roles };
 }

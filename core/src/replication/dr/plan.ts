@@ -1,5 +1,5 @@
 /**
- * A role change, as a command hands it to the RoleMachine. Exactly one step commits. A failure before it leaves the old
+ * A role change, as a command hands it to the DrRoleMachine. Exactly one step commits. A failure before it leaves the old
  * role, and everything after it is repeated by the next start. So a crash leaves one role or the other (R9).
  */
 import type { Tx } from '../../storage/barrier/store.ts';

@@ -22,19 +22,19 @@ import { runHousekeeping } from './housekeeping.ts';
 import { loadLastQuorum } from './keys/last-quorum.ts';
 import type { DrParts } from './parts.ts';
 import type { ChangeRole, Plan } from './plan.ts';
-import { PrimaryRole, type StartCause } from './primary/primary-role.ts';
+import { DrPrimaryRole, type StartCause } from './primary/primary-role.ts';
 import type { SessionView } from './primary/session-view.ts';
 import { COPY_NOTE } from './restores.ts';
 import { mustAllow, type Role } from './role.ts';
 import type { RoleRow } from './rows.ts';
 import { Bootstrap } from './secondary/bootstrap.ts';
 import { loadStoredKeyring } from './secondary/keyring-reloader.ts';
-import { SecondaryRole } from './secondary/secondary-role.ts';
+import { DrSecondaryRole } from './secondary/secondary-role.ts';
 import { carriedView, type LastView, loadView, type SecondaryView } from './secondary/view.ts';
 
-type RunningRole = DisabledRole | PrimaryRole | SecondaryRole | Bootstrap;
+type RunningRole = DisabledRole | DrPrimaryRole | DrSecondaryRole | Bootstrap;
 
-export class RoleMachine implements DrState {
+export class DrRoleMachine implements DrState {
   readonly #parts: DrParts;
   /** Open from an unseal to the next seal. A secondary leaves behind what it knew of its primary. */
   readonly #runner = new RoleRunner<RunningRole, LastView>((role) =>
@@ -122,9 +122,9 @@ export class RoleMachine implements DrState {
       case 'disabled':
         return new DisabledRole(this.#parts);
       case 'primary':
-        return new PrimaryRole(this.#parts, row, cause, () => this.#endJobsOfPrimary());
+        return new DrPrimaryRole(this.#parts, row, cause, () => this.#endJobsOfPrimary());
       case 'secondary':
-        return new SecondaryRole(this.#parts, row, this.view());
+        return new DrSecondaryRole(this.#parts, row, this.view());
       case 'bootstrapping':
         return new Bootstrap(this.#parts, row, rootKey, (work) => this.command(work));
     }
@@ -227,11 +227,11 @@ export class RoleMachine implements DrState {
   }
 
   /** Defined for as long as this node listens on the cluster port as a primary, fenced or not. */
-  primary(): PrimaryRole | undefined {
+  primary(): DrPrimaryRole | undefined {
     return this.#runner.role('primary');
   }
 
-  secondary(): SecondaryRole | undefined {
+  secondary(): DrSecondaryRole | undefined {
     return this.#runner.role('secondary');
   }
 }

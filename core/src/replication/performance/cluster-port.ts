@@ -5,6 +5,7 @@ import type { Scope } from '../../base/scope.ts';
 import { expectFrame } from '../link/frames/channel.ts';
 import { PERFORMANCE_ALPN } from '../link/network.ts';
 import { ClusterPort } from '../skeleton/cluster-port.ts';
+import type { Certificates } from '../skeleton/commands.ts';
 import type { PerformanceDeps } from './deps.ts';
 import {
   type Announce,
@@ -15,7 +16,6 @@ import {
   type Hello,
   type Refuse,
 } from './frames.ts';
-import type { Certificates } from './rows.ts';
 
 export type PerformancePort = ClusterPort<Frame>;
 

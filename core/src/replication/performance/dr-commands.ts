@@ -2,13 +2,13 @@
 
 import { badRequest } from '../../base/refusal.ts';
 import type { Response } from '../../model/logical/request.ts';
-import type { RoleMachine } from './role-machine.ts';
+import type { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
 /** Runs `enable`, which gives this cluster the DR role `as`. */
 export async function enablingDr(
-  roles: RoleMachine,
+  roles: PerformanceRoleMachine,
   as: 'primary' | 'secondary',
   enable: () => Promise<Response>,
 ): Promise<Response> {
@@ -21,14 +21,20 @@ export async function enablingDr(
 }
 
 /** Runs `disable`. A cluster that leaves beside a DR primary is a copy of that one (`restore.ts`). */
-export async function disablingDr(roles: RoleMachine, disable: () => Promise<Response>): Promise<Response> {
+export async function disablingDr(
+  roles: PerformanceRoleMachine,
+  disable: () => Promise<Response>,
+): Promise<Response> {
   const wasCopy = isCopy(roles);
   const response = await disable();
   return isCopy(roles) && !wasCopy ? warned(response, PERFORMANCE_TEXT.copy) : response;
 }
 
 /** Runs `promote`. A failover may lose changes of filters. */
-export async function promotingDr(roles: RoleMachine, promote: () => Promise<Response>): Promise<Response> {
+export async function promotingDr(
+  roles: PerformanceRoleMachine,
+  promote: () => Promise<Response>,
+): Promise<Response> {
   const response = await promote();
   const { mode } = roles.row();
   if (mode === 'disabled') return response;
@@ -41,7 +47,7 @@ export function failoverWarning(mode: Exclude<RoleRow['mode'], 'disabled'>): str
   return mode === 'primary' ? PERFORMANCE_TEXT.filtersMayBeLost : PERFORMANCE_TEXT.filterMayBeOutdated;
 }
 
-function isCopy(roles: RoleMachine): boolean {
+function isCopy(roles: PerformanceRoleMachine): boolean {
   const row = roles.row();
   return row.mode === 'secondary' && row.isCopy === true;
 }

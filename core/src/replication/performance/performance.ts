@@ -21,7 +21,7 @@ import type { PerformanceDeps } from './deps.ts';
 import type { Hello } from './frames.ts';
 import { undecidedFilters } from './lost-filters.ts';
 import { awaitFilterCover } from './primary/filter-cover.ts';
-import { RoleMachine } from './role-machine.ts';
+import { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
 import type { CallResult } from './secondary/secondary-role.ts';
@@ -30,11 +30,11 @@ import { PERFORMANCE_TEXT } from './texts.ts';
 import { filterPurge } from './withheld.ts';
 
 export class Performance {
-  readonly roles: RoleMachine;
+  readonly roles: PerformanceRoleMachine;
   readonly #conflicts: Conflicts;
 
   constructor(deps: PerformanceDeps) {
-    this.roles = new RoleMachine(deps);
+    this.roles = new PerformanceRoleMachine(deps);
     this.#conflicts = new Conflicts(deps);
   }
 
@@ -64,7 +64,7 @@ export class Performance {
     return session !== undefined && !session.isSilent && !session.isPaused;
   }
 
-  /** As `SecondaryRole.call`. */
+  /** As `PerformanceSecondaryRole.call`. */
   call(name: string, body: Json, waitMs: number): Promise<CallResult> {
     const completeAt = () => this.roles.secondary()?.applier.progress.completeAt ?? 0;
     return this.roles.secondary()?.call(name, body, waitMs, completeAt) ?? Promise.reject(new NoPrimary());

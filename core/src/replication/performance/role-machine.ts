@@ -14,30 +14,30 @@ import type { Tx } from '../../storage/barrier/store.ts';
 import { RoleRunner } from '../skeleton/role-runner.ts';
 import { Departures } from './departures/departures.ts';
 import type { ChangeRole, PerformanceDeps } from './deps.ts';
-import { Fencer } from './fencing/fencer.ts';
+import { SharedDataFencer } from './fencing/fencer.ts';
 import { updatePauseFeature } from './paused-links.ts';
-import { PrimaryRole } from './primary/primary-role.ts';
+import { PerformancePrimaryRole } from './primary/primary-role.ts';
 import { type Command, mustAllow, OWN_CHANGES } from './role.ts';
 import { DISABLED, loadRole, type RoleRow } from './rows.ts';
 import { Applier } from './secondary/applier.ts';
 import { Bootstrap } from './secondary/bootstrap.ts';
-import { SecondaryRole } from './secondary/secondary-role.ts';
+import { PerformanceSecondaryRole } from './secondary/secondary-role.ts';
 
-export type RunningRole = PrimaryRole | SecondaryRole | Bootstrap;
+export type RunningRole = PerformancePrimaryRole | PerformanceSecondaryRole | Bootstrap;
 
 /** The node stops its role, commits what `write` writes, and starts the stored role. Only a command gets one. */
 type Change = (reason: string, write: (tx: Tx) => Promise<void>) => Promise<void>;
 
-export class RoleMachine {
+export class PerformanceRoleMachine {
   readonly deps: PerformanceDeps;
-  readonly #fencer: Fencer;
+  readonly #fencer: SharedDataFencer;
   /** Open while the node's role is active. Before a role came another one, or an outage of the whole cluster. */
   readonly #runner = new RoleRunner<RunningRole, RunningRole | 'outage'>((role) => role);
   #row: RoleRow = DISABLED;
 
   constructor(deps: PerformanceDeps) {
     this.deps = deps;
-    this.#fencer = new Fencer(deps);
+    this.#fencer = new SharedDataFencer(deps);
   }
 
   /** As it was last loaded. A secondary's link changes without a reload. */
@@ -67,11 +67,11 @@ export class RoleMachine {
     return this.#runner.state.role;
   }
 
-  primary(): PrimaryRole | undefined {
+  primary(): PerformancePrimaryRole | undefined {
     return this.#runner.role('primary');
   }
 
-  secondary(): SecondaryRole | undefined {
+  secondary(): PerformanceSecondaryRole | undefined {
     return this.#runner.role('secondary');
   }
 
@@ -169,13 +169,13 @@ export class RoleMachine {
           await narrowFilters(tx, paceOf(deps.env));
           await updatePauseFeature(deps, tx);
         });
-        return new PrimaryRole(deps, row, {
+        return new PerformancePrimaryRole(deps, row, {
           fencer,
           changeRole,
           wasDown: this.#runner.state.last === 'outage',
         });
       case 'secondary':
-        return new SecondaryRole(deps, row, await Applier.load(deps.barrier, departures), fencer);
+        return new PerformanceSecondaryRole(deps, row, await Applier.load(deps.barrier, departures), fencer);
       case 'bootstrapping':
         return new Bootstrap(deps, row, changeRole);
     }

@@ -13,10 +13,10 @@ import { PROGRESS_KEY } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
-import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import { type EnrolledSecondary, SecondaryRegistry } from '../link/enroll/registry.ts';
 import type { Enrolment } from '../link/enroll/resolve.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
+import type { Certificates } from '../skeleton/commands.ts';
 
 export const FEATURE: Feature = 'performance-replication';
 
@@ -51,8 +51,6 @@ export const FORMER_SECONDARIES: SecondaryRegistry<EnrolledSecondary> = new Seco
 
 /** A position in a WAL, without its hash. */
 export type WalPoint = Pick<Position, 'epoch' | 'index'>;
-
-export type Certificates = { readonly authority: StoredCertificate; readonly server: StoredCertificate };
 
 type Membership = {
   readonly setId: string;

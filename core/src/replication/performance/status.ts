@@ -13,14 +13,14 @@ import type { PerformanceDeps } from './deps.ts';
 import { loadPromotion, lossText, type Promotion } from './fencing/promotion.ts';
 import { PROTOCOL_VERSION } from './frames.ts';
 import { lagMsOf, type SessionView } from './primary/change-sender.ts';
-import type { PrimaryRole } from './primary/primary-role.ts';
-import type { RoleMachine } from './role-machine.ts';
+import type { PerformancePrimaryRole } from './primary/primary-role.ts';
+import type { PerformanceRoleMachine } from './role-machine.ts';
 import { currentEpoch, SECONDARIES } from './rows.ts';
 import type { PerformanceFollower } from './secondary/follower.ts';
-import type { SecondaryRole } from './secondary/secondary-role.ts';
+import type { PerformanceSecondaryRole } from './secondary/secondary-role.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
-export async function statusOf(roles: RoleMachine): Promise<PerformanceStatus> {
+export async function statusOf(roles: PerformanceRoleMachine): Promise<PerformanceStatus> {
   const { deps } = roles;
   const role = roles.latest();
   if (role === undefined) return { mode: 'disabled' };
@@ -35,7 +35,7 @@ export async function statusOf(roles: RoleMachine): Promise<PerformanceStatus> {
   };
 }
 
-export function healthOf(roles: RoleMachine): Json {
+export function healthOf(roles: PerformanceRoleMachine): Json {
   const role = roles.running();
   if (role?.kind !== 'secondary') return {};
   const heartbeat = role.follower?.session?.heartbeat;
@@ -47,7 +47,10 @@ export function healthOf(roles: RoleMachine): Json {
 }
 
 /** Empty once the role has stopped, which closes its Merkle indexes. */
-async function rootOf(roles: RoleMachine, role: PrimaryRole | SecondaryRole): Promise<string> {
+async function rootOf(
+  roles: PerformanceRoleMachine,
+  role: PerformancePrimaryRole | PerformanceSecondaryRole,
+): Promise<string> {
   const runs = () => roles.isStarted() && roles.running() === role;
   try {
     return runs() ? await role.root() : '';
@@ -59,7 +62,7 @@ async function rootOf(roles: RoleMachine, role: PrimaryRole | SecondaryRole): Pr
 
 async function primaryStatus(
   deps: PerformanceDeps,
-  role: PrimaryRole,
+  role: PerformancePrimaryRole,
   root: string,
 ): Promise<PerformanceStatus> {
   const { barrier } = deps;
@@ -87,7 +90,7 @@ async function primaryStatus(
 
 async function secondaryStatus(
   deps: PerformanceDeps,
-  role: SecondaryRole,
+  role: PerformanceSecondaryRole,
   root: string,
 ): Promise<PerformanceStatus> {
   const { follower, applier } = role;
@@ -112,7 +115,7 @@ async function secondaryStatus(
   };
 }
 
-function problemOf(role: SecondaryRole): string | null {
+function problemOf(role: PerformanceSecondaryRole): string | null {
   if (role.row.isCopy) return PERFORMANCE_TEXT.copy;
   if (role.follower?.session !== undefined) return role.follower.problem ?? null;
   return role.replacedText() ?? role.follower?.problem ?? null;
@@ -127,7 +130,7 @@ async function dataStatus(deps: PerformanceDeps, root: string) {
   };
 }
 
-function newerPrimaryStatus(role: SecondaryRole): NewerPrimary | null {
+function newerPrimaryStatus(role: PerformanceSecondaryRole): NewerPrimary | null {
   const newer = role.newerPrimary();
   if (newer === undefined) return null;
   return {

@@ -1,32 +1,62 @@
 /**
  * The check that a primary runs before it serves, after a start or a process pause (R8). A secondary may have been promoted
- * meanwhile, so the primary acknowledges nothing until each one has reported its epochs, with a lineage proof.
+ * meanwhile, so the primary acknowledges nothing until each one has reported the epochs that it knows.
  * Secondaries dial and do not listen, so the primary opens its port and waits for them. A secondary that is down costs only
  * the bounded wait: the primary cannot tell an outage from a network partition.
  */
+
 import type { Env, Signal } from '../../base/env.ts';
-import { ANNOUNCE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
+import { ANNOUNCE_MS, HEARTBEAT_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
+import { repeat } from '../../base/repeat.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
+import type { EnrolledSecondary } from '../link/enroll/registry.ts';
+import type { PauseDetector } from './process-pause.ts';
 
 /**
  * How long to wait for a copy that was restored from a snapshot and may be serving. No secondary knows of it, but it calls
  * every ANNOUNCE_MS. Twice that, because connecting takes time too.
  */
 const COPY_WAIT_MS: number = 2 * ANNOUNCE_MS;
+/** A frame that arrives sooner after a pause may have waited in a buffer, ms. */
+const BUFFERED_MS = HEARTBEAT_MS / 4;
 
 export class StartupCheck {
   readonly #env: Env;
-  readonly #signal: Signal;
+  readonly #scope: Scope;
+  readonly #pauses: PauseDetector;
+  readonly #askAgain: () => Promise<void>;
   #round: Round | undefined;
   #pending: Promise<void> | undefined;
+  /** Monotonic time at which the last pause was detected. */
+  #resumed = Number.NEGATIVE_INFINITY;
 
-  /** Every wait ends when `signal` is aborted. */
-  constructor(env: Env, signal: Signal) {
+  /** Every wait ends with `scope`. After a pause, requests wait for `askAgain`. */
+  constructor(env: Env, scope: Scope, pauses: PauseDetector, askAgain: () => Promise<void>) {
     this.#env = env;
-    this.#signal = signal;
+    this.#scope = scope;
+    this.#pauses = pauses;
+    this.#askAgain = askAgain;
   }
 
-  /** What requests wait for. Undefined when no check is running. */
+  /** Detects a pause on an idle primary too. */
+  watch(): void {
+    repeat(this.#scope, this.#env.timers, HEARTBEAT_MS, {
+      run: async () => void this.settled(),
+      failed: (error) => this.#failed(error),
+    });
+  }
+
+  /** What requests wait for. It first begins a check if the process was paused. */
+  settled(): Promise<void> | undefined {
+    // A role that is stopping leaves the pause to the next one.
+    if (!this.#scope.signal.aborted && this.#pauses.detected()) {
+      this.#resumed = this.#env.clock.monotonic();
+      this.holdUntil(this.#askAgain().catch((error: unknown) => this.#failed(error)));
+    }
+    return this.#pending;
+  }
+
+  /** Undefined when no check is running. */
   pending(): Promise<void> | undefined {
     return this.#pending;
   }
@@ -42,20 +72,34 @@ export class StartupCheck {
     this.#pending = pending;
   }
 
-  /** Waits for the secondaries `ids`, and for a copy if there may be one. It replaces a round that is running. */
-  beginRound(ids: readonly string[], mayHaveCopy: boolean): Promise<void> {
+  /** Waits for `secondaries`, and for a copy if there may be one. It replaces a round that is running. */
+  beginRound(secondaries: readonly EnrolledSecondary[], mayHaveCopy = false): Promise<void> {
+    // A secondary that never used its activation token has no data to be promoted with.
+    const ids = secondaries.filter(({ usedBy }) => usedBy !== undefined).map(({ id }) => id);
     this.endRound();
-    this.#round = new Round(this.#env, ids, mayHaveCopy, this.#signal);
+    this.#round = new Round(this.#env, ids, mayHaveCopy, this.#scope.signal);
     return this.#round.ended;
   }
 
-  /** The secondary `id` has proved its lineage, and knows of no other primary. */
+  /** The secondary `id` knows of no other primary. */
   answered(id: string): void {
     this.#round?.answered(id);
   }
 
+  /** As `answered`, for a primary that keeps its connections through a pause. */
+  heard(id: string): void {
+    // This frame may be the first event after the pause.
+    void this.settled();
+    if (this.#env.clock.monotonic() - this.#resumed >= BUFFERED_MS) this.answered(id);
+  }
+
   endRound(): void {
     this.#round?.end();
+  }
+
+  #failed(error: unknown): void {
+    const log = this.#env.log.named('replication');
+    log.write('warn', 'could not ask the secondaries; continuing as primary', { error: String(error) });
   }
 }
 

@@ -25,7 +25,7 @@ type State =
   | { readonly kind: 'raising'; readonly stored: Promise<void> }
   | { readonly kind: 'fenced'; readonly stored: Promise<void> };
 
-export class Fencer {
+export class ClusterFencer {
   readonly #parts: DrParts;
   readonly #events: FencerEvents;
   #state: State;

@@ -16,17 +16,17 @@ import type { Hello } from '../protocol/handshake.ts';
 import type { Link, PrimaryRow } from '../rows.ts';
 import { type AnnounceDeps, announcementOf, answerCall } from './announce.ts';
 import { linkToOriginal, threatOfOriginal } from './copy.ts';
-import type { Fencer } from './fencer.ts';
+import type { ClusterFencer } from './fencer.ts';
 import { answerSibling, askSiblings, threatOfSibling } from './siblings.ts';
 
 export class FormerPeers {
   readonly #parts: DrParts;
   /** The row at the start of the role. */
   readonly #row: PrimaryRow;
-  readonly #fencer: Fencer;
+  readonly #fencer: ClusterFencer;
   readonly #scope: Scope;
 
-  constructor(parts: DrParts, row: PrimaryRow, fencer: Fencer, scope: Scope) {
+  constructor(parts: DrParts, row: PrimaryRow, fencer: ClusterFencer, scope: Scope) {
     this.#parts = parts;
     this.#row = row;
     this.#fencer = fencer;

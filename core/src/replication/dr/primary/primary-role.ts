@@ -16,7 +16,7 @@ import { StartupCheck } from '../../skeleton/startup-check.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import type { Follower } from '../../sync/retention.ts';
 import { openEpochOfCopy } from '../fencing/copy.ts';
-import { Fencer } from '../fencing/fencer.ts';
+import { ClusterFencer } from '../fencing/fencer.ts';
 import { FormerPeers } from '../fencing/former-peers.ts';
 import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
@@ -31,14 +31,14 @@ import type { SessionView } from './session-view.ts';
 /** Why a role starts. `takeover`: another node of this cluster was active until a moment ago. */
 export type StartCause = 'unseal' | 'takeover' | 'restart' | Transition;
 
-export class PrimaryRole {
+export class DrPrimaryRole {
   readonly kind = 'primary';
   readonly #parts: DrParts;
   /** The row at the start of this role. */
   readonly #row: PrimaryRow;
   readonly #cause: StartCause;
   readonly #scope: Scope;
-  readonly #fencer: Fencer;
+  readonly #fencer: ClusterFencer;
   readonly #formerPeers: FormerPeers;
   readonly #check: StartupCheck;
   readonly #server: DrServer;
@@ -49,19 +49,24 @@ export class PrimaryRole {
     this.#row = row;
     this.#cause = cause;
     this.#scope = createScope(parts.state.signal());
-    this.#check = new StartupCheck(env, this.#scope.signal);
-    this.#fencer = new Fencer(parts, { ended: () => this.#check.endRound(), fenced });
+    this.#check = new StartupCheck(env, this.#scope, parts.pause, () =>
+      this.#askAgain().finally(() => this.#fencer.idle()),
+    );
+    this.#fencer = new ClusterFencer(parts, { ended: () => this.#check.endRound(), fenced });
     this.#formerPeers = new FormerPeers(parts, row, this.#fencer, this.#scope);
     this.#server = this.#createServer();
   }
 
   async start(): Promise<void> {
-    const { deps, log, keys, guard } = this.#parts;
+    const { deps, keys, guard, store } = this.#parts;
     await this.#beginStartupCheck();
-    repeat(this.#scope, deps.env.timers, HEARTBEAT_MS, {
-      run: async () => this.#tick(),
-      failed: (error) => log.write('error', 'could not check for a process pause', { error: String(error) }),
-    });
+    this.#check.watch();
+    if (deps.otherAddresses !== undefined) {
+      // A store that hangs must not hold up the end of this role. After a failure the next tick tries again.
+      const ignore = () => undefined;
+      const run = async () => void publishOutOfService(guard, store).catch(ignore);
+      repeat(this.#scope, deps.env.timers, HEARTBEAT_MS, { run, failed: ignore });
+    }
     await keys.begin();
     await guard.recount();
     await this.#fencer.applyToLedger();
@@ -88,8 +93,8 @@ export class PrimaryRole {
 
   /** Resolves when this primary may answer. Undefined when it may answer at once. */
   settled(): Promise<void> | undefined {
-    this.#checkAfterPause();
-    return this.#fencer.isRaising() ? this.#fencer.idle() : this.#check.pending();
+    const checked = this.#check.settled();
+    return this.#fencer.isRaising() ? this.#fencer.idle() : checked;
   }
 
   /** Stops commits for a demotion. */
@@ -148,28 +153,12 @@ export class PrimaryRole {
     if (!this.#scope.signal.aborted) await openEpochOfCopy(this.#parts);
   }
 
-  #tick(): void {
-    const { deps, guard, store } = this.#parts;
-    this.#checkAfterPause();
-    // After a failure the next tick tries again.
-    if (deps.otherAddresses !== undefined) publishOutOfService(guard, store).catch(() => undefined);
-  }
-
-  #checkAfterPause(): void {
-    const { log, pause, state } = this.#parts;
-    // A role that is stopping leaves the pause to the next one.
-    if (this.#scope.signal.aborted || !pause.detected() || state.role() !== 'primary') return;
-    log.write('warn', 'this process was paused; asking the secondaries whether another cluster was promoted');
-    this.#hold(
-      this.#askAgain().catch((error: unknown) =>
-        log.write('warn', 'could not ask the secondaries; continuing as primary', { error: String(error) }),
-      ),
-    );
-  }
-
   /** Answers from before the pause are stale, also those still in transit, so every secondary has to reconnect. */
   async #askAgain(): Promise<void> {
-    const secondaries = await this.#parts.deps.barrier.read(listSecondaries);
+    const { deps, log, state } = this.#parts;
+    if (state.role() !== 'primary') return;
+    log.write('warn', 'this process was paused; asking the secondaries whether another cluster was promoted');
+    const secondaries = await deps.barrier.read(listSecondaries);
     if (this.#scope.signal.aborted) return;
     const asked = this.#askEveryone(secondaries);
     this.#server.port.hangUp();
@@ -183,9 +172,7 @@ export class PrimaryRole {
   async #askSecondaries(secondaries: readonly KnownSecondary[]): Promise<void> {
     const row = this.#parts.state.row();
     if (row.mode !== 'primary' || row.fence !== undefined) return;
-    // A secondary that never used its activation token has no data to be promoted with.
-    const ids = secondaries.filter(({ usedBy }) => usedBy !== undefined).map(({ id }) => id);
-    await this.#check.beginRound(ids, row.copied === true);
+    await this.#check.beginRound(secondaries, row.copied === true);
   }
 
   /** Holds requests until `asked` resolves, and until a fence that an answer has caused is in place. */

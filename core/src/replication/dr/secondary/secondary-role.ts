@@ -29,7 +29,7 @@ import { isSaveDue, type SecondaryView } from './view.ts';
 /** Between two routine writes of the contact row. */
 const CONTACT_SAVE_MS = 30_000;
 
-export class SecondaryRole {
+export class DrSecondaryRole {
   readonly kind = 'secondary';
   readonly #parts: DrParts;
   readonly #scope: Scope;

@@ -1,8 +1,8 @@
 /** Samples of the performance role for the history, and the events between two of them. */
 import { promotedText } from '../../performance/fencing/newer-primary.ts';
 import { lagMsOf } from '../../performance/primary/change-sender.ts';
-import type { RoleMachine } from '../../performance/role-machine.ts';
-import type { SecondaryRole } from '../../performance/secondary/secondary-role.ts';
+import type { PerformanceRoleMachine } from '../../performance/role-machine.ts';
+import type { PerformanceSecondaryRole } from '../../performance/secondary/secondary-role.ts';
 import { shownSeconds } from '../facts/lag.ts';
 import type { Change } from '../history/events.ts';
 import type { Sample } from '../history/history.ts';
@@ -27,7 +27,7 @@ const NOTHING = {
 export const DORMANT: Observation = { role: 'dormant', ...NOTHING };
 
 /** A role change keeps the `last` one. */
-export function observe(roles: RoleMachine, last: Observation): Observation {
+export function observe(roles: PerformanceRoleMachine, last: Observation): Observation {
   if (!roles.isStarted()) return { ...last, lags: [] };
   const role = roles.running();
   const time = roles.deps.env.clock.now();
@@ -66,7 +66,7 @@ export function changesBetween(before: Observation, now: Observation): readonly 
   return changes;
 }
 
-function ofSecondary(role: SecondaryRole, standby: string, time: number): Observation {
+function ofSecondary(role: PerformanceSecondaryRole, standby: string, time: number): Observation {
   const { follower, row } = role;
   const newer = role.newerPrimary();
   const primary = follower?.session?.connected.welcome.clusterName;

@@ -13,9 +13,9 @@ import { MEMBERS_KEY } from '../../../storage/barrier/set-keys.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import type { LinkedCluster } from '../../performance/deps.ts';
 import { ownMember, remembered, type SetMember } from '../../performance/members.ts';
-import type { RoleMachine } from '../../performance/role-machine.ts';
+import type { PerformanceRoleMachine } from '../../performance/role-machine.ts';
 import { SECONDARIES } from '../../performance/rows.ts';
-import type { SecondaryRole } from '../../performance/secondary/secondary-role.ts';
+import type { PerformanceSecondaryRole } from '../../performance/secondary/secondary-role.ts';
 
 /** The primary comes first. A member with a `secondaryId` follows it. */
 export type Member = SetMember & {
@@ -32,7 +32,7 @@ const UNKNOWN = {
   drSecondaries: [],
 } as const;
 
-export async function membersOf(roles: RoleMachine): Promise<readonly Member[]> {
+export async function membersOf(roles: PerformanceRoleMachine): Promise<readonly Member[]> {
   const { deps } = roles;
   const role = roles.running();
   const stored =
@@ -117,7 +117,7 @@ function reported({ clusterName, apiAddress, connected, lagSeconds }: LinkedClus
   return { ...names, nodes: [], state: null, primary: at === 0, connected, lag_seconds: lagSeconds };
 }
 
-function aroundSecondary(roles: RoleMachine, role: SecondaryRole): readonly Member[] {
+function aroundSecondary(roles: PerformanceRoleMachine, role: PerformanceSecondaryRole): readonly Member[] {
   const { follower } = role;
   const id = follower?.link.secondaryId ?? '';
   const connected = follower?.session !== undefined;

@@ -9,7 +9,7 @@ import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { storeNewerPrimary } from '../fencing/newer-primary.ts';
 import { storePromotion } from '../fencing/promotion.ts';
-import type { RoleMachine } from '../role-machine.ts';
+import type { PerformanceRoleMachine } from '../role-machine.ts';
 import {
   FORMER_SECONDARIES_PREFIX,
   loadProgress,
@@ -21,7 +21,7 @@ import {
 } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
-export function disable(roles: RoleMachine, as: 'primary' | 'secondary'): Promise<Response> {
+export function disable(roles: PerformanceRoleMachine, as: 'primary' | 'secondary'): Promise<Response> {
   const { barrier } = roles.deps;
   return roles.command(`disable-${as}`, async (change) => {
     const row = roles.row();

@@ -15,8 +15,8 @@ import { stopWriting } from '../fencing/fencer.ts';
 import { addMember } from '../gap.ts';
 import { pauseWarnings } from '../paused-links.ts';
 import { unreplicatedWarning } from '../primary/dr-cover.ts';
-import type { PrimaryRole } from '../primary/primary-role.ts';
-import type { RoleMachine } from '../role-machine.ts';
+import type { PerformancePrimaryRole } from '../primary/primary-role.ts';
+import type { PerformanceRoleMachine } from '../role-machine.ts';
 import {
   ENROLMENT,
   FEATURE,
@@ -29,7 +29,10 @@ import {
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { awaitMigration, refuseWhileMigrating } from './migration.ts';
 
-export async function enablePrimary(roles: RoleMachine, primaryClusterAddr: string): Promise<Response> {
+export async function enablePrimary(
+  roles: PerformanceRoleMachine,
+  primaryClusterAddr: string,
+): Promise<Response> {
   const { env, barrier, versionGate } = roles.deps;
   await roles.command('enable-primary', async (change) => {
     await barrier.read((tx) => versionGate.check(tx, FEATURE));
@@ -52,7 +55,7 @@ export async function enablePrimary(roles: RoleMachine, primaryClusterAddr: stri
 }
 
 /** Shared writes stop first, so that the connected secondaries get every one of them. */
-export function demote(roles: RoleMachine): Promise<Response> {
+export function demote(roles: PerformanceRoleMachine): Promise<Response> {
   const { barrier } = roles.deps;
   return roles.command('demote', async (change) => {
     // Vault's procedure demotes an old primary that returns. Fencing has done that already.
@@ -69,7 +72,7 @@ export function demote(roles: RoleMachine): Promise<Response> {
 }
 
 export async function secondaryToken(
-  roles: RoleMachine,
+  roles: PerformanceRoleMachine,
   tx: Tx,
   options: SecondaryTokenOptions,
 ): Promise<Response> {
@@ -103,7 +106,7 @@ async function unusedFilters(tx: Tx): Promise<readonly string[]> {
   return (await allFilters(tx)).map(({ id }) => id).filter((id) => !enrolled.has(id));
 }
 
-export async function revokeSecondary(roles: RoleMachine, tx: Tx, id: string): Promise<Response> {
+export async function revokeSecondary(roles: PerformanceRoleMachine, tx: Tx, id: string): Promise<Response> {
   const primary = primaryOf(roles);
   checkSecondaryId(id);
   const isFormer = (await FORMER_SECONDARIES.find(tx, id)) !== undefined;
@@ -125,7 +128,7 @@ export async function primaryRow(
 }
 
 /** Refusal 400 on any other cluster. */
-function primaryOf(roles: RoleMachine): PrimaryRole {
+function primaryOf(roles: PerformanceRoleMachine): PerformancePrimaryRole {
   const role = roles.running();
   if (role?.kind === 'primary') return role;
   throw badRequest((role?.kind === 'secondary' && role.replacedText()) || REPLICATION_TEXT.notPrimary);

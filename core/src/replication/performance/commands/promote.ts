@@ -15,7 +15,7 @@ import {
 } from '../fencing/newer-primary.ts';
 import { loadPromotion, lossText, storePromotion } from '../fencing/promotion.ts';
 import { mayLackFilter, openGap } from '../gap.ts';
-import type { RoleMachine } from '../role-machine.ts';
+import type { PerformanceRoleMachine } from '../role-machine.ts';
 import { currentEpoch, loadEpochs, loadProgress, openEpoch, storeProgress, storeRole } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { primaryRow } from './primary.ts';
@@ -24,7 +24,7 @@ import { secondaryOf } from './secondary.ts';
 export type PromoteOptions = { readonly primaryClusterAddr: string; readonly force: boolean };
 
 export function promote(
-  roles: RoleMachine,
+  roles: PerformanceRoleMachine,
   { primaryClusterAddr, force }: PromoteOptions,
 ): Promise<Response> {
   const { env, barrier } = roles.deps;

@@ -17,7 +17,7 @@ import {
 import { hasAutoSeal } from '../../skeleton/own-seal.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
-import type { RoleMachine } from '../role-machine.ts';
+import type { PerformanceRoleMachine } from '../role-machine.ts';
 import {
   breakTimeline,
   ENROLMENT,
@@ -28,7 +28,7 @@ import {
 } from '../rows.ts';
 import { fetchRootKey } from '../secondary/bootstrap.ts';
 import { connect, followedIn } from '../secondary/connect.ts';
-import type { SecondaryRole } from '../secondary/secondary-role.ts';
+import type { PerformanceSecondaryRole } from '../secondary/secondary-role.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 /** How long `enable` waits for the initial sync, ms. Scripts restart or log in as soon as it has answered. */
@@ -37,13 +37,16 @@ const POLL_MS = 20;
 
 export type UpdatePrimaryOptions = ConnectOptions & { readonly addresses: readonly string[] | undefined };
 
-export async function generatePublicKey(roles: RoleMachine): Promise<Response> {
+export async function generatePublicKey(roles: PerformanceRoleMachine): Promise<Response> {
   if (roles.row().mode === 'primary') throw badRequest(REPLICATION_TEXT.publicKeyOnPrimary);
   return publicKeyResponse(roles.deps, ENROLMENT.keyPairKey);
 }
 
 /** This cluster gives up nothing until it has all of the primary's shared data. */
-export async function enableSecondary(roles: RoleMachine, options: ConnectOptions): Promise<Response> {
+export async function enableSecondary(
+  roles: PerformanceRoleMachine,
+  options: ConnectOptions,
+): Promise<Response> {
   const { deps } = roles;
   await roles.command('enable-secondary', async (change) => {
     if (deps.dr.mode() !== 'disabled') throw badRequest(PERFORMANCE_TEXT.drEnabled);
@@ -76,7 +79,10 @@ export async function enableSecondary(roles: RoleMachine, options: ConnectOption
   );
 }
 
-export function updatePrimary(roles: RoleMachine, options: UpdatePrimaryOptions): Promise<Response> {
+export function updatePrimary(
+  roles: PerformanceRoleMachine,
+  options: UpdatePrimaryOptions,
+): Promise<Response> {
   return roles.command('update-primary', async (change) => {
     const secondary = secondaryOf(roles);
     const token = options.token?.trim() ?? '';
@@ -97,7 +103,7 @@ export function updatePrimary(roles: RoleMachine, options: UpdatePrimaryOptions)
 }
 
 /** Refusal 400 on any other cluster. */
-export function secondaryOf(roles: RoleMachine): SecondaryRole {
+export function secondaryOf(roles: PerformanceRoleMachine): PerformanceSecondaryRole {
   const role = roles.running();
   if (role?.kind === 'secondary') return role;
   throw badRequest(
@@ -105,7 +111,7 @@ export function secondaryOf(roles: RoleMachine): SecondaryRole {
   );
 }
 
-function withLink({ row, follower }: SecondaryRole, link: PrimaryLink | undefined): SecondaryRow {
+function withLink({ row, follower }: PerformanceSecondaryRole, link: PrimaryLink | undefined): SecondaryRow {
   if (link === undefined) return { ...row, link, forgotten: follower?.link ?? row.forgotten };
   const { mode, setId, memberId, formerly } = row;
   return {
@@ -118,8 +124,8 @@ function withLink({ row, follower }: SecondaryRole, link: PrimaryLink | undefine
 }
 
 async function linkOfToken(
-  roles: RoleMachine,
-  secondary: SecondaryRole,
+  roles: PerformanceRoleMachine,
+  secondary: PerformanceSecondaryRole,
   options: ConnectOptions & { readonly token: string },
 ): Promise<PrimaryLink> {
   const { setId, link } = await resolveActivation(roles.deps, ENROLMENT, options);
@@ -128,8 +134,8 @@ async function linkOfToken(
 }
 
 function linkAt(
-  roles: RoleMachine,
-  secondary: SecondaryRole,
+  roles: PerformanceRoleMachine,
+  secondary: PerformanceSecondaryRole,
   given: readonly string[],
 ): Promise<PrimaryLink> {
   const link = secondary.follower?.link;
@@ -140,7 +146,11 @@ function linkAt(
 }
 
 /** The link with the first address at which its primary accepts this cluster. Refusal 400 when there is none. */
-async function tried(roles: RoleMachine, { row }: SecondaryRole, link: PrimaryLink): Promise<PrimaryLink> {
+async function tried(
+  roles: PerformanceRoleMachine,
+  { row }: PerformanceSecondaryRole,
+  link: PrimaryLink,
+): Promise<PrimaryLink> {
   const { deps } = roles;
   const followed = await followedIn(deps.barrier);
   const { channel, address } = await connect(deps, { ...row, link }, followed, roles.signal()).catch(

@@ -12,11 +12,11 @@ import type { PrimaryLink } from '../../link/primary-link.ts';
 import { announce } from '../../skeleton/announcer.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { CODEC, type Frame } from '../frames.ts';
-import type { Fencer, Standing } from './fencer.ts';
+import type { SharedDataFencer, Standing } from './fencer.ts';
 
 type Parts = {
   readonly deps: PerformanceDeps;
-  readonly fencer: Fencer;
+  readonly fencer: SharedDataFencer;
   readonly link: PrimaryLink;
   /** True while the former primary follows this cluster. */
   readonly isFollowing?: () => boolean;

@@ -30,7 +30,7 @@ import { loadPromotion } from './promotion.ts';
 
 export type Standing = { readonly isPrimary: boolean; readonly report: EpochReport };
 
-export class Fencer {
+export class SharedDataFencer {
   readonly #deps: PerformanceDeps;
   #newer: NewerPrimary | undefined;
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PROCESS_PAUSE_MS } from '../../../base/limits.ts';
 import { createScope } from '../../../base/scope.ts';
 import { performanceStatus, Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
@@ -60,6 +61,20 @@ test('a primary that starts after a promotion is fenced before it serves, and fo
   await regions.follow(a, b);
   await regions.env.clock.advance(1100);
   assert.equal(await field(a, 'last_promotion.former_primary_rejoined'), true);
+});
+
+test('after a process pause a primary waits for a secondary that has not connected since its start', async (t) => {
+  const { regions, a, b } = await Regions.joined();
+  regions.network.cut(a.address, b.address);
+  await a.restart();
+  await regions.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  await regions.settle(b.write(PROMOTE));
+  const { clock } = regions.env;
+  const now = clock.now.bind(clock);
+  t.mock.method(clock, 'now', () => now() + 2 * PROCESS_PAUSE_MS);
+  regions.network.heal(a.address, b.address);
+  assert.ok((await regions.settle(put(a, 'late'))).status >= 400);
+  await fenced(regions, a);
 });
 
 test('a promotion after a demotion loses nothing, and the demoted cluster learns of it', async () => {

@@ -13,13 +13,17 @@ import type { PerformanceDeps } from '../deps.ts';
 import { guardsFilters } from '../paused-links.ts';
 import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
-import type { PrimaryRole } from './primary-role.ts';
+import type { PerformancePrimaryRole } from './primary-role.ts';
 
 /** Longer than a secondary needs to reconnect after a change of the active node. */
 const WAIT_MS_MAX = 5000;
 
 /** After the commit that changed the filter of `id`. Refusal 504 when the time is up. */
-export async function awaitFilterCover(deps: PerformanceDeps, role: PrimaryRole, id: string): Promise<void> {
+export async function awaitFilterCover(
+  deps: PerformanceDeps,
+  role: PerformancePrimaryRole,
+  id: string,
+): Promise<void> {
   const { barrier, dr } = deps;
   const index = role.lastShared();
   const filter = await barrier.read((tx) => findFilter(tx, id));

@@ -1,6 +1,13 @@
-/** A performance primary, from its start to its stop. It serves its secondaries until it is demoted or fenced. */
+/**
+ * A performance primary, from its start to its stop. It serves its secondaries until it is demoted or fenced.
+ *
+ * Invariants
+ *   R8  After an outage it serves no client and sends no secondary anything until the startup check has ended.
+ *   -   Secondaries learn of its last shared write only after it is stored as a former primary.
+ */
 
 import { messageOf } from '@holdfast/api/values';
+import { assert } from '../../../base/assert.ts';
 import type { Log } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { repeat } from '../../../base/repeat.ts';
@@ -9,10 +16,11 @@ import { heldMounts } from '../../../model/mounts/mount-set.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
+import { PauseDetector } from '../../skeleton/process-pause.ts';
+import { StartupCheck } from '../../skeleton/startup-check.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import { announceEpoch } from '../fencing/announcer.ts';
-import { EpochCheck } from '../fencing/epoch-check.ts';
-import type { Fencer, Standing } from '../fencing/fencer.ts';
+import type { SharedDataFencer, Standing } from '../fencing/fencer.ts';
 import { loadPromotion, recordRejoin } from '../fencing/promotion.ts';
 import { ADDRESSES_MAX, type Follow, type Hello, type Ping } from '../frames.ts';
 import { detectRollback, reviewPause, settleFormerId } from '../paused-links.ts';
@@ -27,13 +35,18 @@ import { Source } from './source.ts';
 const INDEX_IDLE_MS = 60_000;
 
 export type PrimaryParts = {
-  readonly fencer: Fencer;
+  readonly fencer: SharedDataFencer;
   readonly changeRole: ChangeRole;
   /** No node of this cluster was serving before this role, so a secondary may have been promoted. */
   readonly wasDown: boolean;
 };
 
-export class PrimaryRole {
+/** `checking` lasts until the secondaries have reported after a start. `retiring`: it is fenced, and awaits its role change. */
+type State =
+  | { readonly kind: 'checking'; readonly ended: Promise<void> }
+  | { readonly kind: 'new' | 'serving' | 'retiring' };
+
+export class PerformancePrimaryRole {
   readonly kind = 'primary';
   readonly row: PrimaryRow;
   readonly absences: Absences;
@@ -44,12 +57,10 @@ export class PrimaryRole {
   readonly #source: Source;
   readonly #drAddresses: DrAddresses;
   readonly #parts: PrimaryParts;
-  readonly #check: EpochCheck;
+  readonly #check: StartupCheck;
   /** The former primary, until it has rejoined. */
   #awaitedMemberId: string | undefined;
-  #isEnding = false;
-  /** Resolves when the secondaries have reported after a start, or the time for that is up. */
-  #checked: Promise<void> | undefined;
+  #state: State = { kind: 'new' };
 
   constructor(deps: PerformanceDeps, row: PrimaryRow, parts: PrimaryParts) {
     this.row = row;
@@ -69,7 +80,9 @@ export class PrimaryRole {
       pinged: (hello, ping) => this.#pinged(hello, ping),
       disconnected: () => this.#recordAbsences(),
     });
-    this.#check = new EpochCheck(deps.env, this.#scope.signal);
+    this.#check = new StartupCheck(deps.env, this.#scope, new PauseDetector(deps.env.clock), async () =>
+      this.#check.beginRound(await deps.barrier.read((tx) => SECONDARIES.list(tx))),
+    );
   }
 
   async start(): Promise<void> {
@@ -77,9 +90,9 @@ export class PrimaryRole {
     const promotion = await barrier.read(loadPromotion);
     if (promotion?.hasRejoined === false) this.#awaitedMemberId = promotion.formerMemberId;
     const enrolled = this.#parts.wasDown ? await barrier.read((tx) => SECONDARIES.list(tx)) : [];
-    this.#checked = this.#check.afterStart(
-      enrolled.filter(({ usedBy }) => usedBy !== undefined).map(({ id }) => id),
-    );
+    assert(this.#state.kind === 'new', 'a role starts once');
+    const checking = { kind: 'checking', ended: this.#check.beginRound(enrolled) } as const;
+    this.#state = checking;
     await this.#drAddresses.load();
     this.absences.watch(this.#scope.signal, () => void this.#recordAbsences());
     await this.#recordAbsences();
@@ -87,10 +100,11 @@ export class PrimaryRole {
     if (this.row.formerly !== undefined) this.#announce(this.row.formerly, promotion?.formerMemberId);
     const failed = this.#failed('a task of the performance primary failed; retrying');
     repeat(this.#scope, env.timers, INDEX_IDLE_MS, { run: async () => this.#source.sweep(), failed });
-    repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: async () => this.settled(), failed });
     repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#drAddresses.store(), failed });
     repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#recordAbsences(), failed });
-    await this.#checked;
+    this.#check.watch();
+    await checking.ended;
+    if (this.#state === checking) this.#state = { kind: 'serving' };
   }
 
   async stop(): Promise<void> {
@@ -102,7 +116,7 @@ export class PrimaryRole {
 
   /** What requests wait for after a process pause. */
   settled(): Promise<void> | undefined {
-    return this.#check.pending(() => this.server.sessions.views().map(({ hello }) => hello.secondaryId));
+    return this.#check.settled();
   }
 
   resetIndexes(): void {
@@ -134,7 +148,8 @@ export class PrimaryRole {
   /** Once this cluster is stored as a former primary: tells the secondaries, and returns the commit of the role change. */
   async retire(): Promise<(tx: Tx) => Promise<void>> {
     const stoppedAt = { epoch: this.#deps.barrier.ledger.head().epoch, index: this.lastShared() };
-    const { report } = await this.#parts.fencer.standing();
+    const { isPrimary, report } = await this.#parts.fencer.standing();
+    assert(!isPrimary, 'a primary stops its shared writes before it names the last one');
     await Promise.all(
       this.server.sessions.allConnected().map((one) => one.tellStopped({ ...report, stoppedAt })),
     );
@@ -143,9 +158,9 @@ export class PrimaryRole {
 
   /** The role change waits for the tasks of this role, so it is none of them. */
   #endIfFenced({ isPrimary }: Standing): void {
-    if (isPrimary || this.#isEnding) return;
-    this.#isEnding = true;
-    this.#check.end();
+    if (isPrimary || this.#state.kind === 'retiring') return;
+    this.#state = { kind: 'retiring' };
+    this.#check.endRound();
     const isDue = () => !this.#scope.signal.aborted;
     this.retire()
       .then((write) =>
@@ -154,7 +169,8 @@ export class PrimaryRole {
         ),
       )
       .catch((error: unknown) => {
-        this.#isEnding = false;
+        // Shared data stays read-only, and the next peer starts another attempt.
+        this.#state = { kind: 'serving' };
         if (isDue()) this.#failed('could not end the role of a fenced performance primary')(error);
       });
   }
@@ -177,12 +193,10 @@ export class PrimaryRole {
     });
     this.#check.heard(hello.secondaryId);
     // Only another secondary's report may show that this cluster has started on an old disk.
-    await this.#checked;
+    if (this.#state.kind === 'checking') await this.#state.ended;
   }
 
   async #pinged({ secondaryId, memberId }: Hello, { root }: Ping): Promise<void> {
-    // The ping may be the first event after a process pause.
-    void this.settled();
     this.#check.heard(secondaryId);
     if (root === undefined || memberId !== this.#awaitedMemberId) return;
     await recordRejoin(this.#deps.barrier);

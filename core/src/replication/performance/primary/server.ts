@@ -12,7 +12,7 @@ import { SessionTable } from '../../skeleton/session-table.ts';
 import type { Follower } from '../../sync/retention.ts';
 import { type PerformancePort, performancePort, sendLast } from '../cluster-port.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import type { Fencer, Standing } from '../fencing/fencer.ts';
+import type { SharedDataFencer, Standing } from '../fencing/fencer.ts';
 import type { Announce, Channel, Follow, Hello, Ping, Welcome } from '../frames.ts';
 import { greetingOf } from '../greeting.ts';
 import { keepReportedFilters } from '../lost-filters.ts';
@@ -23,7 +23,7 @@ import { ChangeSender, lagMsOf, type SenderParts, type SessionView } from './cha
 
 /** What the server needs from its role. */
 export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors'> & {
-  readonly fencer: Fencer;
+  readonly fencer: SharedDataFencer;
   /** A caller was told this standing in place of a welcome. */
   reported(standing: Standing): void;
   /** Ends before the session sends anything. */

@@ -8,7 +8,7 @@ import type { PrimaryLink } from '../../link/primary-link.ts';
 import { type PerformancePort, performancePort, type ServePeer, sendLast } from '../cluster-port.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { announceEpoch } from '../fencing/announcer.ts';
-import type { Fencer } from '../fencing/fencer.ts';
+import type { SharedDataFencer } from '../fencing/fencer.ts';
 import { type NewerPrimary, replacedText } from '../fencing/newer-primary.ts';
 import { hasReached, type Loss } from '../fencing/promotion.ts';
 import type { EpochReport } from '../frames.ts';
@@ -37,7 +37,7 @@ export type CallResult = {
   readonly hasArrived: () => boolean;
 };
 
-export class SecondaryRole {
+export class PerformanceSecondaryRole {
   readonly kind = 'secondary';
   readonly row: SecondaryRow;
   readonly applier: Applier;
@@ -47,13 +47,13 @@ export class SecondaryRole {
   readonly #deps: PerformanceDeps;
   readonly #scope: Scope = createScope();
   readonly #index: PartialIndex;
-  readonly #fencer: Fencer;
+  readonly #fencer: SharedDataFencer;
   /** Of a former primary, which tells every caller the newest epoch. */
   readonly #port: PerformancePort | undefined;
   /** The last shared write of this secondary's primary, once that has stopped. */
   #primaryStoppedAt: WalPoint | undefined;
 
-  constructor(deps: PerformanceDeps, row: SecondaryRow, applier: Applier, fencer: Fencer) {
+  constructor(deps: PerformanceDeps, row: SecondaryRow, applier: Applier, fencer: SharedDataFencer) {
     this.row = row;
     this.applier = applier;
     this.started = deps.env.clock.now();
