@@ -129,7 +129,11 @@ class Call {
       leave = gate && (await gate.enter());
       // A standby read has caught up, and the node reports its own status at any time.
       const isStatus = bypassesGate(this.#head) && this.#head.operation === 'read';
-      if (standby === undefined && !isStatus) await this.#awaitState();
+      if (standby === undefined && !isStatus) {
+        const unsettled = settled(core);
+        if (unsettled !== undefined) await unsettled;
+        if (mayLackState(core)) await this.#awaitState();
+      }
       const pass = routed ?? (await this.#route());
       answer = await this.#serve(pass);
 
@@ -212,13 +216,11 @@ class Call {
     return undefined;
   }
 
-  /** Waits a bounded time for the leader lease, the end of a switchover, and the data that the client expects. */
+  /** Waits a bounded time for the end of a switchover, and for the data that the client expects. */
   async #awaitState(): Promise<void> {
     const { core } = this.#deps;
     const { request } = this.#work;
     const head = this.#head;
-    const unsettled = settled(core);
-    if (unsettled !== undefined) await unsettled;
     if (isClusterLocal(head)) return;
     const { connectedMs } = request;
     if (connectedMs !== undefined && core.nodeState() === 'dr-secondary') {
@@ -323,6 +325,11 @@ class Call {
 /** Requests about the node itself must get through while a role change holds the others. */
 function bypassesGate({ declaration }: RoutedRequest): boolean {
   return declaration?.outsideTransaction === true || declaration?.access === 'dr-operation';
+}
+
+/** Every cluster with performance replication has the consistency headers. */
+function mayLackState(core: Core): boolean {
+  return hasConsistencyHeaders(core) || core.nodeState() === 'dr-secondary';
 }
 
 function routedOf({ request: { path, operation }, target }: Located): RoutedRequest {
