@@ -22,7 +22,7 @@ import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
 import { idleRaft, oneNode, raft } from './measurements/raft.ts';
 import { randomReads } from './measurements/random-reads.ts';
-import { filterChange, regions } from './measurements/regions.ts';
+import { filterChange, regionSync, regions } from './measurements/regions.ts';
 import { requests, twoCores, vault } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
 import { snapshot } from './measurements/snapshot.ts';
@@ -56,6 +56,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'idle-raft': idleRaft,
     standby,
     regions,
+    'region-sync': regionSync,
     'filter-change': filterChange,
     certificates,
     mounts,

@@ -26,7 +26,9 @@ export const standby = measurement({
     const options = { ...raftOptions(run), extraConfig: 'disable_performance_standby = false' };
     for (const { name, isSecondary, figure } of chosen(run, CASES)) {
       const primary = await Server.withSecrets(run, secrets, options);
-      const first = isSecondary ? await (await Regions.around(run, primary)).join(run, options) : primary;
+      const first = isSecondary
+        ? await (await Regions.around(run, primary)).join(await Server.fresh(run, 'secondary', options))
+        : primary;
       const cluster = await RaftCluster.around(run, first, options);
       const active = await cluster.active();
       const reader = await until('a standby serves reads', async () => {

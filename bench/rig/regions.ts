@@ -5,7 +5,7 @@ import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
 import type { Run } from '../measurement.ts';
 import { clientOf } from './client.ts';
-import { Server, type ServerOptions } from './server.ts';
+import type { Server } from './server.ts';
 
 export const PERFORMANCE = 'sys/replication/performance';
 export const SECONDARY_ID = 'region';
@@ -42,10 +42,9 @@ export class Regions {
     return regions;
   }
 
-  /** A new secondary that is in step, and whose client has logged in. */
-  async join(run: Run, options: ServerOptions = {}): Promise<Server> {
+  /** Makes a fresh server a secondary that is in step, and logs its client in. */
+  async join(secondary: Server): Promise<Server> {
     const { primary } = this;
-    const secondary = await Server.fresh(run, 'secondary', options);
     const made = await primary.client.json('POST', `${PERFORMANCE}/primary/secondary-token`, {
       id: SECONDARY_ID,
     });
@@ -76,6 +75,6 @@ export class Regions {
   }
 }
 
-async function statusOf({ client }: Server): Promise<AnyJson> {
+export async function statusOf({ client }: Server): Promise<AnyJson> {
   return (await client.json('GET', `${PERFORMANCE}/status`)).data;
 }

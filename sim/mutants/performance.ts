@@ -62,7 +62,7 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-mixture-counts-as-whole',
     file: `${SECONDARY}/applier.ts`,
-    find: 'this.#progress = { ...this.#progress, partial: true };',
+    find: 'this.#update({ partial: true });',
     replace: '',
     breaks: 'a secondary serves a mixture of two histories during a resync',
     profile: 'performance-promotions',
@@ -85,8 +85,8 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-resync-deletes-nothing',
-    file: `${SECONDARY}/repair.ts`,
-    find: 'if (!response.more) for (const key of doubted) writes.push({ key, value: undefined });',
+    file: 'replication/sync/by-differences.ts',
+    find: 'if (!more) for (const key of surplus) writes.push({ key, value: undefined });',
     replace: '',
     breaks: 'filtered and deleted entries stay on a secondary',
     profile: 'performance',

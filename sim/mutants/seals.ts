@@ -1,7 +1,7 @@
 /** Bugs in auto-unseal, and in what replication does under it. */
 import type { Mutant } from '../src/mutants/mutant.ts';
 
-const BOOTSTRAP = 'replication/dr/secondary/bootstrap.ts';
+const BOOTSTRAP = 'replication/skeleton/bootstrap.ts';
 
 export const SEAL_MUTANTS: readonly Mutant[] = [
   {
@@ -15,8 +15,8 @@ export const SEAL_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-secondary-wraps-its-old-root-key',
     file: BOOTSTRAP,
-    find: 'sealRowsFor(seal, this.#rootKey, signal)',
-    replace: 'sealRowsFor(seal, barrier.rootKey(), signal)',
+    find: 'sealRowsFor(this.#deps.seal, rootKey, signal)',
+    replace: 'sealRowsFor(this.#deps.seal, this.#deps.barrier.rootKey(), signal)',
     breaks: "the key service of a new secondary returns a key that does not open the primary's data",
     profile: 'seals',
   },

@@ -176,7 +176,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     replace: 'return this.#data.table.link(path);',
     also: [
       {
-        file: 'replication/dr/secondary/staged-data.ts',
+        file: 'replication/dr/secondary/bootstrap.ts',
         find: 'await this.#verify(staged, signal);',
         replace: ';',
       },

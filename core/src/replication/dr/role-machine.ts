@@ -27,12 +27,12 @@ import type { SessionView } from './primary/session-view.ts';
 import { COPY_NOTE } from './restores.ts';
 import { mustAllow, type Role } from './role.ts';
 import type { RoleRow } from './rows.ts';
-import { Bootstrap } from './secondary/bootstrap.ts';
+import { DrBootstrap } from './secondary/bootstrap.ts';
 import { loadStoredKeyring } from './secondary/keyring-reloader.ts';
 import { DrSecondaryRole } from './secondary/secondary-role.ts';
 import { carriedView, type LastView, loadView, type SecondaryView } from './secondary/view.ts';
 
-type RunningRole = DisabledRole | DrPrimaryRole | DrSecondaryRole | Bootstrap;
+type RunningRole = DisabledRole | DrPrimaryRole | DrSecondaryRole | DrBootstrap;
 
 export class DrRoleMachine implements DrState {
   readonly #parts: DrParts;
@@ -126,7 +126,7 @@ export class DrRoleMachine implements DrState {
       case 'secondary':
         return new DrSecondaryRole(this.#parts, row, this.view());
       case 'bootstrapping':
-        return new Bootstrap(this.#parts, row, rootKey, (work) => this.command(work));
+        return new DrBootstrap(this.#parts, row, rootKey, (work) => this.command(work));
     }
   }
 

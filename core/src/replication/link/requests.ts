@@ -17,7 +17,7 @@ export class Requests<Response extends AnyResponse> {
   readonly #waiting = new Map<string, Waiting[]>();
   #closedBy: Error | undefined;
 
-  /** Resolves with the response, or with its last part when there are several: `onPart` gets the others. */
+  /** Resolves with the response, or with its last part when there are several: `onPart` gets every part, and the reader waits for it. */
   ask<K extends Response['kind']>(
     expected: { readonly kind: K; readonly id?: number },
     send: () => Promise<void>,
@@ -34,13 +34,17 @@ export class Requests<Response extends AnyResponse> {
   /** Throws MalformedFrame for a response that matches no request. */
   async deliver(response: Response): Promise<void> {
     const key = keyOf(response);
-    const [first, ...later] = this.#waiting.get(key) ?? [];
+    const first = this.#waiting.get(key)?.[0];
     if (first === undefined) throw new MalformedFrame(`unsolicited ${response.kind}`);
     // The casts hold because the kind is part of the key.
-    if (response.more) {
-      if (first.onPart === undefined) throw new MalformedFrame('unexpected multi-part response');
-      return first.onPart(response as never);
-    }
+    if (first.onPart !== undefined) {
+      await first.onPart(response as never).catch((error: unknown) => {
+        first.reject(error);
+        throw error;
+      });
+    } else if (response.more) throw new MalformedFrame('unexpected multi-part response');
+    if (response.more) return;
+    const later = this.#waiting.get(key)?.slice(1) ?? [];
     if (later.length > 0) this.#waiting.set(key, later);
     else this.#waiting.delete(key);
     first.resolve(response as never);

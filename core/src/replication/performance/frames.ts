@@ -133,6 +133,8 @@ const WELCOME = frame(2, 'welcome', {
   rootKey: bytes,
   /** The recovery keys cannot open the data. */
   strict: flag,
+  /** It serves a scan-request, which version 0.2.0 does not. */
+  scans: defaulted(flag, false),
 });
 export type Welcome = Of<typeof WELCOME>;
 
@@ -208,6 +210,8 @@ const PING = frame(10, 'ping', {
   /** Batch tokens that it has encrypted under the set keyring since its last ping. */
   encryptions: number,
   verifyRequest: appended(number, 0),
+  /** Its initial sync cannot end without the writes up to this index. 0 outside an initial sync. */
+  stagedIndex: defaulted(number, 0),
 });
 export type Ping = Of<typeof PING>;
 

@@ -20,10 +20,10 @@ import { PerformancePrimaryRole } from './primary/primary-role.ts';
 import { type Command, mustAllow, OWN_CHANGES } from './role.ts';
 import { DISABLED, loadRole, type RoleRow } from './rows.ts';
 import { Applier } from './secondary/applier.ts';
-import { Bootstrap } from './secondary/bootstrap.ts';
+import { PerformanceBootstrap } from './secondary/bootstrap.ts';
 import { PerformanceSecondaryRole } from './secondary/secondary-role.ts';
 
-export type RunningRole = PerformancePrimaryRole | PerformanceSecondaryRole | Bootstrap;
+export type RunningRole = PerformancePrimaryRole | PerformanceSecondaryRole | PerformanceBootstrap;
 
 /** The node stops its role, commits what `write` writes, and starts the stored role. Only a command gets one. */
 type Change = (reason: string, write: (tx: Tx) => Promise<void>) => Promise<void>;
@@ -177,7 +177,7 @@ export class PerformanceRoleMachine {
       case 'secondary':
         return new PerformanceSecondaryRole(deps, row, await Applier.load(deps.barrier, departures), fencer);
       case 'bootstrapping':
-        return new Bootstrap(deps, row, changeRole);
+        return new PerformanceBootstrap(deps, row, changeRole);
     }
   }
 }

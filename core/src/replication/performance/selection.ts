@@ -2,7 +2,9 @@
 
 import { type MountSet, membership } from '../../model/mounts/mount-set.ts';
 import { isSetKey, RANGES_OF_EACH_CLUSTER } from '../../storage/barrier/set-keys.ts';
-import { prefixEnd } from '../../storage/engine/engine.ts';
+import { type Entry, prefixEnd } from '../../storage/engine/engine.ts';
+import { compareKeys } from '../../storage/engine/key-order.ts';
+import type { Reading } from '../../storage/ledger/ledger.ts';
 import type { KeyRange, Selection } from '../../storage/ledger/merkle/partial-index.ts';
 
 /** As in `mountPrefix`. */
@@ -17,6 +19,23 @@ export function selectionOf(mounts: MountSet): Selection {
     },
     excluded: [...RANGES_OF_EACH_CLUSTER, ...MOUNT_ROOTS.flatMap((root) => excludedBelow(root, mounts))],
   };
+}
+
+/** As `Reading.scan`, for the selected entries. It skips the others itself, so no cursor has to name one of their keys. */
+export async function scanSelection(
+  ledger: Pick<Reading, 'scan'>,
+  { includes, excluded }: Selection,
+  after: string,
+  bytesMax: number,
+): Promise<readonly Entry[]> {
+  for (let cursor = compareKeys(after, 'shared/') < 0 ? 'shared/' : after; ; ) {
+    const page = await ledger.scan(cursor, bytesMax);
+    const selected = page.filter(({ key }) => includes(key));
+    const last = page.at(-1)?.key;
+    if (last === undefined || selected.length > 0) return selected;
+    cursor =
+      excluded.find(({ from, to }) => compareKeys(from, last) <= 0 && compareKeys(last, to) < 0)?.to ?? last;
+  }
 }
 
 /** The UUID of the shared mount that stores `key`. */

@@ -23,11 +23,11 @@ type Request = SyncRequest | FileRequest;
 type Response = SyncResponse | FileResponse;
 type Kind = Request['kind'];
 type ResponseTo<K extends Kind> = Extract<Response, { readonly kind: (typeof RESPONSE_KIND)[K] }>;
-type Unnumbered<K extends Kind> = Omit<Extract<Request, { kind: K }>, 'id'> & { readonly kind: K };
+export type Unnumbered<K extends Kind> = Omit<Extract<Request, { kind: K }>, 'id'> & { readonly kind: K };
 
 export interface SyncClient<Kinds extends Kind = SyncRequest['kind']> {
   /**
-   * Resolves with the response, or with its last part when there are several: `onPart` gets the others. Rejects with
+   * Resolves with the response, or with its last part when there are several: `onPart` gets every part. Rejects with
    * Fault when the connection ends.
    */
   ask<K extends Kinds>(
@@ -40,11 +40,10 @@ export interface SyncClient<Kinds extends Kind = SyncRequest['kind']> {
 export class SyncRequests<R extends Request = SyncRequest> implements SyncClient<R['kind']> {
   readonly #send: (request: R) => Promise<void>;
   readonly #pending = new Requests<Response>();
-  #nextId: number;
+  #nextId = 1;
 
-  constructor(send: (request: R) => Promise<void>, firstId = 1) {
+  constructor(send: (request: R) => Promise<void>) {
     this.#send = send;
-    this.#nextId = firstId;
   }
 
   ask<K extends R['kind']>(

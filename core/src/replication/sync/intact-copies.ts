@@ -26,7 +26,7 @@ export async function healFrom(
       .flatMap((one) => (one.keyClass === keyClass ? [one.keyHash] : []));
     for (let at = 0; at < hashes.length; at += KEYS_PER_REQUEST) {
       const keys = hashes.slice(at, at + KEYS_PER_REQUEST);
-      await take(await peer.ask({ kind: 'fetch-request', class: keyClass, keys }, take));
+      await peer.ask({ kind: 'fetch-request', class: keyClass, keys }, take);
     }
   }
   return healed;

@@ -16,7 +16,7 @@ function askOf(primary: Cluster, change: (answer: SyncResponse) => Promise<SyncR
     await serveSyncRequest(primary.ledger, { ...request, id: 1 } as SyncRequest, async (frame) => {
       frames.push(frame);
     });
-    for (const frame of frames.slice(0, -1)) await part?.(frame);
+    for (const frame of frames) await part?.(frame);
     const last = frames.at(-1);
     assert.ok(last);
     return change(last);

@@ -14,16 +14,25 @@
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';
-import { Divergence, type Head } from '../../storage/ledger/ledger.ts';
+import { Divergence, type Head, type Ledger } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
-import { FirstCopy } from './first-copy.ts';
-import type { SyncClass } from './frames.ts';
-import type { SyncOptions } from './options.ts';
-import { Transfer } from './transfer.ts';
+import { DifferenceCopy, type DifferenceTarget } from './by-differences.ts';
+import { copyByRows } from './by-rows.ts';
+import type { SyncClass, SyncRequest } from './frames.ts';
+import type { CopySource } from './source.ts';
+
+type SyncOptions = CopySource<SyncRequest['kind']> &
+  Pick<DifferenceTarget, 'replaced'> & {
+    readonly ledger: Ledger;
+    /** Whether the primary serves a scan-request. */
+    readonly scans?: boolean;
+  };
 
 /** No round reached the primary's Merkle root. An operator must check both clusters before replication continues. */
 export class NotConverging extends Error {
   override readonly name = 'NotConverging';
+  override readonly message: string =
+    `${SYNC_ROUNDS_MAX} rounds of synchronization did not reach the state of the primary`;
 }
 
 const CLASSES: readonly SyncClass[] = ['shared', 'local'];
@@ -50,18 +59,24 @@ export async function runSync(env: Env, options: SyncOptions, signal: Signal): P
       if (!(error instanceof Divergence)) throw error;
     }
   }
-  throw new NotConverging(
-    `${SYNC_ROUNDS_MAX} rounds of synchronization did not reach the state of the primary`,
-  );
+  throw new NotConverging();
 }
 
 async function transferAll(env: Env, options: SyncOptions, signal: Signal): Promise<void> {
-  const filling = options.ledger.filling();
-  if (filling !== undefined && options.scans === true)
-    return new FirstCopy(env, options, filling, signal).run();
-  // A copy that was started with a primary of a newer release keeps what it has.
-  await filling?.finish(() => undefined);
-  for (const keyClass of CLASSES) await new Transfer(env, options, keyClass).run(signal);
+  const { ledger, replaced } = options;
+  if (await copyByRows(env, options, ledger, CLASSES, signal)) return;
+  for (const keyClass of CLASSES) {
+    const target: DifferenceTarget = {
+      ledger,
+      keyClass,
+      node: (path) => ledger.node(keyClass, path),
+      isOffered: () => true,
+      write: (writes) => ledger.patch(writes),
+      replaced,
+      isStreaming: false,
+    };
+    await new DifferenceCopy(env, options, target, signal).run();
+  }
 }
 
 /** Replays the records after `index`. Undefined when the primary no longer retains them. */

@@ -31,7 +31,7 @@ export async function serveSyncRequest(ledger: Reading, request: SyncRequest, se
     case 'range-request':
       return serveTrieRequest(ledger, request, send);
     case 'scan-request':
-      return sendScan(ledger, request, send);
+      return serveScanRequest(ledger, request, send);
     case 'log-request': {
       const records = await ledger.read(request.index, SHIP_BYTES_MAX);
       const retained = records.length > 0 || request.index >= ledger.unbrokenFrom();
@@ -54,7 +54,11 @@ export function serveTrieRequest(source: TrieSource, request: TrieRequest, send:
   return sendEntries(source, id, request.class, keys, send);
 }
 
-async function sendScan(ledger: Reading, request: ScanRequest, send: Send): Promise<void> {
+export async function serveScanRequest(
+  ledger: Pick<Reading, 'scan'>,
+  request: ScanRequest,
+  send: SendTrie,
+): Promise<void> {
   let { after } = request;
   let left = Math.max(1, Math.min(request.bytes, SCAN_BYTES_MAX));
   for (let more = true; more; ) {

@@ -1,196 +1,202 @@
 /**
- * The initial sync of a new secondary. The primary's data is staged and checked beside this cluster's own, then one commit
- * swaps them (R14). Until that commit the old data is intact, and giving up only discards what was staged.
+ * The initial sync of a DR secondary. It copies files where both sides can. If that fails, or is interrupted too often, later
+ * attempts copy by rows.
  *
- * After a crash it starts again from its role row.
+ * Invariant: this cluster's writes that the primary lacks are saved as a stranded set before the swap (R14).
  */
-import { messageOf } from '@holdfast/api/values';
-import { assert } from '../../../base/assert.ts';
-import { wipe } from '../../../base/bytes.ts';
+import type { Bytes } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
-import { RECONNECT_MS_MAX, RECONNECT_MS_MIN } from '../../../base/limits.ts';
-import { Refusal } from '../../../base/refusal.ts';
-import { createScope, orAborted, type Scope, ScopeEnded } from '../../../base/scope.ts';
-import type { Entry } from '../../../storage/engine/engine.ts';
+import { Fault, Refusal } from '../../../base/refusal.ts';
+import { createScope } from '../../../base/scope.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
-import { readSealConfig } from '../../../storage/seal/seal-config.ts';
-import { RefusedByPrimary } from '../../link/dial.ts';
+import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Identity } from '../../link/identity.ts';
-import { sealRowsFor } from '../../skeleton/own-seal.ts';
-import { putOwn } from '../../skeleton/rows.ts';
-import { NotConverging } from '../../sync/run.ts';
+import { Bootstrap, type Swap } from '../../skeleton/bootstrap.ts';
+import { logStranded } from '../../skeleton/stranded/save.ts';
+import { FileCopyInterrupted, type FileCopyOptions, fetchCheckpoint } from '../../sync/file-copy.ts';
+import { runSync } from '../../sync/run.ts';
 import type { DrParts } from '../parts.ts';
 import type { ChangeRole } from '../plan.ts';
+import { dialPrimary } from '../protocol/dial.ts';
+import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
+import { helloOf, NO_HEAD } from '../protocol/greeting.ts';
 import { type BootstrapRow, DISABLED, type Link } from '../rows.ts';
+import { keepOwnWrites } from '../stranded/own-writes.ts';
 import { TEXT } from '../texts.ts';
-import { carryOwnRows } from './carry-own-rows.ts';
 import { fetchPackage } from './fetch-package.ts';
-import { initialSync } from './initial-sync.ts';
-import { StagedData } from './staged-data.ts';
+import { type FrameHandler, PrimaryConnection } from './primary-connection.ts';
 import { SecondaryTracker } from './tracker.ts';
 import type { SecondaryView } from './view.ts';
 
 /** Runs `work` under the command lock. */
 type RunCommand = (work: (change: ChangeRole) => Promise<void>) => Promise<void>;
 
-/** No seal of this cluster could open the staged data. */
-class Unopenable extends Error {}
+/** A file copy cannot resume, but three are still faster than one copy by rows. */
+const FILE_COPIES_MAX = 3;
 
-export class Bootstrap {
-  readonly kind = 'bootstrapping';
+export class DrBootstrap extends Bootstrap {
   readonly #parts: DrParts;
   readonly #identity: Identity;
   readonly #link: Link;
   readonly #command: RunCommand;
-  readonly #scope: Scope;
   readonly #tracker: SecondaryTracker;
-  /** The primary's root key, until an attempt fails. */
-  #rootKey: Uint8Array | undefined;
-  /** Kept from one attempt to the next, until it is swapped in or discarded. */
-  readonly #data: StagedData;
+  #fileCopiesLeft = FILE_COPIES_MAX;
+  /** Only the Merkle index of a file copy has been checked. A later Merkle sync trusts that index, and so verifies nothing. */
+  #isUnverified = false;
 
-  constructor(parts: DrParts, row: BootstrapRow, rootKey: Uint8Array | undefined, command: RunCommand) {
+  constructor(parts: DrParts, row: BootstrapRow, rootKey: Bytes | undefined, command: RunCommand) {
+    super(parts.deps, createScope(parts.state.signal()), rootKey);
     this.#parts = parts;
     this.#identity = parts.self.identity(row.setId);
     this.#link = row.link;
-    this.#tracker = new SecondaryTracker(parts.deps.env.clock);
-    this.#rootKey = rootKey;
-    this.#data = new StagedData(parts.deps.env, parts.deps.barrier.ledger);
     this.#command = command;
-    this.#scope = createScope(parts.state.signal());
+    this.#tracker = new SecondaryTracker(parts.deps.env.clock);
   }
 
-  async start(): Promise<void> {
-    const { deps, log, keys } = this.#parts;
-    await deps.barrier.ledger.freeze(new Refusal(400, TEXT.pathDisabled));
-    await keys.begin();
-    this.#scope.run(
-      (signal) => this.#run(signal),
-      (error) => {
-        this.#tracker.disconnected(error);
-        log.write('error', 'the initial sync stopped', { error: String(error) });
-      },
-    );
-  }
-
-  async stop(): Promise<void> {
-    await this.#scope.end();
-    await this.#discard();
+  override async start(): Promise<void> {
+    await this.#parts.deps.barrier.ledger.freeze(new Refusal(400, TEXT.pathDisabled));
+    await this.#parts.keys.begin();
+    await super.start();
   }
 
   view(): Readonly<SecondaryView> {
     return this.#tracker.snapshot();
   }
 
-  async #run(signal: Signal): Promise<void> {
-    const { deps, log } = this.#parts;
-    for (let waitMs = RECONNECT_MS_MIN; !signal.aborted; waitMs = Math.min(2 * waitMs, RECONNECT_MS_MAX)) {
-      try {
-        return await this.#attempt(signal);
-      } catch (error) {
-        if (error instanceof ScopeEnded) throw error;
-        // The primary may have rotated its root key.
-        this.#wipeRootKey();
-        this.#tracker.disconnected(error);
-        const final = error instanceof RefusedByPrimary && error.isFinal;
-        if (error instanceof NotConverging || error instanceof Unopenable || final)
-          return this.#abandon(error);
-        log.write('warn', 'could not finish the initial sync; retrying', { error: messageOf(error) });
+  protected override async fetchRootKey(signal: Signal): Promise<Bytes> {
+    const { env, network, barrier } = this.#parts.deps;
+    return (await fetchPackage(env, network, this.#identity, this.#link, barrier.ledger, signal)).rootKey;
+  }
+
+  protected override async copy(signal: Signal): Promise<Ledger> {
+    const { env, barrier, network, config } = this.#parts.deps;
+    const [identity, tracker] = [this.#identity, this.#tracker];
+    tracker.connecting();
+    const hello = helloOf(env, identity, this.#link.secondaryId, 'follow', undefined);
+    const { channel, welcome } = await dialPrimary(env, network, this.#link, hello, signal);
+    const connection = new PrimaryConnection(env, channel, handlerOf(identity, tracker), signal);
+    try {
+      tracker.connected({ primaryClusterId: welcome.clusterId });
+      tracker.heardWhileBootstrapping(welcome.head);
+      connection.start();
+      const [{ version }, { buffers }, primary] = [welcome, channel.connection, connection.sync];
+      const source = {
+        primary,
+        buffers,
+        progress: tracker.syncing(),
+        bytesPerSecond: config.syncBytesPerSecond ?? 0,
+      };
+      let staged = version >= FILE_COPY_VERSION ? await this.#copyFiles(source, signal) : undefined;
+      if (staged === undefined) {
+        staged = this.staged.ledger ?? this.staged.hold(await barrier.ledger.stage());
+        await runSync(env, { ...source, ledger: staged, scans: version >= SCAN_VERSION }, signal);
       }
-      await deps.env.timers.sleep(waitMs, signal);
+      // This cluster has written nothing since it began to join, so what is saved now is complete.
+      const { setId } = identity;
+      const kept = await keepOwnWrites({ barrier, staged, primary, setId, now: env.clock.now() });
+      if (kept !== undefined) logStranded(this.#parts.log, kept.set);
+      tracker.synced();
+      return staged;
+    } finally {
+      await connection.close();
     }
   }
 
-  async #attempt(signal: Signal): Promise<void> {
-    const { env, network, barrier, config, seal } = this.#parts.deps;
-    const { ledger } = barrier;
-    this.#rootKey ??= (await fetchPackage(env, network, this.#identity, this.#link, ledger, signal)).rootKey;
-    const syncBytesPerSecond = config.syncBytesPerSecond ?? 0;
-    const own = { identity: this.#identity, link: this.#link, tracker: this.#tracker };
-    const staged = await initialSync(
-      { env, barrier, network, syncBytesPerSecond, ...own },
-      this.#data,
-      signal,
-    );
-    // The key service is called before the role change, which holds all requests.
-    const sealRows = await sealRowsFor(seal, this.#rootKey, signal);
-    if (sealRows.length === 0 && (await readSealConfig(staged))?.strict)
-      throw new Unopenable(TEXT.strictNeedsAutoSeal);
-    await this.#asCommand((change) => this.#finish(change, staged, sealRows));
-  }
-
-  /** The role change stops this role and waits for its task, so the task stops waiting for the change then. */
-  #asCommand(work: (change: ChangeRole) => Promise<void>): Promise<void> {
-    const { signal } = this.#scope;
-    // An operator's command that held the lock first may have stopped this role.
-    const done = this.#command(async (change) => (signal.aborted ? undefined : work(change)));
-    return orAborted(done, signal);
-  }
-
-  /** Swaps the staged data in, and becomes a secondary in the same commit. */
-  async #finish(change: ChangeRole, staged: Ledger, sealRows: readonly Entry[]): Promise<void> {
-    const { deps, log, store, stranded, copy } = this.#parts;
-    const { env, barrier } = deps;
-    assert(this.#rootKey !== undefined, 'a bootstrap finishes with the key of its data');
-    // `stop` wipes this role's key before the barrier is reopened.
-    const rootKey = Uint8Array.from(this.#rootKey);
-    const beside = barrier.over(staged);
-    await change({
-      transition: 'finish-bootstrap',
-      reason: 'initial synchronization finished',
-      stopsAfterCommit: true,
-      prepare: async () => {
-        // The key must open the new data before the old data is given up.
-        await beside.unseal(rootKey);
-        await carryOwnRows(barrier, beside);
-        if (sealRows.length > 0) await putOwn(staged, sealRows);
-        if (this.#data.isUnverified) await copy.stage(beside, env.clock.now());
-        await store.stage(beside, 'finish-bootstrap', {
-          mode: 'secondary',
-          setId: this.#identity.setId,
-          link: this.#link,
-        });
-        beside.seal();
-      },
-      undo: () => beside.seal(),
-      commit: () => this.#data.adopt(staged),
-      reopen: async () => {
-        barrier.seal();
-        await barrier.unseal(rootKey);
-        await store.load();
-        await stranded.recount();
-        await copy.load();
-      },
-    }).finally(() => wipe(rootKey));
-    log.write('info', "initial sync finished; the primary's data has replaced this cluster's own");
-  }
-
-  async #abandon(error: Error): Promise<void> {
-    const { deps, log } = this.#parts;
-    log.write('error', 'this cluster could not become a secondary; it keeps its own data', {
-      error: error.message,
+  protected override finish(swap: Swap): Promise<void> {
+    const { deps, store, stranded, copy } = this.#parts;
+    const row = { mode: 'secondary', setId: this.#identity.setId, link: this.#link } as const;
+    return this.#command(async (change) => {
+      if (!swap.claim()) return;
+      await change({
+        transition: 'finish-bootstrap',
+        reason: swap.reason,
+        stopsAfterCommit: true,
+        prepare: () =>
+          swap.prepare(async (staged) => {
+            if (this.#isUnverified) await copy.stage(staged, deps.env.clock.now());
+            await store.stage(staged, 'finish-bootstrap', row);
+          }),
+        commit: swap.commit,
+        reopen: async () => {
+          await swap.reopen();
+          await store.load();
+          await stranded.recount();
+          await copy.load();
+        },
+      });
     });
-    await this.#discard();
-    // An attempt may have stored a stranded set.
-    await this.#parts.stranded.recount();
-    await this.#asCommand((change) =>
-      change({
+  }
+
+  protected override abandon(reason: string, isDue: () => boolean): Promise<void> {
+    const { deps, stranded } = this.#parts;
+    return this.#command(async (change) => {
+      if (!isDue()) return;
+      // An attempt may have stored a stranded set.
+      await stranded.recount();
+      await change({
         transition: 'abandon-bootstrap',
-        reason: 'enabling as a secondary failed',
+        reason,
         // A restart after a failed commit would be refused again at once, in a loop.
         stopsAfterCommit: true,
         commit: (setRole) => deps.barrier.transact(async (tx) => setRole(tx, DISABLED)),
-      }),
-    );
+      });
+    });
   }
 
-  async #discard(): Promise<void> {
-    this.#wipeRootKey();
-    await this.#data.discard();
+  protected override failed(error: unknown): void {
+    this.#tracker.disconnected(error);
   }
 
-  #wipeRootKey(): void {
-    if (this.#rootKey !== undefined) wipe(this.#rootKey);
-    this.#rootKey = undefined;
+  /** Undefined when this attempt copies no files. */
+  async #copyFiles(source: Omit<FileCopyOptions, 'copies'>, signal: Signal): Promise<Ledger | undefined> {
+    const { env, barrier } = this.#parts.deps;
+    const [copies, left] = [barrier.ledger.fileCopies(), this.#fileCopiesLeft];
+    if (copies === undefined || left === 0 || this.staged.ledger !== undefined) return undefined;
+    this.#fileCopiesLeft = 0;
+    const staged = await fetchCheckpoint(env, { ...source, copies }, signal).catch((error: unknown) => {
+      if (error instanceof FileCopyInterrupted) this.#fileCopiesLeft = left - 1;
+      throw error;
+    });
+    if (staged === undefined) return undefined;
+    this.staged.hold(staged);
+    if (barrier.ledger.epochs()[0]?.id === staged.epochs()[0]?.id) await this.#verify(staged, signal);
+    else this.#isUnverified = true;
+    return staged;
   }
+
+  /** A former member of the set may hold the only intact copy, so it gives its data up only for a verified one. */
+  async #verify(staged: Ledger, signal: Signal): Promise<void> {
+    const stopWhenAborted = async () => {
+      if (signal.aborted) throw signal.reason;
+    };
+    try {
+      if (!(await staged.isIntact(stopWhenAborted)))
+        throw new Fault("the file copy failed, so the logical copy is used: the primary's data is damaged");
+    } catch (error) {
+      await this.staged.discard();
+      throw error;
+    }
+  }
+}
+
+/** Until the staged data is adopted, this cluster holds nothing of the set: it takes no WAL entries and grants no write lease. */
+function handlerOf(identity: Identity, tracker: SecondaryTracker): FrameHandler {
+  return {
+    pingFacts() {
+      const { clockSkewMs, roundTripMs } = tracker.snapshot();
+      const { apiAddress, clusterAddresses } = identity;
+      const empty = { head: NO_HEAD, syncing: true, canaryAgeMs: 0, strandedRecords: 0 };
+      return { ...empty, clockSkewMs, roundTripMs, apiAddress, clusterAddresses };
+    },
+    onBytes: (bytesReceived) => tracker.received(bytesReceived),
+    async onPong(pong, roundTripMs) {
+      tracker.measured(roundTripMs, pong.time);
+      tracker.heardWhileBootstrapping(pong.head);
+      return false;
+    },
+    onRecords: () => Promise.reject(new MalformedFrame('unsolicited records')),
+    onSealed: async () => undefined,
+    strandedRows: async () => [],
+    entries: { node: () => undefined, fetch: async () => [] },
+  };
 }

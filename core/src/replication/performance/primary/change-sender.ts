@@ -118,6 +118,7 @@ export class ChangeSender implements Sender<SessionView> {
         const time = Math.floor(deps.env.clock.now());
         this.#heartbeat = { ...frame, time };
         deps.barrier.addEncryptions(frame.encryptions);
+        if (frame.stagedIndex > 0) deps.dr.wake();
         const facts = {
           time,
           lastShared: source.lastShared.value,
@@ -148,6 +149,7 @@ export class ChangeSender implements Sender<SessionView> {
       case 'nodes-request':
       case 'fetch-request':
       case 'range-request':
+      case 'scan-request':
         return this.#queue(() => this.#feed.serve(frame));
       default:
         throw new MalformedFrame(`unexpected ${frame.kind}`);

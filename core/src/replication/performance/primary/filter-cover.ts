@@ -4,7 +4,8 @@
  *   its own secondary has it, and will report it to the next primary (`../lost-filters.ts`) or be paused, or
  *   every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`)
  *
- * Only the second can hold for an ID that is not activated yet.
+ * Only the second can hold for an ID that is not activated yet. A secondary in its initial sync cannot be promoted, and counts
+ * among the others as soon as it cannot finish without the change.
  */
 import { Refusal } from '../../../base/refusal.ts';
 import { isOpen } from '../../../model/mounts/merged-filters.ts';
@@ -32,6 +33,7 @@ export async function awaitFilterCover(
   if (filter === undefined || isOpen(filter)) return;
   const drSecondaries = (await dr.members()).filter(({ isSecondary }) => isSecondary);
   const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
+  const willHaveIt = (secondary: string) => (role.session(secondary)?.heartbeat?.stagedIndex ?? -1) >= index;
   const isCovered = () => {
     const pausesFrom = role.absences.recordedAt(id) ?? index;
     const safe = dr
@@ -40,7 +42,7 @@ export async function awaitFilterCover(
         ({ durable, features }) => durable >= index || (guardsFilters(features) && durable >= pausesFrom),
       );
     return (
-      activated.every((other) => other === id || hasIt(other)) &&
+      activated.every((other) => other === id || hasIt(other) || willHaveIt(other)) &&
       drSecondaries.every(({ clusterId }) => safe.some((one) => one.clusterId === clusterId))
     );
   };

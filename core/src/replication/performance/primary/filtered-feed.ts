@@ -4,9 +4,9 @@
  * Invariants
  *   -    Nothing outside the secondary's filter is sent. The filter is read after the data, and a mount's entry in a filter is
  *        committed with the mount, so the filter knows every mount that the data belongs to.
- *   -    A check, and the entries of a repair, follow all changes up to the moment at which they were read.
+ *   -    A check, and the entries of a copy, follow all changes up to the moment at which they were read.
  *   -    Changes, and a restart of the stream, wait for DR (`dr-cover.ts`). All other data follows them.
- *   -    Damaged data serves no repair. If its Merkle index is lost too, nothing is sent.
+ *   -    Damaged data serves no copy. If its Merkle index is lost too, nothing is sent.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -31,12 +31,12 @@ import { tooOldText } from '../../link/program.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { type Batch, type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
-import type { TrieRequest, TrieResponse } from '../../sync/frames.ts';
-import { serveTrieRequest } from '../../sync/server.ts';
+import type { ScanRequest, TrieRequest, TrieResponse } from '../../sync/frames.ts';
+import { serveScanRequest, serveTrieRequest } from '../../sync/server.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Frame, Hello, Mark } from '../frames.ts';
 import { loadEpochs } from '../rows.ts';
-import { selectionOf } from '../selection.ts';
+import { scanSelection, selectionOf } from '../selection.ts';
 import { historyOf } from '../stranded/history.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { awaitDrCover, awaitService } from './dr-cover.ts';
@@ -136,10 +136,16 @@ export class FilteredFeed implements Feed<Frame> {
     });
   }
 
-  async serve(request: TrieRequest): Promise<void> {
-    if (request.class !== 'shared') throw new MalformedFrame('only shared entries are replicated');
+  async serve(request: TrieRequest | ScanRequest): Promise<void> {
     if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
-    const snapshot = await this.#snapshot(await this.shipper.inOrder(() => this.#currentOffer()));
+    const offer = () => this.shipper.inOrder(() => this.#currentOffer());
+    if (request.kind === 'scan-request') {
+      const scan = async (after: string, bytesMax: number) =>
+        scanSelection(this.#ledger, (await offer()).selection, after, bytesMax);
+      return serveScanRequest({ scan }, request, (response) => this.#respond(response));
+    }
+    if (request.class !== 'shared') throw new MalformedFrame('only shared entries are replicated');
+    const snapshot = await this.#snapshot(await offer());
     const source = {
       node: (_: unknown, path: string) => snapshot.node(path),
       fetch: (_: unknown, keyHashes: readonly string[]) => this.#ledger.fetch('shared', keyHashes),

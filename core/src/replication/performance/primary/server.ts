@@ -128,7 +128,15 @@ export class PerformanceServer {
     try {
       const rootKey = wantsRootKey ? sealTo(env.crypto, packageKey, 'bootstrap', key) : EMPTY;
       const head = barrier.ledger.head();
-      return { kind: 'welcome', ...greeting, head, addresses: this.#parts.addresses(), rootKey, strict };
+      return {
+        kind: 'welcome',
+        scans: true,
+        ...greeting,
+        head,
+        addresses: this.#parts.addresses(),
+        rootKey,
+        strict,
+      };
     } finally {
       wipe(key);
     }

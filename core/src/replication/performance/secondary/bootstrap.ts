@@ -1,42 +1,45 @@
 /**
- * The initial sync of a new performance secondary. A new cluster is built beside the old data: its own keyring and WAL under
- * the primary's root key, and the set's entries. When the Merkle roots match, one commit swaps them (R14). Until then the old
- * data is intact and read-only. After a crash the sync starts again.
+ * The initial sync of a performance secondary, which builds a new cluster in the staged ledger:
+ *
+ *   1  copy the entries of the replication set by rows, under the filter (`row-receiver.ts`)
+ *   2  add this cluster's own keyring under the primary's root key, and begin its WAL
+ *   3  follow the primary like any partially synced secondary, which copies the differences, until the Merkle roots match
  */
 
 import { messageOf } from '@holdfast/api/values';
-import { type Bytes, wipe } from '../../../base/bytes.ts';
-import type { Log, Signal } from '../../../base/env.ts';
-import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
-import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
-import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import { Fault, Refusal } from '../../../base/refusal.ts';
+import { createScope } from '../../../base/scope.ts';
 import { storeSplit } from '../../../model/mounts/layout.ts';
-import { mountSet, storeHeldMounts } from '../../../model/mounts/mount-set.ts';
-import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { includesMount, mountSet, storeHeldMounts } from '../../../model/mounts/mount-set.ts';
+import { type BarrierControl, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
-import { carryOwnRows } from '../../dr/secondary/carry-own-rows.ts';
-import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
 import { openBox } from '../../link/enroll/sealed-box.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
-import { hasAutoSeal, sealRowsFor } from '../../skeleton/own-seal.ts';
-import { putOwn } from '../../skeleton/rows.ts';
+import { Bootstrap, type Swap, Unopenable } from '../../skeleton/bootstrap.ts';
+import { hasAutoSeal } from '../../skeleton/own-seal.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { noteStagedRows, requestPurge } from '../../sync/purge.ts';
-import { NotConverging } from '../../sync/run.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import {
   type BootstrapRow,
   loadFormerFilter,
   storeAppliedFilter,
   storeDisabled,
+  storeProgress,
   storeRole,
 } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { Applier } from './applier.ts';
-import { connect, type Member, NOTHING_FOLLOWED } from './connect.ts';
-import { PerformanceFollower } from './follower.ts';
+import { ChangeReceiver } from './change-receiver.ts';
+import { connect, followedIn, type Member, NOTHING_FOLLOWED } from './connect.ts';
+import { type FollowerParts, PerformanceFollower } from './follower.ts';
+import type { Contact, PerformanceReceiver } from './receiver.ts';
+import { Copied, RowReceiver } from './row-receiver.ts';
 
 /**
  * Wipe the key after use. `link` has the addresses that the primary advertises, which include those of its DR secondaries.
@@ -49,28 +52,31 @@ export async function fetchRootKey(
 ): Promise<{ readonly rootKey: Bytes; readonly link: PrimaryLink }> {
   const { channel, welcome } = await connect(deps, member, NOTHING_FOLLOWED, signal, { wantsRootKey: true });
   channel.close();
-  if (welcome.strict && !hasAutoSeal(deps.seal)) throw badRequest(REPLICATION_TEXT.strictNeedsAutoSeal);
+  if (welcome.strict && !hasAutoSeal(deps.seal)) throw new Unopenable();
   const rootKey = openBox(deps.env.crypto, loadPair(member.link.packageKey), 'bootstrap', welcome.rootKey);
   if (rootKey === undefined) throw new Fault('the root key could not be decrypted');
   const knownAddresses = welcome.addresses.flatMap((advertised) => dialAddress(advertised) ?? []);
   return { rootKey, link: { ...member.link, knownAddresses } };
 }
 
-export class Bootstrap {
-  readonly kind = 'bootstrapping';
-  readonly row: BootstrapRow;
+export class PerformanceBootstrap extends Bootstrap {
   readonly #deps: PerformanceDeps;
   readonly #change: ChangeRole;
-  readonly #log: Log;
-  readonly #scope: Scope = createScope();
+  /** With the latest link, which is stored only with the new role. */
+  #row: BootstrapRow;
+  #copied: Copied | undefined;
   #follower: PerformanceFollower | undefined;
   #problem: string | undefined;
 
   constructor(deps: PerformanceDeps, row: BootstrapRow, change: ChangeRole) {
-    this.row = row;
+    super(deps, createScope());
     this.#deps = deps;
     this.#change = change;
-    this.#log = deps.env.log.named('replication');
+    this.#row = row;
+  }
+
+  get row(): BootstrapRow {
+    return this.#row;
   }
 
   get follower(): PerformanceFollower | undefined {
@@ -78,130 +84,130 @@ export class Bootstrap {
   }
 
   get problem(): string | undefined {
-    return this.#follower?.problem ?? this.#problem;
+    return this.#follower === undefined ? this.#problem : this.#follower.problem;
   }
 
-  async start(): Promise<void> {
-    // A write that was acknowledged now would be lost in the swap.
+  override async start(): Promise<void> {
     await this.#deps.barrier.ledger.freeze(new Refusal(503, REPLICATION_TEXT.bootstrapping));
-    this.#scope.run(
-      (signal) => this.#run(signal),
-      (error) => this.#log.write('error', 'the initial sync stopped', { error: String(error) }),
-    );
+    await super.start();
   }
 
-  async stop(): Promise<void> {
-    await this.#scope.end();
-    this.#deps.barrier.ledger.resume();
+  override async stop(): Promise<void> {
+    await super.stop().finally(() => this.#deps.barrier.ledger.resume());
   }
 
-  async #run(signal: Signal): Promise<void> {
-    for (;;) {
-      try {
-        return await this.#attempt(signal);
-      } catch (error) {
-        if (signal.aborted) return;
-        this.#follower = undefined;
-        this.#problem = messageOf(error);
-        if (isFinal(error)) return this.#abandon(error);
-        this.#log.write('warn', 'could not finish the initial sync; retrying', { error: this.#problem });
-      }
-      await this.#deps.env.timers.sleep(RECONNECT_MS_MAX, signal);
+  protected override async fetchRootKey(signal: Signal): Promise<Bytes> {
+    return (await fetchRootKey(this.#deps, this.#row, signal)).rootKey;
+  }
+
+  /** Each step reconnects and resumes by itself. After any other failure the staged data is of no use. */
+  protected override async copy(signal: Signal, rootKey: Bytes): Promise<Ledger> {
+    const { barrier } = this.#deps;
+    const resumed = this.staged.ledger && this.#copied;
+    const staged = this.staged.ledger ?? this.staged.hold(await barrier.ledger.stage());
+    const beside = barrier.over(staged);
+    try {
+      if (resumed) await beside.unseal(rootKey);
+      await this.#copyDifferences(beside, resumed ?? (await this.#copyRows(beside, rootKey, signal)), signal);
+      return staged;
+    } catch (error) {
+      await this.staged.discard();
+      throw error;
+    } finally {
+      beside.seal();
     }
   }
 
-  async #attempt(signal: Signal): Promise<void> {
-    const { barrier, seal } = this.#deps;
-    const { rootKey } = await fetchRootKey(this.#deps, this.row, signal);
+  protected override finish(swap: Swap): Promise<void> {
+    const { barrier, dr, performanceHooks } = this.#deps;
+    return this.#change(swap.reason, swap.claim, async () => {
+      if (dr.mode() !== 'disabled') {
+        this.logAbandoned(PERFORMANCE_TEXT.drEnabled);
+        return barrier.transact(storeDisabled);
+      }
+      const becomeSecondary = async (tx: Tx) => {
+        storeRole(tx, { ...this.#row, mode: 'secondary' });
+        await performanceHooks?.prepareSecondary(tx);
+      };
+      await swap.prepare((staged) => staged.transact(becomeSecondary));
+      await swap.commit();
+      await swap.reopen();
+    });
+  }
+
+  protected override abandon(reason: string, isDue: () => boolean): Promise<void> {
+    return this.#change(reason, isDue, () => this.#deps.barrier.transact(storeDisabled));
+  }
+
+  protected override failed(error: unknown): void {
+    this.#follower = undefined;
+    this.#problem = messageOf(error);
+  }
+
+  async #copyRows(beside: BarrierControl, rootKey: Bytes, signal: Signal): Promise<Copied> {
+    const deps = this.#deps;
+    const [{ barrier }, { ledger }, { setId }] = [deps, beside, this.#row];
     // The embedded store stages a folder, which is deleted whole.
     const hasDiscarded =
       barrier.ledger.fileCopies() === undefined && (await barrier.transact(noteStagedRows));
-    const staged = await barrier.ledger.stage();
-    const beside = barrier.over(staged);
-    const release = async (isAdopted: boolean) => {
-      beside.seal();
-      wipe(rootKey);
-      if (!isAdopted) await barrier.ledger.discard(staged);
-    };
-    try {
-      await this.#copy(beside, rootKey, signal);
-      if (hasDiscarded) await beside.transact(noteStagedRows);
-      // The key service is called before the role change, which holds all requests.
-      await putOwn(staged, await sealRowsFor(seal, rootKey, signal));
-    } catch (error) {
-      await release(false);
-      throw error;
-    }
-    // The role change stops this role and waits for its task, so the staged data is the change's from here on.
-    const swap = { isAdopted: false };
-    const changed = this.#change(
-      'initial synchronization finished',
-      () => !signal.aborted,
-      () => this.#swap(beside, staged, rootKey, swap),
-    ).finally(() => release(swap.isAdopted));
-    await orAborted(changed, signal);
-  }
+    const copied = new Copied(
+      this.#copied?.filter ?? (await barrier.read((tx) => loadFormerFilter(tx, setId))),
+    );
+    this.#copied = copied;
+    await ledger.beginRepair();
+    await this.#follow(
+      async () => copied.followed,
+      (contact, done) => new RowReceiver(contact, ledger, copied, done),
+      signal,
+    );
+    if (copied.isLost) throw new Fault('the primary has lost writes that were already copied');
+    await ledger.settle(ledger.head());
 
-  async #copy(beside: BarrierControl, rootKey: Bytes, signal: Signal): Promise<void> {
-    const deps = this.#deps;
-    const { setId, memberId } = this.row;
-    const storeLink = (link: PrimaryLink) =>
-      beside.transact(async (tx) => storeRole(tx, { mode: 'secondary', setId, memberId, link }));
-    const formerFilter = await deps.barrier.read((tx) => loadFormerFilter(tx, setId));
-    const prepare: Parameters<BarrierControl['initialize']>[1] = async (tx) => {
+    const prepare = async (tx: Tx) => {
       beside.followSet(tx);
       storeHeldMounts(tx, mountSet('only', []));
       storeSplit(tx);
-      if (formerFilter !== undefined) storeAppliedFilter(tx, formerFilter);
-      await deps.performanceHooks?.prepareSecondary(tx);
+      storeAppliedFilter(tx, copied.filter);
+      if (hasDiscarded) await noteStagedRows(tx);
     };
     await beside.initialize(rootKey, prepare, deps.identity(setId).clusterId);
-    await storeLink(this.row.link);
-    const copying = createScope(signal);
-    const verified = () => void copying.end();
-    const applier = await Applier.load(beside);
-    this.#follower = new PerformanceFollower(
-      { deps, barrier: beside, applier, storeLink, verified, givesUp: true },
-      this.row,
-    );
-    await this.#follower.run(copying.signal).catch((error: unknown) => {
-      if (!copying.signal.aborted) throw error;
+    const { keyring, progress } = copied;
+    if (keyring !== undefined)
+      await beside.replicate([{ key: SET_KEYRING_KEY, value: keyring }], (tx) => storeProgress(tx, progress));
+    return copied;
+  }
+
+  async #copyDifferences(barrier: BarrierControl, copied: Copied, signal: Signal): Promise<void> {
+    const applier = await Applier.load(barrier, {
+      around({ writes }, commit) {
+        copied.note(writes);
+        return commit();
+      },
     });
-    if (signal.aborted) throw signal.reason;
-    if (applier.hasCopiedUnheld)
-      await beside.transact(async (tx) => requestPurge(tx, beside.ledger.head().index));
-  }
-
-  async #swap(beside: BarrierControl, staged: Ledger, rootKey: Bytes, swap: { isAdopted: boolean }) {
-    const { barrier, dr } = this.#deps;
-    if (dr.mode() !== 'disabled') {
-      this.#logAbandoned(PERFORMANCE_TEXT.drEnabled);
-      return barrier.transact(storeDisabled);
-    }
-    await carryOwnRows(barrier, beside);
-    await barrier.ledger.adopt(staged);
-    swap.isAdopted = true;
-    barrier.seal();
-    await barrier.unseal(rootKey);
-    this.#log.write('info', "initial sync finished; the primary's data has replaced this cluster's own");
-  }
-
-  #abandon(error: unknown): Promise<void> {
-    const { signal } = this.#scope;
-    this.#logAbandoned(messageOf(error));
-    const commit = () => this.#deps.barrier.transact(storeDisabled);
-    return orAborted(
-      this.#change('enabling as a secondary failed', () => !signal.aborted, commit),
+    await this.#follow(
+      () => followedIn(barrier),
+      (contact, synced) => new ChangeReceiver(contact, { barrier, applier, synced }),
       signal,
     );
+    // The files still hold the data of a mount that a filter has removed meanwhile.
+    if ([...copied.mounts].some((uuid) => !includesMount(applier.held, uuid)))
+      await barrier.transact(async (tx) => requestPurge(tx, barrier.ledger.head().index));
   }
 
-  #logAbandoned(error: string): void {
-    this.#log.write('error', 'this cluster could not become a secondary; it keeps its own data', { error });
+  /** Follows the primary until a receiver is `done`. */
+  async #follow(
+    followed: FollowerParts['followed'],
+    receiverOf: (contact: Contact, done: () => void) => PerformanceReceiver,
+    signal: Signal,
+  ): Promise<void> {
+    const step = createScope(signal);
+    const receiver = (contact: Contact) => receiverOf(contact, () => void step.end());
+    const storeLink = async (link: PrimaryLink) => {
+      this.#row = { ...this.#row, link };
+    };
+    const parts = { deps: this.#deps, followed, receiver, storeLink, givesUp: true };
+    this.#follower = new PerformanceFollower(parts, this.#row);
+    await this.#follower.run(step.signal).finally(() => step.end());
+    if (signal.aborted) throw signal.reason;
   }
-}
-
-function isFinal(error: unknown): boolean {
-  if (error instanceof RefusedByPrimary) return error.isFinal;
-  return error instanceof NotConverging || (error instanceof Refusal && error.status === 400);
 }

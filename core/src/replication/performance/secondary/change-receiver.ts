@@ -18,50 +18,33 @@ import {
   PartialIndex,
   type Selection,
 } from '../../../storage/ledger/merkle/partial-index.ts';
-import { RefusedByPrimary } from '../../link/dial.ts';
-import { dialAddress } from '../../link/enroll/address.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
-import type { Receiver } from '../../skeleton/follower.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { ownStrandedRows } from '../../skeleton/stranded/rows.ts';
-import { SyncRequests } from '../../sync/client.ts';
-import type { TrieRequest } from '../../sync/frames.ts';
+import { DifferenceCopy, type DifferenceTarget } from '../../sync/by-differences.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { NotConverging } from '../../sync/run.ts';
 import { unorderedDepartures } from '../departures/rows.ts';
-import type { PerformanceDeps } from '../deps.ts';
 import type { Check, Frame, Mark, Mounts, Pong } from '../frames.ts';
 import { mayLackFilter, timelineOf } from '../gap.ts';
 import { reportedFilters } from '../lost-filters.ts';
-import { MemberExchange, ownMember } from '../members.ts';
 import { stalenessOf } from '../rows.ts';
 import { selectionOf } from '../selection.ts';
 import { filterStrandedSets } from '../stranded/apply-filter.ts';
 import { StrandedKeeper } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
 import { Calls, type Outcome } from './calls.ts';
-import { type Connected, PrimaryStopped } from './connect.ts';
-import { Repair } from './repair.ts';
+import { type Contact, PerformanceReceiver } from './receiver.ts';
 
-/** Requests for damaged entries count from here, and those of a Merkle sync from 1. */
-const FIRST_HEAL_ID: number = 2 ** 30;
-
-export type ReceiverParts = {
-  readonly deps: PerformanceDeps;
+type Target = {
   /** Of the staged data during the initial sync. */
   readonly barrier: BarrierControl;
   readonly applier: Applier;
-  readonly secondaryId: string;
-  /** The primary has advertised these addresses. */
-  advertised(addresses: readonly string[]): Promise<void>;
-  /** The Merkle roots have matched. */
-  verified(): void;
+  /** Only during the initial sync: the Merkle roots have matched. */
+  readonly synced?: () => void;
 };
-
-/** Measured with the last pong. `time` is Unix time in ms. */
-export type Heartbeat = { readonly time: number; readonly roundTripMs: number; readonly clockSkewMs: number };
 
 type Offer = {
   readonly mounts: MountSet;
@@ -78,7 +61,7 @@ type Stage =
   /** Until the first mark, the stored position may be in another WAL than this primary's. */
   | { readonly kind: 'offered'; readonly offer: Offer }
   | { readonly kind: 'unverified'; readonly offer: Offer }
-  | { readonly kind: 'repairing'; readonly offer: Offer; readonly repair: Repair }
+  | { readonly kind: 'repairing'; readonly offer: Offer; readonly repair: DifferenceCopy }
   | { readonly kind: 'verified'; readonly offer: Offer; readonly check: Check };
 
 const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } = {
@@ -90,53 +73,31 @@ const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } =
   verified: ['unverified', 'repairing'],
 };
 
-export class ChangeReceiver implements Receiver {
-  readonly connected: Connected;
+export class ChangeReceiver extends PerformanceReceiver {
   /** In the WAL of this connection's primary. It rises only while the data is in step. */
   readonly applied: RisingIndex = new RisingIndex(-1);
-  readonly members: MemberExchange = new MemberExchange();
-  /** Fetches intact copies of damaged entries. */
-  readonly entries: SyncRequests<TrieRequest> = new SyncRequests(
-    (request) => this.#session.send(request),
-    FIRST_HEAL_ID,
-  );
   readonly #stranded: StrandedKeeper;
-  readonly #parts: ReceiverParts;
+  readonly #parts: Contact & Target;
   readonly #session: Session<Frame>;
   readonly #calls: Calls;
   /** By Unix time in ms. */
   readonly #announced = new AnnouncedHeads<number>();
   #stage: Stage = { kind: 'waiting' };
-  #heartbeat: Heartbeat | undefined;
-  #successors: readonly string[] = [];
   /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
   #unordered = mountSet('only', []);
 
-  constructor(parts: ReceiverParts, connected: Connected, session: Session<Frame>) {
-    this.connected = connected;
-    this.#parts = parts;
+  constructor(contact: Contact, target: Target) {
+    super(contact);
+    const { deps, session } = contact;
+    this.#parts = { ...contact, ...target };
     this.#session = session;
-    this.#stranded = new StrandedKeeper(parts.deps, parts.barrier);
-    this.#calls = new Calls(parts.deps.env, session);
-    session.own(this.entries);
+    this.#stranded = new StrandedKeeper(deps, target.barrier);
+    this.#calls = new Calls(deps.env, session);
     session.own({ close: () => this.#offer?.index.close() });
   }
 
-  get signal(): Signal {
-    return this.#session.signal;
-  }
-
-  get heartbeat(): Heartbeat | undefined {
-    return this.#heartbeat;
-  }
-
-  /** The addresses of the primary's DR secondaries. */
-  get successors(): readonly string[] {
-    return this.#successors;
-  }
-
   get sync(): SyncProgress | undefined {
-    return this.#repair?.progress;
+    return this.#repair?.source.progress;
   }
 
   /** The primary has missed several heartbeats. A call that was sent now would probably have an unknown outcome. */
@@ -144,12 +105,10 @@ export class ChangeReceiver implements Receiver {
     return this.#session.isSilent;
   }
 
-  /** As the primary has last said. */
   get isPaused(): boolean {
     return this.#stage.kind === 'paused';
   }
 
-  /** Whether the last check matched. */
   get isVerified(): boolean {
     return this.#stage.kind === 'verified';
   }
@@ -157,7 +116,7 @@ export class ChangeReceiver implements Receiver {
   async run(): Promise<void> {
     const { applier } = this.#parts;
     const take = async (frame: Frame) => {
-      await this.#take(frame);
+      await this.take(frame);
       if (!this.#session.connection.hasFrame()) await this.#flush();
     };
     try {
@@ -191,12 +150,18 @@ export class ChangeReceiver implements Receiver {
     return 'offer' in this.#stage ? this.#stage.offer : undefined;
   }
 
-  get #repair(): Repair | undefined {
+  get #repair(): DifferenceCopy | undefined {
     return this.#stage.kind === 'repairing' ? this.#stage.repair : undefined;
   }
 
   get #matched(): Check | undefined {
     return this.#stage.kind === 'verified' ? this.#stage.check : undefined;
+  }
+
+  /** The position in the WAL of this connection's primary. */
+  get #index(): number | undefined {
+    const hasMark = this.#offer !== undefined && this.#stage.kind !== 'offered';
+    return hasMark ? this.#parts.applier.progress.position?.index : undefined;
   }
 
   #offered(): Offer {
@@ -223,38 +188,34 @@ export class ChangeReceiver implements Receiver {
       mayLackFilter: mayLackFilter({ barrier, raft: deps.raft }, applier.progress),
       epochId: applier.progress.epoch?.id ?? '',
     });
-    this.#session.heartbeat(() => this.#ping());
+    this.startPings(() => ({
+      lagMs: this.lagMs(),
+      root: this.#matched?.root,
+      encryptions: barrier.takeCipherUses(),
+      verifyRequest: this.#stranded.quarantine?.verifyRequest,
+      stagedIndex: (this.#parts.synced && this.#index) ?? 0,
+    }));
     this.#session.spawn((signal) => this.#acknowledge(signal));
   }
 
-  async #take(frame: Frame): Promise<void> {
+  protected override async take(frame: Frame): Promise<void> {
     const { applier, barrier } = this.#parts;
     switch (frame.kind) {
       case 'changes':
-        this.#repair?.changed(frame.writes);
+        this.#repair?.streamed(frame.writes);
         await this.#add(frame.writes);
         return this.#advance(frame);
-      case 'nodes-answer':
-      case 'entries-answer': {
-        if (frame.id >= FIRST_HEAL_ID) return this.entries.deliver(frame);
-        if (this.#repair === undefined) throw new MalformedFrame(`unsolicited ${frame.kind}`);
-        const writes = this.#repair.take(frame);
-        await this.#stranded.beforeRepair(writes, this.#replacedMounts());
-        return this.#add(writes);
-      }
       case 'restart':
         await this.#stranded.keepLost(frame.history, this.#strandedMounts(), this.signal);
         return applier.restart(frame.keyring);
       case 'epoch-report':
-        await this.#flush();
-        throw new PrimaryStopped(frame, this.connected.welcome.epoch);
       case 'refuse':
         await this.#flush();
-        throw new RefusedByPrimary(frame.reason, frame.isFinal);
+        return super.take(frame);
       case 'members': {
         const ids = frame.members.flatMap(({ secondaryId }) => secondaryId || []);
         applier.addSiblings(ids.filter((id) => id !== this.#parts.secondaryId));
-        return this.members.take(frame);
+        return super.take(frame);
       }
       case 'stranded-request':
         return this.#session.send({
@@ -267,12 +228,13 @@ export class ChangeReceiver implements Receiver {
       case 'check':
         return this.#takeCheck(frame);
       case 'pong':
-        return this.#takePong(frame);
+        this.#takePong(frame);
+        return super.take(frame);
       case 'part':
       case 'reply':
         return this.#calls.take(frame);
       default:
-        throw new MalformedFrame(`unexpected ${frame.kind}`);
+        return super.take(frame);
     }
   }
 
@@ -314,7 +276,7 @@ export class ChangeReceiver implements Receiver {
   }
 
   async #takeCheck(check: Check): Promise<void> {
-    const { applier, barrier, deps, verified } = this.#parts;
+    const { applier, barrier, deps, synced } = this.#parts;
     const offer = this.#offered();
     this.#advance(check);
     await this.#flush();
@@ -327,55 +289,48 @@ export class ChangeReceiver implements Receiver {
     applier.verified(timelineOf({ barrier, raft: deps.raft }));
     applier.hold(union(applier.held, offer.mounts));
     await this.#flush();
-    verified();
+    synced?.();
   }
 
   #beginRepair(offer: Offer, mine: IndexSnapshot): void {
     const { deps, barrier } = this.#parts;
-    if (++offer.rounds > SYNC_ROUNDS_MAX)
-      throw new NotConverging(
-        `${SYNC_ROUNDS_MAX} rounds of synchronization did not reach the state of the primary`,
-      );
-    const repair = new Repair({
-      env: deps.env,
+    if (++offer.rounds > SYNC_ROUNDS_MAX) throw new NotConverging();
+    const target: DifferenceTarget = {
       ledger: barrier.ledger,
-      mine,
-      isOffered: (key) => this.#offer?.selection.includes(key) === true,
-      bytesPerSecond: deps.config.syncBytesPerSecond ?? 0,
-      send: (request) => this.#session.send(request),
-    });
-    repair.progress.round = offer.rounds;
+      keyClass: 'shared',
+      node: mine.node,
+      isOffered: (key) => this.#offered().selection.includes(key),
+      write: async (writes) => {
+        await this.#stranded.beforeRepair(writes, this.#replacedMounts());
+        await this.#add(writes);
+      },
+      isStreaming: true,
+    };
+    const repair = new DifferenceCopy(deps.env, this.newSource(), target, this.signal);
     this.#enter({ kind: 'repairing', offer, repair });
-    this.#session.spawn(async (signal) => {
-      await repair.run(signal);
+    this.#session.spawn(async () => {
+      await repair.run();
       this.#enter({ kind: 'unverified', offer: this.#offered() });
       await this.#session.send({ kind: 'check-request' });
     });
   }
 
-  async #takePong(pong: Pong): Promise<void> {
-    const { sent, time, lastShared, addresses, successors, verified, isPaused } = pong;
+  #takePong({ sent, lastShared, verified, isPaused }: Pong): void {
     if (this.#offer === undefined) this.#enter({ kind: isPaused ? 'paused' : 'waiting' });
     if (verified !== undefined)
       this.#session.spawn(async (signal) => this.#stranded.quarantine?.verified(verified, signal));
-    this.#successors = successors.flatMap((address) => dialAddress(address) ?? []);
     const { clock } = this.#parts.deps.env;
-    const roundTripMs = Math.max(0, Math.round(clock.monotonic() - sent));
-    const now = clock.now();
-    this.#heartbeat = { time: now, roundTripMs, clockSkewMs: Math.round(time + roundTripMs / 2 - now) };
-    this.#announced.add(lastShared, now - roundTripMs);
-    await this.#parts.advertised(addresses);
+    this.#announced.add(lastShared, clock.now() - Math.max(0, Math.round(clock.monotonic() - sent)));
   }
 
   /** Commits what waits, and tells those who wait for it. */
   async #flush(): Promise<void> {
     const { applier } = this.#parts;
     await applier.flush();
-    const { position } = applier.progress;
-    const hasMark = this.#offer !== undefined && this.#stage.kind !== 'offered';
-    if (!hasMark || !applier.isInStep || position === undefined) return;
-    this.applied.raise(position.index);
-    const reached = this.#announced.takeReached(position.index);
+    const index = this.#index;
+    if (index === undefined || !applier.isInStep) return;
+    this.applied.raise(index);
+    const reached = this.#announced.takeReached(index);
     if (reached !== undefined) applier.completeAt(Math.floor(reached));
   }
 
@@ -388,29 +343,11 @@ export class ChangeReceiver implements Receiver {
     }
   }
 
-  async #ping(): Promise<void> {
-    const { deps, secondaryId } = this.#parts;
-    await this.members.offer([ownMember(deps, secondaryId)], (frame) => this.#session.send(frame));
-    const { roundTripMs = 0, clockSkewMs = 0 } = this.#heartbeat ?? {};
-    const lagMs = this.lagMs();
-    const sent = Math.floor(deps.env.clock.monotonic());
-    await this.#session.send({
-      kind: 'ping',
-      sent,
-      roundTripMs,
-      clockSkewMs: -clockSkewMs,
-      lagMs,
-      root: this.#matched?.root,
-      encryptions: this.#parts.barrier.takeCipherUses(),
-      verifyRequest: this.#stranded.quarantine?.verifyRequest,
-    });
-  }
-
   /** 0 while this cluster had everything at the last heartbeat. Otherwise the time since it last had. */
   lagMs(): number | undefined {
     const { applier, deps } = this.#parts;
     const now = deps.env.clock.now();
-    const isRecent = this.#heartbeat !== undefined && now - this.#heartbeat.time <= 2 * HEARTBEAT_MS;
+    const isRecent = this.heartbeat !== undefined && now - this.heartbeat.time <= 2 * HEARTBEAT_MS;
     return isRecent && this.#announced.areAllReached ? 0 : stalenessOf(applier.progress, now);
   }
 }

@@ -2,7 +2,6 @@
 
 import type { Log, Signal } from '../../../base/env.ts';
 import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
-import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
@@ -13,41 +12,32 @@ import { NotConverging } from '../../sync/run.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { EpochReport } from '../frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
-import type { Applier } from './applier.ts';
-import { ChangeReceiver } from './change-receiver.ts';
-import {
-  type Connected,
-  connect,
-  type Followed,
-  followedIn,
-  type Member,
-  PrimaryStopped,
-} from './connect.ts';
+import { type Connected, connect, type Followed, type Member, PrimaryStopped } from './connect.ts';
+import type { Contact, PerformanceReceiver } from './receiver.ts';
 import { findSuccessor } from './successor-search.ts';
 
 /** Pause after a sync that did not converge, ms. `recover` ends it. */
 const NOT_CONVERGING_MS = 60_000;
 
-export type FollowerParts = {
+export type FollowerParts<R = PerformanceReceiver> = {
   readonly deps: PerformanceDeps;
-  readonly barrier: BarrierControl;
-  readonly applier: Applier;
+  followed(): Promise<Followed>;
+  receiver(contact: Contact): R;
   storeLink(link: PrimaryLink): Promise<void>;
-  verified(): void;
   /** The primary has reported that it is none any more. */
   primaryStopped?(report: EpochReport): Promise<void>;
   /** Whether to stop after a failure that would repeat. */
   readonly givesUp: boolean;
 };
 
-export class PerformanceFollower extends Follower<ChangeReceiver> {
-  readonly #parts: FollowerParts;
+export class PerformanceFollower<R extends PerformanceReceiver = PerformanceReceiver> extends Follower<R> {
+  readonly #parts: FollowerParts<R>;
   readonly #log: Log;
   #member: Member;
   /** The only address of the next attempt: the former primary could answer first. */
   #successor: string | undefined;
 
-  constructor(parts: FollowerParts, member: Member) {
+  constructor(parts: FollowerParts<R>, member: Member) {
     super(parts.deps.env, 'no connection to the performance primary; retrying');
     this.#parts = parts;
     this.#member = member;
@@ -62,15 +52,15 @@ export class PerformanceFollower extends Follower<ChangeReceiver> {
     return this.session?.isPaused ? PERFORMANCE_TEXT.pausedByPrimary : super.problem;
   }
 
-  protected override async connect(signal: Signal): Promise<ChangeReceiver> {
-    const { deps, barrier, applier, verified } = this.#parts;
-    const followed = await followedIn(barrier);
+  protected override async connect(signal: Signal): Promise<R> {
+    const { deps } = this.#parts;
+    const followed = await this.#parts.followed();
     const connected = await this.#dial(followed, signal);
     this.#log.write('info', 'connected to the performance primary', { primary: connected.address });
     const advertised = (addresses: readonly string[]) => this.#remember(connected, addresses);
-    const parts = { deps, barrier, applier, advertised, verified, secondaryId: this.link.secondaryId };
+    const { secondaryId } = this.link;
     const session = new Session(deps.env, connected.channel, 'primary', signal);
-    const receiver = new ChangeReceiver(parts, connected, session);
+    const receiver = this.#parts.receiver({ deps, connected, session, secondaryId, advertised });
     session.spawn(async (searching) => {
       const primary = await findSuccessor(deps, this.#member, followed, receiver, searching);
       this.#log.write('warn', 'a DR secondary has replaced the performance primary', { primary });

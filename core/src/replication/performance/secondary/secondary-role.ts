@@ -25,7 +25,10 @@ import { selectionOf } from '../selection.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { Applier } from './applier.ts';
 import { NoPrimary, refusalIn } from './calls.ts';
+import { ChangeReceiver } from './change-receiver.ts';
+import { followedIn } from './connect.ts';
 import { PerformanceFollower } from './follower.ts';
+import type { Contact } from './receiver.ts';
 
 export type CallResult = {
   readonly body: Json;
@@ -41,7 +44,7 @@ export class PerformanceSecondaryRole {
   readonly kind = 'secondary';
   readonly row: SecondaryRow;
   readonly applier: Applier;
-  readonly follower: PerformanceFollower | undefined;
+  readonly follower: PerformanceFollower<ChangeReceiver> | undefined;
   /** Unix time in ms. */
   readonly started: number;
   readonly #deps: PerformanceDeps;
@@ -75,11 +78,10 @@ export class PerformanceSecondaryRole {
     };
     const parts = {
       deps,
-      barrier,
-      applier,
+      followed: () => followedIn(barrier),
+      receiver: (contact: Contact) => new ChangeReceiver(contact, { barrier, applier }),
       storeLink,
       primaryStopped,
-      verified: () => undefined,
       givesUp: false,
     };
     this.follower = row.link && new PerformanceFollower(parts, { ...row, link: row.link });

@@ -6,8 +6,8 @@ import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { compareEpochs } from '../rows.ts';
-import type { ChangeReceiver } from './change-receiver.ts';
 import { connect, type Followed, type Member } from './connect.ts';
+import type { PerformanceReceiver } from './receiver.ts';
 
 const SEARCH_MS: number = 2 * HEARTBEAT_MS;
 
@@ -16,7 +16,7 @@ export async function findSuccessor(
   deps: PerformanceDeps,
   member: Member,
   followed: Followed,
-  session: ChangeReceiver,
+  session: PerformanceReceiver,
   signal: Signal,
 ): Promise<string> {
   const current = session.connected.welcome;

@@ -1,5 +1,5 @@
 /** What a cluster keeps of its own rows when a primary's data replaces its data. */
-import type { Store } from '../../../storage/barrier/store.ts';
+import type { Store } from '../../storage/barrier/store.ts';
 
 /**
  * Own rows that describe the old data, its root key or the old role, and so are not carried over. Stranded sets are carried: they are the

@@ -1,0 +1,124 @@
+/**
+ * One connection of a new performance secondary's copy by rows. To the primary it is an ordinary session, so the filter, a pause and
+ * the wait for DR apply as always. The staged ledger takes no commit yet: changes only move the position.
+ *
+ * Invariant: no copied entry is newer than that position, so the set keyring of that position opens them all.
+ */
+
+import { type Bytes, EMPTY } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import type { PathsFilter } from '../../../model/mounts/paths-filter.ts';
+import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import type { Following } from '../../../storage/ledger/ledger.ts';
+import { copyByRows } from '../../sync/by-rows.ts';
+import type { SyncProgress } from '../../sync/progress.ts';
+import type { Frame, Mark } from '../frames.ts';
+import { NO_EPOCH, NO_PROGRESS, type Progress } from '../rows.ts';
+import { mountOfKey } from '../selection.ts';
+import { contains } from '../stranded/history.ts';
+import { mustBeOfSet } from './applier.ts';
+import type { Followed } from './connect.ts';
+import { type Contact, PerformanceReceiver } from './receiver.ts';
+
+/** What is known of the staged entries. It lasts as long as they do, over any number of connections. */
+export class Copied {
+  /** The UUIDs of their mounts. */
+  readonly mounts: Set<string> = new Set();
+  progress: Progress = { ...NO_PROGRESS, partial: true };
+  keyring: Bytes | undefined;
+  /** The one that this cluster was last told. */
+  filter: PathsFilter | undefined;
+  /** The primary has lost writes among them, and perhaps their keys. */
+  isLost = false;
+
+  constructor(filter: PathsFilter | undefined) {
+    this.filter = filter;
+  }
+
+  get followed(): Followed {
+    return { epoch: this.progress.epoch ?? NO_EPOCH, position: this.progress.position, walEpoch: NO_EPOCH };
+  }
+
+  note(writes: readonly StoredWrite[]): void {
+    for (const { key } of writes) {
+      const uuid = mountOfKey(key);
+      if (uuid !== undefined) this.mounts.add(uuid);
+    }
+  }
+}
+
+/** The initial sync ends only on a later connection, and so after every write of which this one could learn. */
+const PING = { lagMs: undefined, root: undefined, encryptions: 0, stagedIndex: Number.MAX_SAFE_INTEGER };
+
+export class RowReceiver extends PerformanceReceiver {
+  readonly isVerified = false;
+  isPaused = false;
+  sync: SyncProgress | undefined;
+  readonly #contact: Contact;
+  readonly #ledger: Following;
+  readonly #copied: Copied;
+  readonly #done: () => void;
+
+  constructor(contact: Contact, ledger: Following, copied: Copied, done: () => void) {
+    super(contact);
+    this.#contact = contact;
+    this.#ledger = ledger;
+    this.#copied = copied;
+    this.#done = done;
+  }
+
+  run(): Promise<void> {
+    const { session } = this.#contact;
+    const { followed, filter } = this.#copied;
+    const begin = async () => {
+      const { position, epoch } = followed;
+      const filters = { applied: filter, filters: [], mayLackFilter: false };
+      await session.send({ kind: 'follow', position, epochId: epoch.id, keyring: EMPTY, ...filters });
+      this.startPings(() => PING);
+      session.spawn((signal) => this.#copy(signal).then(this.#done));
+    };
+    return session.run((frame) => this.take(frame), begin);
+  }
+
+  protected override async take(frame: Frame): Promise<void> {
+    const copied = this.#copied;
+    switch (frame.kind) {
+      case 'mounts':
+        copied.filter = frame.stored;
+        this.isPaused = false;
+        return;
+      case 'restart': {
+        const { epoch, position, lastShared: index } = copied.progress;
+        copied.keyring = frame.keyring;
+        if (!epoch || !position || contains(frame.history, { epoch, position: { ...position, index } }))
+          return;
+        copied.isLost = true;
+        return this.#done();
+      }
+      case 'changes':
+        copied.keyring = frame.writes.findLast(({ key }) => key === SET_KEYRING_KEY)?.value ?? copied.keyring;
+        return this.#advance(frame);
+      case 'check':
+        return this.#advance(frame);
+      case 'stranded-request':
+        return this.#contact.session.send({ kind: 'stranded-answer', rows: [] });
+      case 'entries-answer':
+        mustBeOfSet(frame.entries);
+        copied.note(frame.entries);
+        break;
+      case 'pong':
+        this.isPaused = frame.isPaused;
+    }
+    return super.take(frame);
+  }
+
+  #advance({ position, lastShared }: Mark): void {
+    this.#copied.progress = { position, lastShared, epoch: this.connected.welcome.epoch, partial: true };
+  }
+
+  async #copy(signal: Signal): Promise<void> {
+    const source = { ...this.newSource(), scans: this.connected.welcome.scans };
+    this.sync = source.progress;
+    await copyByRows(this.#contact.deps.env, source, this.#ledger, ['shared'], signal);
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * The copy by differences: walks a Merkle index against the primary's, fetches the entries that differ, and deletes those that
+ * the primary lacks. It needs no snapshot there, so the caller supplies the writes that happen meanwhile: DR replays the WAL
+ * afterwards (`run.ts`), and a performance secondary keeps streaming and reports each write to `streamed`.
+ *
+ * Invariants
+ *   -    Every write happens in the connection's reader, so in the order of the frames.
+ *   -    A response never overwrites a key that was streamed since its request, because the response may be the older one.
+ *   -    A key is deleted only when a fetch does not find it. The nodes that were compared may be older than the stream.
+ *   -    Known differences are copied before more nodes are compared, so the queue stays small however much differs.
+ */
+
+import { assert } from '../../base/assert.ts';
+import { toHex, utf8 } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { FETCH_KEYS_MAX, SYNC_QUESTIONS_MAX, TRIE_NODES_MAX } from '../../base/limits.ts';
+import { Fault } from '../../base/refusal.ts';
+import type { StoredWrite } from '../../storage/barrier/barrier.ts';
+import type { Entry, Key } from '../../storage/engine/engine.ts';
+import type { Reading, TrieNode } from '../../storage/ledger/ledger.ts';
+import type { Unnumbered } from './client.ts';
+import { compareAt } from './compare.ts';
+import type { SyncClass, TrieRequest } from './frames.ts';
+import { type CopySource, Throttle } from './source.ts';
+
+/** The entries on this side. */
+export type DifferenceTarget = {
+  readonly ledger: Pick<Reading, 'fetch'>;
+  readonly keyClass: SyncClass;
+  readonly node: (path: string) => TrieNode | undefined;
+  /** Whether the primary would send this key if it had it. */
+  readonly isOffered: (key: Key) => boolean;
+  readonly write: (writes: readonly StoredWrite[]) => Promise<void>;
+  /** Receives intact entries before they are overwritten or deleted. */
+  readonly replaced?: ((entries: readonly Entry[]) => Promise<void>) | undefined;
+  /** The reader also applies a stream, so the throttle must not hold it. */
+  readonly isStreaming: boolean;
+};
+
+/** `keys` are hashes of keys. A range is a subtrie that is empty here. */
+type Work =
+  | { readonly kind: 'fetch' | 'drop'; readonly keys: readonly string[] }
+  | { readonly kind: 'range'; readonly path: string };
+
+/** Of one request. Fetched entries arrive in parts, while deletions are one step of the reader. */
+const KEYS_MAX = { fetch: FETCH_KEYS_MAX, drop: 1024 } as const;
+
+export class DifferenceCopy {
+  readonly source: CopySource<TrieRequest['kind']>;
+  readonly #env: Env;
+  readonly #target: DifferenceTarget;
+  readonly #throttle: Throttle;
+  /** Trie paths that have not been compared yet. */
+  readonly #frontier: string[] = [''];
+  readonly #work: Work[] = [];
+  /** For each request in flight, the keys that were streamed since. */
+  readonly #streamed = new Set<Set<Key>>();
+
+  constructor(env: Env, source: CopySource<TrieRequest['kind']>, target: DifferenceTarget, signal: Signal) {
+    this.source = source;
+    this.#env = env;
+    this.#target = target;
+    this.#throttle = new Throttle(env.timers, source, signal);
+  }
+
+  async run(): Promise<void> {
+    while (this.#work.length > 0 || this.#frontier.length > 0) {
+      const batch = this.#work.splice(0, SYNC_QUESTIONS_MAX);
+      await (batch.length > 0 ? Promise.all(batch.map((work) => this.#perform(work))) : this.#compareNext());
+      await this.#throttle.wait();
+    }
+  }
+
+  streamed(writes: readonly StoredWrite[]): void {
+    for (const keys of this.#streamed) for (const { key } of writes) keys.add(key);
+  }
+
+  async #compareNext(): Promise<void> {
+    assert(this.#work.length + this.#streamed.size === 0, 'nodes are compared only while nothing is to copy');
+    const { primary, progress } = this.source;
+    const { clock, metrics } = this.#env;
+    const paths = this.#frontier.splice(-TRIE_NODES_MAX);
+    const started = clock.monotonic();
+    const { nodes } = await primary.ask({ kind: 'nodes-request', class: this.#target.keyClass, paths });
+    metrics.sample('vault.replication.rpc.client.conflicting_pages', clock.monotonic() - started);
+    progress.nodesCompared += paths.length;
+    const findings = paths.map((path, at) => compareAt(path, nodes[at], this.#target.node));
+    this.#frontier.push(...findings.flatMap(({ descend }) => descend));
+    for (const { path, count } of findings.flatMap(({ ranges }) => ranges)) {
+      this.#work.push({ kind: 'range', path });
+      progress.total += count;
+    }
+    for (const kind of ['fetch', 'drop'] as const) {
+      const keys = findings.flatMap((found) => found[kind]);
+      progress.total += keys.length;
+      for (let at = 0; at < keys.length; at += KEYS_MAX[kind])
+        this.#work.push({ kind, keys: keys.slice(at, at + KEYS_MAX[kind]) });
+    }
+  }
+
+  async #perform(work: Work): Promise<void> {
+    const { ledger, keyClass, isOffered, replaced } = this.#target;
+    this.source.progress.phase = 'sync';
+    switch (work.kind) {
+      case 'range':
+        return this.#copy({ kind: 'range-request', class: keyClass, path: work.path });
+      case 'fetch':
+        await replaced?.(await ledger.fetch(keyClass, work.keys, () => undefined));
+        return this.#copy({ kind: 'fetch-request', class: keyClass, keys: work.keys });
+      case 'drop': {
+        const surplus = new Set<Key>();
+        const intact = await ledger.fetch(keyClass, work.keys, (key) => {
+          if (key === undefined)
+            throw new Fault('the Merkle tree is damaged; the sync continues after its repair');
+          surplus.add(key);
+        });
+        await replaced?.(intact);
+        for (const { key } of intact) surplus.add(key);
+        const keys = [...surplus].filter(isOffered).map((key) => toHex(this.#env.crypto.sha256(utf8(key))));
+        return this.#copy({ kind: 'fetch-request', class: keyClass, keys }, surplus);
+      }
+    }
+  }
+
+  /** Writes the entries of the response, and deletes those of `surplus` that it lacks. */
+  async #copy(
+    request: Unnumbered<'fetch-request'> | Unnumbered<'range-request'>,
+    surplus = new Set<Key>(),
+  ): Promise<void> {
+    const { primary, progress } = this.source;
+    const { clock, metrics } = this.#env;
+    const started = clock.monotonic();
+    const streamed = new Set<Key>();
+    this.#streamed.add(streamed);
+    await primary.ask<typeof request.kind>(request, async ({ entries, more }) => {
+      const writes: StoredWrite[] = [...entries];
+      for (const { key } of entries) surplus.delete(key);
+      if (!more) for (const key of surplus) writes.push({ key, value: undefined });
+      await this.#target.write(writes.filter(({ key }) => !streamed.has(key)));
+      progress.done += writes.length;
+      this.#throttle.count(entries);
+      if (more && !this.#target.isStreaming) await this.#throttle.wait();
+    });
+    this.#streamed.delete(streamed);
+    metrics.sample('vault.replication.fetchRemoteKeys', clock.monotonic() - started);
+  }
+}

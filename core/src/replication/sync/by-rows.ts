@@ -1,0 +1,63 @@
+/**
+ * The copy by rows between clusters: all entries that the primary offers, in key order, into an empty ledger. There is nothing
+ * to compare, and both disks work sequentially.
+ *
+ * Invariants
+ *   -    The cursor is the last key that this side has received, so a copy resumes on any connection.
+ *   -    The result is a mixture of the primary's states, and is unchecked. The caller finishes it, and compares Merkle roots.
+ */
+import type { Env, Signal } from '../../base/env.ts';
+import { copyRows, type RowSource } from '../../storage/ledger/copy/by-rows.ts';
+import type { Following } from '../../storage/ledger/ledger.ts';
+import { SCAN_BYTES_MAX, type SyncClass } from './frames.ts';
+import { type CopySource, Throttle } from './source.ts';
+
+/** `scans`: whether the primary serves a scan-request. */
+type ScanSource = CopySource<'nodes-request' | 'scan-request'> & { readonly scans?: boolean };
+
+/** False when the ledger has been filled before, or the primary is too old. The copy by differences then has to do the work. */
+export async function copyByRows(
+  { clock, metrics, timers }: Env,
+  source: ScanSource,
+  ledger: Following,
+  classes: readonly SyncClass[],
+  signal: Signal,
+): Promise<boolean> {
+  const { primary, progress, bytesPerSecond } = source;
+  const filling = ledger.filling();
+  if (filling === undefined || !source.scans) {
+    // A copy that was started with a primary of a newer release keeps what it has.
+    await filling?.finish(() => undefined);
+    return false;
+  }
+  for (const keyClass of classes) {
+    const { nodes } = await primary.ask({ kind: 'nodes-request', class: keyClass, paths: [''] });
+    progress.total += nodes[0]?.count ?? 0;
+  }
+  progress.phase = 'sync';
+  const throttle = new Throttle(timers, source, signal);
+  const bytes = Math.min(Math.ceil(bytesPerSecond) || SCAN_BYTES_MAX, SCAN_BYTES_MAX);
+  const scan: RowSource = async (after, take) => {
+    if (filling.isFull) return false;
+    const started = clock.monotonic();
+    const last = await primary.ask({ kind: 'scan-request', after, bytes }, ({ entries }) => take(entries));
+    metrics.sample('vault.replication.fetchRemoteKeys', clock.monotonic() - started);
+    await throttle.wait();
+    return last.entries.length > 0;
+  };
+  // An entry counts half when it is received, and fully when it is in the Merkle index.
+  const report = (received: number, indexed: number) => {
+    if (signal.aborted) throw signal.reason;
+    progress.total = Math.max(progress.total, received);
+    progress.done = Math.floor((received + indexed) / 2);
+  };
+  const { key, entries } = await filling.last();
+  const { rows } = await copyRows({
+    source: scan,
+    from: { key, rows: entries, bytes: 0 },
+    target: (page) => filling.add(page).then(() => throttle.count(page)),
+    progress: (cursor) => report(cursor.rows, 0),
+  });
+  await filling.finish((indexed) => report(rows, indexed));
+  return true;
+}
