@@ -141,7 +141,7 @@ test('a secondary that was revoked when its filter was written is paused', async
   const spare = await cutOffSpare(regions, a);
   await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'b' });
   await clock.advance(2000);
-  await a.write(`${FILTER}/b`, DENY_EU);
+  assert.equal((await regions.settle(a.send('update', `${FILTER}/b`, DENY_EU))).status, 504);
   await regions.settle(spare.operate('promote'));
   await activate(regions, spare, b, 'update-primary');
   await assertPaused(regions, spare, b);
