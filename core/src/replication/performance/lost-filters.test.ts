@@ -148,7 +148,7 @@ test('a failover pauses the link of an activation token that was unused', async 
   const { regions, a, b } = await withFilter();
   await regions.activationToken(a, 'new');
   const spare = await cutOffSpare(regions, a);
-  await a.write(`${FILTER}/new`, deny('eu/'));
+  assert.equal((await regions.settle(a.send('update', `${FILTER}/new`, deny('eu/')))).status, 504);
   await failOver(regions, a, spare, b);
   assert.deepEqual(await statusOf(spare, 'paused_secondaries'), ['new']);
 });
