@@ -18,7 +18,7 @@ test('imports only point downwards', () => {
   assert.deepEqual(violations(), []);
 });
 
-test('an upward type import, a cycle within a layer and an unknown folder are each reported', () => {
+test('an upward type import, a bypassed interface, a cycle within a layer and an unknown folder are each reported', () => {
   const check = (files: Record<string, string>) =>
     coreViolations(
       Object.entries(files).map(([path, text]) => sourceOf(`core/src/replication/${path}`, text)),
@@ -41,6 +41,14 @@ test('an upward type import, a cycle within a layer and an unknown folder are ea
   assert.deepEqual(
     check({ 'dr/testing/a.ts': uses('../../../node/b.ts'), 'dr/a.test.ts': uses('../../node/b.ts') }),
     ['dr/testing/a.ts: imports core/src/node/b.ts, which is not below it'],
+  );
+  assert.deepEqual(
+    check({
+      'performance/a.ts': uses('../dr/protection.ts'),
+      'performance/x/b.ts': uses('../../dr/rows.ts'),
+      'operations/c.ts': uses('../dr/rows.ts'),
+    }),
+    ['performance/x/b.ts: imports dr/rows.ts past dr/protection.ts'],
   );
   assert.deepEqual(check({ 'other/a.ts': '' }), ['other/a.ts: its folder is no layer in tools/layers.ts']);
 });

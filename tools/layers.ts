@@ -48,6 +48,11 @@ const TEST_FOLDERS: readonly string[] = ['scenarios', 'testing'];
 
 const REPLICATION = 'core/src/replication/';
 
+/** A layer that knows a lower one through a single file. */
+const INTERFACES: readonly { readonly from: string; readonly to: string; readonly file: string }[] = [
+  { from: 'replication/performance', to: 'replication/dr', file: `${REPLICATION}dr/protection.ts` },
+];
+
 /** Packages, top first; a package may import those in its list. */
 export const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   cli: ['api', 'server'],
@@ -111,8 +116,8 @@ function targetsOf({ path, imports }: Source): readonly string[] {
 }
 
 /**
- * One sentence for every import within core that points up, and for every import cycle in `replication/`. Type imports count.
- * Test support obeys the table too, and only a test file itself may import from anywhere.
+ * One sentence for every import within core that points up or past an interface, and for every import cycle in `replication/`.
+ * Type imports count. Test support obeys the table too, and only a test file itself may import from anywhere.
  */
 export function coreViolations(sources: readonly Source[]): readonly string[] {
   const found: string[] = [];
@@ -128,6 +133,8 @@ export function coreViolations(sources: readonly Source[]): readonly string[] {
       const to = layerOf(target);
       if (to !== undefined && to.name !== from.name && (to.group - from.group || to.row - from.row) <= 0)
         found.push(`${path}: imports ${target}, which is not below it`);
+      const file = INTERFACES.find((one) => one.from === from.name && one.to === to?.name)?.file ?? target;
+      if (target !== file) found.push(`${path}: imports ${target} past ${file}`);
     }
     if (path.startsWith(REPLICATION) && !isTest(path)) graph.set(path, targetsOf(source));
   }

@@ -1,7 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../base/refusal.ts';
-import { COMMANDS, type Command, decide, isAllowed, mustAllow, ROLES, type Role } from './role.ts';
+import { COMMANDS, type Command, decide, isAllowed, mustAllow, type Role } from './role.ts';
+
+const ROLES: readonly Role[] = [
+  'disabled',
+  'primary',
+  'fenced',
+  'secondary',
+  'syncing',
+  'idle',
+  'replaced',
+  'bootstrapping',
+];
 
 /** The role afterwards, or the status of the refusal; by column as in ROLES. */
 const EXPECTED: { readonly [command in Command]: readonly (Role | number)[] } = {

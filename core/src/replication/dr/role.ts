@@ -35,17 +35,6 @@ export type Command =
   | 'generate-operation-token'
   | 'restore';
 
-export const ROLES: readonly Role[] = [
-  'disabled',
-  'primary',
-  'fenced',
-  'secondary',
-  'syncing',
-  'idle',
-  'replaced',
-  'bootstrapping',
-];
-
 type Allowed = {
   /** The role afterwards. */
   readonly to: Role;
