@@ -82,6 +82,7 @@ export class Machine {
 }
 
 export type RaftNodesOptions = {
+  readonly performanceStandby?: boolean;
   readonly network?: (address: string) => ReplicationNetwork;
   readonly unwrapAtPrimary?: UnwrapAtPrimary;
 };
@@ -120,7 +121,7 @@ export class RaftNodes extends SeveralNodes {
     };
     const machine = this.machine(name);
     const nobody = () => Promise.reject(new Fault('nobody is there'));
-    const { network, unwrapAtPrimary = nobody } = this.#options;
+    const { network, unwrapAtPrimary = nobody, performanceStandby = false } = this.#options;
     const retryJoin = machine.retryJoin.map(
       (peer): JoinTarget => ({ kind: 'address', address: addressOf(peer), tls: NO_TLS }),
     );
@@ -138,7 +139,13 @@ export class RaftNodes extends SeveralNodes {
         handlers: HANDLERS,
         workers: node.workers?.pool,
         seals: seals && (() => seals),
-        config: { ...configOf(name), haEnabled: true, storageType: 'raft', version: '0.3.0' },
+        config: {
+          ...configOf(name),
+          haEnabled: true,
+          performanceStandby,
+          storageType: 'raft',
+          version: '0.3.0',
+        },
         network: network?.(`${name}.test:8201`) ?? {
           connect: nobody,
           listen: async () => ({ close: async () => undefined }),

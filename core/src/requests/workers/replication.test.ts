@@ -1,8 +1,9 @@
-/** Workers on a DR primary, on the clusters of a performance replication set, and on the active node of a cluster. */
+/** Workers on a DR primary, on the clusters of a performance replication set, and on the nodes of a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { untilIdle } from '../../base/testing/env.ts';
+import { testEnv, untilIdle } from '../../base/testing/env.ts';
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
+import { fileOf, snapshotOf } from '../../replication/testing/snapshot.ts';
 import { RaftNodes } from '../../testing/raft-nodes.ts';
 import { Regions } from '../../testing/regions.ts';
 import { AuditFiles, sitesWithWorkers, statuses, workersOf } from '../../testing/served.ts';
@@ -242,5 +243,39 @@ test('workers go on when a lone Raft node becomes a member', async () => {
   await nodes.until('the other node is active', () => nodes.active() === second);
   await nodes.pass(GRANT_RENEW_MS);
   assert.deepEqual(await servedValue(nodes, second), { n: 2 });
+  await nodes.close();
+});
+
+test('the worker of a Raft standby follows a swap of the store, and a seal waits for none of its catch-ups', async () => {
+  const nodes = new RaftNodes(testEnv(), { performanceStandby: true });
+  nodes.workers = { count: 1 };
+  const active = await nodes.startLone('n1');
+  await nodes.write(active, 'sys/mounts/kv', { type: 'kv' });
+  await nodes.write(active, 'kv/x', { n: 1 });
+  const standby = await nodes.startJoined('n2', active);
+  const onWorker = async () => {
+    await nodes.until('the standby serves', async () => (await nodes.read(standby, 'kv/x')).by === 'n2');
+    await nodes.pass(GRANT_RENEW_MS);
+    return servedValue(nodes, standby);
+  };
+  assert.deepEqual(await onWorker(), { n: 1 });
+  const { core } = active.vault;
+  const file = fileOf(await nodes.settle(snapshotOf(core)));
+  await nodes.write(active, 'kv/x', { n: 2 });
+  assert.deepEqual(await servedValue(nodes, standby), { n: 2 });
+  await nodes.settle(core.replication.restore({ file, force: false, seal: (swap) => core.seal.seal(swap) }));
+  assert.deepEqual((await nodes.read(standby, 'kv/x')).json['data'], { n: 1 });
+  assert.deepEqual(await onWorker(), { n: 1 });
+
+  Object.assign(nodes.machine('n2'), { hasQuorum: false, logStalls: true });
+  const stalled = nodes.ask(standby, 'read', 'kv/x');
+  await untilIdle();
+  assert.equal(standby.workers?.pool.countInFlight(), 1);
+  const { seal, barrier } = standby.vault.core;
+  const sealing = seal.seal();
+  await untilIdle();
+  assert.ok(barrier.sealed());
+  assert.notEqual((await nodes.settle(stalled)).status, 200);
+  await nodes.settle(sealing);
   await nodes.close();
 });
