@@ -25,6 +25,7 @@ export type SessionFacts = {
   readonly node: 'active' | 'standby';
   /** Where the worker begins to read the change ring. */
   readonly start: RingMark;
+  readonly trailsStorage: boolean;
   readonly config: CoreConfig;
   readonly entryBytesMax: number | undefined;
   readonly identity: ReturnType<Core['identity']>;
@@ -66,7 +67,7 @@ export type WriterCalls = {
   /** On a standby node: those of `ReadSource`. The ring has every change that the catch-up has brought. */
   catchUp(cohort: { readonly reads: number }): Promise<void>;
   confirmRead(read: readonly Key[]): Promise<void>;
-  /** On a standby node: resolves when the ring has every change that `keys` has shown. */
+  /** With `trailsStorage`: resolves when the ring has every change that `keys` has shown. */
   follow(): Promise<void>;
   /** The value of X-Vault-Index for a write that has ended. */
   indexHeader(): Promise<string | undefined>;

@@ -145,6 +145,7 @@ export class Publisher {
       ...this.#told,
       node: standby === undefined ? 'active' : 'standby',
       start,
+      trailsStorage: this.access.trailsStorage(),
       config: { ...core.config, capacity: core.config.workerCapacity, sanitized: {} },
       entryBytesMax: env.entryBytesMax,
       identity: core.identity(),

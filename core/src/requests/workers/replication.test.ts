@@ -246,7 +246,7 @@ test('workers go on when a lone Raft node becomes a member', async () => {
   await nodes.close();
 });
 
-test('the worker of a Raft standby follows a swap of the store, and a seal waits for none of its catch-ups', async () => {
+test('the worker of a Raft standby follows a swap of the store, and a seal waits for none of its catch-ups', async (t) => {
   const nodes = new RaftNodes(testEnv(), { performanceStandby: true });
   nodes.workers = { count: 1 };
   const active = await nodes.startLone('n1');
@@ -259,6 +259,10 @@ test('the worker of a Raft standby follows a swap of the store, and a seal waits
     return servedValue(nodes, standby);
   };
   assert.deepEqual(await onWorker(), { n: 1 });
+  const logReads = t.mock.method(nodes.machine('n2').member?.log ?? assert.fail(), 'read').mock;
+  const listings = await Promise.all(Array.from({ length: 8 }, () => nodes.ask(standby, 'list', 'kv/')));
+  assert.ok(listings.every(({ status }) => status === 200));
+  assert.equal(logReads.callCount(), 1, 'concurrent listings read the log only for their one catch-up');
   const { core } = active.vault;
   const file = fileOf(await nodes.settle(snapshotOf(core)));
   await nodes.write(active, 'kv/x', { n: 2 });

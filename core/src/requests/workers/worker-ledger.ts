@@ -31,7 +31,7 @@ export class WorkerLedger {
   readonly #memory: SharedMemory;
   readonly #reads: PageReads;
   readonly #firstHead: Head;
-  readonly #isStandby: boolean;
+  readonly #trailsStorage: boolean;
   readonly #changeListeners = new Set<(keys: readonly Key[], head: Head) => void>();
   readonly #replaceListeners = new Set<(head: Head) => void>();
   #position: number;
@@ -40,12 +40,12 @@ export class WorkerLedger {
   #pending: Change[] = [];
   #isLapped = false;
 
-  constructor(deps: SharedMemory & PageReadsDeps, { start, head, node }: SessionFacts) {
+  constructor(deps: SharedMemory & PageReadsDeps, { start, head, trailsStorage }: SessionFacts) {
     this.writer = deps.writer;
     this.#memory = deps;
     this.#reads = new PageReads(deps);
     this.#firstHead = head;
-    this.#isStandby = node === 'standby';
+    this.#trailsStorage = trailsStorage;
     this.#position = start.position;
     this.#sequence = start.sequence;
   }
@@ -100,7 +100,7 @@ export class WorkerLedger {
   async validate(transaction: LedgerTransaction): Promise<void> {
     const own = ours(transaction);
     // A shared storage may be ahead of a standby node. The Merkle index reveals that of a value, but not of a listing.
-    if (this.#isStandby && own.ranges().length > 0) await this.writer.call('follow');
+    if (this.#trailsStorage && own.ranges().length > 0) await this.writer.call('follow');
     if (!own.conflicts()) return;
     // The change may be in progress, and the next attempt would meet it again.
     await this.writer.call('settled');

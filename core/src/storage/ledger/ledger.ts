@@ -185,7 +185,7 @@ export interface Reading {
   /**
    * Throws Conflict when something that `transaction` read has changed since: for transactions that write
    * nothing, and before what failed in one is believed. While another node writes, this follows its WAL first, unless the
-   * caller `isCaughtUp` and the transaction has only read single replicated entries: each was checked against the Merkle index.
+   * caller `isCaughtUp`. Then only a listing of a shared storage needs that: single entries were checked against the Merkle index.
    */
   validate(transaction: LedgerTransaction, isCaughtUp?: boolean): Promise<void>;
 

@@ -117,6 +117,11 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     return this.#fence;
   }
 
+  /** Whether the rows may show commits that are not noted here. A Raft member writes its own rows, and notes each commit first. */
+  get trailsStorage(): boolean {
+    return this.reads && this.membership === undefined;
+  }
+
   /** Whether another node writes. */
   get reads(): boolean {
     return this.#fence === undefined;

@@ -14,6 +14,8 @@ export type WriteWatcher = {
 export interface WriterAccess {
   /** Number of the last durable commit. */
   sequence(): number;
+  /** Whether a listing may show commits that the watcher has not been told of. */
+  trailsStorage(): boolean;
   /** Resolves when the commit that is in progress has ended. */
   settled(): Promise<void>;
   /** A transaction that has read `keys` and `ranges` as they were after commit number `sequence`. */

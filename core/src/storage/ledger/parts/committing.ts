@@ -32,6 +32,7 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
 function writerAccess(machine: StateMachine, committer: Committer): WriterAccess {
   return {
     sequence: () => machine.sequence,
+    trailsStorage: () => machine.trailsStorage,
     settled: () => machine.settled(),
     resume(sequence, keys, ranges) {
       const transaction = new Transaction(machine);

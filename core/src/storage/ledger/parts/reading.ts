@@ -30,7 +30,8 @@ export function reading({ machine, log, indexRepair, follow }: ReadingDeps): Rea
     begin: () => new Transaction(machine),
     async validate(transaction, isCaughtUp = false) {
       // What another node has written since is noted only when it is followed.
-      if (machine.reads && (!isCaughtUp || Transaction.of(transaction).hasRanges)) await follow();
+      if (isCaughtUp ? machine.trailsStorage && Transaction.of(transaction).hasRanges : machine.reads)
+        await follow();
       if (!Transaction.of(transaction).conflicts()) return;
       // The change may be under way still: run again before it is durable and the same is read again.
       await machine.settled();
