@@ -1,6 +1,6 @@
 /** Performance standbys, in whole clusters of several nodes. */
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { testEnv } from '../../base/testing/env.ts';
 import type { Json } from '../../model/logical/request.ts';
@@ -68,7 +68,7 @@ class Cluster extends SeveralNodes {
   }
 }
 
-async function clustersWith(workers: number, config: Partial<CoreConfig>, ...prefixes: string[]) {
+async function clusters(workers: number, config: Partial<CoreConfig>, ...prefixes: string[]) {
   const env = testEnv();
   const network = new MemoryNetwork(env.timers);
   const all: Cluster[] = [];
@@ -102,173 +102,171 @@ async function clustersWith(workers: number, config: Partial<CoreConfig>, ...pre
   return { a, b, link, clock: env.clock };
 }
 
-type Clusters = (config: Partial<CoreConfig>, ...prefixes: string[]) => ReturnType<typeof clustersWith>;
-
-function onEachThread(name: string, body: (clusters: Clusters, t: TestContext) => Promise<void>): void {
-  test(name, (t) => body((...given) => clustersWith(0, ...given), t));
-  test(`${name}, on a request worker`, (t) => body((...given) => clustersWith(1, ...given), t));
-}
-
 async function join(primary: Cluster, secondary: Cluster, paths: string): Promise<void> {
   await primary.write(`${paths}/primary/enable`);
   const token = at(await primary.write(`${paths}/primary/secondary-token`, { id: 'b' }), 'wrap_info.token');
   await secondary.write(`${paths}/secondary/enable`, { token });
 }
 
-onEachThread('a performance standby', async (clusters, t) => {
-  const { a } = await clusters({ forwardsViaHeader: true }, 'a');
-  await a.serves();
+for (const [workers, on] of [
+  [0, ''],
+  [1, ', on a request worker'],
+] as const) {
+  test(`a performance standby${on}`, async (t) => {
+    const { a } = await clusters(workers, { forwardsViaHeader: true }, 'a');
+    await a.serves();
 
-  await t.test('reports 473, which only perfstandbyok covers', async () => {
-    const queries = [
-      {},
-      { standbyok: true },
-      { standbycode: 200 },
-      { perfstandbyok: true },
-      { performancestandbycode: 299 },
-    ];
-    const statuses: number[] = [];
-    for (const query of queries) statuses.push(await a.health(query));
-    assert.deepEqual(statuses, [473, 473, 473, 200, 299]);
-    assert.equal(at(await a.send('read', 'sys/leader'), 'performance_standby'), true);
-    await a.until('ha-status says so', async () =>
-      JSON.stringify((await a.send('read', 'sys/ha-status')).json).includes('"performance_standby":true'),
-    );
-  });
-
-  await t.test('sees each write, new token, policy change and revocation at once', async () => {
-    // The clock stands still, so only a catch-up can bring them.
-    const read = (token: string) => a.call(a.standby, 'read', 'kv/a', {}, token);
-    const write = (path: string, body: Json) => a.call(a.standby, 'update', path, body);
-    await write('sys/policy/reader', { policy: 'path "kv/*" { capabilities = ["read"] }' });
-    const token = String(at(await write('auth/token/create', { policies: ['reader'] }), 'auth.client_token'));
-    for (const n of [1, 2, 3]) {
-      await write('kv/a', { n });
-      const answer = await read(token);
-      assert.deepEqual([at(answer, 'data.n'), answer.by], [n, a.standby.name]);
-    }
-    await write('kv/b', { n: 0 });
-    assert.deepEqual(at(await a.call(a.standby, 'list', 'kv/'), 'data.keys'), ['a', 'b']);
-    await write('sys/policy/reader', { policy: 'path "other/*" { capabilities = ["read"] }' });
-    assert.match(JSON.stringify((await read(token)).json), /1 error occurred/);
-    await write('auth/token/revoke', { token });
-    const revoked = await read(token);
-    assert.match(JSON.stringify(revoked.json), /invalid token/);
-    assert.equal(revoked.by, a.standby.name);
-  });
-
-  await t.test('shares one catch-up among concurrent reads', async () => {
-    const catchUps = () =>
-      a.standby.metrics.measurements.filter(({ name }) => name.endsWith('catch_up')).length;
-    const before = catchUps();
-    const answers = await Promise.all(Array.from({ length: 32 }, () => a.ask(a.standby, 'read', 'kv/a')));
-    assert.deepEqual([answers.every(({ status }) => status === 200), catchUps() - before], [true, 1]);
-  });
-
-  await t.test(
-    'audits what it serves from the moment a device is enabled, and nothing that it forwards',
-    async () => {
-      const [active, standby] = [a.active() as Node, a.standby];
-      for (const node of a.nodes) node.audited = [];
-      const [twice, once] = [
-        await a.newToken({ num_uses: 2 }),
-        await a.newToken({ num_uses: 1, policies: ['default'] }),
+    await t.test('reports 473, which only perfstandbyok covers', async () => {
+      const queries = [
+        {},
+        { standbyok: true },
+        { standbycode: 200 },
+        { perfstandbyok: true },
+        { performancestandbycode: 299 },
       ];
-      await a.write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
-      active.audited = [];
-      const outcomes = [
-        await a.outcome('read', 'kv/a'),
-        await a.outcome('read', 'kv/absent'),
-        await a.outcome('update', 'transit/encrypt/new', PLAIN),
-        await a.outcome('update', 'transit/encrypt/new', PLAIN),
-        await a.outcome('read', 'kv/b', {}, twice),
-        await a.outcome('read', 'kv/b', {}, twice),
-        await a.outcome('read', 'kv/b', {}, once),
-        await a.outcome('read', 'kv/b', {}, a.token, { wrapTtlMs: 60_000 }),
-        await a.outcome('read', 'kv/b', {}, a.token, { headers: { 'x-vault-forward': 'active-node' } }),
-      ];
-      assert.equal(
-        outcomes.join(),
-        '200 standby,404 standby,200 active,200 standby,200 active,200 active,403 active,200 active,200 active',
+      const statuses: number[] = [];
+      for (const query of queries) statuses.push(await a.health(query));
+      assert.deepEqual(statuses, [473, 473, 473, 200, 299]);
+      assert.equal(at(await a.send('read', 'sys/leader'), 'performance_standby'), true);
+      await a.until('ha-status says so', async () =>
+        JSON.stringify((await a.send('read', 'sys/ha-status')).json).includes('"performance_standby":true'),
       );
-      const pairs = (...paths: string[]) => paths.flatMap((path) => [`request ${path}`, `response ${path}`]);
-      assert.deepEqual(standby.audited, pairs('kv/a', 'kv/absent', 'transit/encrypt/new'));
-      assert.deepEqual(active.audited, pairs('transit/encrypt/new', ...Array(5).fill('kv/b')));
-      for (const token of [twice, once])
-        assert.equal(await a.outcome('read', 'auth/token/lookup-self', {}, token), '403 standby');
+    });
 
-      await a.send('delete', 'sys/audit/file');
-      standby.audited = undefined;
-      await a.write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
-      assert.equal(await a.outcome('read', 'kv/a'), '500 standby');
-      await a.send('delete', 'sys/audit/file');
-    },
-  );
+    await t.test('sees each write, new token, policy change and revocation at once', async () => {
+      // The clock stands still, so only a catch-up can bring them.
+      const read = (token: string) => a.call(a.standby, 'read', 'kv/a', {}, token);
+      const write = (path: string, body: Json) => a.call(a.standby, 'update', path, body);
+      await write('sys/policy/reader', { policy: 'path "kv/*" { capabilities = ["read"] }' });
+      const token = String(
+        at(await write('auth/token/create', { policies: ['reader'] }), 'auth.client_token'),
+      );
+      for (const n of [1, 2, 3]) {
+        await write('kv/a', { n });
+        const answer = await read(token);
+        assert.deepEqual([at(answer, 'data.n'), answer.by], [n, a.standby.name]);
+      }
+      await write('kv/b', { n: 0 });
+      assert.deepEqual(at(await a.call(a.standby, 'list', 'kv/'), 'data.keys'), ['a', 'b']);
+      await write('sys/policy/reader', { policy: 'path "other/*" { capabilities = ["read"] }' });
+      assert.match(JSON.stringify((await read(token)).json), /1 error occurred/);
+      await write('auth/token/revoke', { token });
+      const revoked = await read(token);
+      assert.match(JSON.stringify(revoked.json), /invalid token/);
+      assert.equal(revoked.by, a.standby.name);
+    });
 
-  await t.test('signs outside of a transaction, and forwards other long work', async () => {
-    await a.write('transit/keys/signer', { type: 'ed25519' });
-    assert.equal(await a.outcome('update', 'transit/sign/signer', { input: 'aGVsbG8=' }), '200 standby');
-    assert.equal(await a.outcome('list', 'identity/entity/id/'), '404 active');
-  });
+    await t.test('shares one catch-up among concurrent reads', async () => {
+      const catchUps = () =>
+        a.standby.metrics.measurements.filter(({ name }) => name.endsWith('catch_up')).length;
+      const before = catchUps();
+      const answers = await Promise.all(Array.from({ length: 32 }, () => a.ask(a.standby, 'read', 'kv/a')));
+      assert.deepEqual([answers.every(({ status }) => status === 200), catchUps() - before], [true, 1]);
+    });
 
-  await t.test('obeys a quota and CORS rules at once', async () => {
-    await a.write('sys/quotas/rate-limit/one', { path: 'kv/', rate: 1, interval: '1h' });
-    assert.deepEqual(
-      [await a.outcome('read', 'kv/a'), await a.outcome('read', 'kv/a')],
-      ['200 standby', '429 standby'],
+    await t.test(
+      'audits what it serves from the moment a device is enabled, and nothing that it forwards',
+      async () => {
+        const [active, standby] = [a.active() as Node, a.standby];
+        for (const node of a.nodes) node.audited = [];
+        const [twice, once] = [
+          await a.newToken({ num_uses: 2 }),
+          await a.newToken({ num_uses: 1, policies: ['default'] }),
+        ];
+        await a.write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
+        active.audited = [];
+        const outcomes = [
+          await a.outcome('read', 'kv/a'),
+          await a.outcome('read', 'kv/absent'),
+          await a.outcome('update', 'transit/encrypt/new', PLAIN),
+          await a.outcome('update', 'transit/encrypt/new', PLAIN),
+          await a.outcome('read', 'kv/b', {}, twice),
+          await a.outcome('read', 'kv/b', {}, twice),
+          await a.outcome('read', 'kv/b', {}, once),
+          await a.outcome('read', 'kv/b', {}, a.token, { wrapTtlMs: 60_000 }),
+          await a.outcome('read', 'kv/b', {}, a.token, { headers: { 'x-vault-forward': 'active-node' } }),
+        ];
+        assert.equal(
+          outcomes.join(),
+          '200 standby,404 standby,200 active,200 standby,200 active,200 active,403 active,200 active,200 active',
+        );
+        const pairs = (...paths: string[]) =>
+          paths.flatMap((path) => [`request ${path}`, `response ${path}`]);
+        assert.deepEqual(standby.audited, pairs('kv/a', 'kv/absent', 'transit/encrypt/new'));
+        assert.deepEqual(active.audited, pairs('transit/encrypt/new', ...Array(5).fill('kv/b')));
+        for (const token of [twice, once])
+          assert.equal(await a.outcome('read', 'auth/token/lookup-self', {}, token), '403 standby');
+
+        await a.send('delete', 'sys/audit/file');
+        standby.audited = undefined;
+        await a.write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
+        assert.equal(await a.outcome('read', 'kv/a'), '500 standby');
+        await a.send('delete', 'sys/audit/file');
+      },
     );
-    await a.send('delete', 'sys/quotas/rate-limit/one');
-    await a.write('sys/config/cors', { allowed_origins: ['https://app.test'] });
-    await a.settle(Promise.resolve(a.standby.vault.refreshHeaders?.()));
-    assert.deepEqual(a.standby.vault.cors?.()?.allowedOrigins, ['https://app.test']);
+
+    await t.test('signs outside of a transaction, and forwards other long work', async () => {
+      await a.write('transit/keys/signer', { type: 'ed25519' });
+      assert.equal(await a.outcome('update', 'transit/sign/signer', { input: 'aGVsbG8=' }), '200 standby');
+      assert.equal(await a.outcome('list', 'identity/entity/id/'), '404 active');
+    });
+
+    await t.test('obeys a quota and CORS rules at once', async () => {
+      await a.write('sys/quotas/rate-limit/one', { path: 'kv/', rate: 1, interval: '1h' });
+      assert.deepEqual(
+        [await a.outcome('read', 'kv/a'), await a.outcome('read', 'kv/a')],
+        ['200 standby', '429 standby'],
+      );
+      await a.send('delete', 'sys/quotas/rate-limit/one');
+      await a.write('sys/config/cors', { allowed_origins: ['https://app.test'] });
+      await a.settle(Promise.resolve(a.standby.vault.refreshHeaders?.()));
+      assert.deepEqual(a.standby.vault.cors?.()?.allowedOrigins, ['https://app.test']);
+    });
+
+    await t.test('limits a request by its namespace, in the path or in the header', async () => {
+      await a.write('sys/namespaces/team');
+      await a.write('team/sys/quotas/rate-limit/one', { path: 'cubbyhole', rate: 1, interval: '1h' });
+      await a.serves();
+      const inTeam = { headers: { 'x-vault-namespace': 'team' } };
+      assert.deepEqual(
+        [
+          await a.outcome('read', 'team/cubbyhole/a'),
+          await a.outcome('read', 'cubbyhole/a', {}, a.token, inTeam),
+        ],
+        ['404 standby', '429 standby'],
+      );
+    });
+
+    await t.test('reads what was written under a rotated key', async () => {
+      await a.write('sys/rotate');
+      await a.write('kv/a', { n: 'rotated' });
+      assert.equal(at(await a.send('read', 'kv/a'), 'data.n'), 'rotated');
+      await a.serves();
+      assert.equal(await a.outcome('read', 'kv/a'), '200 standby');
+    });
+
+    await t.test('forwards without a quorum, although its cache is warm', async () => {
+      a.standby.hasQuorum = false;
+      await a.env.clock.advance(REUSE_MS_MAX);
+      assert.deepEqual([await a.outcome('read', 'kv/a'), await a.health()], ['200 active', 429]);
+      a.standby.hasQuorum = true;
+      await a.serves();
+    });
+
+    await t.test('takes over, and the former active node serves reads', async () => {
+      const { standby } = a;
+      await a.write('sys/step-down');
+      await a.until('the standby is active', () => a.active() === standby);
+      await a.write('kv/a', { n: 'after' });
+      await a.serves();
+      assert.equal(at(await a.send('read', 'kv/a'), 'data.n'), 'after');
+    });
+    await a.close();
   });
 
-  await t.test('limits a request by its namespace, in the path or in the header', async () => {
-    await a.write('sys/namespaces/team');
-    await a.write('team/sys/quotas/rate-limit/one', { path: 'cubbyhole', rate: 1, interval: '1h' });
-    await a.serves();
-    const inTeam = { headers: { 'x-vault-namespace': 'team' } };
-    assert.deepEqual(
-      [
-        await a.outcome('read', 'team/cubbyhole/a'),
-        await a.outcome('read', 'cubbyhole/a', {}, a.token, inTeam),
-      ],
-      ['404 standby', '429 standby'],
-    );
-  });
-
-  await t.test('reads what was written under a rotated key', async () => {
-    await a.write('sys/rotate');
-    await a.write('kv/a', { n: 'rotated' });
-    assert.equal(at(await a.send('read', 'kv/a'), 'data.n'), 'rotated');
-    await a.serves();
-    assert.equal(await a.outcome('read', 'kv/a'), '200 standby');
-  });
-
-  await t.test('forwards without a quorum, although its cache is warm', async () => {
-    a.standby.hasQuorum = false;
-    await a.env.clock.advance(REUSE_MS_MAX);
-    assert.deepEqual([await a.outcome('read', 'kv/a'), await a.health()], ['200 active', 429]);
-    a.standby.hasQuorum = true;
-    await a.serves();
-  });
-
-  await t.test('takes over, and the former active node serves reads', async () => {
-    const { standby } = a;
-    await a.write('sys/step-down');
-    await a.until('the standby is active', () => a.active() === standby);
-    await a.write('kv/a', { n: 'after' });
-    await a.serves();
-    assert.equal(at(await a.send('read', 'kv/a'), 'data.n'), 'after');
-  });
-  await a.close();
-});
-
-onEachThread(
-  'the standby of a DR primary keeps the promises of key material and stop_reads',
-  async (clusters) => {
+  test(`the standby of a DR primary keeps the promises of key material and stop_reads${on}`, async () => {
     const safety = { ...SAFETY_DEFAULTS, writeLease: { secondaries: 1, ttlMs: 10_000, stopsReads: true } };
-    const { a, b, link, clock } = await clusters({ safety }, 'a', 'b');
+    const { a, b, link, clock } = await clusters(workers, { safety }, 'a', 'b');
     await a.write('transit/keys/old');
     await join(a, b, DR);
     await b.until('the secondary reports itself', async () => (await b.health()) === 472);
@@ -296,13 +294,10 @@ onEachThread(
     await a.write(`${DR}/primary/demote`);
     assert.equal(await a.outcome('read', 'kv/a'), '400 active');
     for (const cluster of [a, b]) await cluster.close();
-  },
-);
+  });
 
-onEachThread(
-  'the standby of a performance secondary serves, unless it lacks a state or the data is partial',
-  async (clusters) => {
-    const { a, b, link, clock } = await clusters({}, 'a', 'b');
+  test(`the standby of a performance secondary serves, unless it lacks a state or the data is partial${on}`, async () => {
+    const { a, b, link, clock } = await clusters(workers, {}, 'a', 'b');
     await join(a, b, PERFORMANCE);
     const { core } = (b.active() as Node).vault;
     b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
@@ -333,13 +328,10 @@ onEachThread(
     assert.equal((await b.ask(b.standby, 'read', 'kv/a')).misdirected, true);
     await b.until('health says so', async () => (await b.health()) === 429);
     for (const cluster of [a, b]) await cluster.close();
-  },
-);
+  });
 
-onEachThread(
-  'after a promotion no standby node answers 412 to an index of the former primary',
-  async (clusters) => {
-    const { a, b, link } = await clusters({}, 'a', 'b');
+  test(`after a promotion no standby node answers 412 to an index of the former primary${on}`, async () => {
+    const { a, b, link } = await clusters(workers, {}, 'a', 'b');
     await join(a, b, PERFORMANCE);
     const { core } = (b.active() as Node).vault;
     b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
@@ -362,13 +354,10 @@ onEachThread(
     await a.until('a has the data of b', async () => at(await a.send('read', 'kv/a'), 'data.n') === 0);
     assert.equal(await read(a), '200 standby');
     for (const cluster of [a, b]) await cluster.close();
-  },
-);
+  });
 
-onEachThread(
-  'a standby node does not serve the older data to a writer whose forwarded write has not arrived',
-  async (clusters, t) => {
-    const { a, b } = await clusters({}, 'a', 'b');
+  test(`a standby node does not serve the older data to a writer whose forwarded write has not arrived${on}`, async (t) => {
+    const { a, b } = await clusters(workers, {}, 'a', 'b');
     await join(a, b, PERFORMANCE);
     const { core } = (b.active() as Node).vault;
     b.token = await b.settle(core.store.transact((tx) => createRootToken(tx, tokenDeps(core))));
@@ -385,11 +374,11 @@ onEachThread(
     await b.serves();
     assert.equal(at(await b.send('read', 'kv/a'), 'data.n'), 1);
     for (const cluster of [a, b]) await cluster.close();
-  },
-);
+  });
+}
 
 test('a worker of a standby node learns that its cluster has become a DR primary', async () => {
-  const { a, b, link } = await clustersWith(1, {}, 'a', 'b');
+  const { a, b, link } = await clusters(1, {}, 'a', 'b');
   await a.serves();
   await join(a, b, DR);
   await b.until('the secondary reports itself', async () => (await b.health()) === 472);

@@ -1,6 +1,7 @@
 /** Workers on a DR primary, on the clusters of a performance replication set, and on the nodes of a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RECORD_BYTES_MAX } from '../../base/limits.ts';
 import { testEnv, untilIdle } from '../../base/testing/env.ts';
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
 import { fileOf, snapshotOf } from '../../replication/testing/snapshot.ts';
@@ -189,6 +190,17 @@ test('no worker answers from the partial data of a resynchronization, not even a
   assert.equal(await reader.get('x'), 1);
 });
 
+test('no worker answers between the commits of a WAL entry that is too large for one', async () => {
+  const { regions, a, b, reader } = await performancePair();
+  regions.network.hold(a.address, b.address);
+  const role = b.vault.core.replication.performance.roles.running();
+  assert.ok(role?.kind === 'secondary');
+  const value = new Uint8Array(RECORD_BYTES_MAX / 16);
+  const writes = Array.from({ length: 17 }, (_, n) => ({ key: `shared/logical/large/${n}`, value }));
+  const read = role.applier.add(writes).then(() => reader.try('read', 'kv/data/x'));
+  assert.equal((await regions.settle(read)).status, 503);
+});
+
 async function servedValue(nodes: SeveralNodes, node: Node): Promise<unknown> {
   const before = node.workers?.served ?? 0;
   const { json } = await nodes.settle(nodes.ask(node, 'read', 'kv/x'));
@@ -259,7 +271,7 @@ test('the worker of a Raft standby follows a swap of the store, and a seal waits
     return servedValue(nodes, standby);
   };
   assert.deepEqual(await onWorker(), { n: 1 });
-  const logReads = t.mock.method(nodes.machine('n2').member?.log ?? assert.fail(), 'read').mock;
+  const logReads = t.mock.method(nodes.machine('n2'), 'onMemberCall').mock;
   const listings = await Promise.all(Array.from({ length: 8 }, () => nodes.ask(standby, 'list', 'kv/')));
   assert.ok(listings.every(({ status }) => status === 200));
   assert.equal(logReads.callCount(), 1, 'concurrent listings read the log only for their one catch-up');
