@@ -7,7 +7,7 @@
 import { briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { type Pace, paceOf } from '../../../base/pace.ts';
+import { inTurns, type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type Key, keyAfter } from '../../engine/engine.ts';
 import type { LedgerEnv } from '../env.ts';
@@ -37,6 +37,8 @@ const FEW_EXCLUDED = 256;
 /** Changed keys that are remembered between two snapshots; after more the index is derived anew. */
 const CHANGED_KEYS_MAX = 200_000;
 const PAGE_KEYS = 512;
+/** Removals that are hashed together. Many share each hash, while their nodes take more memory until then. */
+const UNHASHED_KEYS_MAX = 200_000;
 
 export class PartialIndex {
   readonly #ledger: Ledger;
@@ -125,6 +127,7 @@ export class PartialIndex {
     this.#changed = new Set();
     const edit = this.#edit(this.#ledger.trie('shared'));
     let work = this.#selection.excluded.length;
+    let hashed = 0;
     for (const { from, to } of this.#selection.excluded) {
       for (let next: Key | undefined = from; next !== undefined; ) {
         const page: readonly { readonly key: Key }[] = await this.#ledger
@@ -134,11 +137,13 @@ export class PartialIndex {
         work += page.length;
         const last = page.length === PAGE_KEYS ? page.at(-1) : undefined;
         next = last && keyAfter(last.key);
-        // Hashing now keeps the last step short.
-        if (next !== undefined) edit.finish();
         await pace();
+        if (work - hashed < UNHASHED_KEYS_MAX) continue;
+        await inTurns(edit.digest(), pace);
+        hashed = work;
       }
     }
+    await inTurns(edit.digest(), pace);
     this.#follows = work > FEW_EXCLUDED;
     return edit;
   }
