@@ -86,6 +86,7 @@ function wrongRead(
 
 /** The entries of the set after `last`, replayed from the nearest state that is known. */
 function stateAt(set: PerformanceSet, last: Fact, states: Map<string, State>): State {
+  for (const { fact, data } of set.synced.values()) states.set(fact.hash, data);
   const missing: Fact[] = [];
   let fact: Fact | undefined = last;
   for (; fact !== undefined && !states.has(fact.hash); fact = set.factOf(fact.record.previousHash))

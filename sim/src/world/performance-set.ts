@@ -69,6 +69,9 @@ export class PerformanceSet {
   readonly calls: Map<string, SetCall> = new Map();
   /** By the value that they write, which no other call does. */
   readonly writes: Map<string, SharedWrite & SetCall> = new Map();
+  /** The entries of the set at the end of each region's initial sync. Its WAL has few of them, because they were copied by rows. */
+  readonly synced: Map<Region, { readonly fact: Fact; readonly data: ReadonlyMap<string, Bytes> }> =
+    new Map();
   readonly #checkers: Checker[] = [];
 
   /** `sizes` has the number of clusters of each region. */
@@ -90,6 +93,13 @@ export class PerformanceSet {
   async build(): Promise<void> {
     for (const { world } of this.regions) await world.build();
     this.observe(this.entries);
+    this.observe({
+      switched: (machine, _from, to) => {
+        const [region, fact] = [this.regionOf(machine), this.factOf(to.head.hash)];
+        if (fact?.origin === machine.name && this.modeOn(machine) === 'secondary' && !this.synced.has(region))
+          this.synced.set(region, { fact, data: this.dataOn(machine) });
+      },
+    });
   }
 
   /** Shows `checker` the events of all regions. */
@@ -160,8 +170,8 @@ export class PerformanceSet {
 
   /** Every value that `key` has had in the data of `machine`, the oldest first. */
   versionsOn(machine: { readonly name: string }, key: string): readonly Version[] {
-    const { history } = this.regionOf(machine).world;
-    return versionsOf(history, history.standing(machine.name)?.head.hash ?? '', key);
+    const region = this.regionOf(machine);
+    return this.#versionsAt(region, region.world.history.standing(machine.name)?.head.hash ?? '', key);
   }
 
   /** The values that `key` has had on the machine of `call` since the call began. */
@@ -173,8 +183,8 @@ export class PerformanceSet {
 
   /** The document at `key` as of the WAL entry `fact`. */
   documentAt<T>(fact: Fact, key: string): T | undefined {
-    const { history } = this.regionOf({ name: fact.origin }).world;
-    return this.entries.document<T>(versionsOf(history, fact.hash, key).at(-1)?.value);
+    const region = this.regionOf({ name: fact.origin });
+    return this.entries.document<T>(this.#versionsAt(region, fact.hash, key).at(-1)?.value);
   }
 
   roleOn(machine: Machine): RoleRow {
@@ -222,6 +232,14 @@ export class PerformanceSet {
 
   stored(machine: Machine, key: string): Bytes | undefined {
     return machine.disk.rows.get(this.#dataPrefix(machine) + key);
+  }
+
+  #versionsAt(region: Region, hash: string, key: string): readonly Version[] {
+    const written = versionsOf(region.world.history, hash, key);
+    const synced = this.synced.get(region);
+    const value = synced?.data.get(key);
+    if (synced === undefined || value === undefined) return written;
+    return [{ fact: synced.fact, value }, ...written.filter(({ fact }) => fact.index > synced.fact.index)];
   }
 
   #documentOn<T>(machine: Machine, key: string): T | undefined {
