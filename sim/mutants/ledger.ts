@@ -28,14 +28,14 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     file: 'storage/ledger/draft.ts',
     find: 'this.row(indexRow.key,',
     replace: '(keyHash[0] ?? 0) % 8 === 0 || this.row(indexRow.key,',
-    breaks: 'a sync index row is occasionally not written',
+    breaks: 'a Merkle index row is occasionally not written',
   },
   {
     name: 'deleted-index-row-stays',
     file: 'storage/ledger/draft.ts',
     find: 'this.row(indexRow.key,',
     replace: 'valueHash && this.row(indexRow.key,',
-    breaks: 'the sync index keeps deleted entries',
+    breaks: 'the Merkle index keeps deleted entries',
   },
   {
     name: 'filling-mixes-up-hashes',
@@ -56,7 +56,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
     file: 'storage/ledger/merkle/index-rows.ts',
     find: '{ shared: shared.trie, local: local.trie }',
     replace: '{ shared: shared.trie, local: shared.trie }',
-    breaks: 'the sync index loaded after startup differs from the stored one',
+    breaks: 'the Merkle index loaded after startup differs from the stored one',
   },
   {
     name: 'truncate-one-too-many',

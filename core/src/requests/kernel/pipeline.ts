@@ -32,6 +32,7 @@ import { auditRecord, hasEffect, newPass, type Pass } from './matrix/pass.ts';
 import { runFailed, runMatrix } from './matrix/run-matrix.ts';
 import type { Charge } from './quotas/rate-counts.ts';
 import { type RateLimits, refuseOverLimit, type Verdict } from './quotas/rate-limits.ts';
+import { auditEarlyRefusal } from './response/early-refusal.ts';
 import { outcomeUnknown, underLeadership } from './response/leadership-loss.ts';
 import { answerOf, errorAnswer, refusalOf } from './response/respond.ts';
 import { admit, admitUnderLease, follow, routingFacts } from './routing/admission.ts';
@@ -146,7 +147,7 @@ class Call {
           admit(core, { path: this.#head.path, declaration: undefined }, routingFacts(core));
       }
     } catch (failure) {
-      answer = this.#answerTo(failure);
+      answer = await this.#answerTo(failure);
     } finally {
       leave?.();
     }
@@ -155,7 +156,7 @@ class Call {
     return this.#rateHeaders ? { ...answer, headers: { ...answer.headers, ...this.#rateHeaders } } : answer;
   }
 
-  /** Makes this a standby read. A request that is certainly for the active node waits for no catch-up. */
+  /** Makes this a standby read. A request that is certainly for another node or thread waits for no catch-up. */
   async #catchUp(standby: ReadSource): Promise<void> {
     const { core } = this.#deps;
     const { request } = this.#work;
@@ -166,7 +167,7 @@ class Call {
     this.#store = standbyStore(core.barrier);
     const facts = this.#facts();
     admit(core, { ...this.#head, needsActiveNode }, facts);
-    if (!isRead(request)) {
+    if (!isRead(request) || this.#isOnWorker) {
       const located = await locate(this.#deps, this.#store, request, facts);
       // The catch-up may bring the mount.
       if (!located.target.unmounted) admit(core, routedOf(located), facts);
@@ -272,7 +273,7 @@ class Call {
   }
 
   /** The one exit of a request that has failed, or belongs elsewhere. From a worker every way leads over the main thread. */
-  #answerTo(thrown: unknown): HttpAnswer {
+  async #answerTo(thrown: unknown): Promise<HttpAnswer> {
     const { core } = this.#deps;
     const { request } = this.#work;
     const pass = this.#pass;
@@ -282,7 +283,11 @@ class Call {
     if (this.#isOnWorker && (isDeclined || leaves))
       return handOver(request, pass?.auditedRequest, this.#rateHeaders);
     if (thrown instanceof NoRoom) core.env.metrics.increment('vault.storage.writes_refused');
-    return errorAnswer(isDeclined && !leaves ? new NotActive() : refusalOf(core, request, thrown));
+    const refusal = isDeclined && !leaves ? new NotActive() : refusalOf(core, request, thrown);
+    // A worker has written the request line, and no matrix will write the other.
+    if (pass === undefined && request.handedOver?.isAudited && !core.audit.isStopped)
+      await auditEarlyRefusal(core, this.#store, request, refusal);
+    return errorAnswer(refusal);
   }
 
   #measure({ misdirected }: HttpAnswer, started: number): void {

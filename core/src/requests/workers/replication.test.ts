@@ -168,6 +168,10 @@ test('no worker of a performance secondary answers without a required state, or 
 test('no worker answers from the partial data of a resynchronization, not even a read that began before', async () => {
   const { regions, a, b, reader, inStep } = await performancePair();
   const { network } = regions;
+  const audit = new AuditFiles();
+  regions.openAuditDevice = audit.open;
+  await b.write('sys/audit/log', { type: 'file', local: true, options: { file_path: 'log' } });
+  await inStep();
   network.cut(a.address, b.address);
   for (const name of ['x', 'y']) await a.write(`kv/data/${name}`, { data: { value: 1 } });
   const { ledger } = a.vault.core.barrier;
@@ -185,6 +189,7 @@ test('no worker answers from the partial data of a resynchronization, not even a
   network.heal(a.address, b.address);
   await regions.until('partial', () => reads.length === 2);
   assert.deepEqual(statuses(await regions.settle(Promise.all(reads))), { 503: 2 });
+  assert.deepEqual(audit.lines, ['log request kv/metadata/', 'log response kv/metadata/']);
   network.heal(a.address, b.address);
   await inStep();
   assert.equal(await reader.get('x'), 1);

@@ -17,7 +17,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
 import type { HttpAnswer } from '../answer.ts';
 import type { Core } from '../core.ts';
-import { enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
+import { auditEarlyRefusal } from '../response/early-refusal.ts';
 import { jsonBody } from '../response/respond.ts';
 import { mayHaveQuotas, QUOTA_FEATURES } from './in-use.ts';
 import { type ChargeDeps, chargesOf, plainCharges, type RateRules } from './rate-charges.ts';
@@ -117,24 +117,14 @@ export class RateLimits {
 }
 
 export async function refuseOverLimit(
-  { core: { env, audit }, read }: Omit<ChargeDeps, 'router'>,
+  { core, read }: Omit<ChargeDeps, 'router'>,
   request: Request,
   { refusedBy, isAudited, headers }: Verdict,
 ): Promise<HttpAnswer> {
-  env.metrics.increment('vault.quota.rate_limit.violation', 1, refusedBy);
+  core.env.metrics.increment('vault.quota.rate_limit.violation', 1, refusedBy);
   const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];
-  if (isAudited) {
-    const entered = enterWithoutStorage(request) ?? (await read((tx) => enterNamespace(tx, request)));
-    const record = { request: entered.request, caller: undefined, mount: undefined };
-    try {
-      await audit.request(record);
-      await audit.response({ ...record, errors, status: 429 });
-    } catch (failure) {
-      env.log.write('warn', 'no audit device logged a rate-limited request', {
-        reason: String(failure),
-      });
-    }
-  }
+  if (isAudited || request.handedOver?.isAudited)
+    await auditEarlyRefusal(core, { read }, request, { errors, status: 429 });
   return {
     status: 429,
     headers: { 'content-type': 'application/json', ...headers },

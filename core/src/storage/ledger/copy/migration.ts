@@ -85,7 +85,9 @@ export async function copyStorage(
     target(page, { key }) {
       const point: ResumePoint = { source: id, next: keyAfter(key) };
       const note = { key: COPY_ROW, value: encodeDocument({ format: 1, ...point }, sha256) };
-      return destination.commit([...page, ...layout.indexRowsOf(page, rows, sha256), note], fence);
+      // A resumed copy that had no rows left has no cursor, and keeps its resume point.
+      const notes = key === '' ? [] : [note];
+      return destination.commit([...page, ...layout.indexRowsOf(page, rows, sha256), ...notes], fence);
     },
     progress: ({ key, ...counts }) => progress({ kind: 'copied', ...counts, next: keyAfter(key) }),
   });
