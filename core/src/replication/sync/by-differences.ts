@@ -42,8 +42,8 @@ type Work =
   | { readonly kind: 'fetch' | 'drop'; readonly keys: readonly string[] }
   | { readonly kind: 'range'; readonly path: string };
 
-/** Of one request. Fetched entries arrive in parts, while deletions are one step of the reader. */
-const KEYS_MAX = { fetch: FETCH_KEYS_MAX, drop: 1024 } as const;
+/** Of a request that is one step: deletions are not split, and beside a stream the throttle waits only between requests. */
+const STEP_KEYS_MAX = 1024;
 
 export class DifferenceCopy {
   readonly source: CopySource<TrieRequest['kind']>;
@@ -93,8 +93,9 @@ export class DifferenceCopy {
     for (const kind of ['fetch', 'drop'] as const) {
       const keys = findings.flatMap((found) => found[kind]);
       progress.total += keys.length;
-      for (let at = 0; at < keys.length; at += KEYS_MAX[kind])
-        this.#work.push({ kind, keys: keys.slice(at, at + KEYS_MAX[kind]) });
+      const keysMax = kind === 'drop' || this.#target.isStreaming ? STEP_KEYS_MAX : FETCH_KEYS_MAX;
+      for (let at = 0; at < keys.length; at += keysMax)
+        this.#work.push({ kind, keys: keys.slice(at, at + keysMax) });
     }
   }
 
