@@ -48,6 +48,16 @@ export function text(bytes: Bytes): string {
   return decoder.decode(bytes);
 }
 
+/** Undefined when there are no bytes, or they are not UTF-8. */
+export function textIn(bytes: Bytes | undefined): string | undefined {
+  try {
+    return bytes && text(bytes);
+  } catch {
+    // The decoder says only by throwing that something is no text.
+    return undefined;
+  }
+}
+
 /** The parts joined in order, in a new array. */
 export function concat(...parts: readonly Bytes[]): Bytes {
   let length = 0;

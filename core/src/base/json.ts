@@ -465,3 +465,8 @@ const NULL = Symbol('null');
 function isHighSurrogate(code: number): boolean {
   return (code & 0xfc00) === 0xd800;
 }
+
+/** The order of fields counts. */
+export function sameJson(a: unknown, b: unknown): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
+}

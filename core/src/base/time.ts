@@ -22,6 +22,11 @@ function fraction(ms: number): string {
   return `.${twoDigits(Math.floor(ms / 10))}${ms % 10 || ''}`;
 }
 
+/** Whole seconds of a duration, cut towards zero as Go does. */
+export function seconds(ms: number): number {
+  return Math.trunc(ms / 1000);
+}
+
 /** Go's zero time, which stands for "never". */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
 

@@ -7,7 +7,7 @@
  * A start or a role change that fails leads to `stopped`, and from there to `sealed`.
  */
 import type { NodeState } from '@holdfast/api';
-import { assert } from '../base/assert.ts';
+import { legalTransitions } from '../base/transitions.ts';
 import type { StandbyReads } from '../requests/serving/standby-reads.ts';
 import type { SealStandIn } from '../storage/seal/control.ts';
 import type { ClusterInfo } from './cluster-info.ts';
@@ -48,7 +48,7 @@ export type State =
 
 export type StateKind = State['kind'];
 
-const TRANSITIONS: { readonly [from in StateKind]: readonly StateKind[] } = {
+export const assertTransition = legalTransitions<StateKind>('node', {
   // A node of an HA cluster may be unsealed before it has noticed that another node ran the init.
   uninitialized: ['sealed', 'unsealing'],
   sealed: ['sealed', 'unsealing'],
@@ -61,11 +61,7 @@ const TRANSITIONS: { readonly [from in StateKind]: readonly StateKind[] } = {
   stopped: ['sealing', 'sealed'],
   sealing: ['sealed', 'retired'],
   retired: [],
-};
-
-export function assertTransition(from: StateKind, to: StateKind): void {
-  assert(TRANSITIONS[from].includes(to), `illegal node transition from ${from} to ${to}`);
-}
+});
 
 /** What clients see of a node whose seal has a stand-in. It cannot be active, because it has no storage. */
 export function standInState(standIn: SealStandIn | undefined): NodeState | undefined {

@@ -1,6 +1,7 @@
 /** The access key with which a mount calls AWS. It is key material, so it has an entry of its own. */
 
 import { AwsFailure, type AwsKeys, awsFailedAs } from '../../base/aws.ts';
+import { sameJson } from '../../base/json.ts';
 import { type AwsAccess, type AwsClient, awsClient } from '../../model/logical/aws-client.ts';
 import {
   copyRows,
@@ -9,7 +10,6 @@ import {
   type PutBack,
   type PutBackPlan,
   type Restrictions,
-  sameJson,
 } from '../../model/logical/lost-writes.ts';
 import { getFrozenJson, parseJsonEntry, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';

@@ -6,11 +6,11 @@
  */
 
 import { AwsFailure, type AwsKeys, awsFailedAs, hasAwsCode } from '../../base/aws.ts';
+import { sameJson } from '../../base/json.ts';
 import { textAt } from '../../base/parsed.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { hasElapsed } from '../../base/steady-clock.ts';
 import type { AwsClient } from '../../model/logical/aws-client.ts';
-import { sameJson } from '../../model/logical/lost-writes.ts';
 import { reaching, type World } from '../../model/logical/reach.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import { setPlan } from './agenda.ts';

@@ -1,7 +1,8 @@
 /** The names that token_* fields had once: still taken, and shown again to those who use them. */
 import { badRequest } from '../../base/refusal.ts';
+import { seconds } from '../../base/time.ts';
 import { sanitizePolicies } from '../../model/tokens/policies.ts';
-import { type GivenTokenFields, seconds, type TokenParameters, withTokenFields } from './token-parameters.ts';
+import { type GivenTokenFields, type TokenParameters, withTokenFields } from './token-parameters.ts';
 
 export type OldTokenField = 'policies' | 'num_uses' | 'ttl' | 'max_ttl' | 'period' | 'bound_cidrs';
 

@@ -2,6 +2,7 @@
 
 import { inRanges, isTokenRange, shortRange } from '../../base/cidr.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
+import { seconds } from '../../base/time.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../model/logical/duration.ts';
 import type { Grant } from '../../model/logical/request.ts';
@@ -123,9 +124,4 @@ export function shownTokenFields(parameters: TokenParameters): Readonly<Record<s
 /** The format of a role or user with these parameters. A templated denial may depend on the alias metadata. */
 export function formatOf(parameters: TokenParameters): DocumentFormat {
   return parameters.aliasCustomMetadata === undefined ? 2 : 3;
-}
-
-/** Whole seconds of `ms`. */
-export function seconds(ms: number): number {
-  return Math.trunc(ms / 1000);
 }

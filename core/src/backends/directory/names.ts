@@ -1,6 +1,5 @@
 /** Names as text in filters (RFC 4515) and distinguished names (RFC 4514). */
-import type { Bytes } from '../../base/bytes.ts';
-import { concat, fromHex, text, utf8 } from '../../base/bytes.ts';
+import { concat, fromHex, textIn, utf8 } from '../../base/bytes.ts';
 
 /** One `type=value` of a DN, without escapes. `end` is its end in the text of the DN. */
 export type NamePart = { readonly type: string; readonly value: string; readonly end: number };
@@ -64,22 +63,12 @@ export function isSameDn(a: string, b: string): boolean {
   return compared(a).toLowerCase() === compared(b).toLowerCase();
 }
 
-/** Undefined for a value that is not UTF-8. */
-export function textOf(value: Bytes): string | undefined {
-  try {
-    return text(value);
-  } catch {
-    // The decoder says only by throwing that the value is binary.
-    return undefined;
-  }
-}
-
 function unescaped(value: string): string | undefined {
   const pieces: string[] = [...(value.match(/\\[\da-f]{2}|\\.|[^\\ ]+| /gis) ?? [])];
   while (pieces.at(-1) === ' ') pieces.pop();
   const bytesOf = (piece: string) =>
     piece.startsWith('\\') ? (fromHex(piece.slice(1)) ?? utf8(piece.slice(1))) : utf8(piece);
-  return textOf(concat(...pieces.map(bytesOf)));
+  return textIn(concat(...pieces.map(bytesOf)));
 }
 
 function hexEscape(character: string): string {

@@ -5,8 +5,8 @@
 
 import type { DirectorySession } from '../../base/directories.ts';
 import { DirectoryFailure } from '../../base/directories.ts';
+import { sameJson } from '../../base/json.ts';
 import type { Slot } from '../../base/memory.ts';
-import { sameJson } from '../../model/logical/lost-writes.ts';
 import { type World, writesMount } from '../../model/logical/reach.ts';
 import { replacePassword, rotated } from '../accounts/password.ts';
 import { AFTERMATH_MS, currentEpoch } from '../accounts/seed.ts';

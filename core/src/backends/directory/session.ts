@@ -1,5 +1,6 @@
 /** Sessions with the directory of a mount, and its searches. */
 
+import { textIn } from '../../base/bytes.ts';
 import {
   DirectoryFailure,
   type DirectorySession,
@@ -13,7 +14,7 @@ import { retried } from '../../base/outage.ts';
 import type { World } from '../../model/logical/reach.ts';
 import { failure } from '../accounts/failure.ts';
 import { type Settings, targetOf } from './connection.ts';
-import { parseDn, textOf } from './names.ts';
+import { parseDn } from './names.ts';
 
 export type Query = Pick<Search, 'base'> & Partial<Search>;
 
@@ -113,7 +114,7 @@ export async function find(
 }
 
 export function textsOf(entry: Entry, attribute: string): readonly string[] {
-  return (entry.attributes.get(attribute.toLowerCase()) ?? []).flatMap((value) => textOf(value) ?? []);
+  return (entry.attributes.get(attribute.toLowerCase()) ?? []).flatMap((value) => textIn(value) ?? []);
 }
 
 /** Active Directory sends a long list in parts, from `memberOf;range=0-1499` to one that ends with `-*`. */

@@ -1,5 +1,5 @@
 /** Values that stand in certificates, revocation lists and answers of OCSP (X.680, X.690): texts, times, object ids. */
-import { type Bytes, text, toHex } from '../bytes.ts';
+import { type Bytes, textIn, toHex } from '../bytes.ts';
 import { type Element, elementsIn, readElement, SEQUENCE } from '../der.ts';
 
 /** What is no certificate, or none that anybody here could judge. Readers of whole documents turn it into undefined. */
@@ -99,13 +99,7 @@ export function stringOf({ tag, content }: Element): string | undefined {
     ]);
     return units.map(([high = 0, low = 0]) => String.fromCharCode(high * 256 + low)).join('');
   }
-  if (tag !== UTF8_STRING) return undefined;
-  try {
-    return text(content);
-  } catch {
-    // The decoder says only by throwing that something is no text.
-    return undefined;
-  }
+  return tag === UTF8_STRING ? textIn(content) : undefined;
 }
 
 /** A byte a character. */

@@ -1,9 +1,4 @@
-/**
- * The states of a node in the leader election, and the transitions between them.
- *
- *   standby → taking-over → active → stepping-down → standby
- */
-import { assert } from '../../base/assert.ts';
+import { legalTransitions } from '../../base/transitions.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
 import type { NodeVault } from '../../node/vault.ts';
 import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
@@ -27,18 +22,14 @@ export type ClusterState =
 
 export type ClusterStateKind = ClusterState['kind'];
 
-const TRANSITIONS: { readonly [from in ClusterStateKind]: readonly ClusterStateKind[] } = {
+export const assertTransition = legalTransitions<ClusterStateKind>('HA', {
   // A standby that reopens its storage gets a new vault.
   standby: ['taking-over', 'initializing', 'standby'],
   'taking-over': ['active', 'stepping-down'],
   active: ['stepping-down'],
   initializing: ['stepping-down'],
   'stepping-down': ['standby'],
-};
-
-export function assertTransition(from: ClusterStateKind, to: ClusterStateKind): void {
-  assert(TRANSITIONS[from].includes(to), `illegal HA transition from ${from} to ${to}`);
-}
+});
 
 export function leadershipOf(state: ClusterState): Leadership | undefined {
   return state.kind === 'standby' ? undefined : state.leadership;

@@ -1,13 +1,5 @@
-/**
- * The states of a node with Raft storage, and the transitions between them.
- *
- *   lone → converting → connecting → member → removed
- *   lone (uninitialized) → joining → connecting
- *
- * A member starts as `connecting`. A conversion or a join that fails returns to `lone`.
- */
-import { assert } from '../../base/assert.ts';
 import type { Scope } from '../../base/scope.ts';
+import { legalTransitions } from '../../base/transitions.ts';
 import type { ClusterNode } from '../election/cluster-node.ts';
 import type { HeldKeys } from './held-keys.ts';
 import type { Member } from './host.ts';
@@ -41,15 +33,11 @@ export type RaftState =
 
 type Kind = RaftState['kind'];
 
-const TRANSITIONS: { readonly [from in Kind]: readonly Kind[] } = {
+export const assertTransition = legalTransitions<Kind>('Raft', {
   lone: ['converting', 'joining'],
   converting: ['connecting', 'lone'],
   joining: ['joining', 'connecting', 'lone'],
   connecting: ['member', 'removed'],
   member: ['removed'],
   removed: [],
-};
-
-export function assertTransition(from: Kind, to: Kind): void {
-  assert(TRANSITIONS[from].includes(to), `illegal Raft transition from ${from} to ${to}`);
-}
+});

@@ -4,7 +4,7 @@
  */
 
 import { isObject } from '@holdfast/api/values';
-import { text } from '../../base/bytes.ts';
+import { textIn } from '../../base/bytes.ts';
 import { jsonText, quoted } from '../../base/json-text.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
 import type { Steps } from '../../base/pace.ts';
@@ -320,12 +320,7 @@ function responseData(response: Response | undefined, envelope: Members): Member
 const RAW_BODY_BYTES_MAX: number = 1024 * 1024;
 
 function asText(bytes: Uint8Array): string {
-  if (bytes.length > RAW_BODY_BYTES_MAX) return `${bytes.length} bytes`;
-  try {
-    return text(bytes);
-  } catch {
-    return `${bytes.length} bytes`;
-  }
+  return (bytes.length > RAW_BODY_BYTES_MAX ? undefined : textIn(bytes)) ?? `${bytes.length} bytes`;
 }
 
 /** Counts in place of the names of a LIST answer: they may be many, and names may tell much. */

@@ -14,6 +14,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import { exactNumberText } from '../../base/json.ts';
+import { pointerPath, valueAt } from '../../base/json-pointer.ts';
 import { badRequest } from '../../base/refusal.ts';
 
 /** Compiles a regular expression in Go's syntax, which runs in linear time: clients choose the paths that it gets. */
@@ -121,24 +122,6 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
   const whole = or();
   if (tokens.length > 0) throw expected('"and" or "or"');
   return whole;
-}
-
-/** The names in a JSON pointer (RFC 6901); undefined for a text that is none, or that means the whole document. */
-export function pointerPath(pointer: string): readonly string[] | undefined {
-  if (!pointer.startsWith('/')) return undefined;
-  return pointer
-    .slice(1)
-    .split('/')
-    .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
-}
-
-export function valueAt(document: unknown, path: readonly string[]): unknown {
-  let value = document;
-  for (const name of path) {
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) return undefined;
-    value = Reflect.get(value, name);
-  }
-  return value;
 }
 
 function tokensOf(source: string, wrong: (why: string) => Error): string[] {

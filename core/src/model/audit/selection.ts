@@ -1,11 +1,12 @@
 /** The options `filter`, `fallback` and `exclude`: which lines a device gets, and which fields it leaves out of them. */
-import { readJsonExact } from '../../base/json.ts';
+import { jsonIn, readJsonExact } from '../../base/json.ts';
+import { pointerPath, valueAt } from '../../base/json-pointer.ts';
 import { jsonText } from '../../base/json-text.ts';
 import type { Steps } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { mountRequestPath } from '../mounts/mount.ts';
 import type { AuditRecord } from './broker.ts';
-import { type CompileRegex, type Predicate, parseExpression, pointerPath, valueAt } from './expression.ts';
+import { type CompileRegex, type Predicate, parseExpression } from './expression.ts';
 import { boolOption } from './options.ts';
 
 type Options = Readonly<Record<string, string>>;
@@ -104,7 +105,7 @@ function parseExclusions(text: string, regex: CompileRegex | undefined): readonl
   const wrong = (why: string) => badRequest(`invalid exclude: ${why}`);
   if (text.length > EXCLUDE_CHARACTERS_MAX)
     throw wrong(`it has more than ${EXCLUDE_CHARACTERS_MAX} characters`);
-  const list = jsonIn(text);
+  const list = unescapedJson(text);
   if (!Array.isArray(list)) throw wrong('expected a JSON list such as [{"fields": ["/response/data"]}]');
   return list.map((item: unknown): Exclusion => {
     const { condition = null, fields, ...others }: Record<string, unknown> = Object(item);
@@ -126,12 +127,7 @@ function parseExclusions(text: string, regex: CompileRegex | undefined): readonl
 }
 
 /** Vault also takes the JSON escaped once more. */
-function jsonIn(text: string): unknown {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'string' ? JSON.parse(value) : value;
-  } catch {
-    // JSON.parse says only by throwing that something is no JSON.
-    return undefined;
-  }
+function unescapedJson(text: string): unknown {
+  const value = jsonIn(text);
+  return typeof value === 'string' ? jsonIn(value) : value;
 }

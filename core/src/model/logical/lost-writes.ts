@@ -229,10 +229,6 @@ export function onlyRow(rows: LostRows): readonly [key: string, value: Bytes | u
   return row;
 }
 
-export function sameJson(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
-}
-
 /**
  * The uses that a counted credential has left when those spent on both clusters count: 0 or less when it is used up. Each
  * lost change spent one, so the first tells how many there were at the failover.

@@ -1,5 +1,6 @@
 /** Fits paths filters that were resolved against another mount table to this one. The result passes nothing that they withheld. */
 
+import { sameJson } from '../../base/json.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { SINGLETON_TYPES } from './catalog.ts';
@@ -51,7 +52,7 @@ export function undecidedFrom({ mode, paths, undecided }: PathsFilter, since: nu
 }
 
 export function sameRule(a: FilterRule, b: FilterRule): boolean {
-  return a.mode === b.mode && JSON.stringify(a.paths.toSorted()) === JSON.stringify(b.paths.toSorted());
+  return a.mode === b.mode && sameJson(a.paths.toSorted(), b.paths.toSorted());
 }
 
 /** Withholds what either withholds: by UUID wherever the mount is here, and by path whichever mount comes there. */

@@ -4,6 +4,8 @@
  * The request's value and the policy's values are both read as the handler reads them, so no spelling of a value passes
  * where another is refused. Where the reading is in doubt, a denial matches more and an allowance less.
  */
+
+import { isObject } from '@holdfast/api/values';
 import { exactNumberText } from '../../base/json.ts';
 import { parseDuration } from '../../base/time.ts';
 
@@ -153,11 +155,6 @@ function textMatches(pattern: string, value: string): boolean {
 
 function canonical(value: unknown): string {
   return JSON.stringify(value, (_, inner: unknown) =>
-    typeof inner === 'object' &&
-    inner !== null &&
-    !Array.isArray(inner) &&
-    exactNumberText(inner) === undefined
-      ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : inner,
+    isObject(inner) ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1))) : inner,
   );
 }

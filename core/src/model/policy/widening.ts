@@ -1,6 +1,7 @@
 /** Whether a change of a policy or a role certainly takes no access away. Each answer errs towards "it may". */
 
 import { isObject } from '@holdfast/api/values';
+import { sameJson } from '../../base/json.ts';
 import { inTurns, type Pace } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -65,7 +66,7 @@ export async function roleOnlyWidens(
   after: unknown,
   name = '',
 ): Promise<boolean> {
-  if (JSON.stringify(before) === JSON.stringify(after)) return true;
+  if (sameJson(before, after)) return true;
   if (isObject(before) && isObject(after)) {
     // The members of a map, such as bound claims, have names that users chose.
     if (!['', 'token'].includes(name)) return false;

@@ -5,8 +5,9 @@
  */
 
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, text as decode, fromBase64, toBase64Url, utf8 } from '../../base/bytes.ts';
+import { type Bytes, fromBase64, textIn, toBase64Url, utf8 } from '../../base/bytes.ts';
 import type { P521Jwk } from '../../base/crypto.ts';
+import { jsonIn } from '../../base/json.ts';
 import { TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -132,14 +133,8 @@ function jsonPart(value: unknown): string {
 }
 
 function jsonObject(part: string): Readonly<Record<string, unknown>> | undefined {
-  const bytes = base64Url(part);
-  if (bytes === undefined) return undefined;
-  try {
-    const value: unknown = JSON.parse(decode(bytes));
-    return isObject(value) ? Object.fromEntries(Object.entries(value)) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = jsonIn(textIn(base64Url(part)) ?? '');
+  return isObject(value) ? value : undefined;
 }
 
 /** RFC 7515 base64url: no padding, no "+" or "/", not empty. */

@@ -1,12 +1,9 @@
 /** A mount as sys/mounts, sys/auth and sys/internal/ui/mounts show it. */
 
+import { seconds } from '../../base/time.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { durabilityText } from '../../model/mounts/durability.ts';
 import type { MountConfig, MountEntry } from '../../model/mounts/mount.ts';
-
-function seconds(ms: number): number {
-  return Math.trunc(ms / 1000);
-}
 
 /** The settings that are shown only where they were set. */
 export function configLists(config: MountConfig): Json {

@@ -3,7 +3,8 @@
  * seal exactly while it stores this entry. The entry is not replicated, so each cluster of a replication set has its own seal.
  */
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, fromBase64, text, toBase64, utf8 } from '../../base/bytes.ts';
+import { type Bytes, fromBase64, textIn, toBase64, utf8 } from '../../base/bytes.ts';
+import { jsonIn } from '../../base/json.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { WrappedKey } from './key-wrapper.ts';
 
@@ -33,12 +34,8 @@ export function decodeCopies(stored: Bytes): readonly WrappedCopy[] | undefined 
 }
 
 function parse(stored: Bytes): Readonly<Record<string, unknown>> {
-  try {
-    const document: unknown = JSON.parse(text(stored));
-    return isObject(document) ? document : {};
-  } catch {
-    return {};
-  }
+  const document = jsonIn(textIn(stored) ?? '');
+  return isObject(document) ? document : {};
 }
 
 function copyOf(seal: unknown): WrappedCopy | undefined {

@@ -1,5 +1,6 @@
 /** The metadata of a secret id, in every form that Vault takes. */
-import { fromBase64Lines, text } from '../../../base/bytes.ts';
+import { fromBase64Lines, textIn } from '../../../base/bytes.ts';
+import { jsonIn } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 
 /**
@@ -9,7 +10,7 @@ import { badRequest } from '../../../base/refusal.ts';
 export function parseMetadata(given: string): Readonly<Record<string, string>> {
   const trimmed = given.trim();
   if (trimmed === '') return {};
-  const input = decoded(trimmed) ?? trimmed;
+  const input = textIn(fromBase64Lines(trimmed)) ?? trimmed;
   const metadata = input.startsWith('{') ? objectOf(input) : pairsOf(input);
   for (const [name, value] of Object.entries(metadata)) {
     if (name !== '' && value === '') throw unparsable(`invalid value for key "${name}"`);
@@ -21,24 +22,9 @@ function unparsable(why: string): Error {
   return badRequest(`failed to parse metadata: failed to parse the input: ${why}`);
 }
 
-/** The text behind base64, or undefined when there is none. */
-function decoded(input: string): string | undefined {
-  const bytes = fromBase64Lines(input);
-  if (bytes === undefined) return undefined;
-  try {
-    return text(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
 function objectOf(input: string): Readonly<Record<string, string>> {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(input);
-  } catch {
-    throw unparsable('invalid JSON object');
-  }
+  const parsed = jsonIn(input);
+  if (parsed === undefined) throw unparsable('invalid JSON object');
   const entries = Object.entries(parsed as object).map(([name, value]) => [name, value ?? '']);
   if (entries.some(([, value]) => typeof value !== 'string')) {
     throw unparsable('the values of the JSON object must be strings');

@@ -1,13 +1,12 @@
 /** What a request may change of a role, and how a role shows it. */
 import { isCidr, isWithin } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { goDuration } from '../../../base/time.ts';
+import { goDuration, seconds } from '../../../base/time.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import { shownOldNames } from '../old-token-fields.ts';
 import {
   type GivenTokenFields,
   NO_PARAMETERS,
-  seconds,
   shownTokenFields,
   withTokenFields,
 } from '../token-parameters.ts';

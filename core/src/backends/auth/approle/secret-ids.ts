@@ -10,13 +10,12 @@ import {
 } from '@holdfast/api/endpoints/approle';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
-import { rfc3339, ZERO_TIME } from '../../../base/time.ts';
+import { rfc3339, seconds, ZERO_TIME } from '../../../base/time.ts';
 import { type Context, route, withSubject } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { Subject } from '../../../model/logical/subject.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import { seconds } from '../token-parameters.ts';
 import { parseMetadata } from './metadata.ts';
 import { checkDuration, checkRanges, checkWithin } from './options.ts';
 import { checkCredential, getRole, keyedHash, type Role } from './role.ts';

@@ -1,7 +1,7 @@
 /** The role that a login asks for. */
 
+import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { sameJson } from '../../../model/logical/lost-writes.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Account, accountIn } from './account.ts';

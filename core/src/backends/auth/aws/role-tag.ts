@@ -7,12 +7,11 @@ import { awsAuthRoleTag } from '@holdfast/api/endpoints/aws-auth';
 import { equalConstantTime, toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { parseDuration } from '../../../base/time.ts';
+import { parseDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { seconds } from '../token-parameters.ts';
 import { getRole, type Role } from './role.ts';
 
 export type RoleTag = {

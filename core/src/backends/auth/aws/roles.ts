@@ -1,13 +1,14 @@
 /** auth/<mount>/role and auth/<mount>/role/{role}. */
 import { awsAuthRole, awsAuthRoles } from '@holdfast/api/endpoints/aws-auth';
+import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { seconds } from '../../../base/time.ts';
 import { type Context, type Route, route, routes } from '../../../model/logical/context.ts';
-import { sameJson } from '../../../model/logical/lost-writes.ts';
 import { listNames } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { shownOldNames } from '../old-token-fields.ts';
-import { seconds, shownTokenFields } from '../token-parameters.ts';
+import { shownTokenFields } from '../token-parameters.ts';
 import { accountIn, describePrincipal, explained } from './account.ts';
 import { isWildcard, parseArn } from './arn.ts';
 import { getRole, INSTANCE_BOUNDS, putRole, ROLES, type Role } from './role.ts';

@@ -7,6 +7,7 @@ import {
   awsAuthTidyDenyList,
 } from '@holdfast/api/endpoints/aws-auth';
 import { paceOf } from '../../../base/pace.ts';
+import { seconds } from '../../../base/time.ts';
 import { TIDY_STARTED } from '../../../model/leases/tidy.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import { type Context, type Handler, type Route, routes } from '../../../model/logical/context.ts';
@@ -16,7 +17,6 @@ import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { seconds } from '../token-parameters.ts';
 import { ACCESS_LIST } from './access-list.ts';
 import { DENY_LIST } from './deny-list.ts';
 

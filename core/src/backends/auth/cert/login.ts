@@ -6,6 +6,7 @@
  */
 
 import { certLogin } from '@holdfast/api/endpoints/cert';
+import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
@@ -79,7 +80,7 @@ async function reach({ shown, roles, config }: Question, world: World): Promise<
 
 async function handle({ view, request }: Call, { name, role, chain }: Match): Promise<Response> {
   const now = await getRole(view, name);
-  if (JSON.stringify(now) !== JSON.stringify(role)) {
+  if (!sameJson(now, role)) {
     throw new Refusal(503, 'the role was changed during the login; try again');
   }
   const [certificate] = chain;

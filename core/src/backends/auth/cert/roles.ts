@@ -1,6 +1,7 @@
 /** auth/<mount>/certs and auth/<mount>/certs/{name}. */
 import { certCertificate, certCertificates } from '@holdfast/api/endpoints/cert';
 import { badRequest } from '../../../base/refusal.ts';
+import { seconds } from '../../../base/time.ts';
 import { allowsClients } from '../../../base/x509/chain.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
@@ -8,7 +9,7 @@ import { listNames } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
-import { NO_PARAMETERS, seconds, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
+import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
 import { certificatesIn, getRole, hasDamagedCertificate, putRole, ROLES, type Role } from './role.ts';
 
 type Call = Context<typeof certCertificate>;

@@ -1,6 +1,7 @@
 /** Claims by name or by JSON pointer (RFC 6901), and whether they are what a role asks for. */
 
 import { matchesAny } from '../../../base/glob.ts';
+import { pointerPath, valueAt } from '../../../base/json-pointer.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Claims } from '../jose/signed-token.ts';
 
@@ -8,12 +9,7 @@ type Scalar = string | number | boolean;
 
 /** The claim that `name` names: by itself, or with a slash at its begin as a pointer. Undefined also for null. */
 export function claimAt(claims: Claims, name: string): unknown {
-  let found: unknown = claims;
-  for (const part of pathOf(name)) {
-    const within = typeof found === 'object' && found !== null && Object.hasOwn(found, part);
-    found = within ? (found as Claims)[part] : undefined;
-  }
-  return found ?? undefined;
+  return valueAt(claims, pathOf(name)) ?? undefined;
 }
 
 /**
@@ -38,9 +34,7 @@ export function withClaim(claims: Claims, name: string, value: unknown): Claims 
 }
 
 function pathOf(name: string): readonly string[] {
-  if (!name.startsWith('/')) return [name];
-  const parts = name.slice(1).split('/');
-  return parts.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
+  return pointerPath(name) ?? [name];
 }
 
 /** A text, number or truth value as a list of one; undefined for what is no list either. */

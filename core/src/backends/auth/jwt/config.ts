@@ -73,8 +73,3 @@ function pageAt(instance: MountInstance, url: string, caPem: string): Page {
 export function hasBrowserLogins({ discoveryUrl, clientId, clientSecret }: Config): boolean {
   return discoveryUrl !== '' && clientId !== '' && clientSecret !== '';
 }
-
-/** Whether two reads found the same configuration. */
-export function isSameConfig(one: Config, other: Config | undefined): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
-}

@@ -7,6 +7,7 @@
 
 import { jwtLogin } from '@holdfast/api/endpoints/jwt';
 import { pastedText } from '@holdfast/api/text';
+import { sameJson } from '../../../base/json.ts';
 import { Outage, statusAfter } from '../../../base/outage.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
@@ -18,7 +19,7 @@ import { audiencesOf, wrongClaim } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
-import { type Config, getConfig, isSameConfig, keySourceOf } from './config.ts';
+import { type Config, getConfig, keySourceOf } from './config.ts';
 import { discover } from './discovery.ts';
 import { grantFor } from './identity.ts';
 import { getRole, type Role } from './role.ts';
@@ -61,7 +62,7 @@ export async function namedRole(
 
 /** Refusal 503, after which clients try again, when the configuration is not the one that something was found with. */
 export function checkUnchanged(config: Config, found: Config): void {
-  if (!isSameConfig(config, found)) {
+  if (!sameJson(config, found)) {
     throw new Refusal(503, 'the configuration of this auth method was changed during the login; try again');
   }
 }

@@ -1,14 +1,14 @@
 /** auth/<mount>/role and auth/<mount>/role/{name}. */
 import { jwtRole, jwtRoles } from '@holdfast/api/endpoints/jwt';
 import { badRequest } from '../../../base/refusal.ts';
-import { goDuration } from '../../../base/time.ts';
+import { goDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { listNames } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { NO_LEEWAYS } from '../jose/registered-claims.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
-import { NO_PARAMETERS, seconds, shownTokenFields } from '../token-parameters.ts';
+import { NO_PARAMETERS, shownTokenFields } from '../token-parameters.ts';
 import { listOf } from './claims.ts';
 import { getRole, putRole, ROLES, type Role } from './role.ts';
 

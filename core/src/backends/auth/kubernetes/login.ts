@@ -8,6 +8,7 @@
 import { kubernetesLogin } from '@holdfast/api/endpoints/kubernetes';
 import { pastedText } from '@holdfast/api/text';
 import { matchesAny } from '../../../base/glob.ts';
+import { sameJson } from '../../../base/json.ts';
 import { OUTAGE_STATUS, Outage } from '../../../base/outage.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
@@ -174,7 +175,7 @@ function metadataFor({ uid, name, namespace, secretName }: ServiceAccount): Read
 
 async function handle(call: Call, { rules, account, groups, annotations }: Finding): Promise<Response> {
   const { name, role, ...now } = await rulesOf(call.view, call);
-  if (JSON.stringify(rules) !== JSON.stringify({ name, role, ...now })) {
+  if (!sameJson(rules, { name, role, ...now })) {
     throw new Refusal(503, 'role or configuration were changed during the login; try again');
   }
   const known = metadataFor(account);

@@ -1,4 +1,6 @@
 /** Label selectors of Kubernetes, as far as roles have them: `matchLabels`, in JSON or in YAML. */
+
+import { jsonIn } from '../../../base/json.ts';
 import { membersOf } from '../jose/answer.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -37,12 +39,8 @@ export function selects(selector: string, labels: Readonly<Record<string, unknow
 }
 
 function jsonMembers(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    return membersOf(JSON.parse(text));
-  } catch {
-    // JSON.parse says only by throwing that something is no JSON.
-    return undefined;
-  }
+  const document = jsonIn(text);
+  return document === undefined ? undefined : membersOf(document);
 }
 
 /** `matchLabels:` with one indented `name: value` a line, or with all of them between braces. */

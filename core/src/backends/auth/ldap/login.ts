@@ -2,10 +2,10 @@
 
 import { ldapAuthLogin } from '@holdfast/api/endpoints/ldap-auth';
 import { DirectoryFailure } from '../../../base/directories.ts';
+import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { entityByFactors } from '../../../model/identity/entity.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { sameJson } from '../../../model/logical/lost-writes.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';

@@ -3,6 +3,7 @@
 import { tokenRole, tokenRoles } from '@holdfast/api/endpoints/auth-token';
 import { isTokenRange, shortRange } from '../../../base/cidr.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
+import { seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { pageOf } from '../../../model/logical/page.ts';
@@ -184,10 +185,6 @@ function policiesOr(given: readonly string[] | undefined, stored: readonly strin
 function namesOr(given: readonly string[] | undefined, stored: readonly string[]): readonly string[] {
   if (given === undefined) return stored;
   return [...new Set(given.map((name) => name.trim().toLowerCase()))].filter((name) => name !== '').sort();
-}
-
-function seconds(ms: number): number {
-  return Math.trunc(ms / 1000);
 }
 
 export const rolesRoute = route(tokenRoles, { list });

@@ -1,6 +1,6 @@
 /** The AWS account of a mount as it is stored: its settings, and the root access key in an entry of its own. */
 
-import { sameJson } from '../../../model/logical/lost-writes.ts';
+import { sameJson } from '../../../base/json.ts';
 import type { World } from '../../../model/logical/reach.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';

@@ -2,9 +2,9 @@
 
 import { hasAwsCode } from '../../../base/aws.ts';
 import type { Env } from '../../../base/env.ts';
+import { sameJson } from '../../../base/json.ts';
 import type { Pace } from '../../../base/pace.ts';
 import { textAt } from '../../../base/parsed.ts';
-import { sameJson } from '../../../model/logical/lost-writes.ts';
 import type { World } from '../../../model/logical/reach.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';

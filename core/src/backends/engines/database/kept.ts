@@ -4,7 +4,7 @@
  */
 
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
-import { sameJson } from '../../../model/logical/lost-writes.ts';
+import { sameJson } from '../../../base/json.ts';
 import type { World } from '../../../model/logical/reach.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';

@@ -5,6 +5,7 @@
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { sameValue } from '../../../base/bytes.ts';
+import { sameJson } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import {
   copyRows,
@@ -13,7 +14,6 @@ import {
   type PutBack,
   type PutBackPlan,
   type Restriction,
-  sameJson,
 } from '../../../model/logical/lost-writes.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';

@@ -1,4 +1,6 @@
 /** Rotation by time: keys with an auto_rotate_period get a new version when their latest is that old. */
+
+import { sameJson } from '../../../base/json.ts';
 import { hasElapsed } from '../../../base/steady-clock.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import type { JobContext } from '../../../model/logical/instance.ts';
@@ -52,7 +54,7 @@ async function rotateIfDue({ instance, env, signal }: JobContext, name: string):
       const view = await instance.view(tx);
       const key = await getKey(view, name);
       // Somebody else rotated, changed or deleted it meanwhile.
-      if (key === undefined || JSON.stringify(key) !== JSON.stringify(found)) return;
+      if (key === undefined || !sameJson(key, found)) return;
       putNext(view, key, version);
     });
   } catch (failure) {

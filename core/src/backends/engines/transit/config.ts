@@ -1,5 +1,6 @@
 /** <mount>/keys/{name}/config. */
 import { transitKeyConfig } from '@holdfast/api/endpoints/transit-keys';
+import { sameJson } from '../../../base/json.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { autoRotatePeriod } from './create.ts';
@@ -31,7 +32,7 @@ async function configure(call: Call): Promise<Response> {
         : autoRotatePeriod(fields.auto_rotate_period),
   };
   checkLimits(next);
-  if (JSON.stringify(next) !== JSON.stringify(key)) {
+  if (!sameJson(next, key)) {
     if (key.minAvailableVersion > next.minEncryptionVersion) {
       throw userError('min encryption version should not be less than min available version');
     }

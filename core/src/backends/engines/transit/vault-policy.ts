@@ -3,6 +3,7 @@
  * old word for a key). Numbers of elliptic curves and RSA are JSON numbers of hundreds of digits.
  */
 
+import { isObject } from '@holdfast/api/values';
 import {
   type Bytes,
   concat,
@@ -332,15 +333,8 @@ function base64Url(value: unknown, bytes = 0): string | undefined {
 }
 
 function object(value: unknown, what: string): Json {
-  if (
-    typeof value !== 'object' ||
-    value === null ||
-    Array.isArray(value) ||
-    exactNumberText(value) !== undefined
-  ) {
-    throw unreadable(`${what} is not an object`);
-  }
-  return value as Json;
+  if (!isObject(value)) throw unreadable(`${what} is not an object`);
+  return value;
 }
 
 function whole(from: Json, name: string): number {

@@ -1,8 +1,8 @@
 /** Reads what an import brings from the old server. Every function refuses with 400 what it cannot read. */
 
 import type { Endpoint, Fields, FieldType } from '@holdfast/api';
+import { isObject } from '@holdfast/api/values';
 import { isUuid } from '../../../base/ids.ts';
-import { exactNumberText } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -36,14 +36,7 @@ export async function placeAt(
 }
 
 export function objectOf(what: string, value: unknown): Json {
-  if (
-    typeof value !== 'object' ||
-    value === null ||
-    Array.isArray(value) ||
-    exactNumberText(value) !== undefined
-  ) {
-    throw badRequest(`${what} must be an object`);
-  }
+  if (!isObject(value)) throw badRequest(`${what} must be an object`);
   return { ...value };
 }
 

@@ -13,7 +13,7 @@ import {
   fromBase64,
   fromBase64Lines,
   fromHex,
-  text,
+  textIn,
   toBase64,
   toBase64Raw,
   utf8,
@@ -88,10 +88,6 @@ export function decodeToken(encoded: string, otp: string): string | undefined {
   }
   const modernOtp = utf8(otp);
   if (modernOtp.length !== bytes.length) return undefined;
-  try {
-    return text(xor(bytes, modernOtp));
-  } catch {
-    // Not UTF-8: another OTP was used.
-    return undefined;
-  }
+  // With another OTP the result is not UTF-8.
+  return textIn(xor(bytes, modernOtp));
 }

@@ -1,6 +1,7 @@
 /** The SQL of a role, and the values in it. A value stays text: it is escaped for the quotes around its placeholder. */
-import { fromBase64Lines, text } from '../../../../base/bytes.ts';
+import { fromBase64Lines, textIn } from '../../../../base/bytes.ts';
 import { DatabaseFailure } from '../../../../base/databases.ts';
+import { jsonIn } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 
 export type Values = { readonly name: string; readonly password?: string; readonly expiration?: number };
@@ -145,20 +146,12 @@ function decoded(statement: string): string {
   const bytes = /^[A-Za-z0-9+/\r\n]{8,}(?:=[=\r\n]*)?$/.test(statement)
     ? fromBase64Lines(statement)
     : undefined;
-  try {
-    const plain = bytes === undefined ? '' : text(bytes);
-    return /[ "]/.test(plain) ? plain : statement;
-  } catch {
-    return statement;
-  }
+  const plain = textIn(bytes) ?? '';
+  return /[ "]/.test(plain) ? plain : statement;
 }
 
 function jsonList(statement: string): readonly string[] | undefined {
   if (!statement.trimStart().startsWith('[')) return undefined;
-  try {
-    const list: unknown[] = JSON.parse(statement);
-    return list.every((entry) => typeof entry === 'string') ? list : undefined;
-  } catch {
-    return undefined;
-  }
+  const list = jsonIn(statement);
+  return Array.isArray(list) && list.every((entry) => typeof entry === 'string') ? list : undefined;
 }

@@ -1,5 +1,6 @@
 /** Lost settings, roles and keys of identity tokens. Their storage keys are whole ones. */
 
+import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
   bookkeeping,
@@ -13,7 +14,6 @@ import {
   onlyRow,
   type PutBackPlan,
   type Restriction,
-  sameJson,
   settingRow,
 } from '../../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';

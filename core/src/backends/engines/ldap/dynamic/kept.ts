@@ -3,7 +3,7 @@
  * performance primary may filter the mount away. The users must still be deleted.
  */
 
-import { sameJson } from '../../../../model/logical/lost-writes.ts';
+import { sameJson } from '../../../../base/json.ts';
 import type { World } from '../../../../model/logical/reach.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';

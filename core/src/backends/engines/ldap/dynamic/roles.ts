@@ -1,7 +1,7 @@
 /** role/{name}. */
 
 import { ldapRole } from '@holdfast/api/endpoints/ldap';
-import { fromBase64, utf8 } from '../../../../base/bytes.ts';
+import { fromBase64, textIn, utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
@@ -10,7 +10,6 @@ import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts'
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
 import { seconds } from '../../../accounts/schedule.ts';
-import { textOf } from '../../../directory/names.ts';
 import { existsBelow, listBelow, nameIn } from '../names.ts';
 import { getRole, homeOf, ROLES, type Role, sampleValues, templateOf } from './role.ts';
 import { changesOf } from './templates.ts';
@@ -24,7 +23,7 @@ const NO_HOME =
 /** LDIF has a colon, so it is never base64 itself. */
 function decoded(ldif: string | undefined): string | undefined {
   const bytes = ldif === undefined ? undefined : fromBase64(ldif.replace(/\s/g, ''));
-  return (bytes && textOf(bytes)) ?? ldif;
+  return (bytes && textIn(bytes)) ?? ldif;
 }
 
 /** Refusal 400 for a role that cannot work. */

@@ -2,10 +2,10 @@
 
 import { ldapLibrary } from '@holdfast/api/endpoints/ldap';
 import { failedAs } from '../../../../base/directories.ts';
+import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
-import { sameJson } from '../../../../model/logical/lost-writes.ts';
 import { reaching, type World } from '../../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';

@@ -4,6 +4,7 @@
  */
 
 import type { Bytes } from '../../../../base/bytes.ts';
+import { sameJson } from '../../../../base/json.ts';
 import { type Pace, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
@@ -49,7 +50,6 @@ import {
   type PutBack,
   type PutBackPlan,
   type Restriction,
-  sameJson,
 } from '../../../../model/logical/lost-writes.ts';
 import { mayRestrict } from '../../../../model/policy/widening.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';

@@ -3,6 +3,7 @@
  * in one record with its settings, issuers and salts.
  */
 
+import { sameJson } from '../../../../base/json.ts';
 import { namespacePath, parseBuiltinUuid } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -11,7 +12,6 @@ import {
   type Collection,
   type LostRule,
   type PutBack,
-  sameJson,
 } from '../../../../model/logical/lost-writes.ts';
 import { backendAt } from '../../../../model/mounts/catalog.ts';
 import { isBeingDeleted, LOCAL_ORDERS } from '../../../../model/mounts/deletions.ts';

@@ -1,5 +1,6 @@
 /** Lost changes of quotas, in any namespace. They take effect by themselves: the vault watches their keys. */
 
+import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
   copyRows,
@@ -8,7 +9,6 @@ import {
   type Mending,
   onlyRow,
   type PutBack,
-  sameJson,
   settingRow,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';

@@ -1,0 +1,19 @@
+/** Places in a JSON document. */
+
+/** The names in a JSON pointer (RFC 6901); undefined for a text that is none, or that means the whole document. */
+export function pointerPath(pointer: string): readonly string[] | undefined {
+  if (!pointer.startsWith('/')) return undefined;
+  return pointer
+    .slice(1)
+    .split('/')
+    .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
+}
+
+export function valueAt(document: unknown, path: readonly string[]): unknown {
+  let value = document;
+  for (const name of path) {
+    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) return undefined;
+    value = Reflect.get(value, name);
+  }
+  return value;
+}
