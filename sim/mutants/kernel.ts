@@ -93,9 +93,9 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'undelete-does-nothing',
-    file: 'backends/engines/kv-v2/undelete.ts',
-    find: 'storeHistory(call, fields.path, withUndeleted(history, settings, numbers, env.clock.now()));',
-    replace: 'void [storeHistory, withUndeleted, settings, numbers, env];',
+    file: 'backends/engines/kv-v2/versions.ts',
+    find: 'withUndeleted(history, await loadSettings(view), numbers,',
+    replace: 'withUndeleted(history, await loadSettings(view), numbers.slice(0, 0),',
     breaks: 'undelete has no effect',
     profile: 'tenants',
   },

@@ -80,3 +80,17 @@ export function* slicesOf(text: string, letters: number): Generator<string, void
     from = to;
   }
 }
+
+/** The items of one batch after another, until a batch is empty. `behind` gets the last item so far. */
+export async function* inBatches<T>(
+  pace: Pace,
+  behind: (last: T | undefined) => Promise<readonly T[]>,
+): AsyncGenerator<T> {
+  let last: T | undefined;
+  do {
+    const batch = await behind(last);
+    yield* batch;
+    await pace();
+    last = batch.at(-1);
+  } while (last !== undefined);
+}

@@ -7,8 +7,8 @@ import { exactNumberText, readJsonExact } from '../../base/json.ts';
 import { jsonText } from '../../base/json-text.ts';
 import { DOCUMENT_MEMBERS_MAX, ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { inTurns, paceOf, type Steps } from '../../base/pace.ts';
-import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
-import type { Json, Response } from '../../model/logical/request.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import type { Json } from '../../model/logical/request.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 
 /** Members of a document that are handled in one step. */
@@ -77,12 +77,6 @@ export function pageOf(page: Page): { after?: string; limit?: number } {
     ...(page.after !== undefined && page.after !== '' && { after: page.after }),
     ...(page.limit !== undefined && page.limit > 0 && { limit: page.limit }),
   };
-}
-
-/** The answer to a LIST; nothing there is Vault's empty 404. */
-export function listResponse(keys: readonly string[]): Response {
-  if (keys.length === 0) throw notFound();
-  return { data: { keys } };
 }
 
 /** Refusal 400 for a write to a folder. */

@@ -2,6 +2,7 @@
 
 import { type Namespace, namespaceSuffixOf } from '../../base/namespace.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
+import { eachKey } from '../../storage/barrier/listing.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { parseMountPrefix } from '../mounts/mount.ts';
 import { LEASE_PREFIX, leaseKey, leftLeaseKey, OF_TOKEN, tenantKey, tokenKey } from '../tokens/keys.ts';
@@ -104,11 +105,5 @@ export async function leaseOfStorage(
 
 /** The keys below `folder` of an index, without `index`. The first usually decides, so it is read alone. */
 export async function* namesBelow(tx: ReadTx, index: string, folder: string): AsyncGenerator<string> {
-  let after: string | undefined;
-  do {
-    const limit: number = after === undefined ? 1 : PAGE_KEYS_MAX;
-    const keys = await tx.scan(index + folder, limit, after);
-    for (const key of keys) yield key.slice(index.length);
-    after = keys[limit - 1];
-  } while (after !== undefined);
+  for await (const key of eachKey(tx, index + folder, PAGE_KEYS_MAX, 1)) yield key.slice(index.length);
 }

@@ -1,9 +1,14 @@
 /** The part of a list that a request asks for with `after` and `limit` (LIST_PAGE of api). */
+
+import { notFound } from '../../base/refusal.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { Response } from './request.ts';
 
 export type Page = { readonly after?: string; readonly limit?: number };
 
 type Asked = { readonly after: string | undefined; readonly limit: number | undefined };
+
+type ListHandler = (call: { readonly view: ReadTx; readonly fields: Asked }) => Promise<Response>;
 
 /** No limit when it is not positive, and the beginning when `after` is empty. */
 export function pageOf({ after, limit }: Asked): Page {
@@ -13,7 +18,19 @@ export function pageOf({ after, limit }: Asked): Page {
   };
 }
 
-/** Names below `prefix`, which are stored in lower case. */
-export async function listNames(view: ReadTx, prefix: string, asked: Asked): Promise<readonly string[]> {
-  return view.list(prefix, pageOf({ ...asked, after: asked.after?.toLowerCase() }));
+/** Lists the names below `prefix` in the mount's storage. */
+export function namesIn(prefix: string): ListHandler {
+  return async ({ view, fields }) => ({ data: { keys: await view.list(prefix, pageOf(fields)) } });
+}
+
+/** The same for names that are stored in lower case. */
+export function lowerCaseNamesIn(prefix: string): ListHandler {
+  const list = namesIn(prefix);
+  return ({ view, fields }) => list({ view, fields: { ...fields, after: fields.after?.toLowerCase() } });
+}
+
+/** The answer to a LIST; nothing there is Vault's empty 404. */
+export function listResponse(keys: readonly string[]): Response {
+  if (keys.length === 0) throw notFound();
+  return { data: { keys } };
 }

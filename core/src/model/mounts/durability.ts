@@ -10,6 +10,7 @@
 import { EMPTY } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { eachKey } from '../../storage/barrier/listing.ts';
 import { isInSet, isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
@@ -70,17 +71,12 @@ export async function keepIndexed(tx: Tx, local: MountEntry): Promise<void> {
 
 /** For a performance primary, whose data may be older than its set: no shared entry may name a local mount. */
 export async function localizeDurabilityIndex(tx: Tx): Promise<void> {
-  let after: string | undefined;
-  do {
-    const keys = await tx.scan(SHARED_INDEX, PAGE_KEYS, after);
-    for (const key of keys) {
-      const { path } = mountOfKey(SHARED_INDEX, key);
-      if ((await ofPartOver(tx, false, path)) !== undefined) continue;
-      tx.delete(key);
-      tx.put(LOCAL_INDEX + key.slice(SHARED_INDEX.length), EMPTY);
-    }
-    after = keys[PAGE_KEYS - 1];
-  } while (after !== undefined);
+  for await (const key of eachKey(tx, SHARED_INDEX, PAGE_KEYS)) {
+    const { path } = mountOfKey(SHARED_INDEX, key);
+    if ((await ofPartOver(tx, false, path)) !== undefined) continue;
+    tx.delete(key);
+    tx.put(LOCAL_INDEX + key.slice(SHARED_INDEX.length), EMPTY);
+  }
 }
 
 export async function synchronousMounts(tx: ReadTx, limit: number): Promise<readonly SynchronousMount[]> {

@@ -1,7 +1,7 @@
 /** Searches in one part of a mount table as it is stored, including hidden mounts. They take slots (mount.ts) for paths. */
 
 import type { Namespace } from '../../base/namespace.ts';
-import type { Pace } from '../../base/pace.ts';
+import { inBatches, type Pace } from '../../base/pace.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { descend } from '../namespaces/registry.ts';
 import { type MountEntry, mountRequestPath, slotIn, slotOf, splitTable } from './mount.ts';
@@ -64,19 +64,10 @@ export async function ofPartOver(
 }
 
 /** The mounts whose paths follow `after`, sorted. */
-export async function* eachOfPart(
-  tx: ReadTx,
-  part: Part,
-  pace: Pace,
-  after = '',
-): AsyncGenerator<MountEntry> {
-  for (let path: string | undefined = after; path !== undefined; ) {
-    const batch: readonly MountEntry[] = await ofPartBehind(tx, part, EVERY_MOUNT, path, WALKED_MOUNTS_MAX);
-    yield* batch;
-    await pace();
-    const last = batch.at(-1);
-    path = last && slotOf(last);
-  }
+export function eachOfPart(tx: ReadTx, part: Part, pace: Pace, after = ''): AsyncGenerator<MountEntry> {
+  return inBatches(pace, (last) =>
+    ofPartBehind(tx, part, EVERY_MOUNT, last ? slotOf(last) : after, WALKED_MOUNTS_MAX),
+  );
 }
 
 /** The shared mounts of one namespace. */

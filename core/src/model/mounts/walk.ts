@@ -5,7 +5,7 @@
 
 import type { Env, Signal } from '../../base/env.ts';
 import { builtinUuid } from '../../base/namespace.ts';
-import { type Pace, paceOf } from '../../base/pace.ts';
+import { inBatches, type Pace, paceOf } from '../../base/pace.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { type MountEntry, slotOf } from './mount.ts';
 import { EVERY_MOUNT, type Selection } from './orders.ts';
@@ -23,36 +23,27 @@ const BATCH_MOUNTS_MAX = 20;
 const JOB_PAUSE_MS = 200;
 
 /** The mounts of the store's namespace, for an answer that a client waits for. */
-export async function* eachMount(
+export function eachMount(
   store: Reads,
   pace: Pace,
   table: MountTable,
   selection: Selection = EVERY_MOUNT,
 ): AsyncGenerator<MountEntry> {
-  for (let after: string | undefined = ''; after !== undefined; ) {
-    const path: string = after;
-    const batch = await store.read((tx) => mountsBehind(tx, table, selection, path, BATCH_MOUNTS_MAX));
-    yield* batch;
-    await pace();
-    after = batch.at(-1)?.path;
-  }
+  return inBatches(pace, (last) =>
+    store.read((tx) => mountsBehind(tx, table, selection, last?.path ?? '', BATCH_MOUNTS_MAX)),
+  );
 }
 
 /** The same for all namespaces. */
-export async function* eachMountInCluster(
+export function eachMountInCluster(
   store: Reads,
   pace: Pace,
   table: MountTable,
   selection: Selection = EVERY_MOUNT,
 ): AsyncGenerator<MountEntry> {
-  for (let after: string | undefined = ''; after !== undefined; ) {
-    const slot: string = after;
-    const batch = await store.read((tx) => mountsInCluster(tx, table, selection, slot, BATCH_MOUNTS_MAX));
-    yield* batch;
-    await pace();
-    const last = batch.at(-1);
-    after = last && slotOf(last);
-  }
+  return inBatches(pace, (last) =>
+    store.read((tx) => mountsInCluster(tx, table, selection, last ? slotOf(last) : '', BATCH_MOUNTS_MAX)),
+  );
 }
 
 /** The identity mounts of the namespaces that have stored anything there. Their UUIDs are neighbors in the storage. */

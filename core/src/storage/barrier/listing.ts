@@ -1,6 +1,7 @@
 /** Listing names below a prefix from an ordered map of keys, page by page, jumping over what is in folders. */
 import { type Entry, keyAfter, prefixEnd, type Range } from '../engine/engine.ts';
 import { compareKeys } from '../engine/key-order.ts';
+import type { ReadTx } from './store.ts';
 
 /** Pages grow from the first to the second size, so that a short list does not read much. */
 const PAGE_KEYS_MIN = 64;
@@ -56,6 +57,22 @@ export async function scanKeys(
     from = keyAfter(last);
   }
   return keys;
+}
+
+/** Every key below `prefix` in order, read in pages of `pageKeys`. */
+export async function* eachKey(
+  tx: ReadTx,
+  prefix: string,
+  pageKeys: number,
+  firstPageKeys = pageKeys,
+): AsyncGenerator<string> {
+  let after: string | undefined;
+  do {
+    const limit: number = after === undefined ? firstPageKeys : pageKeys;
+    const keys = await tx.scan(prefix, limit, after);
+    yield* keys;
+    after = keys[limit - 1];
+  } while (after !== undefined);
 }
 
 function nameOf(below: string): string {

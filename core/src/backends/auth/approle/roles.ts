@@ -3,7 +3,7 @@ import { approleRole, approleRoles } from '@holdfast/api/endpoints/approle';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { roleName } from '../role-name.ts';
 import { NO_OPTIONS, shownOptions, withOptions } from './options.ts';
@@ -12,9 +12,7 @@ import { removeSecretIdsEverywhere } from './secret-id.ts';
 
 type Call = Context<typeof approleRole>;
 
-export const rolesRoute = route(approleRoles, {
-  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, ROLES, fields) } }),
-});
+export const rolesRoute = route(approleRoles, { list: lowerCaseNamesIn(ROLES) });
 
 export const roleRoute = route(
   approleRole,

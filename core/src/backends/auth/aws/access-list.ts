@@ -7,7 +7,7 @@ import { equalConstantTime, utf8 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -51,9 +51,7 @@ export function checkReauthentication(
 }
 
 export const accessListRoutes: readonly Route[] = [
-  ...routes(awsAuthAccessList, () => ({
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(ACCESS_LIST, pageOf(fields)) } }),
-  })),
+  ...routes(awsAuthAccessList, () => ({ list: namesIn(ACCESS_LIST) })),
   ...routes(awsAuthAccessEntry, () => ({
     async read({ view, fields }) {
       const entry = await getAccessEntry(view, fields.instance_id);

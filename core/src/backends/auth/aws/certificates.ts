@@ -6,7 +6,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
 import { latin } from '../../../base/x509/values.ts';
 import { route } from '../../../model/logical/context.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -34,9 +34,7 @@ export async function registeredKeys(view: ReadTx, type: DocumentType): Promise<
   return keys;
 }
 
-export const certificatesRoute = route(awsAuthCertificates, {
-  list: async ({ view, fields }) => ({ data: { keys: await view.list(CERTIFICATES, pageOf(fields)) } }),
-});
+export const certificatesRoute = route(awsAuthCertificates, { list: namesIn(CERTIFICATES) });
 
 export const certificateRoute = route(
   awsAuthCertificate,

@@ -4,7 +4,7 @@ import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { type Context, type Route, route, routes } from '../../../model/logical/context.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { shownOldNames } from '../old-token-fields.ts';
@@ -17,9 +17,7 @@ import { INFERRED_TYPE, roleAfter } from './role-fields.ts';
 type Call = Context<typeof awsAuthRole>;
 type Resolved = { readonly arns: readonly string[]; readonly ids: readonly string[] };
 
-export const rolesRoutes: readonly Route[] = routes(awsAuthRoles, () => ({
-  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, ROLES, fields) } }),
-}));
+export const rolesRoutes: readonly Route[] = routes(awsAuthRoles, () => ({ list: lowerCaseNamesIn(ROLES) }));
 
 export const roleRoute = route(
   awsAuthRole,

@@ -2,7 +2,7 @@
 import { awsAuthStsRole, awsAuthStsRoles } from '@holdfast/api/endpoints/aws-auth';
 import { badRequest } from '../../../base/refusal.ts';
 import { route } from '../../../model/logical/context.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -15,9 +15,7 @@ export function getStsRole(view: ReadTx, accountId: string): Promise<StsRole | u
   return getJson<StsRole>(view, STS_ROLES + accountId);
 }
 
-export const stsRolesRoute = route(awsAuthStsRoles, {
-  list: async ({ view, fields }) => ({ data: { keys: await view.list(STS_ROLES, pageOf(fields)) } }),
-});
+export const stsRolesRoute = route(awsAuthStsRoles, { list: namesIn(STS_ROLES) });
 
 export const stsRoleRoute = route(
   awsAuthStsRole,

@@ -6,7 +6,7 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import type { RevocationList } from '../../../base/x509/revocation-list.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { roleName } from '../role-name.ts';
@@ -14,9 +14,7 @@ import { deleteList, fetchedList, getOrigin, LISTS, listIn, putList, serialsOf }
 
 type Call = Context<typeof certRevocationList>;
 
-export const listsRoute = route(certRevocationLists, {
-  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, LISTS, fields) } }),
-});
+export const listsRoute = route(certRevocationLists, { list: lowerCaseNamesIn(LISTS) });
 
 export const listRoute = route(certRevocationList, {
   read,

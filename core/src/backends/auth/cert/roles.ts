@@ -5,7 +5,7 @@ import { seconds } from '../../../base/time.ts';
 import { allowsClients } from '../../../base/x509/chain.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
@@ -41,9 +41,7 @@ const NEW_ROLE: Role = {
   oldNames: [],
 };
 
-export const rolesRoute = route(certCertificates, {
-  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, ROLES, fields) } }),
-});
+export const rolesRoute = route(certCertificates, { list: lowerCaseNamesIn(ROLES) });
 
 export const roleRoute = route(certCertificate, { read, update, delete: remove });
 

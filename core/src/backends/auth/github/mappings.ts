@@ -1,7 +1,7 @@
 /** auth/<mount>/map/teams and map/users, and the mappings as they are stored: below those paths, by lowercased name. */
 import { githubTeam, githubTeams, githubUser, githubUsers } from '@holdfast/api/endpoints/github';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -45,9 +45,7 @@ export function policiesIn(mapping: Mapping | undefined): readonly string[] {
 }
 
 function listing(folder: string) {
-  const list = async ({ view, fields }: Context<typeof githubTeams>) => ({
-    data: { keys: await listNames(view, folder, fields) },
-  });
+  const list = lowerCaseNamesIn(folder);
   return { read: list, list };
 }
 

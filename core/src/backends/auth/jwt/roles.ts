@@ -3,7 +3,7 @@ import { jwtRole, jwtRoles } from '@holdfast/api/endpoints/jwt';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { NO_LEEWAYS } from '../jose/registered-claims.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
@@ -34,9 +34,7 @@ const NEW_ROLE: Role = {
   oldNames: [],
 };
 
-export const rolesRoute = route(jwtRoles, {
-  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, ROLES, fields) } }),
-});
+export const rolesRoute = route(jwtRoles, { list: lowerCaseNamesIn(ROLES) });
 
 export const roleRoute = route(
   jwtRole,

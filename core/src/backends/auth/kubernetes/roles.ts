@@ -3,7 +3,7 @@ import { kubernetesRole, kubernetesRoles } from '@holdfast/api/endpoints/kuberne
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
@@ -24,9 +24,7 @@ const NEW_ROLE: Role = {
   oldNames: [],
 };
 
-export const rolesRoute = route(kubernetesRoles, {
-  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, ROLES, fields) } }),
-});
+export const rolesRoute = route(kubernetesRoles, { list: lowerCaseNamesIn(ROLES) });
 
 export const roleRoute = route(
   kubernetesRole,

@@ -9,6 +9,7 @@ import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { isAhead, nowFor } from '../../../base/steady-clock.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { eachKey } from '../../../storage/barrier/listing.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 
 export type Lock = {
@@ -90,15 +91,10 @@ async function* allLocks(
   tx: ReadTx,
   prefix: string,
 ): AsyncGenerator<{ readonly key: string; readonly lock: Lock }> {
-  let after: string | undefined;
-  do {
-    const keys = await tx.scan(prefix, PAGE, after);
-    for (const key of keys) {
-      const lock = await getJson<Lock>(tx, key);
-      if (lock !== undefined) yield { key, lock };
-    }
-    after = keys.length === PAGE ? keys.at(-1) : undefined;
-  } while (after !== undefined);
+  for await (const key of eachKey(tx, prefix, PAGE)) {
+    const lock = await getJson<Lock>(tx, key);
+    if (lock !== undefined) yield { key, lock };
+  }
 }
 
 function lockKey(env: Env, accessor: string, user: string): string {

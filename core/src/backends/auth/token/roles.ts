@@ -6,7 +6,7 @@ import { badRequest, notFound } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { listResponse, pageOf } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import { deleteRole, getRole, listRoles, NEW_ROLE, putRole, type TokenRole } from './role.ts';
@@ -17,9 +17,7 @@ const PATH_SUFFIX = /\w[\w.-]+\w/;
 const TYPES: readonly TokenRole['type'][] = ['service', 'batch', 'default-service', 'default-batch'];
 
 async function list(call: Context<typeof tokenRoles>): Promise<Response> {
-  const names = await listRoles(call.tx, pageOf(call.fields));
-  if (names.length === 0) throw notFound();
-  return { data: { keys: names } };
+  return listResponse(await listRoles(call.tx, pageOf(call.fields)));
 }
 
 async function read(call: Call): Promise<Response> {

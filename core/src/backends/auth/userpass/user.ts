@@ -7,16 +7,14 @@ import type { World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { OldTokenField } from '../old-token-fields.ts';
 import { formatOf, type TokenParameters } from '../token-parameters.ts';
-
-/** Old names of fields, shown again only to those who used them. */
-export type LegacyField = 'policies' | 'ttl' | 'max_ttl' | 'bound_cidrs';
 
 export type User = {
   /** bcrypt. */
   readonly passwordHash: string;
   readonly token: TokenParameters;
-  readonly legacy: readonly LegacyField[];
+  readonly legacy: readonly OldTokenField[];
 };
 
 export const USERS = 'user/';

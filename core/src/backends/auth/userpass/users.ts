@@ -2,17 +2,16 @@
 import { userpassUser, userpassUsers } from '@holdfast/api/endpoints/userpass';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { listNames } from '../../../model/logical/page.ts';
+import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { reaching } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { shownOldNames } from '../old-token-fields.ts';
+import { oldNamesAfter, shownOldNames } from '../old-token-fields.ts';
 import { NO_PARAMETERS, shownTokenFields, withTokenFields } from '../token-parameters.ts';
 import {
   type GivenPassword,
   getUser,
   givenPassword,
   hashOf,
-  type LegacyField,
   passwordKept,
   putUser,
   USERS,
@@ -21,9 +20,7 @@ import {
 
 type Call = Context<typeof userpassUser>;
 
-export const usersRoute = route(userpassUsers, {
-  list: async ({ view, fields }) => ({ data: { keys: await listNames(view, USERS, fields) } }),
-});
+export const usersRoute = route(userpassUsers, { list: lowerCaseNamesIn(USERS) });
 
 export const userRoute = route(
   userpassUser,
@@ -54,20 +51,11 @@ async function update({ view, fields }: Call, hash: string | undefined): Promise
     token_max_ttl: fields.token_max_ttl ?? fields.max_ttl,
     token_bound_cidrs: fields.token_bound_cidrs ?? fields.bound_cidrs,
   });
-  putUser(view, name, { passwordHash, token, legacy: legacyAfter(before?.legacy ?? [], fields) });
+  putUser(view, name, { passwordHash, token, legacy: oldNamesAfter(before?.legacy ?? [], fields) });
   return passwordKept(fields.password);
 }
 
 async function remove({ view, fields }: Call): Promise<Response> {
   view.delete(USERS + userName(fields.username));
   return NO_CONTENT;
-}
-
-const LEGACY: readonly LegacyField[] = ['policies', 'ttl', 'max_ttl', 'bound_cidrs'];
-
-/** Which old names are shown from now on: one that was given, or one that was and whose new name was not. */
-function legacyAfter(before: readonly LegacyField[], fields: Call['fields']): readonly LegacyField[] {
-  return LEGACY.filter(
-    (name) => fields[name] !== undefined || (before.includes(name) && fields[`token_${name}`] === undefined),
-  );
 }

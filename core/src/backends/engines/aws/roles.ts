@@ -4,7 +4,7 @@ import { awsRole, awsRoles } from '@holdfast/api/endpoints/aws';
 import { badRequest, errorList, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { seconds } from '../../accounts/schedule.ts';
@@ -104,9 +104,7 @@ async function read({ view, fields }: Call): Promise<Response> {
 }
 
 export const roleRoutes = [
-  route(awsRoles, {
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(ROLES, pageOf(fields)) } }),
-  }),
+  route(awsRoles, { list: namesIn(ROLES) }),
   route(awsRole, {
     read,
     update,

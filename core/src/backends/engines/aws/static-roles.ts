@@ -4,7 +4,7 @@ import { AwsFailure } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { type Response, warned } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -164,9 +164,7 @@ async function readCreds({ view, fields: { name } }: Context<typeof awsStaticCre
 }
 
 export const staticRoutes = [
-  route(awsStaticRoles, {
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(STATIC_ROLES, pageOf(fields)) } }),
-  }),
+  route(awsStaticRoles, { list: namesIn(STATIC_ROLES) }),
   route(awsStaticRole, {
     async read({ view, fields: { name } }) {
       const role = await getStaticRole(view, name);

@@ -5,11 +5,12 @@
 import { cubbyholeSecret } from '@holdfast/api/endpoints/cubbyhole';
 import { badRequest, notFound, permissionDenied } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { listResponse } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { cubbyholePrefix } from '../../../model/tokens/keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import { encodeDocument, getDocument, listPrefix, listResponse, pageOf, refuseFolder } from '../document.ts';
+import { encodeDocument, getDocument, listPrefix, pageOf, refuseFolder } from '../document.ts';
 
 type Call = Context<typeof cubbyholeSecret>;
 

@@ -13,7 +13,7 @@ import { OUTAGE_STATUS } from '../../../base/outage.ts';
 import { badRequest, notFound, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { announceAddress, newAddressWarnings, tryAddress } from '../../../model/logical/new-address.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -264,9 +264,7 @@ async function remove({ view, fields }: Call): Promise<Response> {
 }
 
 export const configRoutes = [
-  route(databaseConnections, {
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(CONNECTIONS, pageOf(fields)) } }),
-  }),
+  route(databaseConnections, { list: namesIn(CONNECTIONS) }),
   route(
     databaseConnection,
     { read, update: reaching({ ask: changed, reach: verify, handle: store }), delete: remove },

@@ -4,7 +4,7 @@ import { databaseRole, databaseRoles } from '@holdfast/api/endpoints/database';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { templateWarnings } from '../../accounts/names/mark.ts';
@@ -82,9 +82,7 @@ async function remove({ view, fields }: Call): Promise<Response> {
 }
 
 export const roleRoutes = [
-  route(databaseRoles, {
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(ROLES, pageOf(fields)) } }),
-  }),
+  route(databaseRoles, { list: namesIn(ROLES) }),
   route(
     databaseRole,
     { read, update, delete: remove },

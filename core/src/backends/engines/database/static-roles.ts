@@ -6,7 +6,7 @@ import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -211,9 +211,7 @@ async function remove(view: Tx, name: string): Promise<Response> {
 }
 
 export const staticRoleRoutes = [
-  route(databaseStaticRoles, {
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(STATIC_ROLES, pageOf(fields)) } }),
-  }),
+  route(databaseStaticRoles, { list: namesIn(STATIC_ROLES) }),
   route(
     databaseStaticRole,
     {

@@ -3,8 +3,9 @@ import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { parseDuration } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { listResponse } from '../../../model/logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { encodeDocument, getDocument, listPrefix, listResponse, pageOf, refuseFolder } from '../document.ts';
+import { encodeDocument, getDocument, listPrefix, pageOf, refuseFolder } from '../document.ts';
 
 /** Storage prefix of version 1 documents within the mount's view. */
 export const V1_PREFIX = 'v1/';

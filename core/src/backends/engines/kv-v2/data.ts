@@ -1,6 +1,6 @@
 /** <mount>/data/<path>: reading, writing, patching and soft deletion of versions. */
 
-import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
+import { kvV2Data, type kvV2Subkeys } from '@holdfast/api/endpoints/kv-v2';
 import { inTurns, paceOf } from '../../../base/pace.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
@@ -29,7 +29,12 @@ import { loadSettings, type Settings } from './settings.ts';
 
 type Call = Context<typeof kvV2Data>;
 
-async function read(call: Call): Promise<Response> {
+/** Answers with the metadata of the version that is asked for, and under `field` with what `load` gives for its number. */
+export async function readVersion(
+  call: Call | Context<typeof kvV2Subkeys>,
+  field: 'data' | 'subkeys',
+  load: (number: number) => Promise<unknown>,
+): Promise<Response> {
   const { fields, env, request } = call;
   if (fields.path === '') return rootWarning(request);
   const history = await loadHistory(call, fields.path);
@@ -39,9 +44,13 @@ async function read(call: Call): Promise<Response> {
   if (history === undefined || number === undefined || version === undefined) throw notFound();
   const metadata = versionMetadataJson(history, number, version);
   if (version.destroyed || isDeleted(version, env.clock.now())) {
-    return { status: 404, data: { data: null, metadata } };
+    return { status: 404, data: { [field]: null, metadata } };
   }
-  return { data: { data: await loadVersion(call, fields.path, number), metadata } };
+  return { data: { [field]: await load(number), metadata } };
+}
+
+function read(call: Call): Promise<Response> {
+  return readVersion(call, 'data', (number) => loadVersion(call, call.fields.path, number));
 }
 
 /** Stores `document` as the new current version and answers with its metadata. */

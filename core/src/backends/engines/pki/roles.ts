@@ -5,7 +5,7 @@ import { isCidr } from '../../../base/cidr.ts';
 import { jsonIn } from '../../../base/json.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -26,9 +26,7 @@ import {
 import { type Call, isPlainName, shownSettings, warningsOf, withGiven } from './settings.ts';
 
 export const roleRoutes: readonly Route[] = [
-  ...routes(pkiRoles, () => ({
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(ROLE_PREFIX, pageOf(fields)) } }),
-  })),
+  ...routes(pkiRoles, () => ({ list: namesIn(ROLE_PREFIX) })),
   ...routes(pkiRole, () => ({ read, update: (call) => write(call, defaultRole()), patch, delete: remove })),
 ];
 

@@ -5,7 +5,7 @@ import { type Bytes, toBase64 } from '../../../base/bytes.ts';
 import type { Entropy } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { accountName } from '../account-name.ts';
@@ -20,9 +20,7 @@ type Call = Context<typeof totpKey>;
 /** More than any QR code holds. */
 const TEXT_LETTERS_MAX = 8192;
 
-export const keysRoute = route(totpKeys, {
-  list: async ({ view, fields }) => ({ data: { keys: await view.list(KEYS, pageOf(fields)) } }),
-});
+export const keysRoute = route(totpKeys, { list: namesIn(KEYS) });
 
 export const keyRoute = route(totpKey, { read, update, delete: remove });
 

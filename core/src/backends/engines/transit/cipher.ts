@@ -66,15 +66,13 @@ function convergentVersion(key: Key, version: KeyVersion): number {
 }
 
 /** The version that new data gets. Fails for one that may not be used for it. */
-export function encryptionVersion(key: Key, asked: number): number {
+export function versionFor(use: 'encryption' | 'signing', key: Key, asked: number): number {
   if (asked === 0) return key.latestVersion;
-  if (asked < 0) throw userError('requested version for encryption is negative');
-  if (asked > key.latestVersion) {
-    throw userError('requested version for encryption is higher than the latest key version');
-  }
-  if (asked < key.minEncryptionVersion) {
-    throw userError('requested version for encryption is less than the minimum encryption key version');
-  }
+  const failure = use === 'signing' ? internalError : userError;
+  const refused = (why: string) => failure(`requested version for ${use} is ${why}`);
+  if (asked < 0) throw refused('negative');
+  if (asked > key.latestVersion) throw refused('higher than the latest key version');
+  if (asked < key.minEncryptionVersion) throw refused('less than the minimum encryption key version');
   return asked;
 }
 
@@ -157,7 +155,7 @@ export async function encryptMessages(
       const padding = paddingOf(item, key.type, from + i, 'encrypt_padding_scheme');
       const aad = associatedData(item, key, from + i);
       if (!encrypts) throw userError(`message encryption not supported for key type ${key.type}`);
-      const number = encryptionVersion(key, item.keyVersion);
+      const number = versionFor('encryption', key, item.keyVersion);
       return cipher === undefined
         ? { number, message, padding, publicKey: versionOf(ring, number).publicKey ?? '' }
         : sealing(env, ring, cipher, item, message, number, aad);

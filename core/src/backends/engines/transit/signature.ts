@@ -6,7 +6,7 @@ import type { HashAlgorithm, SignatureScheme } from '../../../base/keys.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { base64Bytes } from './base64.ts';
 import { attempt, type Item } from './batch.ts';
-import { keyFor, PREFIX, type Ring, TOO_OLD, versioned } from './cipher.ts';
+import { keyFor, PREFIX, type Ring, TOO_OLD, versioned, versionFor } from './cipher.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
 import type { Key, KeyVersion } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
@@ -152,19 +152,6 @@ export function derivedPoint(env: Env, key: Key, version: KeyVersion, context: B
   return ed25519Point(pairOf(env, key, version, context).publicKey);
 }
 
-/** The version that signs. */
-export function signingVersion(key: Key, asked: number): number {
-  if (asked === 0) return key.latestVersion;
-  if (asked < 0) throw internalError('requested version for signing is negative');
-  if (asked > key.latestVersion) {
-    throw internalError('requested version for signing is higher than the latest key version');
-  }
-  if (asked < key.minEncryptionVersion) {
-    throw internalError('requested version for signing is less than the minimum encryption key version');
-  }
-  return asked;
-}
-
 export type Signed = {
   readonly signature: string;
   readonly key_version: number;
@@ -182,7 +169,7 @@ export async function signItem(
 ): Promise<Signed> {
   const message = inputOf(item);
   const context = contextOf(item);
-  const number = signingVersion(key, asked);
+  const number = versionFor('signing', key, asked);
   const version = number < key.minDecryptionVersion ? undefined : versions.get(number);
   if (version === undefined) throw internalError('no such key version');
   const { publicKey, privateKey } = pairOf(env, key, version, context);

@@ -3,12 +3,13 @@
 import { sysLeasesLookup, sysLeasesLookupPrefix } from '@holdfast/api/endpoints/sys-leases';
 import { relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { badRequest, notFound } from '../../../base/refusal.ts';
+import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { storedLeaseId } from '../../../model/leases/given.ts';
 import { graceEnd } from '../../../model/leases/grace.ts';
 import { getLease, isRetained, renewalRefusal } from '../../../model/leases/lease.ts';
 import { listLeases } from '../../../model/leases/list.ts';
+import { listResponse } from '../../../model/logical/page.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
@@ -37,9 +38,7 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
 }
 
 async function list(context: SystemContext, prefix: string): Promise<Response> {
-  const keys = await listLeases(context.tx, prefix, paceOf(context.env));
-  if (keys.length === 0) throw notFound();
-  return { data: { keys } };
+  return listResponse(await listLeases(context.tx, prefix, paceOf(context.env)));
 }
 
 export const leasesLookupRoute = systemRoute(sysLeasesLookup, {

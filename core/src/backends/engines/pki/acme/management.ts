@@ -4,7 +4,7 @@ import { pkiAcmeAccount, pkiAcmeAccounts } from '@holdfast/api/endpoints/pki-acm
 import { badRequest } from '../../../../base/refusal.ts';
 import { rfc3339 } from '../../../../base/time.ts';
 import { type Route, routes } from '../../../../model/logical/context.ts';
-import { pageOf } from '../../../../model/logical/page.ts';
+import { namesIn } from '../../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { withColons } from '../encoding.ts';
 import { type Call, warningsOf } from '../settings.ts';
@@ -12,9 +12,7 @@ import { orderStatus } from './orders.ts';
 import { ACCOUNT_PREFIX, type Account, getAccount, getOrder, ORDER_PREFIX, putAccount } from './records.ts';
 
 export const accountManagementRoutes: readonly Route[] = [
-  ...routes(pkiAcmeAccounts, () => ({
-    list: async ({ view, fields }) => ({ data: { keys: await view.list(ACCOUNT_PREFIX, pageOf(fields)) } }),
-  })),
+  ...routes(pkiAcmeAccounts, () => ({ list: namesIn(ACCOUNT_PREFIX) })),
   ...routes(pkiAcmeAccount, () => ({ read, update })),
 ];
 

@@ -13,6 +13,7 @@ import { mustSpendHere } from '../../../../../base/single-use.ts';
 import type { BackendJob } from '../../../../../model/logical/backend.ts';
 import type { Context } from '../../../../../model/logical/context.ts';
 import { getJson, putJson } from '../../../../../storage/barrier/json-entry.ts';
+import { currentEpoch } from '../../../../accounts/seed.ts';
 import type { Authorization } from './authorization.ts';
 import type { Challenge } from './pkce.ts';
 
@@ -46,7 +47,11 @@ export function createCode(call: Call, request: CodeRequest): string {
   const { tx, env } = call;
   const now = env.clock.now();
   const code = expiryText(now + CODE_TTL_MS) + base62(env.entropy, RANDOM_LENGTH);
-  putJson(tx, keyOf(env, code), { ...request, epoch: epochOf(call), creationTime: now } satisfies StoredCode);
+  putJson(tx, keyOf(env, code), {
+    ...request,
+    epoch: currentEpoch(call),
+    creationTime: now,
+  } satisfies StoredCode);
   return code;
 }
 
@@ -56,7 +61,7 @@ export async function spendCode(call: Call, code: string): Promise<CodeRequest |
   if (!CODE.test(code)) return undefined;
   const key = keyOf(env, code);
   const stored = await getJson<StoredCode>(tx, key);
-  if (stored?.epoch !== epochOf(call) || env.clock.now() >= stored.creationTime + CODE_TTL_MS)
+  if (stored?.epoch !== currentEpoch(call) || env.clock.now() >= stored.creationTime + CODE_TTL_MS)
     return undefined;
   mustSpendHere(env, 'an authorization code', stored.creationTime);
   tx.delete(key);
@@ -88,8 +93,4 @@ function expiryText(ms: number): string {
 /** Storage keys are not encrypted, so they hold a hash. */
 function keyOf({ crypto }: Env, code: string): string {
   return CODES + code.slice(0, EXPIRY_LENGTH) + toHex(crypto.sha256(utf8(code)));
-}
-
-function epochOf({ epochs }: Call): string {
-  return epochs().at(-1)?.id ?? '';
 }

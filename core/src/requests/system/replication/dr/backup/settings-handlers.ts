@@ -3,6 +3,7 @@
 import { backupNames, readSettings } from '../../../../../backup/rows.ts';
 import { type GivenSettings, type Settings, shownSettings } from '../../../../../backup/settings.ts';
 import { notFound } from '../../../../../base/refusal.ts';
+import { listResponse } from '../../../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../../../model/logical/request.ts';
 import type { Tx } from '../../../../../storage/barrier/store.ts';
 import type { Core } from '../../../../kernel/core.ts';
@@ -15,9 +16,7 @@ type Call = {
 type Handlers = Record<'read' | 'update' | 'delete', (call: Call) => Promise<Response>>;
 
 export async function listBackups({ tx }: { readonly tx: Tx }): Promise<Response> {
-  const keys = await backupNames(tx);
-  if (keys.length === 0) throw notFound();
-  return { data: { keys } };
+  return listResponse(await backupNames(tx));
 }
 
 export function settingsHandlers(defaults: Settings): Handlers {
