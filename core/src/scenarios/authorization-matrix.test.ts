@@ -19,6 +19,7 @@ import { text } from '../base/bytes.ts';
 import { Refusal } from '../base/refusal.ts';
 import type { Route } from '../model/logical/context.ts';
 import type { Json } from '../model/logical/request.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { mountable } from '../model/mounts/catalog.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import { fencedText } from '../replication/dr/fencing/fence.ts';
@@ -142,20 +143,15 @@ function probe(node: Awaited<ReturnType<typeof systemNode>>) {
     operation: OperationName,
     token: string | undefined,
   ): Promise<Outcome> => {
-    const answer = await handle({
-      id: 'request-1',
-      operation,
-      path: pathOf(endpoint),
-      body: bodyOf(endpoint),
-      query: {},
-      token,
-      wrapTtlMs: undefined,
-      wrapFormat: 'token',
-      remoteAddress: '192.0.2.1',
-      remotePort: 50_000,
-      headers: {},
-      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-    });
+    const answer = await handle(
+      testRequest({
+        operation,
+        path: pathOf(endpoint),
+        body: bodyOf(endpoint),
+        token,
+        remoteAddress: '192.0.2.1',
+      }),
+    );
     const { errors } = JSON.parse(text(answer.body)) as { errors: readonly string[] };
     if (answer.status !== REACHED) return `${answer.status} ${errors.join('; ')}`;
     assert.equal(errors[0], `${endpoint.backend} ${endpoint.path}`, 'another endpoint was reached');

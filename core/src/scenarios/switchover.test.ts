@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { text } from '../base/bytes.ts';
 import type { Databases } from '../base/databases.ts';
 import { untilIdle } from '../base/testing/env.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
 import { NO_SUCCESSOR } from '../requests/kernel/routing/admission.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
@@ -11,20 +12,9 @@ import { DR, type Site, Sites } from '../testing/sites.ts';
 
 /** As the edge asks: over a connection of this age. */
 function read(site: Site, path: string, connectedMs = 0) {
-  return site.vault.handle({
-    ...{
-      id: path,
-      operation: 'read',
-      path,
-      body: {},
-      query: {},
-      headers: {},
-      token: site.keys.root,
-      connectedMs,
-    },
-    ...{ wrapTtlMs: undefined, wrapFormat: 'token', remoteAddress: '127.0.0.1', remotePort: 50_000 },
-    listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-  });
+  return site.vault.handle(
+    testRequest({ id: path, operation: 'read', path, token: site.keys.root, connectedMs }),
+  );
 }
 
 async function switchover(successor: Site) {

@@ -5,6 +5,7 @@ import { outboxKey } from '../backends/engines/pki/unified.ts';
 import { toBase64 } from '../base/bytes.ts';
 import { readCertificate } from '../base/x509/certificate.ts';
 import { certificateId, readVerdict } from '../base/x509/ocsp.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { mountPrefix } from '../model/mounts/mount.ts';
 import { mountAt } from '../model/mounts/table.ts';
 import { MOUNT_MESSAGE_CALL } from '../requests/kernel/mounts/messages.ts';
@@ -42,20 +43,9 @@ async function ocsp(site: Site, path: string, origin: Site, serial: string): Pro
     issuer: await certificateAt(origin, 'ca'),
   };
   const req = toBase64(await env.libraries.encodeOcspRequest(certificateId(env, subject)));
-  const { body: der } = await site.vault.handle({
-    id: 'ocsp',
-    operation: 'update',
-    path: `pki/${path}`,
-    body: { req },
-    query: {},
-    token: undefined,
-    wrapTtlMs: undefined,
-    wrapFormat: 'token',
-    remoteAddress: '127.0.0.1',
-    remotePort: 50_000,
-    headers: {},
-    listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-  });
+  const { body: der } = await site.vault.handle(
+    testRequest({ id: 'ocsp', operation: 'update', path: `pki/${path}`, body: { req } }),
+  );
   const verdict = await readVerdict(env, der, subject, env.clock.now());
   return typeof verdict === 'string' ? verdict : verdict.status;
 }

@@ -6,6 +6,7 @@ import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import type { Json } from '../model/logical/request.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import { createVault, type Vault } from '../node/vault.ts';
 import type { Core } from '../requests/kernel/core.ts';
@@ -117,20 +118,15 @@ export class SealedSite {
 
   async send(operation: OperationName, path: string, body: Json = {}): Promise<Answer> {
     assert.ok(this.#vault);
-    const answer = await this.#vault.handle({
-      id: `request ${path}`,
-      operation,
-      path,
-      body,
-      query: {},
-      token: this.token === '' ? undefined : this.token,
-      wrapTtlMs: undefined,
-      wrapFormat: 'token',
-      remoteAddress: '127.0.0.1',
-      remotePort: 50_000,
-      headers: {},
-      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-    });
+    const answer = await this.#vault.handle(
+      testRequest({
+        id: `request ${path}`,
+        operation,
+        path,
+        body,
+        token: this.token === '' ? undefined : this.token,
+      }),
+    );
     const json: Json = answer.body.length === 0 ? {} : JSON.parse(text(answer.body));
     return { status: answer.status, json, errors: [json['errors'] ?? []].flat().join('\n') };
   }

@@ -17,6 +17,7 @@ import { MemoryLeases } from '../cluster/testing/memory-leases.ts';
 import type { AuditDevice } from '../model/audit/device.ts';
 import type { NodeInfo } from '../model/ha/nodes.ts';
 import type { Json, Request } from '../model/logical/request.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import type { Vault } from '../node/vault.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
@@ -251,21 +252,14 @@ export class SeveralNodes {
     token = this.token,
     extra: Extra = {},
   ): Promise<Answered & { readonly misdirected: boolean }> {
-    const request: Request = {
+    const request = testRequest({
       id: `request ${path}`,
       operation,
       path,
       body,
-      query: {},
       token: token === '' ? undefined : token,
-      wrapTtlMs: undefined,
-      wrapFormat: 'token',
-      remoteAddress: '127.0.0.1',
-      remotePort: 50_000,
-      headers: {},
-      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
       ...extra,
-    };
+    });
     const { handle } = node.vault;
     const answer = await (node.workers?.handle(request, handle) ?? handle(request));
     const bytes = text(answer.body);

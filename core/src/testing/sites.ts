@@ -9,7 +9,8 @@ import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
 import type { OpenDevice } from '../model/audit/device.ts';
 import type { RaftCluster } from '../model/ha/raft.ts';
-import type { Json, Request } from '../model/logical/request.ts';
+import type { Json } from '../model/logical/request.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { handlersOf } from '../node/handlers.ts';
 import { createVault, type Vault } from '../node/vault.ts';
 import { SAFETY_DEFAULTS, type SafetySettings } from '../replication/dr/safety/settings.ts';
@@ -203,21 +204,17 @@ export class Site {
     headers: Readonly<Record<string, string>> = {},
     chroot?: string,
   ): Promise<Answer> {
-    const request: Request = {
+    const request = testRequest({
       id: `request ${path}`,
       operation,
       path,
       body,
-      query: {},
       token,
       mfa: headers['x-vault-mfa']?.split('\n'),
       wrapTtlMs,
-      wrapFormat: 'token',
-      remoteAddress: '127.0.0.1',
-      remotePort: 50_000,
       headers,
       listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false, chroot },
-    };
+    });
     const { handle } = this.vault;
     const answer = await (this.workers?.handle(request, handle) ?? handle(request));
     const json = JSON.parse(text(answer.body) || '{}');

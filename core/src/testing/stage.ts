@@ -10,6 +10,7 @@ import { nobodyOutside } from '../base/testing/outside.ts';
 import type { OpenDevice } from '../model/audit/device.ts';
 import type { Backend } from '../model/logical/backend.ts';
 import type { Json } from '../model/logical/request.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS, handlersOf } from '../node/handlers.ts';
 import { createVault } from '../node/vault.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
@@ -109,20 +110,16 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
     body: Json = {},
     wrapTtlMs?: number,
   ) => {
-    const answer = await vault.handle({
-      id: `request ${path}`,
-      operation,
-      path,
-      body,
-      query: {},
-      token: token === '' ? undefined : token,
-      wrapTtlMs,
-      wrapFormat: 'token',
-      remoteAddress: '127.0.0.1',
-      remotePort: 50_000,
-      headers: {},
-      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-    });
+    const answer = await vault.handle(
+      testRequest({
+        id: `request ${path}`,
+        operation,
+        path,
+        body,
+        token: token === '' ? undefined : token,
+        wrapTtlMs,
+      }),
+    );
     const bytes = text(answer.body);
     return { status: answer.status, json: (bytes === '' ? {} : JSON.parse(bytes)) as Json };
   };

@@ -8,6 +8,7 @@ import { testEnv } from '../../base/testing/env.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import type { Caller } from '../logical/context.ts';
 import type { Json, Request } from '../logical/request.ts';
+import { testRequest } from '../logical/testing/request.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { AuditRecord } from './broker.ts';
 import type { AuditDevice } from './device.ts';
@@ -59,21 +60,17 @@ const CALLER = {
 } as unknown as Caller;
 
 function request(fields: Partial<Request> = {}): Request {
-  return {
+  return testRequest({
     id: 'r-1',
     operation: 'update',
     path: 'secret/a',
     body: { password: 'hunter2', shown: 'plain', list: ['x', 1, true, null], when: '2024-01-01T00:00:00Z' },
-    query: {},
     token: 'hvs.token',
-    wrapTtlMs: undefined,
-    wrapFormat: 'token',
     remoteAddress: '10.0.0.9',
     remotePort: 4711,
     headers: { 'user-agent': 'test', 'x-secret': 'header-value' },
-    listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
     ...fields,
-  };
+  });
 }
 
 const RECORD: AuditRecord = { request: request(), caller: CALLER, mount: MOUNT };

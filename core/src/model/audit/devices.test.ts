@@ -4,6 +4,7 @@ import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS } from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import { testRequest } from '../logical/testing/request.ts';
 import type { AuditRecord } from './broker.ts';
 import { type AuditDevice, Unreachable } from './device.ts';
 import { createAuditBroker } from './devices.ts';
@@ -12,20 +13,14 @@ import { addAuditEntry, newAuditEntry } from './table.ts';
 const RECORD: AuditRecord = {
   caller: undefined,
   mount: undefined,
-  request: {
+  request: testRequest({
     id: 'r-1',
     operation: 'read',
     path: 'secret/a',
-    body: {},
-    query: {},
     token: '',
-    wrapTtlMs: undefined,
-    wrapFormat: 'token',
     remoteAddress: '10.0.0.9',
     remotePort: 4711,
-    headers: {},
-    listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-  },
+  }),
 };
 
 test('while a device cannot be opened the log repeats why once a minute, with the number of failures', async () => {

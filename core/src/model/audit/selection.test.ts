@@ -6,6 +6,7 @@ import { testEnv } from '../../base/testing/env.ts';
 import { TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import { testRequest } from '../logical/testing/request.ts';
 import type { AuditRecord } from './broker.ts';
 import { createAuditBroker } from './devices.ts';
 import { type CompileRegex, parseExpression } from './expression.ts';
@@ -21,20 +22,15 @@ function record(type: string): AuditRecord {
     caller: undefined,
     mount: { ...TEST_MOUNT, table: 'mounts', type, path: `${type}/`, options: { version: '2' } },
     envelope: { data: { out: 'o' } },
-    request: {
+    request: testRequest({
       id: 'r-1',
       operation: 'update',
       path: `${type}/a`,
       body: { in: 'i', list: ['a', 'b'] },
-      query: {},
       token: '',
-      wrapTtlMs: undefined,
-      wrapFormat: 'token',
       remoteAddress: '10.0.0.9',
       remotePort: 4711,
-      headers: {},
-      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-    },
+    }),
   };
 }
 

@@ -10,6 +10,7 @@ import type { Caller } from '../../model/logical/context.ts';
 import { loadAcl } from '../../model/policy/load.ts';
 import { putPolicy } from '../../model/policy/policies.ts';
 import { createToken } from '../../model/tokens/create.ts';
+import { SPEC } from '../../model/tokens/testing/world.ts';
 import { handlerWorld } from '../kernel/testing/call.ts';
 import { capabilitiesRoute } from './capabilities.ts';
 import { capabilitiesAccessorRoute } from './capabilities-accessor.ts';
@@ -28,26 +29,7 @@ async function world() {
     await putPolicy(tx, 'of-entity', 'path "me/{{identity.entity.name}}" { capabilities = ["list"] }');
   });
   const token = (entityId = '') =>
-    store.transact((tx) =>
-      createToken(tx, deps, {
-        type: 'service',
-        policies: ['p'],
-        parent: '',
-        path: 'auth/token/create',
-        displayName: 'token',
-        metadata: {},
-        ttlMs: 60_000,
-        explicitMaxTtlMs: 0,
-        periodMs: 0,
-        renewable: true,
-        numUses: 0,
-        role: '',
-        entityId,
-        boundCidrs: [],
-        noIdentityPolicies: false,
-        mountPath: 'auth/token/',
-      }),
-    );
+    store.transact((tx) => createToken(tx, deps, { ...SPEC, policies: ['p'], ttlMs: 60_000, entityId }));
   return { store, call, token, env };
 }
 

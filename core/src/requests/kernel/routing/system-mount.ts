@@ -1,6 +1,7 @@
 /** The mount of `sys/`, which exists even while the mount table cannot be read. */
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { DEFAULT_CONFIG } from '../../../model/mounts/table.ts';
 
 export const SYSTEM_MOUNT: MountEntry = {
   table: 'mounts',
@@ -13,16 +14,6 @@ export const SYSTEM_MOUNT: MountEntry = {
   sealWrap: true,
   externalEntropyAccess: false,
   options: null,
-  config: {
-    defaultLeaseTtlMs: 0,
-    maxLeaseTtlMs: 0,
-    forceNoCache: false,
-    listingVisibility: '',
-    auditNonHmacRequestKeys: [],
-    auditNonHmacResponseKeys: [],
-    passthroughRequestHeaders: ['Accept'],
-    allowedResponseHeaders: [],
-    tokenType: 'default-service',
-  },
+  config: { ...DEFAULT_CONFIG, passthroughRequestHeaders: ['Accept'] },
   runningVersion: CORE_PLUGIN_VERSION,
 };

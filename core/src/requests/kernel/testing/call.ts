@@ -10,7 +10,9 @@ import { nobodyOutside } from '../../../base/testing/outside.ts';
 import type { Caller, Route } from '../../../model/logical/context.ts';
 import type { World } from '../../../model/logical/reach.ts';
 import type { Json, Request, Response } from '../../../model/logical/request.ts';
+import { testRequest } from '../../../model/logical/testing/request.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
+import { DEFAULT_CONFIG } from '../../../model/mounts/table.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { mapStore } from '../../../storage/engine/testing/map-store.ts';
@@ -41,21 +43,16 @@ export const TEST_MOUNT: MountEntry = {
   sealWrap: false,
   externalEntropyAccess: false,
   options: null,
-  config: {
-    defaultLeaseTtlMs: 0,
-    maxLeaseTtlMs: 0,
-    forceNoCache: false,
-    listingVisibility: '',
-    auditNonHmacRequestKeys: [],
-    auditNonHmacResponseKeys: [],
-    passthroughRequestHeaders: [],
-    allowedResponseHeaders: [],
-    tokenType: 'default-service',
-  },
+  config: DEFAULT_CONFIG,
   runningVersion: '',
 };
 
-const HOUR_MS = 3_600_000;
+export const SYSTEM_TTL_MS = 768 * 3_600_000;
+
+export const PLAIN_CIPHER: SystemContext['cipher'] = {
+  seal: (plaintext) => plaintext,
+  open: (sealed) => sealed,
+};
 
 /** A store with everything a handler of a mounted backend needs; `core` is for sys endpoints. */
 export function handlerWorld(
@@ -73,14 +70,46 @@ export function handlerWorld(
     mounts,
     memory: new Memory(),
     config: {},
+    backends: [],
     routes: [],
     ...options.core,
   } as unknown as Core;
 
-  const world: World = {
-    instance,
+  const world = worldOf(core, mount, options.outside);
+
+  async function call(route: Route, operation: OperationName, what: Call = {}): Promise<Response> {
+    const handler = route.handlers[operation];
+    if (handler === undefined) throw new AssertionError(`${route.endpoint.path} has no ${operation}`);
+    const { body = {}, path = {}, query = {} } = what;
+    const request = testRequest({
+      operation,
+      path: what.requestPath ?? 'auth/test/x',
+      body,
+      query,
+      remoteAddress: what.remoteAddress ?? '127.0.0.1',
+    });
+    const inTransaction = (act: (context: SystemContext) => Promise<unknown>) => async (tx: Tx) => {
+      const validated = validateFields(route.endpoint, operation, path, body, query);
+      return act({ ...contextOf(core, tx, mount, request, validated), caller: what.caller, ...what.at });
+    };
+    const finding =
+      handler.ahead && (await handler.ahead.reach(await store.read(inTransaction(handler.ahead.ask)), world));
+    return (await store.transact(inTransaction((context) => handler(context, finding)))) as Response;
+  }
+
+  return { store, env, instance, call, core };
+}
+
+/** What a handler of `mount` reaches. */
+export function worldOf(
+  { env, store, mounts }: Core,
+  mount: MountEntry,
+  outside: Outside = nobodyOutside,
+): World {
+  return {
+    instance: mounts.of(mount),
     env,
-    outside: options.outside ?? nobodyOutside,
+    outside,
     signal: createScope().signal,
     turn: mountPrefix(mount),
     areKeysReplicated: async () => true,
@@ -90,55 +119,36 @@ export function handlerWorld(
     read: (work) => store.read((tx) => work(viewOf(tx, mountPrefix(mount)))),
     write: (work) => store.transact((tx) => work(viewOf(tx, mountPrefix(mount)))),
   };
+}
 
-  async function call(route: Route, operation: OperationName, what: Call = {}): Promise<Response> {
-    const handler = route.handlers[operation];
-    if (handler === undefined) throw new AssertionError(`${route.endpoint.path} has no ${operation}`);
-    const { body = {}, path = {}, query = {} } = what;
-    const request: Request = {
-      id: 'request-1',
-      operation,
-      path: what.requestPath ?? 'auth/test/x',
-      body,
-      query,
-      token: undefined,
-      wrapTtlMs: undefined,
-      wrapFormat: 'token',
-      remoteAddress: what.remoteAddress ?? '127.0.0.1',
-      remotePort: 50_000,
-      headers: {},
-      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-    };
-    const inTransaction = (act: (context: SystemContext) => Promise<unknown>) => async (tx: Tx) => {
-      const { fields, given } = validateFields(route.endpoint, operation, path, body, query);
-      const context: SystemContext = {
-        request,
-        fields: fields as SystemContext['fields'],
-        given,
-        tx,
-        view: viewOf(tx, mountPrefix(mount)),
-        mount,
-        instance,
-        mounts,
-        caller: what.caller,
-        env,
-        cipher: { seal: (plaintext) => plaintext, open: (sealed) => sealed },
-        defaultLeaseTtlMs: 768 * HOUR_MS,
-        maxLeaseTtlMs: 768 * HOUR_MS,
-        apiAddress: 'http://127.0.0.1:8200',
-        useFeature: async () => undefined,
-        node: 'a',
-        epochs: () => [],
-        ...what.at,
-        backends: [],
-        core,
-      };
-      return act(context);
-    };
-    const finding =
-      handler.ahead && (await handler.ahead.reach(await store.read(inTransaction(handler.ahead.ask)), world));
-    return (await store.transact(inTransaction((context) => handler(context, finding)))) as Response;
-  }
-
-  return { store, env, instance, call, core };
+/** What a handler of `mount` gets for a request without a caller. */
+export function contextOf(
+  core: Core,
+  tx: Tx,
+  mount: MountEntry,
+  request: Request,
+  validated: ReturnType<typeof validateFields>,
+): SystemContext {
+  const { env, mounts, backends } = core;
+  return {
+    request,
+    fields: validated.fields as SystemContext['fields'],
+    given: validated.given,
+    tx,
+    view: viewOf(tx, mountPrefix(mount)),
+    mount,
+    instance: mounts.of(mount),
+    mounts,
+    caller: undefined,
+    env,
+    cipher: PLAIN_CIPHER,
+    defaultLeaseTtlMs: mount.config.defaultLeaseTtlMs || SYSTEM_TTL_MS,
+    maxLeaseTtlMs: mount.config.maxLeaseTtlMs || SYSTEM_TTL_MS,
+    apiAddress: 'http://127.0.0.1:8200',
+    useFeature: async () => undefined,
+    node: 'a',
+    epochs: () => [],
+    backends,
+    core,
+  };
 }

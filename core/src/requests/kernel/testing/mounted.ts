@@ -10,21 +10,20 @@ import { utf8 } from '../../../base/bytes.ts';
 import { JSON_FREE_FORM_LIMITS, parseJsonBody } from '../../../base/json.ts';
 import { Memory } from '../../../base/memory.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { createScope } from '../../../base/scope.ts';
 import { testEnv } from '../../../base/testing/env.ts';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
 import type { Caller, Route } from '../../../model/logical/context.ts';
-import { ReachFirst, type World } from '../../../model/logical/reach.ts';
-import type { Json, Request } from '../../../model/logical/request.ts';
+import { ReachFirst } from '../../../model/logical/reach.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { testRequest } from '../../../model/logical/testing/request.ts';
 import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
 import { addMount, type MountDeps } from '../../../model/mounts/lifecycle.ts';
-import { type MountEntry, mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { backendOf, findMount } from '../../../model/mounts/table.ts';
-import { viewOf } from '../../../storage/barrier/view.ts';
 import { mapStore } from '../../../storage/engine/testing/map-store.ts';
 import type { Core, CoreConfig, SystemContext } from '../core.ts';
 import { createRouter } from '../routing/path-router.ts';
 import { validateFields } from '../validation/fields.ts';
+import { contextOf, PLAIN_CIPHER, SYSTEM_TTL_MS, worldOf } from './call.ts';
 import { testMounts } from './mounts.ts';
 
 export type Outcome = {
@@ -43,8 +42,6 @@ export type Asked = {
   readonly query?: Readonly<Record<string, string>>;
   readonly caller?: Caller;
 };
-
-const SYSTEM_TTL_MS = 768 * 3_600_000;
 
 export type Mounted = Awaited<ReturnType<typeof mountedWorld>>;
 
@@ -75,7 +72,6 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
     maxLeaseTtlMs: SYSTEM_TTL_MS,
     apiLevel: '1.18.3',
   };
-  const cipher = { seal: (plaintext: Uint8Array) => plaintext, open: (sealed: Uint8Array) => sealed };
   // Handlers of this family reach only these parts.
   const core = {
     env,
@@ -85,7 +81,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
     config,
     backends: BACKENDS,
     routes,
-    barrier: { cipher },
+    barrier: { cipher: PLAIN_CIPHER },
     replication: { drMode: () => 'disabled' },
   } as unknown as Core;
 
@@ -121,60 +117,10 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
         throw new Refusal(405, 'unsupported operation');
       }
       const validated = validateFields(match.route.endpoint, operation, match.parameters, body, query);
-      const request: Request = {
-        id: 'request-1',
-        operation,
-        path,
-        body,
-        query,
-        token: undefined,
-        wrapTtlMs: undefined,
-        wrapFormat: 'token',
-        remoteAddress: '127.0.0.1',
-        remotePort: 50_000,
-        headers: {},
-        listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
-      };
-      const context: SystemContext = {
-        request,
-        fields: validated.fields as SystemContext['fields'],
-        given: validated.given,
-        tx,
-        view: viewOf(tx, mountPrefix(mount)),
-        mount,
-        instance: mounts.of(mount),
-        mounts,
-        caller: asked.caller,
-        env,
-        cipher,
-        defaultLeaseTtlMs: mount.config.defaultLeaseTtlMs || SYSTEM_TTL_MS,
-        maxLeaseTtlMs: mount.config.maxLeaseTtlMs || SYSTEM_TTL_MS,
-        apiAddress: 'http://127.0.0.1:8200',
-        useFeature: async () => undefined,
-        node: 'a',
-        epochs: () => [],
-        backends: BACKENDS,
-        core,
-      };
+      const request = testRequest({ operation, path, body, query });
+      const context = { ...contextOf(core, tx, mount, request, validated), caller: asked.caller };
       return work({ route: match.route, context, warnings: validated.warnings });
     });
-  }
-
-  /** What a handler of `mount` reaches; no server answers there. */
-  function worldOf(mount: MountEntry): World {
-    return {
-      instance: mounts.of(mount),
-      env,
-      outside: nobodyOutside,
-      signal: createScope().signal,
-      turn: mountPrefix(mount),
-      areKeysReplicated: async () => true,
-      epochs: () => [],
-      readAll: store.read,
-      writeAll: store.transact,
-      read: (work) => store.read((tx) => work(viewOf(tx, mountPrefix(mount)))),
-      write: (work) => store.transact((tx) => work(viewOf(tx, mountPrefix(mount)))),
-    };
   }
 
   /** Asks as a client does; a refusal is an outcome like any other. */
@@ -206,7 +152,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = []) {
           const { ahead } = handlerFor(found);
           return ahead && { ahead, mount: found.context.mount, question: await ahead.ask(found.context) };
         });
-        const finding = asking && (await asking.ahead.reach(asking.question, worldOf(asking.mount)));
+        const finding = asking && (await asking.ahead.reach(asking.question, worldOf(core, asking.mount)));
         return locate(operation, path, asked, (found) => answer(found, finding));
       };
       const isSeldom = await locate(

@@ -20,7 +20,8 @@ import { pathHelp } from '../../../model/logical/path-help.ts';
 import type { Feed, Json, Request } from '../../../model/logical/request.ts';
 import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
 import { createDefaultPolicies, putPolicy } from '../../../model/policy/policies.ts';
-import { createRootToken, createToken, type TokenSpec } from '../../../model/tokens/create.ts';
+import { createRootToken, createToken } from '../../../model/tokens/create.ts';
+import { SPEC } from '../../../model/tokens/testing/world.ts';
 import { fencedText } from '../../../replication/dr/fencing/fence.ts';
 import { Forwarding } from '../../../replication/dr/forwarding.ts';
 import { RoleStore } from '../../../replication/dr/role-store.ts';
@@ -84,25 +85,6 @@ const CONFIG: CoreConfig = {
   unauthenticatedAccess: ['generate-root', 'generate-operation-token', 'rekey'],
   rawStorageEndpoint: false,
   sanitized: { api_addr: 'https://a.example:8200' },
-};
-
-const SPEC: TokenSpec = {
-  type: 'service',
-  policies: [],
-  parent: '',
-  path: 'auth/token/create',
-  displayName: 'token',
-  metadata: {},
-  ttlMs: 3_600_000,
-  explicitMaxTtlMs: 0,
-  periodMs: 0,
-  renewable: true,
-  numUses: 0,
-  role: '',
-  entityId: '',
-  boundCidrs: [],
-  noIdentityPolicies: false,
-  mountPath: 'auth/token/',
 };
 
 export type SystemNodeWorld = { readonly backends?: readonly Backend[]; readonly outside?: Outside };
