@@ -1,5 +1,6 @@
 /** How long a dynamic user lives. */
 import type { Context } from '../../model/logical/context.ts';
+import type { MountEntry } from '../../model/mounts/mount.ts';
 import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../model/tokens/ttl.ts';
 
 /** Of a role. 0 leaves it to the mount. */
@@ -26,4 +27,12 @@ export function lifeFor({ env, caller, defaultLeaseTtlMs, maxLeaseTtlMs }: Call,
   return end === undefined || end > life.expireTime
     ? life
     : { ...life, expireTime: end, ttlMs: Math.max(1, end - now) };
+}
+
+/** For leases that no request stands behind: the mount's tuning, or else the limits that the engine has stored. */
+export function limitsOf({ config }: MountEntry, stored: TtlLimits): TtlLimits {
+  return {
+    defaultTtlMs: config.defaultLeaseTtlMs || stored.defaultTtlMs,
+    maxTtlMs: config.maxLeaseTtlMs || stored.maxTtlMs,
+  };
 }

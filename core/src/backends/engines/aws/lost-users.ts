@@ -12,6 +12,7 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { listAll } from '../../accounts/aws-iam.ts';
+import { limitsOf } from '../../accounts/life.ts';
 import { searchLost } from '../../accounts/lost-users.ts';
 import { AFTERMATH_MS, ensureSeed } from '../../accounts/seed.ts';
 import { CONNECTION, getAccount, serverAccessOf } from './account.ts';
@@ -43,10 +44,7 @@ export async function searchLostUsers(world: World, mount: MountEntry): Promise<
     Promise.all([getJson<TtlLimits>(view, SEARCH), getAccount(view), getLeaseTimes(view)]),
   );
   if (stored === undefined) return undefined;
-  const limits = {
-    defaultTtlMs: mount.config.defaultLeaseTtlMs || stored.defaultTtlMs,
-    maxTtlMs: mount.config.maxLeaseTtlMs || stored.maxTtlMs,
-  };
+  const limits = limitsOf(mount, stored);
   const serverAccess = serverAccessOf(account);
   return searchLost(world, mount, {
     engine: 'aws',

@@ -5,7 +5,7 @@ import type { Pace } from '../../../base/pace.ts';
 import type { World } from '../../../model/logical/reach.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
-import { lifeOf } from '../../accounts/life.ts';
+import { lifeOf, limitsOf } from '../../accounts/life.ts';
 import { type LostUser, type Suspect, searchLost } from '../../accounts/lost-users.ts';
 import { likeness } from '../../accounts/names/mark.ts';
 import { asRoot } from './account.ts';
@@ -31,10 +31,7 @@ export async function searchLostUsers(
   connection: Connection,
 ): Promise<number | undefined> {
   if (connection.details.self_managed) return undefined;
-  const limits = {
-    defaultTtlMs: mount.config.defaultLeaseTtlMs || connection.limits.defaultTtlMs,
-    maxTtlMs: mount.config.maxLeaseTtlMs || connection.limits.maxTtlMs,
-  };
+  const limits = limitsOf(mount, connection.limits);
   return searchLost(world, mount, {
     engine: 'database',
     connection: connection.name,

@@ -12,7 +12,7 @@ import type { Env } from '../../../../base/env.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import type { World } from '../../../../model/logical/reach.ts';
 import type { TtlLimits } from '../../../../model/tokens/ttl.ts';
-import { lifeOf } from '../../../accounts/life.ts';
+import { lifeOf, limitsOf } from '../../../accounts/life.ts';
 import { type LostUser, type Suspect, searchLost } from '../../../accounts/lost-users.ts';
 import { likeness } from '../../../accounts/names/mark.ts';
 import type { Duty } from '../../../accounts/upkeep.ts';
@@ -38,10 +38,7 @@ export const searchDuty: Duty = {
   async run(world, _name, mount) {
     const root = await world.read(getRoot<Config>);
     if (root === undefined || !hasRootAccount(root)) return undefined;
-    const limits = {
-      defaultTtlMs: mount.config.defaultLeaseTtlMs || root.connection.limits.defaultTtlMs,
-      maxTtlMs: mount.config.maxLeaseTtlMs || root.connection.limits.maxTtlMs,
-    };
+    const limits = limitsOf(mount, root.connection.limits);
     const refusals: string[] = [];
     const next = await searchLost<Listed>(world, mount, {
       engine: 'ldap',
