@@ -45,11 +45,7 @@ import { mountRoute, mountsRoute } from './mounts.ts';
 import { namespaceLockRoute } from './namespaces/api-lock/lock.ts';
 import { namespaceUnlockRoute } from './namespaces/api-lock/unlock.ts';
 import { namespaceRoute, namespacesRoute } from './namespaces.ts';
-import {
-  pluginsCatalogEntryRoute,
-  pluginsCatalogOfTypeRoute,
-  pluginsCatalogRoute,
-} from './plugins/catalog.ts';
+import { pluginsCatalogRoutes } from './plugins/catalog.ts';
 import { pluginsReloadBackendRoute } from './plugins/reload/backend.ts';
 import { policiesAclNameRoute, policiesAclRoute } from './policies/acl.ts';
 import { policiesCheckRoute } from './policies/check.ts';
@@ -79,7 +75,7 @@ import { searchRoute } from './search.ts';
 import { stepDownRoute } from './step-down.ts';
 import { storageRaftRoutes } from './storage/raft/routes.ts';
 import { toolsHashAlgorithmRoute, toolsHashRoute } from './tools/hash.ts';
-import { toolsRandomBytesRoute, toolsRandomRoute, toolsRandomSourceBytesRoute } from './tools/random.ts';
+import { toolsRandomRoutes } from './tools/random.ts';
 import { unsealRoute } from './unseal.ts';
 import { versionHistoryRoute } from './version-history.ts';
 import { wellKnownLabelRoute, wellKnownRoute } from './well-known.ts';
@@ -139,9 +135,7 @@ export const systemRoutes: readonly Route[] = [
   namespaceRoute,
   namespaceUnlockRoute,
   namespacesRoute,
-  pluginsCatalogEntryRoute,
-  pluginsCatalogOfTypeRoute,
-  pluginsCatalogRoute,
+  ...pluginsCatalogRoutes,
   pluginsReloadBackendRoute,
   policiesAclNameRoute,
   policiesAclRoute,
@@ -175,9 +169,7 @@ export const systemRoutes: readonly Route[] = [
   ...storageRaftRoutes,
   toolsHashAlgorithmRoute,
   toolsHashRoute,
-  toolsRandomBytesRoute,
-  toolsRandomRoute,
-  toolsRandomSourceBytesRoute,
+  ...toolsRandomRoutes,
   unlockRoute,
   unsealRoute,
   versionHistoryRoute,

@@ -18,7 +18,7 @@ import {
   approleTokenTtl,
 } from '@holdfast/api/endpoints/approle';
 import { badRequest } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import { unsupportedPath } from '../role-name.ts';
@@ -97,76 +97,72 @@ function loginRanges(name: 'secret_id_bound_cidrs' | 'bound_cidr_list', warnings
   });
 }
 
-export const bindSecretIdRoute = route(approleBindSecretId, single('bind_secret_id', true));
-export const secretIdNumUsesRoute = route(approleSecretIdNumUses, single('secret_id_num_uses', 0));
-export const secretIdTtlRoute = route(approleSecretIdTtl, single('secret_id_ttl', 0));
-export const tokenNumUsesRoute = route(approleTokenNumUses, single('token_num_uses', 0));
-export const tokenTtlRoute = route(approleTokenTtl, single('token_ttl', 0));
-export const tokenMaxTtlRoute = route(approleTokenMaxTtl, single('token_max_ttl', 0));
-
-export const secretIdBoundCidrsRoute = route(approleSecretIdBoundCidrs, loginRanges('secret_id_bound_cidrs'));
-export const boundCidrListRoute = route(
-  approleBoundCidrList,
-  loginRanges('bound_cidr_list', [
-    'The "bound_cidr_list" field is deprecated and will be removed. Please use "secret_id_bound_cidrs" instead.',
-  ]),
-);
-
-export const tokenBoundCidrsRoute = route(
-  approleTokenBoundCidrs,
-  handlersOf({
-    shown: ({ token: { boundCidrs } }) => ({
-      token_bound_cidrs: boundCidrs.length === 0 ? null : boundCidrs,
+export const roleOptionRoutes: readonly Route[] = [
+  route(approleBindSecretId, single('bind_secret_id', true)),
+  route(approleSecretIdNumUses, single('secret_id_num_uses', 0)),
+  route(approleSecretIdTtl, single('secret_id_ttl', 0)),
+  route(approleTokenNumUses, single('token_num_uses', 0)),
+  route(approleTokenTtl, single('token_ttl', 0)),
+  route(approleTokenMaxTtl, single('token_max_ttl', 0)),
+  route(approleSecretIdBoundCidrs, loginRanges('secret_id_bound_cidrs')),
+  route(
+    approleBoundCidrList,
+    loginRanges('bound_cidr_list', [
+      'The "bound_cidr_list" field is deprecated and will be removed. Please use "secret_id_bound_cidrs" instead.',
+    ]),
+  ),
+  route(
+    approleTokenBoundCidrs,
+    handlersOf({
+      shown: ({ token: { boundCidrs } }) => ({
+        token_bound_cidrs: boundCidrs.length === 0 ? null : boundCidrs,
+      }),
+      set: ({ fields }) => ({ token_bound_cidrs: fields.token_bound_cidrs }),
+      cleared: { token_bound_cidrs: [] },
     }),
-    set: ({ fields }) => ({ token_bound_cidrs: fields.token_bound_cidrs }),
-    cleared: { token_bound_cidrs: [] },
-  }),
-);
-
-export const policiesRoute = route(
-  approlePolicies,
-  handlersOf({
-    shown: members('token_policies', 'policies'),
-    set: ({ fields: { token_policies: given, policies } }) => {
-      if (given === undefined && policies === undefined) throw badRequest('missing token_policies');
-      return { token_policies: given && sanitizePolicies(given, false), policies };
+  ),
+  route(
+    approlePolicies,
+    handlersOf({
+      shown: members('token_policies', 'policies'),
+      set: ({ fields: { token_policies: given, policies } }) => {
+        if (given === undefined && policies === undefined) throw badRequest('missing token_policies');
+        return { token_policies: given && sanitizePolicies(given, false), policies };
+      },
+      cleared: { token_policies: [] },
+    }),
+  ),
+  route(
+    approlePeriod,
+    handlersOf({
+      shown: members('token_period', 'period'),
+      set: ({ fields: { token_period: given, period }, maxLeaseTtlMs }) => {
+        const asked = given ?? period;
+        if (asked === undefined) throw badRequest('missing period');
+        checkPeriod(asked, maxLeaseTtlMs);
+        return { token_period: given, period };
+      },
+      cleared: { token_period: 0 },
+    }),
+  ),
+  route(approleLocalSecretIds, {
+    read: async ({ view, fields }) => {
+      const role = await getRole(view, fields.role_name);
+      return role === undefined ? {} : { data: { local_secret_ids: role.localSecretIds } };
     },
-    cleared: { token_policies: [] },
   }),
-);
-
-export const periodRoute = route(
-  approlePeriod,
-  handlersOf({
-    shown: members('token_period', 'period'),
-    set: ({ fields: { token_period: given, period }, maxLeaseTtlMs }) => {
-      const asked = given ?? period;
-      if (asked === undefined) throw badRequest('missing period');
-      checkPeriod(asked, maxLeaseTtlMs);
-      return { token_period: given, period };
+  route(approleRoleId, {
+    read: async ({ view, fields }) => {
+      const role = await getRole(view, fields.role_name);
+      return role === undefined ? {} : { data: { role_id: role.roleId } };
     },
-    cleared: { token_period: 0 },
+    update: async ({ view, fields, env }) => {
+      const role = await getRole(view, fields.role_name);
+      if (role === undefined) throw unsupportedPath();
+      const { role_id: roleId = '' } = fields;
+      if (roleId === '') throw badRequest('missing role_id');
+      await putRole(view, env, { ...role, roleId }, role);
+      return NO_CONTENT;
+    },
   }),
-);
-
-export const localSecretIdsRoute = route(approleLocalSecretIds, {
-  read: async ({ view, fields }) => {
-    const role = await getRole(view, fields.role_name);
-    return role === undefined ? {} : { data: { local_secret_ids: role.localSecretIds } };
-  },
-});
-
-export const roleIdRoute = route(approleRoleId, {
-  read: async ({ view, fields }) => {
-    const role = await getRole(view, fields.role_name);
-    return role === undefined ? {} : { data: { role_id: role.roleId } };
-  },
-  update: async ({ view, fields, env }) => {
-    const role = await getRole(view, fields.role_name);
-    if (role === undefined) throw unsupportedPath();
-    const { role_id: roleId = '' } = fields;
-    if (roleId === '') throw badRequest('missing role_id');
-    await putRole(view, env, { ...role, roleId }, role);
-    return NO_CONTENT;
-  },
-});
+];

@@ -11,7 +11,7 @@ import {
 import { uuid } from '../../../base/ids.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { rfc3339, seconds, ZERO_TIME } from '../../../base/time.ts';
-import { type Context, route, withSubject } from '../../../model/logical/context.ts';
+import { type Context, type Route, route, withSubject } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { Subject } from '../../../model/logical/subject.ts';
@@ -42,36 +42,6 @@ type Asked = {
 type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
 type Making = Omit<Context, 'fields'> & { readonly fields: Asked };
 
-export const secretIdRoute = withSubject(
-  route(approleSecretId, {
-    update: (call) => make(call, uuid(call.env.entropy)),
-    list: async (call) => {
-      const { role, ids } = await roleOf(call, 400);
-      return { data: { keys: await listAccessors(ids, role, pageOf(call.fields)) } };
-    },
-  }),
-  subject,
-);
-
-export const customSecretIdRoute = withSubject(
-  route(approleCustomSecretId, {
-    update: (call) => make(call, required('secret_id', call.fields.secret_id)),
-  }),
-  subject,
-);
-
-export const lookupRoute = withSubject(
-  route(approleSecretIdLookup, {
-    update: async (call) => {
-      const text = required('secret_id', call.fields.secret_id);
-      const { role, ids } = await roleOf(call, 400);
-      const found = await findSecretId(ids, call.env, role, text);
-      return found === undefined ? NO_CONTENT : { data: shown(found.secretId) };
-    },
-  }),
-  subject,
-);
-
 async function destroy(call: Context<typeof approleSecretIdDestroy>): Promise<Response> {
   const text = required('secret_id', call.fields.secret_id);
   const { role, ids } = await roleOf(call, 400);
@@ -79,27 +49,6 @@ async function destroy(call: Context<typeof approleSecretIdDestroy>): Promise<Re
   if (found !== undefined) removeSecretId(ids, role, found);
   return NO_CONTENT;
 }
-
-export const destroyRoute = withSubject(
-  route(approleSecretIdDestroy, { update: destroy, delete: destroy }),
-  subject,
-);
-
-export const accessorLookupRoute = withSubject(
-  route(approleSecretIdAccessorLookup, {
-    update: async (call) => {
-      const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
-      // Terraform drops a secret id of a deleted role from its state only after Vault's 500.
-      const { role, ids } = await roleOf(call, 500);
-      const found = await findByAccessor(ids, call.env, role, accessor);
-      // Not a refusal but an answer, as in Vault: clients look for the text in its data.
-      return found === undefined
-        ? { status: 404, data: { error: unknownAccessor(accessor) } }
-        : { data: shown(found.secretId) };
-    },
-  }),
-  subject,
-);
 
 async function destroyByAccessor(call: Context<typeof approleSecretIdAccessorDestroy>): Promise<Response> {
   const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
@@ -110,13 +59,58 @@ async function destroyByAccessor(call: Context<typeof approleSecretIdAccessorDes
   return NO_CONTENT;
 }
 
-export const accessorDestroyRoute = withSubject(
-  route(approleSecretIdAccessorDestroy, {
-    update: destroyByAccessor,
-    delete: destroyByAccessor,
-  }),
-  subject,
-);
+export const secretIdRoutes: readonly Route[] = [
+  withSubject(
+    route(approleSecretId, {
+      update: (call) => make(call, uuid(call.env.entropy)),
+      list: async (call) => {
+        const { role, ids } = await roleOf(call, 400);
+        return { data: { keys: await listAccessors(ids, role, pageOf(call.fields)) } };
+      },
+    }),
+    subject,
+  ),
+  withSubject(
+    route(approleCustomSecretId, {
+      update: (call) => make(call, required('secret_id', call.fields.secret_id)),
+    }),
+    subject,
+  ),
+  withSubject(
+    route(approleSecretIdLookup, {
+      update: async (call) => {
+        const text = required('secret_id', call.fields.secret_id);
+        const { role, ids } = await roleOf(call, 400);
+        const found = await findSecretId(ids, call.env, role, text);
+        return found === undefined ? NO_CONTENT : { data: shown(found.secretId) };
+      },
+    }),
+    subject,
+  ),
+  withSubject(route(approleSecretIdDestroy, { update: destroy, delete: destroy }), subject),
+  withSubject(
+    route(approleSecretIdAccessorLookup, {
+      update: async (call) => {
+        const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
+        // Terraform drops a secret id of a deleted role from its state only after Vault's 500.
+        const { role, ids } = await roleOf(call, 500);
+        const found = await findByAccessor(ids, call.env, role, accessor);
+        // Not a refusal but an answer, as in Vault: clients look for the text in its data.
+        return found === undefined
+          ? { status: 404, data: { error: unknownAccessor(accessor) } }
+          : { data: shown(found.secretId) };
+      },
+    }),
+    subject,
+  ),
+  withSubject(
+    route(approleSecretIdAccessorDestroy, {
+      update: destroyByAccessor,
+      delete: destroyByAccessor,
+    }),
+    subject,
+  ),
+];
 
 async function subject({ view, fields }: Call): Promise<Subject> {
   return subjectOfSecretIds(await getRole(view, fields.role_name));

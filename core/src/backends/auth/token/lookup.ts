@@ -7,7 +7,7 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { entityOfToken, identityOf } from '../../../model/identity/entity.ts';
 import { surveyMemberships } from '../../../model/identity/group-survey.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { chrootField, type Json, type Response } from '../../../model/logical/request.ts';
 import { policyNames } from '../../../model/policy/names.ts';
 import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
@@ -108,6 +108,8 @@ function seconds(ms: number): number {
   return Math.max(0, Math.round(ms / 1000));
 }
 
-export const lookupRoute = route(tokenLookup, { read: lookup, update: lookup });
-export const lookupSelfRoute = route(tokenLookupSelf, { read: lookupSelf, update: lookupSelf });
-export const lookupAccessorRoute = route(tokenLookupAccessor, { update: lookupAccessor });
+export const lookupRoutes: readonly Route[] = [
+  route(tokenLookup, { read: lookup, update: lookup }),
+  route(tokenLookupSelf, { read: lookupSelf, update: lookupSelf }),
+  route(tokenLookupAccessor, { update: lookupAccessor }),
+];

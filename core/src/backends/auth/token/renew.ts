@@ -8,7 +8,7 @@ import { keepGroups } from '../../../model/identity/login.ts';
 import { renewToken, type TokenRenewal } from '../../../model/leases/renew.ts';
 import { authBlock } from '../../../model/logical/auth-block.ts';
 import type { Backend, RenewalCall, RenewedTimes } from '../../../model/logical/backend.ts';
-import { type Context, type Handler, route } from '../../../model/logical/context.ts';
+import { type Context, type Handler, type Route, route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
@@ -139,6 +139,8 @@ function lesser(a: number, b: number): number {
   return a === 0 || b === 0 ? a || b : Math.min(a, b);
 }
 
-export const renewRoute = route(tokenRenew, { update: renewing(byText) });
-export const renewSelfRoute = route(tokenRenewSelf, { update: renewing(byCaller) });
-export const renewAccessorRoute = route(tokenRenewAccessor, { update: renewing(byAccessor) });
+export const renewRoutes: readonly Route[] = [
+  route(tokenRenew, { update: renewing(byText) }),
+  route(tokenRenewSelf, { update: renewing(byCaller) }),
+  route(tokenRenewAccessor, { update: renewing(byAccessor) }),
+];

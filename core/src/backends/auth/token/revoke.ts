@@ -6,7 +6,7 @@ import {
   tokenRevokeSelf,
 } from '@holdfast/api/endpoints/auth-token';
 import { badRequest, permissionDenied } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import {
   lookupByAccessor,
@@ -76,7 +76,9 @@ function refuseBatch(entry: TokenEntry): void {
   if (entry.type === 'batch') throw badRequest('batch tokens cannot be revoked');
 }
 
-export const revokeRoute = route(tokenRevoke, { update: revoke });
-export const revokeSelfRoute = route(tokenRevokeSelf, { update: revokeSelf });
-export const revokeAccessorRoute = route(tokenRevokeAccessor, { update: revokeAccessor });
-export const revokeOrphanRoute = route(tokenRevokeOrphan, { update: revokeAlone });
+export const revokeRoutes: readonly Route[] = [
+  route(tokenRevoke, { update: revoke }),
+  route(tokenRevokeSelf, { update: revokeSelf }),
+  route(tokenRevokeAccessor, { update: revokeAccessor }),
+  route(tokenRevokeOrphan, { update: revokeAlone }),
+];

@@ -7,7 +7,7 @@ import { jsonText } from '../../../base/json-text.ts';
 import { JSON_FREE_FORM_STRING_MAX } from '../../../base/limits.ts';
 import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { base64Bytes } from './base64.ts';
 import { attempt } from './batch.ts';
@@ -19,8 +19,6 @@ import { fromVault, toVault } from './vault-policy.ts';
 const TOO_LONG = `This backup is longer than the ${JSON_FREE_FORM_STRING_MAX} characters that restore accepts; trim the key, or save a snapshot.`;
 const WITHOUT_RECOVERED =
   "This backup lacks the key's recovered keys, which Vault's format cannot hold. Rewrap their ciphertexts first, or save a snapshot.";
-
-export const backupRoute = route(transitBackup, { read: backup });
 
 async function backup({ env, view, fields }: Context<typeof transitBackup>): Promise<Response> {
   const key = await usableKey(view, fields.name);
@@ -76,5 +74,8 @@ function* backupDocument(encoded: string): Steps<unknown> {
   }
 }
 
-export const restoreRoute = route(transitRestore, { update: restore });
-export const restoreNamedRoute = route(transitRestoreNamed, { update: restore });
+export const backupRoutes: readonly Route[] = [
+  route(transitBackup, { read: backup }),
+  route(transitRestore, { update: restore }),
+  route(transitRestoreNamed, { update: restore }),
+];

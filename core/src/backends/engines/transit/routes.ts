@@ -1,5 +1,5 @@
 import type { Route } from '../../../model/logical/context.ts';
-import { backupRoute, restoreNamedRoute, restoreRoute } from './backup.ts';
+import { backupRoutes } from './backup.ts';
 import { byokExportRoute, byokExportVersionRoute } from './byok-export.ts';
 import { cacheConfigRoute } from './cache-config.ts';
 import { keyCsrRoute, keySetCertificateRoute } from './certificates.ts';
@@ -48,9 +48,7 @@ export const transitRoutes: readonly Route[] = [
   exportVersionRoute,
   byokExportRoute,
   byokExportVersionRoute,
-  backupRoute,
-  restoreRoute,
-  restoreNamedRoute,
+  ...backupRoutes,
   configKeysRoute,
   cacheConfigRoute,
   ...toolRoutes,

@@ -7,6 +7,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { storedLeaseId } from '../../../model/leases/given.ts';
 import { getLease, isRetained, mountOfLease } from '../../../model/leases/lease.ts';
 import { intendRenewal, renewedLease, renewLease, type SecretRenewal } from '../../../model/leases/renew.ts';
+import type { Route } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
@@ -82,7 +83,9 @@ const update = reaching({
   handle: (context, knownUntil: number | undefined) => handle(context as Call, knownUntil),
 });
 
-export const leasesRenewRoute = systemRoute(sysLeasesRenew, { update });
-export const leasesRenewIdRoute = systemRoute(sysLeasesRenewId, { update });
-export const renewRoute = systemRoute(sysRenew, { update });
-export const renewIdRoute = systemRoute(sysRenewId, { update });
+export const renewRoutes: readonly Route[] = [
+  systemRoute(sysLeasesRenew, { update }),
+  systemRoute(sysLeasesRenewId, { update }),
+  systemRoute(sysRenew, { update }),
+  systemRoute(sysRenewId, { update }),
+];

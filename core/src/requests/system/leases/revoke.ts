@@ -19,6 +19,7 @@ import {
   revokeErrorOf,
   revokeLease,
 } from '../../../model/leases/revoke.ts';
+import type { Route } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
@@ -98,7 +99,9 @@ const update = reaching({
   handle: (context, revoked: SecretLease | undefined) => handle(context as Call, revoked),
 });
 
-export const leasesRevokeRoute = systemRoute(sysLeasesRevoke, { update });
-export const leasesRevokeIdRoute = systemRoute(sysLeasesRevokeId, { update });
-export const revokeRoute = systemRoute(sysRevoke, { update });
-export const revokeIdRoute = systemRoute(sysRevokeId, { update });
+export const revokeRoutes: readonly Route[] = [
+  systemRoute(sysLeasesRevoke, { update }),
+  systemRoute(sysLeasesRevokeId, { update }),
+  systemRoute(sysRevoke, { update }),
+  systemRoute(sysRevokeId, { update }),
+];

@@ -7,6 +7,7 @@ import {
   sysPluginsCatalogOfType,
 } from '@holdfast/api/endpoints/sys-plugins-catalog';
 import { badRequest, notFound } from '../../../base/refusal.ts';
+import type { Route } from '../../../model/logical/context.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { type Catalog, CORE_PLUGIN_VERSION, mountable, type Plugin } from '../../../model/mounts/catalog.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
@@ -69,9 +70,11 @@ async function readOne({
   };
 }
 
-export const pluginsCatalogRoute = systemRoute(sysPluginsCatalog, { read: readAll, list: readAll });
-export const pluginsCatalogOfTypeRoute = systemRoute(sysPluginsCatalogOfType, {
-  list: readKind,
-  read: readKind,
-});
-export const pluginsCatalogEntryRoute = systemRoute(sysPluginsCatalogEntry, { read: readOne });
+export const pluginsCatalogRoutes: readonly Route[] = [
+  systemRoute(sysPluginsCatalog, { read: readAll, list: readAll }),
+  systemRoute(sysPluginsCatalogOfType, {
+    list: readKind,
+    read: readKind,
+  }),
+  systemRoute(sysPluginsCatalogEntry, { read: readOne }),
+];

@@ -4,6 +4,7 @@ import {
   sysToolsRandomBytes,
   sysToolsRandomSourceBytes,
 } from '@holdfast/api/endpoints/sys-tools';
+import type { Route } from '../../../model/logical/context.ts';
 import { byteCount, randomBytes, randomBytesBy } from '../../../model/logical/random-bytes.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
@@ -26,8 +27,10 @@ async function bySourceAndBytes({
   return randomBytes(env, byteCount(fields.urlbytes), fields.source, fields.format);
 }
 
-export const toolsRandomRoute = systemRoute(sysToolsRandom, { update: plain });
-export const toolsRandomBytesRoute = systemRoute(sysToolsRandomBytes, { update: bySourceOrBytes });
-export const toolsRandomSourceBytesRoute = systemRoute(sysToolsRandomSourceBytes, {
-  update: bySourceAndBytes,
-});
+export const toolsRandomRoutes: readonly Route[] = [
+  systemRoute(sysToolsRandom, { update: plain }),
+  systemRoute(sysToolsRandomBytes, { update: bySourceOrBytes }),
+  systemRoute(sysToolsRandomSourceBytes, {
+    update: bySourceAndBytes,
+  }),
+];

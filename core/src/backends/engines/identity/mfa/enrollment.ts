@@ -11,7 +11,7 @@ import { badRequest } from '../../../../base/refusal.ts';
 import { entityOfToken, sharedEntity } from '../../../../model/identity/entity.ts';
 import { type MfaMethod, usableMethod } from '../../../../model/identity/mfa/methods.ts';
 import { addSecrets, getSecret, secretKey } from '../../../../model/identity/mfa/secrets.ts';
-import { route } from '../../../../model/logical/context.ts';
+import { type Route, route } from '../../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
@@ -20,46 +20,48 @@ import { newSecret } from './new-secret.ts';
 import type { MfaCall } from './passcode.ts';
 import { type Pending, resume } from './pending.ts';
 
-export const mfaGenerateRoute = route(mfaGenerate, {
-  async update(call) {
-    const token = call.caller?.token;
-    const ofToken = token?.entityId;
-    if (ofToken && !sameNamespace(token.namespace, call.tx.namespace))
-      throw badRequest('entity namespace ID does not match the current namespace ID');
-    const entity = ofToken ? await entityOfToken(call.tx, ofToken) : undefined;
-    return generate(call, call.fields.method_id, entity?.id);
-  },
-});
-
-export const mfaAdminGenerateRoute = route(mfaAdminGenerate, {
-  update: (call) => generate(call, call.fields.method_id, call.fields.entity_id),
-});
-
-export const mfaAdminDestroyRoute = route(mfaAdminDestroy, {
-  async update({ tx, fields: { method_id: methodId, entity_id: entityId } }) {
-    const method = await existingMethod(tx, methodId);
-    if (!entityId) throw badRequest('missing entity ID');
-    await checkEntity(tx, entityId);
-    tx.delete(secretKey(entityId, method.id));
-    return NO_CONTENT;
-  },
-});
-
-export const mfaSelfEnrollRoute = route(mfaSelfEnroll, {
-  async update(call) {
-    const { tx, env, fields } = call;
-    const { key, pending, login, constraints } = await resume(call, fields.mfa_request_id);
-    const method = await existingMethod(tx, fields.mfa_method_id);
-    if (!mayEnroll(constraints, method)) {
-      throw badRequest(
-        'this login cannot enroll in this method: self-enrollment is disabled, the method is not required, or the entity has a secret',
-      );
-    }
-    const { secret, data } = await newSecret(env, method, login.identity.entityId);
-    putJson(tx, key, { ...pending, offered: { ...pending.offered, [method.id]: secret } } satisfies Pending);
-    return { data };
-  },
-});
+export const enrollmentRoutes: readonly Route[] = [
+  route(mfaGenerate, {
+    async update(call) {
+      const token = call.caller?.token;
+      const ofToken = token?.entityId;
+      if (ofToken && !sameNamespace(token.namespace, call.tx.namespace))
+        throw badRequest('entity namespace ID does not match the current namespace ID');
+      const entity = ofToken ? await entityOfToken(call.tx, ofToken) : undefined;
+      return generate(call, call.fields.method_id, entity?.id);
+    },
+  }),
+  route(mfaAdminGenerate, {
+    update: (call) => generate(call, call.fields.method_id, call.fields.entity_id),
+  }),
+  route(mfaAdminDestroy, {
+    async update({ tx, fields: { method_id: methodId, entity_id: entityId } }) {
+      const method = await existingMethod(tx, methodId);
+      if (!entityId) throw badRequest('missing entity ID');
+      await checkEntity(tx, entityId);
+      tx.delete(secretKey(entityId, method.id));
+      return NO_CONTENT;
+    },
+  }),
+  route(mfaSelfEnroll, {
+    async update(call) {
+      const { tx, env, fields } = call;
+      const { key, pending, login, constraints } = await resume(call, fields.mfa_request_id);
+      const method = await existingMethod(tx, fields.mfa_method_id);
+      if (!mayEnroll(constraints, method)) {
+        throw badRequest(
+          'this login cannot enroll in this method: self-enrollment is disabled, the method is not required, or the entity has a secret',
+        );
+      }
+      const { secret, data } = await newSecret(env, method, login.identity.entityId);
+      putJson(tx, key, {
+        ...pending,
+        offered: { ...pending.offered, [method.id]: secret },
+      } satisfies Pending);
+      return { data };
+    },
+  }),
+];
 
 async function generate(
   { tx, env }: MfaCall,

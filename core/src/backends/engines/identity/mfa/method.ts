@@ -14,7 +14,7 @@ import {
   type TotpSettings,
   usableMethod,
 } from '../../../../model/identity/mfa/methods.ts';
-import { route } from '../../../../model/logical/context.ts';
+import { type Route, route } from '../../../../model/logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { inAncestors } from '../../../../model/namespaces/lineage.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
@@ -33,35 +33,34 @@ export function namespaceFields({ namespace }: Pick<ReadTx, 'namespace'>): Json 
   return { namespace_id: namespaceId(namespace), namespace_path: namespacePath(namespace) };
 }
 
-export const mfaMethodsRoute = route(mfaMethods, { list });
-
-export const mfaMethodRoute = route(mfaMethod, { read });
-
-export const mfaTotpMethodsRoute = route(mfaTotpMethods, {
-  list,
-  async update(call) {
-    const { tx, env, fields } = call;
-    const named = (await allMethods(tx)).find(({ name }) => name !== '' && name === fields.method_name);
-    const id = named?.id ?? uuid(env.entropy);
-    await writeMethod(call, id, fields);
-    return { data: { method_id: id } };
-  },
-});
-
-export const mfaTotpMethodRoute = route(mfaTotpMethod, {
-  read,
-  async update(call) {
-    const { tx, fields } = call;
-    if ((await ownMethod(tx, fields.method_id)) === undefined)
-      throw new Refusal(404, 'there is no MFA method with this ID');
-    await writeMethod(call, fields.method_id, fields);
-    return NO_CONTENT;
-  },
-  async delete({ tx, fields }) {
-    if ((await ownMethod(tx, fields.method_id)) !== undefined) await deleteMethod(tx, fields.method_id);
-    return NO_CONTENT;
-  },
-});
+export const methodRoutes: readonly Route[] = [
+  route(mfaMethods, { list }),
+  route(mfaMethod, { read }),
+  route(mfaTotpMethods, {
+    list,
+    async update(call) {
+      const { tx, env, fields } = call;
+      const named = (await allMethods(tx)).find(({ name }) => name !== '' && name === fields.method_name);
+      const id = named?.id ?? uuid(env.entropy);
+      await writeMethod(call, id, fields);
+      return { data: { method_id: id } };
+    },
+  }),
+  route(mfaTotpMethod, {
+    read,
+    async update(call) {
+      const { tx, fields } = call;
+      if ((await ownMethod(tx, fields.method_id)) === undefined)
+        throw new Refusal(404, 'there is no MFA method with this ID');
+      await writeMethod(call, fields.method_id, fields);
+      return NO_CONTENT;
+    },
+    async delete({ tx, fields }) {
+      if ((await ownMethod(tx, fields.method_id)) !== undefined) await deleteMethod(tx, fields.method_id);
+      return NO_CONTENT;
+    },
+  }),
+];
 
 /** Creates the method `id`, or replaces its settings. */
 export async function writeMethod({ tx, env }: MfaCall, id: string, given: Given): Promise<void> {
