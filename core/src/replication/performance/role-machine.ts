@@ -28,12 +28,14 @@ export type RunningRole = PerformancePrimaryRole | PerformanceSecondaryRole | Pe
 /** The node stops its role, commits what `write` writes, and starts the stored role. Only a command gets one. */
 type Change = (reason: string, write: (tx: Tx) => Promise<void>) => Promise<void>;
 
+/** The state while no role runs: the stored role, and what came before it. After an `outage` of the cluster a primary checks for a newer epoch. */
+type Stopped = { readonly row: RoleRow; readonly after?: RunningRole | 'outage' | undefined };
+
 export class PerformanceRoleMachine {
   readonly deps: PerformanceDeps;
   readonly #fencer: SharedDataFencer;
-  /** Open while the node's role is active. Before a role came another one, or an outage of the whole cluster. */
-  readonly #runner = new RoleRunner<RunningRole, RunningRole | 'outage'>((role) => role);
-  #row: RoleRow = DISABLED;
+  /** Holds the machine's one state, and asserts each change of it. It is open while the node's role is active. */
+  readonly #runner = new RoleRunner<RunningRole, Stopped>((role) => ({ row: role.row, after: role }));
 
   constructor(deps: PerformanceDeps) {
     this.deps = deps;
@@ -42,25 +44,25 @@ export class PerformanceRoleMachine {
 
   /** As it was last loaded. A secondary's link changes without a reload. */
   row(): RoleRow {
-    return this.#row;
+    const { role, last } = this.#runner.state;
+    return (role ?? last)?.row ?? DISABLED;
   }
 
   /** Whether this is a former primary that knows of a newer one. */
   isFenced(): boolean {
-    return (
-      this.#row.mode === 'secondary' && this.#row.former !== undefined && this.#fencer.newer !== undefined
-    );
+    const row = this.row();
+    return row.mode === 'secondary' && row.former !== undefined && this.#fencer.newer !== undefined;
   }
 
-  /** The node is starting. `wasDown`: the cluster was not serving, so a primary first checks for a newer epoch. */
+  /** The node is starting. `wasDown`: the cluster was not serving. */
   nodeStarting(wasDown: boolean): void {
-    this.#runner.remember(wasDown ? 'outage' : undefined);
+    this.#runner.remember({ row: this.row(), after: wasDown ? 'outage' : undefined });
   }
 
   /** False on a DR secondary and during a role change. */
   isStarted(): boolean {
     const { kind } = this.#runner.state;
-    return kind === (this.#row.mode === 'disabled' ? 'idle' : 'running') && !this.signal().aborted;
+    return kind === (this.row().mode === 'disabled' ? 'idle' : 'running') && !this.signal().aborted;
   }
 
   running(): RunningRole | undefined {
@@ -78,7 +80,7 @@ export class PerformanceRoleMachine {
   /** For the status, which is served during a role change too. */
   latest(): RunningRole | undefined {
     const { role, last } = this.#runner.state;
-    return last === 'outage' ? undefined : (role ?? last);
+    return last?.after === 'outage' ? undefined : (role ?? last?.after);
   }
 
   signal(): Signal {
@@ -89,16 +91,17 @@ export class PerformanceRoleMachine {
   async load(): Promise<void> {
     const { barrier, dr } = this.deps;
     const isDormant = dr.mode() === 'secondary' || dr.mode() === 'bootstrapping';
-    this.#row = isDormant ? DISABLED : await barrier.read(loadRole);
-    const staysStopped = this.#row.mode === 'disabled' || dr.service() === 'fenced';
-    if (staysStopped && this.#runner.state.last !== 'outage') this.#runner.remember(undefined);
-    if (this.#row.mode !== 'disabled') await this.#fencer.load();
+    const row = isDormant ? DISABLED : await barrier.read(loadRole);
+    const after = this.#runner.state.last?.after;
+    const staysStopped = row.mode === 'disabled' || dr.service() === 'fenced';
+    this.#runner.remember({ row, after: staysStopped && after !== 'outage' ? undefined : after });
+    if (row.mode !== 'disabled') await this.#fencer.load();
   }
 
   /** Starts the role that was loaded. */
   async start(): Promise<void> {
     this.#runner.open();
-    const role = await this.#create(this.#row);
+    const role = await this.#create(this.row());
     if (role === undefined) return this.#runner.remember(undefined);
     // The isolated copy of a drill or restore test has the role, and neither dials nor listens.
     await this.#runner.start(role, async () =>
@@ -115,7 +118,7 @@ export class PerformanceRoleMachine {
     const { barrier, changeRole } = this.deps;
     return this.#runner.command(() => {
       const replaced = command === 'demote' ? this.secondary()?.replacedText() : undefined;
-      const to = mustAllow(this.isFenced() ? 'fenced' : this.#row.mode, command, replaced);
+      const to = mustAllow(this.isFenced() ? 'fenced' : this.row().mode, command, replaced);
       return work((reason, write) =>
         changeRole(reason, () =>
           barrier.transact(async (tx) => {
@@ -172,7 +175,7 @@ export class PerformanceRoleMachine {
         return new PerformancePrimaryRole(deps, row, {
           fencer,
           changeRole,
-          wasDown: this.#runner.state.last === 'outage',
+          wasDown: this.#runner.state.last?.after === 'outage',
         });
       case 'secondary':
         return new PerformanceSecondaryRole(deps, row, await Applier.load(deps.barrier, departures), fencer);
