@@ -57,8 +57,8 @@ export function coreBans(files: readonly File[]): readonly string[] {
 
 /** Module-level state of core that holds no data of a vault, and why. */
 export const MODULE_STATE_ALLOWED: Readonly<Record<string, string>> = {
-  'core/src/base/brief.ts slab': 'an allocator: each byte is handed out once',
-  'core/src/base/brief.ts left': 'the same allocator',
+  'core/src/base/slab.ts slab': 'an allocator: each byte is handed out once',
+  'core/src/base/slab.ts left': 'the same allocator',
   'core/src/requests/kernel/validation/unsupported.ts REFUSED':
     'a constant table of the endpoint declarations, built lazily',
   'core/src/base/x509/signature.ts written': 'a constant table, built lazily',

@@ -10,7 +10,7 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import { type BarrierControl, KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { openKeyring } from '@holdfast/core/storage/barrier/keyring';
 import type { Entry } from '@holdfast/core/storage/engine/engine';
-import { copyPages, readAhead } from '@holdfast/core/storage/ledger/copy/by-rows';
+import { copyInKeyOrder, readAhead } from '@holdfast/core/storage/ledger/copy/by-rows';
 import { env } from './env.ts';
 import type { Plain, Sealed } from './sealer-main.ts';
 
@@ -52,7 +52,7 @@ export async function multiply(
     }
     const keyOf = (n: number) => before + model.nameOf(n) + after;
     const batches = copiesOf(sealer, count, keyOf, (n) => model.copyOf({ key: entry.key, value: plain }, n));
-    const copied = await copyPages({
+    const copied = await copyInKeyOrder({
       source: readAhead(batches, BATCHES_AHEAD),
       target: (copies) => filling.add(copies),
       progress: ({ rows }) => progress(`${before.split('/').at(-2)}: ${rows} of ${count}`),

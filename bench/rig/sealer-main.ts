@@ -1,8 +1,8 @@
 /** A thread that encrypts batches of entries as the barrier does at a commit, each entry under its own nonce. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '@holdfast/core/base/assert';
-import { briefUtf8 } from '@holdfast/core/base/brief';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { slabUtf8 } from '@holdfast/core/base/slab';
 import { sealEnvelope, USE_ENTRY } from '@holdfast/core/storage/barrier/envelope';
 import { handlesOf } from '@holdfast/core/storage/barrier/keyring';
 import { env } from './env.ts';
@@ -17,7 +17,7 @@ assert(handle !== undefined, 'the active key is in the keyring');
 
 parentPort?.on('message', ({ keys, values }: Plain) => {
   const envelopes = values.map((value, n) => {
-    const place = { use: USE_ENTRY, barrierId: id, name: briefUtf8(keys[n] ?? '') } as const;
+    const place = { use: USE_ENTRY, barrierId: id, name: slabUtf8(keys[n] ?? '') } as const;
     return sealEnvelope(handle, active, place, value, env.entropy);
   });
   const sealed: Sealed = { bytes: Buffer.concat(envelopes), lengths: envelopes.map(({ length }) => length) };

@@ -241,7 +241,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'tokens-are-not-synchronized',
-    file: 'replication/sync/run.ts',
+    file: 'replication/sync/merkle-sync.ts',
     find: "const CLASSES: readonly SyncClass[] = ['shared', 'local'];",
     replace: "const CLASSES: readonly SyncClass[] = ['shared'];",
     breaks: 'a resync omits half of the data',

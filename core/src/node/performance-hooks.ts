@@ -5,7 +5,7 @@ import { revokePrefix } from '../model/leases/revoke-prefix.ts';
 import type { Json } from '../model/logical/request.ts';
 import { createLocalMounts } from '../model/mounts/builtin.ts';
 import type { PeerCall, PerformanceHooks } from '../replication/performance/deps.ts';
-import { POSITION_CALL } from '../replication/performance/position.ts';
+import { POSITION_CALL } from '../replication/performance/protocol/position.ts';
 import type { Core } from '../requests/kernel/core.ts';
 import {
   type Handle,

@@ -11,7 +11,7 @@ import { type Feature, type Features, featureKey, isLocalFeature } from '../stor
 import type { DrContext } from './dr/context.ts';
 import { listSecondaries } from './dr/known-secondaries.ts';
 import { type FirstUse, storeFirstUse } from './link/first-use.ts';
-import type { Hello } from './performance/frames.ts';
+import type { Hello } from './performance/protocol/frames.ts';
 import { SECONDARIES } from './performance/rows.ts';
 
 export type VersionGateDeps = {

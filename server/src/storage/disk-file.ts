@@ -2,9 +2,9 @@
 import { close, fdatasync, fstat, ftruncate, read, readSync, write, writeSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
-import { brief } from '@holdfast/core/base/brief';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import { slabBytes } from '@holdfast/core/base/slab';
 import { NoRoom } from '@holdfast/core/storage/engine/engine';
 import type { VolumeFile } from '@holdfast/core/storage/engine/volume';
 import type { DirectReads } from './direct-reads.ts';
@@ -121,7 +121,7 @@ export function borrowedFile(descriptor: number): Pick<VolumeFile, 'read' | 'rea
 }
 
 function readNow(descriptor: number, path: string, offset: number, length: number, room?: Bytes): Bytes {
-  const bytes = room?.subarray(0, length) ?? brief(length);
+  const bytes = room?.subarray(0, length) ?? slabBytes(length);
   try {
     for (let at = 0, count = -1; at < length; at += count) {
       count = readSync(descriptor, bytes, at, length - at, offset + at);

@@ -11,11 +11,11 @@
 
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
-import { briefUtf8 } from '@holdfast/core/base/brief';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
+import { slabUtf8 } from '@holdfast/core/base/slab';
 import {
   assertBatch,
   assertRange,
@@ -411,7 +411,7 @@ class LevelEngine implements StorageEngine {
 function readNow(database: Database, key: Key): Bytes | undefined {
   try {
     // Given a text, the binding cuts a key short whose last letter does not fit its buffer whole.
-    const value = database.getSync<Bytes, Bytes>(briefUtf8(key), SINGLE_READ);
+    const value = database.getSync<Bytes, Bytes>(slabUtf8(key), SINGLE_READ);
     return value && plain(value);
   } catch (error) {
     throw unreadable(error);

@@ -1,6 +1,6 @@
 /** What an invariant may look at. All of it is what really happened, not what the product says of itself. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
-import type { Frame } from '@holdfast/core/replication/performance/frames';
+import type { Frame } from '@holdfast/core/replication/performance/protocol/frames';
 import type { Reply } from '../world/api.ts';
 import type { Phase } from '../world/environment.ts';
 import type { Commit, Standing } from '../world/history.ts';

@@ -1,6 +1,6 @@
 /** Frames as the checkers read them: what was changed on its way is none. */
 import { DR_CODEC, type Frame } from '@holdfast/core/replication/dr/protocol/frames';
-import { CODEC } from '@holdfast/core/replication/performance/frames';
+import { CODEC } from '@holdfast/core/replication/performance/protocol/frames';
 import type { Route } from '../world/network.ts';
 import type { Transmission } from './checker.ts';
 

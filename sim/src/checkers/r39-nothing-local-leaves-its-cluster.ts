@@ -1,5 +1,5 @@
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { Frame } from '@holdfast/core/replication/performance/frames';
+import type { Frame } from '@holdfast/core/replication/performance/protocol/frames';
 import { KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { CANARY } from '../actors/client.ts';
 import { primaryOf } from '../actors/performance/commands.ts';

@@ -1,5 +1,5 @@
 import { toHex } from '@holdfast/core/base/bytes';
-import type { Frame } from '@holdfast/core/replication/performance/frames';
+import type { Frame } from '@holdfast/core/replication/performance/protocol/frames';
 import {
   compareEpochs,
   type RoleRow,

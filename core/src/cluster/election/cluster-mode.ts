@@ -6,7 +6,7 @@ import type { HaMode } from '../../node/ha-mode.ts';
 import { ensureMaterial } from '../../replication/link/enroll/node-material.ts';
 import type { TlsMaterial } from '../../replication/link/network.ts';
 import type { Store } from '../../storage/barrier/store.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { ClusterParts, Election } from './election.ts';
 import { type ClusterState, leadershipOf } from './state.ts';
 
@@ -22,7 +22,7 @@ export class ClusterMode implements HaMode {
   constructor(
     parts: ClusterParts,
     election: Election,
-    ledger: Pick<FollowingLedger, 'catchUp'>,
+    ledger: Pick<StandbyLedger, 'catchUp'>,
     clusterState: () => ClusterState,
   ) {
     this.follower =

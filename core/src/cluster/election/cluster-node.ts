@@ -5,7 +5,7 @@ import { createScope } from '../../base/scope.ts';
 import type { NodeInfo } from '../../model/ha/nodes.ts';
 import { createVault, type Vault, type VaultDeps } from '../../node/vault.ts';
 import { leasedNetwork } from '../../replication/link/leased-network.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import { SealMemory } from '../../storage/seal/seal-memory.ts';
 import { Autopilot } from '../autopilot/autopilot.ts';
@@ -67,7 +67,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
   const election = new Election(parts);
   const { keyProofs = new KeyProofs(), sealMemory = new SealMemory() } = deps.vault;
 
-  async function openInstance(signal: Signal, previous?: FollowingLedger): Promise<Instance> {
+  async function openInstance(signal: Signal, previous?: StandbyLedger): Promise<Instance> {
     const ledger = await storage.openLedger(signal, previous);
     const activeNode = () => activeClusterPort(parts, loop.state.instance);
     const follower = ask === undefined ? ledger : new VersionCheck({ env, ledger, activeNode, ask });

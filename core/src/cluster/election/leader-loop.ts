@@ -12,7 +12,7 @@ import { NODE_ECHO_MS } from '../../base/limits.ts';
 import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
 import type { OwnMemory } from '../../storage/ledger/commit/own-memory.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Lease } from '../lease/lease.ts';
 import { type ClusterParts, type Election, isSealed, whyNotLead } from './election.ts';
 import type { InitRequest } from './init-request.ts';
@@ -22,7 +22,7 @@ import { assertTransition, type ClusterState, type Instance, type Leading, leade
 export type LeaderLoopDeps = ClusterParts & {
   readonly election: Election;
   /** Opens a sealed vault. Its ledger is told what `previous` has seen, to detect lost commits. */
-  readonly openInstance: (signal: Signal, previous?: FollowingLedger) => Promise<Instance>;
+  readonly openInstance: (signal: Signal, previous?: StandbyLedger) => Promise<Instance>;
 };
 
 /** A lease to lead with. `own` is what the previous vault wrote below own/, when the node restarts with the same lease. */
@@ -237,7 +237,7 @@ export class LeaderLoop {
     }
   }
 
-  async #reopen(previous: FollowingLedger, rootKey: Bytes | undefined, signal: Signal): Promise<Instance> {
+  async #reopen(previous: StandbyLedger, rootKey: Bytes | undefined, signal: Signal): Promise<Instance> {
     const { openInstance, failures, timer } = this.#deps;
     for (; ; await timer.wait(signal)) {
       try {

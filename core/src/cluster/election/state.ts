@@ -1,11 +1,11 @@
 import { legalTransitions } from '../../base/transitions.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
 import type { NodeVault } from '../../node/vault.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Leadership } from './leadership.ts';
 
 /** A vault with its ledger. It leads at most once: stepping down replaces it. */
-export type Instance = { readonly vault: NodeVault; readonly ledger: FollowingLedger; readonly ha: HaMode };
+export type Instance = { readonly vault: NodeVault; readonly ledger: StandbyLedger; readonly ha: HaMode };
 
 export type Leading = { readonly instance: Instance; readonly leadership: Leadership };
 

@@ -1,12 +1,12 @@
 /** What the leader election needs of a cluster's storage. A shared engine gives it, and so does the replica of a Raft member. */
 import type { Env, Signal } from '../../base/env.ts';
 import type { FencingToken, RowEngine } from '../../storage/engine/engine.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import { followLedger } from '../../storage/ledger/open.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 
 export interface ClusterStorage {
   /** For each vault in turn. `previous` is closed, and knows which commits a database may have lost. */
-  openLedger(signal: Signal, previous?: FollowingLedger): Promise<FollowingLedger>;
+  openLedger(signal: Signal, previous?: StandbyLedger): Promise<StandbyLedger>;
   /** As those of `StorageEngine`. */
   acquire(): Promise<FencingToken>;
   retreat(): void;

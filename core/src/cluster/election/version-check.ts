@@ -9,7 +9,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { withDeadline } from '../../base/scope.ts';
 import type { Key } from '../../storage/engine/engine.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { ActiveNode, AskVersion } from './commit-version.ts';
 
 /** After that the storage is read whatever the version is, so a node without a quorum stops serving, ms. */
@@ -22,7 +22,7 @@ export const BACKOFF_MS = 1000;
 
 export type VersionCheckDeps = {
   readonly env: Pick<Env, 'clock' | 'timers' | 'metrics'>;
-  readonly ledger: Pick<FollowingLedger, 'catchUp' | 'head'>;
+  readonly ledger: Pick<StandbyLedger, 'catchUp' | 'head'>;
   /** Undefined while this node knows of none that it can reach. */
   readonly activeNode: () => ActiveNode | undefined;
   readonly ask: AskVersion;
@@ -52,7 +52,7 @@ export class VersionCheck {
     this.#deps = deps;
   }
 
-  /** As `FollowingLedger.catchUp`. */
+  /** As `StandbyLedger.catchUp`. */
   async catchUp(ownKeys: readonly Key[]): Promise<Values> {
     const { env, ledger, activeNode } = this.#deps;
     const last = this.#last;

@@ -13,7 +13,7 @@ import { fingerprint, knows } from '../../storage/seal/seal-config.ts';
 import type { SealEntries } from '../../storage/seal/seal-entries.ts';
 import type { Quorum } from '../../storage/seal/sealed-root-key.ts';
 import type { WrappedCopy } from '../../storage/seal/wrapped-root-key.ts';
-import type { SealProof } from './join-protocol.ts';
+import type { SealProof } from './join/join-protocol.ts';
 
 type Submitted = { readonly share: Bytes; readonly options: UnsealOptions };
 

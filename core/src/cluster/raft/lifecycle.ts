@@ -14,7 +14,7 @@ import { convert } from './conversion.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 import { HeldKeys } from './held-keys.ts';
 import type { Member, RaftHost } from './host.ts';
-import type { Joiner } from './joiner.ts';
+import type { Joiner } from './join/joiner.ts';
 import {
   closeLocalVault,
   type LocalVault,

@@ -1,7 +1,7 @@
 /** A node with data never joins. If its `retry_join` names a node of another cluster, both were initialized by mistake. */
 import type { Env, Signal } from '../../base/env.ts';
 import type { JoinTarget } from '../../model/ha/join-target.ts';
-import type { LeaderClient } from './leader-client.ts';
+import type { LeaderClient } from './join/leader-client.ts';
 
 /** Between two rounds, ms: doubled from the first to the last. */
 const PAUSE_MS_MIN = 2000;

@@ -9,11 +9,11 @@ import type { Elsewhere, HttpAnswer, RequestHead } from '../../requests/kernel/a
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import { SealMemory } from '../../storage/seal/seal-memory.ts';
-import { Admission } from './admission.ts';
 import { EmbeddedStore } from './embedded-store.ts';
 import { firstState } from './first-state.ts';
 import type { RaftHost } from './host.ts';
-import { JoinRequests } from './join-requests.ts';
+import { Admission } from './join/admission.ts';
+import { JoinRequests } from './join/join-requests.ts';
 import { Lifecycle } from './lifecycle.ts';
 import type { LocalVaultDeps } from './local-vault.ts';
 import type { RaftSettings } from './self.ts';

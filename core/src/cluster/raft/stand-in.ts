@@ -2,7 +2,7 @@
 import { Refusal } from '../../base/refusal.ts';
 import type { SealStandIn, SealStatus } from '../../storage/seal/control.ts';
 import type { HeldKeys } from './held-keys.ts';
-import type { Joiner } from './joiner.ts';
+import type { Joiner } from './join/joiner.ts';
 import { type Lifecycle, REMOVED } from './lifecycle.ts';
 import { CONNECTING_MS } from './local-vault.ts';
 

@@ -3,7 +3,7 @@ import { legalTransitions } from '../../base/transitions.ts';
 import type { ClusterNode } from '../election/cluster-node.ts';
 import type { HeldKeys } from './held-keys.ts';
 import type { Member } from './host.ts';
-import type { Joiner } from './joiner.ts';
+import type { Joiner } from './join/joiner.ts';
 import type { EmptyVault, LocalVault } from './local-vault.ts';
 import type { MemberData } from './member-data.ts';
 

@@ -1,8 +1,8 @@
 /** A commit as the log of a Raft cluster holds it: a frame of the embedded store, and its hash (docs/formats/raft-log.md). */
 
-import { briefConcat } from '../../base/brief.ts';
 import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
+import { slabConcat } from '../../base/slab.ts';
 import type { Write } from '../../storage/engine/engine.ts';
 import type { Content } from '../../storage/ledger/content.ts';
 import { decodeFrame, encodeFrame, HEAD } from '../../storage/ledger/folder/frame.ts';
@@ -100,7 +100,7 @@ export function encodeCommit(
   const first = head.index + 1 - records.length;
   const frame = encodeFrame({ kind: 'records', oldest, first, records, rows }).subarray(FRAME_HEADER_BYTES);
   const hash = sha256(frame);
-  const bytes = briefConcat(frame, hash);
+  const bytes = slabConcat(frame, hash);
   return { bytes, position: positionAfter(position, { command, hash: toHex(hash), size: bytes.length }) };
 }
 

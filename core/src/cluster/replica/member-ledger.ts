@@ -5,10 +5,10 @@ import { Fault, NotActive, Refusal } from '../../base/refusal.ts';
 import type { FencingToken, Key } from '../../storage/engine/engine.ts';
 import type { Content } from '../../storage/ledger/content.ts';
 import { EngineLedger } from '../../storage/ledger/engine-ledger.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import type { MemberView } from '../../storage/ledger/member/view.ts';
 import type { IndexPages } from '../../storage/ledger/pages/index-pages.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { Follower } from './follower.ts';
 import { isPrepared, notPrepared, prepareSwap } from './swap.ts';
@@ -36,7 +36,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     this.#machine = deps.local.machine;
   }
 
-  forVault(): FollowingLedger {
+  forVault(): StandbyLedger {
     return {
       ...this.parts,
       member: this.#deps.view,
@@ -113,7 +113,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
 
   abortSwap(): Promise<void> {
     return this.#machine.exclusive(async () => {
-      if (this.hasAbandonedSwap) await this.#mustWrite().order({ kind: 'abort' });
+      if (this.hasAbandonedSwap) await this.#mustWrite().propose({ kind: 'abort' });
     });
   }
 

@@ -9,9 +9,9 @@ import { createScope, orAborted } from '../../base/scope.ts';
 import type { FencingToken } from '../../storage/engine/engine.ts';
 import type { FileExport } from '../../storage/ledger/copy/by-files.ts';
 import { exportGeneration } from '../../storage/ledger/copy/files/member-generation.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
 import type { MemberStore } from '../../storage/ledger/member/store.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import { CheckRequests } from './check-requests.ts';
 import type { CommitLog } from './commit-log.ts';
 import { Copier } from './copier.ts';
@@ -93,7 +93,7 @@ export class Replica implements ReplicaService {
   }
 
   /** For each vault in turn. The first call waits until the store has caught up with a quorum. */
-  async openLedger(signal: Signal): Promise<FollowingLedger> {
+  async openLedger(signal: Signal): Promise<StandbyLedger> {
     const parts = await orAborted(this.#opening, signal);
     await orAborted(orAborted(this.#caughtUp.promise, this.#scope.signal), signal);
     await this.#lent?.close();

@@ -28,7 +28,7 @@ export async function prepareSwap(writer: Writer, staged: StateMachine): Promise
   const { head, rows } = staged.content;
   await local.store.sync(rows.generation);
   const swap = await writer.machine.exclusive(async () => {
-    await writer.order({ kind: 'prepare', source: peers.selfId, root: head.root });
+    await writer.propose({ kind: 'prepare', source: peers.selfId, root: head.root });
     const { swap: announced } = local.position;
     assert(announced !== undefined, 'a prepare commit announces a swap');
     await local.store.setPrepared({

@@ -88,7 +88,7 @@ export class Writer {
    * work that runs in `exclusive`, as are the next three.
    */
   async announce(): Promise<void> {
-    await this.order({ kind: 'takeover' }).catch((error: unknown) => {
+    await this.propose({ kind: 'takeover' }).catch((error: unknown) => {
       if (!(error instanceof NoRoom)) throw error;
     });
   }
@@ -106,7 +106,7 @@ export class Writer {
   }
 
   /** A commit that changes no entry. */
-  order(command: Command): Promise<void> {
+  propose(command: Command): Promise<void> {
     const { local } = this.deps;
     return this.#append(command, NO_CHANGES, this.machine.content, 'urgent', (position) =>
       local.commit([], position),
@@ -139,7 +139,7 @@ export class Writer {
   /** As `StorageEngine.compact`, on every node. It waits for those that are down. */
   async compact(): Promise<boolean> {
     const { local, log, nodes } = this.deps;
-    await this.machine.exclusive(() => this.order({ kind: 'compact' }));
+    await this.machine.exclusive(() => this.propose({ kind: 'compact' }));
     const { compact } = local.position;
     const isDone = ({ status }: Peer) =>
       status !== undefined && status.compacted >= compact && status.copy === undefined;
@@ -166,7 +166,7 @@ export class Writer {
     const { local, log } = this.deps;
     const { machine } = this;
     if (machine.failure !== undefined) throw machine.failure;
-    if (!this.#isAnnounced && command.kind !== 'takeover') await this.order({ kind: 'takeover' });
+    if (!this.#isAnnounced && command.kind !== 'takeover') await this.propose({ kind: 'takeover' });
     const { bytes, position } = encodeCommit(local.position, command, changes, content, machine.sha256);
     try {
       await local.store.checkRoom(content.rows.generation, bytes.length, need);

@@ -1,7 +1,7 @@
 /** What the kernel, sys/* and the replication link know about this node's position in its HA cluster. */
 
 import { Refusal } from '../../base/refusal.ts';
-import type { FollowingLedger } from '../../storage/ledger/following-ledger.ts';
+import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Member, NodeInfo } from './nodes.ts';
 
 /** The request was a read, or did not start. */
@@ -12,7 +12,7 @@ export class DatabaseUnreachable extends Refusal {
 }
 
 /** What a standby node needs to serve reads. */
-export type Follower = Pick<FollowingLedger, 'catchUp'> & {
+export type Follower = Pick<StandbyLedger, 'catchUp'> & {
   /** On a DR primary: for how long from now on the active node has granted reads, or 0. */
   readGrantMs(): number;
 };

@@ -18,16 +18,16 @@ import {
 } from './commands/secondary.ts';
 import { Conflicts } from './conflicts.ts';
 import type { PerformanceDeps } from './deps.ts';
-import type { Hello } from './frames.ts';
-import { undecidedFilters } from './lost-filters.ts';
+import { undecidedFilters } from './filters/lost-filters.ts';
+import { filterPurge } from './filters/withheld.ts';
 import { awaitFilterCover } from './primary/filter-cover.ts';
+import type { Hello } from './protocol/frames.ts';
 import { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
 import type { CallResult } from './secondary/secondary-role.ts';
 import { healthOf, statusOf } from './status.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
-import { filterPurge } from './withheld.ts';
 
 export class Performance {
   readonly roles: PerformanceRoleMachine;

@@ -28,7 +28,8 @@ import { PURGE_KEY } from '../sync/purge.ts';
 import { departuresBy } from './departures/detect.ts';
 import { addDeparture } from './departures/rows.ts';
 import type { PerformanceDeps } from './deps.ts';
-import { GAP_KEY } from './gap.ts';
+import { GAP_KEY } from './filters/gap.ts';
+import { withheldMounts } from './filters/withheld.ts';
 import {
   breakTimeline,
   EPOCHS_KEY,
@@ -41,7 +42,6 @@ import {
   storeRole,
 } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
-import { withheldMounts } from './withheld.ts';
 
 const ROWS_PER_PAGE = 500;
 

@@ -15,7 +15,7 @@ import { RoleRunner } from '../skeleton/role-runner.ts';
 import { Departures } from './departures/departures.ts';
 import type { ChangeRole, PerformanceDeps } from './deps.ts';
 import { SharedDataFencer } from './fencing/fencer.ts';
-import { updatePauseFeature } from './paused-links.ts';
+import { updatePauseFeature } from './filters/paused-links.ts';
 import { PerformancePrimaryRole } from './primary/primary-role.ts';
 import { type Command, mustAllow, OWN_CHANGES } from './role.ts';
 import { DISABLED, loadRole, type RoleRow } from './rows.ts';

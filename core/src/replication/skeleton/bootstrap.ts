@@ -18,7 +18,7 @@ import type { Entry } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../storage/seal/seal-config.ts';
 import { RefusedByPrimary } from '../link/dial.ts';
-import { NotConverging } from '../sync/run.ts';
+import { NotConverging } from '../sync/merkle-sync.ts';
 import { carryOwnRows } from './carry-own-rows.ts';
 import type { SkeletonDeps } from './deps.ts';
 import { sealRowsFor } from './own-seal.ts';

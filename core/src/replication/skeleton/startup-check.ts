@@ -87,7 +87,7 @@ export class StartupCheck {
   }
 
   /** As `answered`, for a primary that keeps its connections through a pause. */
-  heard(id: string): void {
+  frameReceived(id: string): void {
     // This frame may be the first event after the pause.
     void this.settled();
     if (this.#env.clock.monotonic() - this.#resumed >= BUFFERED_MS) this.answered(id);

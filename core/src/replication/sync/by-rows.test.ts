@@ -6,8 +6,8 @@ import { createScope } from '../../base/scope.ts';
 import { contents, open, tamper, write } from '../../storage/ledger/testing/world.ts';
 import { SyncRequests } from './client.ts';
 import type { SyncRequest } from './frames.ts';
+import { runSync } from './merkle-sync.ts';
 import { newProgress } from './progress.ts';
-import { runSync } from './run.ts';
 import { serveSyncRequest } from './server.ts';
 
 const ENTRIES = 2500;

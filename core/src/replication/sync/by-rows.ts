@@ -7,7 +7,7 @@
  *   -    The result is a mixture of the primary's states, and is unchecked. The caller finishes it, and compares Merkle roots.
  */
 import type { Env, Signal } from '../../base/env.ts';
-import { copyPages, type RowSource } from '../../storage/ledger/copy/by-rows.ts';
+import { copyInKeyOrder, type RowSource } from '../../storage/ledger/copy/by-rows.ts';
 import type { Following } from '../../storage/ledger/ledger.ts';
 import { SCAN_BYTES_MAX, type SyncClass } from './frames.ts';
 import { type CopySource, Throttle } from './source.ts';
@@ -52,7 +52,7 @@ export async function copyByRows(
     progress.done = Math.floor((received + indexed) / 2);
   };
   const { key, entries } = await filling.last();
-  const { rows } = await copyPages({
+  const { rows } = await copyInKeyOrder({
     source: scan,
     from: { key, rows: entries, bytes: 0 },
     target: (page) => filling.add(page).then(() => throttle.count(page)),

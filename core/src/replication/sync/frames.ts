@@ -67,7 +67,6 @@ const SCAN_REQUEST = frame(24, 'scan-request', { id, after: key, bytes: number }
 export type ScanRequest = Of<typeof SCAN_REQUEST>;
 /** Entries that the primary has now; keys it no longer has are absent. `more`: another part follows. */
 const ENTRIES_ANSWER = frame(19, 'entries-answer', { id, entries: list(FETCH_KEYS_MAX, ENTRY), more: flag });
-export type EntriesAnswer = Of<typeof ENTRIES_ANSWER>;
 
 /** WAL entries from `index` on, outside of streaming: the writes made while the tries were compared. */
 const LOG_REQUEST = frame(20, 'log-request', { id, index: number });

@@ -31,11 +31,11 @@ import { asksForHelp, type HelpDeps } from './matrix/help.ts';
 import { auditRecord, hasEffect, newPass, type Pass } from './matrix/pass.ts';
 import { runFailed, runMatrix } from './matrix/run-matrix.ts';
 import type { Charge } from './quotas/rate-counts.ts';
-import { type RateLimits, refuseOverLimit, type Verdict } from './quotas/rate-limits.ts';
+import { type RateDecision, type RateLimits, refuseOverLimit } from './quotas/rate-limits.ts';
 import { auditEarlyRefusal } from './response/early-refusal.ts';
 import { outcomeUnknown, underLeadership } from './response/leadership-loss.ts';
 import { answerOf, errorAnswer, refusalOf } from './response/respond.ts';
-import { admit, admitUnderLease, follow, routingFacts } from './routing/admission.ts';
+import { admit, admitUnderLease, enforceRouting, routingFacts } from './routing/admission.ts';
 import type { Gate, StepAside } from './routing/gate.ts';
 import { type Located, locate, systemDeclaration } from './routing/locate-target.ts';
 import { handOver, reroute } from './routing/reroute.ts';
@@ -55,7 +55,7 @@ export type Thread = {
 } & (
   | { readonly kind: 'main'; readonly gate: Gate }
   /** All workers together are one request inside the gate. The main thread keeps the counts of the rate limits. */
-  | { readonly kind: 'worker'; countRequest(charges: readonly Charge[]): Promise<Verdict> }
+  | { readonly kind: 'worker'; countRequest(charges: readonly Charge[]): Promise<RateDecision> }
 );
 
 /** What a serving scope adds for the requests of clients. */
@@ -96,7 +96,7 @@ class Call {
   /** Defined for a standby read. */
   #standby: ReadSource | undefined;
   /** Defined once a rate limit has let it through, on this thread or on a worker. */
-  #rateHeaders: Verdict['headers'] | undefined;
+  #rateHeaders: RateDecision['headers'] | undefined;
   /** Defined once it has entered the matrix. */
   #pass: Pass | undefined;
 
@@ -211,9 +211,9 @@ class Call {
     const read: Store['read'] = (reading) => this.#store.read(reading);
     const charges = limits.isIdle() ? [] : await limits.chargesOf({ core, router, read }, request);
     if (charges.length === 0) return undefined;
-    const verdict = thread.kind === 'main' ? limits.take(charges) : await thread.countRequest(charges);
-    if (verdict.refusedBy !== undefined) return refuseOverLimit({ core, read }, request, verdict);
-    this.#rateHeaders = verdict.headers;
+    const decision = thread.kind === 'main' ? limits.take(charges) : await thread.countRequest(charges);
+    if (decision.refusedBy !== undefined) return refuseOverLimit({ core, read }, request, decision);
+    this.#rateHeaders = decision.headers;
     return undefined;
   }
 
@@ -248,7 +248,7 @@ class Call {
     } catch (thrown) {
       // `auditFailed` records a failure of this write.
       await pass.requestLine?.catch(() => undefined);
-      follow(core, reroute(pass, thrown));
+      enforceRouting(core, reroute(pass, thrown));
       const failure = pass.standby ? thrown : await underLeadership(pass, afterIntent(pass, thrown));
       const refusal = await runFailed(pass, refusalOf(core, request, failure));
       sampleRoute(pass, begun);

@@ -14,7 +14,7 @@ import type { SharedIndex } from '../../storage/ledger/pages/shared-index.ts';
 import type { Core, CoreConfig } from '../kernel/core.ts';
 import type { NewLease } from '../kernel/quotas/lease-quotas.ts';
 import type { Charge } from '../kernel/quotas/rate-counts.ts';
-import type { Verdict } from '../kernel/quotas/rate-limits.ts';
+import type { RateDecision } from '../kernel/quotas/rate-limits.ts';
 import type { RingMark } from './change-ring.ts';
 import type { Channel } from './channel.ts';
 
@@ -73,7 +73,7 @@ export type WriterCalls = {
   indexHeader(): Promise<string | undefined>;
   /** As `AuditBroker.writeRelayed`. */
   audit(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
-  countRequest(charges: readonly Charge[]): Promise<Verdict>;
+  countRequest(charges: readonly Charge[]): Promise<RateDecision>;
   /** As `LeaseQuotas.reserve`, for leases that take no room. */
   checkLeases(leases: readonly NewLease[], path: string): Promise<void>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;

@@ -2,9 +2,10 @@
  * A worker's reads of stored values. Where the writer shares the pages of its Merkle index, the worker checks a value itself
  * (R6), and the writer only fetches the row. Whatever is in doubt is read and checked by the writer.
  */
-import { briefUtf8 } from '../../base/brief.ts';
+
 import { type Bytes, equalConstantTime } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 import type { Key } from '../../storage/engine/engine.ts';
 import { keyClassOf } from '../../storage/ledger/layout/rows.ts';
 import { DamagedPage, type Pages } from '../../storage/ledger/pages/pages.ts';
@@ -43,7 +44,7 @@ export class PageReads {
 
   async #checked(key: Key, pages: Pages, marks: Marks): Promise<Bytes | undefined> {
     const { env, writer } = this.#deps;
-    const keyHash = env.crypto.sha256(briefUtf8(key));
+    const keyHash = env.crypto.sha256(slabUtf8(key));
     try {
       if (!marks.has(keyHash)) {
         const expected = await pages.find(keyHash);

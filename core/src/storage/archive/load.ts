@@ -41,7 +41,7 @@ export class Load implements StateSink {
   }
 
   async records(records: readonly EncodedRecord[]): Promise<void> {
-    if (this.#filling === undefined) return this.#ledger.patchRecords(records);
+    if (this.#filling === undefined) return this.#ledger.patchFromWal(records);
     // Copies: a view would keep the whole piece of the file that it came in.
     this.#waiting.push(records.map((record) => ({ ...record, bytes: new Uint8Array(record.bytes) })));
     for (const { bytes } of records) this.#waitingBytes += bytes.length;
@@ -56,6 +56,6 @@ export class Load implements StateSink {
   async #endFilling(): Promise<void> {
     await this.#filling?.finish(() => undefined);
     this.#filling = undefined;
-    for (const records of this.#waiting.splice(0)) await this.#ledger.patchRecords(records);
+    for (const records of this.#waiting.splice(0)) await this.#ledger.patchFromWal(records);
   }
 }

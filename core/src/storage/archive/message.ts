@@ -2,10 +2,11 @@
  * The messages that make up the state of a snapshot: each a name and bytes, in the form in which other tools for
  * snapshots read them (length-delimited protocol buffers with field 1, a text, and field 2, bytes).
  */
-import { briefUtf8 } from '../../base/brief.ts';
+
 import { type Bytes, concat, EMPTY, text } from '../../base/bytes.ts';
 import { FRAME_KEY_BYTES_MAX, RECORD_BYTES_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 
 export type Message = { readonly name: string; readonly value: Bytes };
 
@@ -20,7 +21,7 @@ const VARINT_BYTES_MAX = 5;
 
 /** The messages behind each other, in one allocation. */
 export function encodeMessages(messages: readonly Message[]): Bytes {
-  const names = messages.map(({ name }) => briefUtf8(name));
+  const names = messages.map(({ name }) => slabUtf8(name));
   const sizes = messages.map(
     ({ value }, n) => fieldBytes(names[n] ?? EMPTY) + (value.length === 0 ? 0 : fieldBytes(value)),
   );

@@ -7,9 +7,10 @@
  * A key that was written while its page was read may have either value there. It is left out of the page, since its WAL entry is
  * in the snapshot.
  */
-import { briefUtf8 } from '../../base/brief.ts';
+
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 import { DamagedData, type Entry, type Key } from '../engine/engine.ts';
 import { compareKeys } from '../engine/key-order.ts';
 import type { EncodedRecord } from '../ledger/ledger.ts';
@@ -63,7 +64,7 @@ export class ScanCheck {
     const last = page.at(-1)?.key;
     for (const { key, value, was } of decodeRecord(record.bytes).ops) {
       if (compareKeys(key, this.#after) <= 0 || this.#written.has(key)) continue;
-      const keyHash = this.#sha256(briefUtf8(key));
+      const keyHash = this.#sha256(slabUtf8(key));
       if (was !== undefined) addEntry(this.#balance, -1, keyHash, was);
       if (last === undefined || compareKeys(key, last) <= 0) this.#written.add(key);
       else if (value !== undefined) addEntry(this.#balance, 1, keyHash, this.#sha256(value));

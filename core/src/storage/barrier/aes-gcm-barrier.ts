@@ -4,12 +4,12 @@
  * The keyring is an entry like others and changes only within transactions; memory follows what was committed.
  */
 import { assert } from '../../base/assert.ts';
-import { briefUtf8 } from '../../base/brief.ts';
 import { type Bytes, EMPTY, equalConstantTime, toHex, utf8, wipe } from '../../base/bytes.ts';
 import { uuid } from '../../base/ids.ts';
 import { TRANSACTION_RETRIES_MAX } from '../../base/limits.ts';
 import { LARGE_BYTES, type Pace, paceOf } from '../../base/pace.ts';
 import { badRequest, Fault, sealedRefusal } from '../../base/refusal.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 import type { LedgerEnv } from '../ledger/env.ts';
 import { nextEpoch } from '../ledger/epochs.ts';
 import {
@@ -521,7 +521,7 @@ class AesGcmBarrier implements BarrierControl {
     for (const [key, value] of tx.writes) {
       if (value === undefined || UNENCRYPTED_KEYS.has(key) || key.startsWith('own/')) continue;
       if (this.#keyring !== keyring) return undefined;
-      ledgerTx.put(key, this.#sealFor(USE_ENTRY, briefUtf8(key), value, keyringFor(keyring, key)));
+      ledgerTx.put(key, this.#sealFor(USE_ENTRY, slabUtf8(key), value, keyringFor(keyring, key)));
       await pace();
     }
     return keyring;
@@ -550,7 +550,7 @@ class AesGcmBarrier implements BarrierControl {
         } else if (key.startsWith('own/')) {
           ledgerTx.put(key, this.#sealOwn(key, value, active));
         } else if (sealedAhead !== active) {
-          ledgerTx.put(key, this.#sealFor(USE_ENTRY, briefUtf8(key), value, keyringFor(active, key)));
+          ledgerTx.put(key, this.#sealFor(USE_ENTRY, slabUtf8(key), value, keyringFor(active, key)));
           sealed += 1;
         }
       }

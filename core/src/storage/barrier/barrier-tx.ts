@@ -1,11 +1,11 @@
 /** One attempt at a transaction: logical keys and plaintext above, a ledger transaction below. */
 import { assert } from '../../base/assert.ts';
-import { briefUtf8 } from '../../base/brief.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { LARGE_BYTES, paceOf } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 import type { LedgerEnv } from '../ledger/env.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
@@ -150,7 +150,7 @@ export class BarrierTx implements Tx {
     const handle = key.startsWith('own/') ? keyring.own : keyring.handles.get(term ?? -1);
     // Committed a moment ago by what rotated the key: memory is about to follow.
     if (term !== undefined && handle === undefined) throw new Conflict('the entry is under a newer key');
-    const place: Place = { use: USE_ENTRY, barrierId: keyring.id, name: briefUtf8(key) };
+    const place: Place = { use: USE_ENTRY, barrierId: keyring.id, name: slabUtf8(key) };
     const value = handle && openEnvelope(handle, place, stored);
     if (value === undefined)
       throw new Fault('a stored entry cannot be decrypted: it is damaged or belongs to another barrier');

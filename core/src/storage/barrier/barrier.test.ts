@@ -893,7 +893,7 @@ describe('a follower', () => {
     };
     const [left, right] = [await branch('left'), await branch('right')];
     await right.ledger.beginRepair();
-    await right.ledger.patchRecords(await left.ledger.read(1, 1e9));
+    await right.ledger.patchFromWal(await left.ledger.read(1, 1e9));
     await right.ledger.settle(left.ledger.head());
     await right.barrier.reloadKeyring();
     assert.equal(await get(right.barrier, 'own/mine'), 'right');
@@ -907,7 +907,7 @@ describe('a follower', () => {
     await put(barrier, 'shared/a', 'of the old cluster');
     const staged = await ledger.stage();
     await staged.beginRepair();
-    await staged.patchRecords(await primary.ledger.read(1, 1e9));
+    await staged.patchFromWal(await primary.ledger.read(1, 1e9));
     await staged.settle(primary.ledger.head());
     const beside = barrier.over(staged);
     assert.equal(beside.sealed(), true);

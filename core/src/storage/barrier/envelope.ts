@@ -9,10 +9,11 @@
  * Nonces are random. A key is rotated long before 2^32 encryptions, which keeps the chance of two equal nonces
  * below 2^-32 (NIST SP 800-38D, 8.3); a new epoch always has a new key.
  */
-import { brief } from '../../base/brief.ts';
+
 import type { Bytes } from '../../base/bytes.ts';
 import type { AeadKey } from '../../base/crypto.ts';
 import type { Entropy } from '../../base/env.ts';
+import { slabBytes } from '../../base/slab.ts';
 
 const VERSION = 1;
 const TERM_BYTES = 4;
@@ -40,7 +41,7 @@ export function sealEnvelope(
   const nonce = entropy.bytes(NONCE_BYTES);
   const start = HEADER_BYTES + NONCE_BYTES;
   // Only ciphertext enters it.
-  const envelope = brief(start + plaintext.length + TAG_BYTES);
+  const envelope = slabBytes(start + plaintext.length + TAG_BYTES);
   envelope.set(header);
   envelope.set(nonce, HEADER_BYTES);
   key.seal(
@@ -72,7 +73,7 @@ export function openEnvelope(key: AeadKey, place: Place, envelope: Bytes): Bytes
 
 function additionalData(header: Bytes, { use, barrierId, name }: Place): Bytes {
   // None of it is secret: the storage has the names in clear.
-  const data = brief(1 + HEADER_BYTES + barrierId.length + name.length);
+  const data = slabBytes(1 + HEADER_BYTES + barrierId.length + name.length);
   data[0] = use;
   data.set(header, 1);
   data.set(barrierId, 1 + HEADER_BYTES);

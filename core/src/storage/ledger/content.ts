@@ -1,7 +1,7 @@
 /** The durable content of one generation. It never changes: a draft (`draft.ts`) gives the next one. */
 
-import { brief } from '../../base/brief.ts';
 import { type Bytes, toHex } from '../../base/bytes.ts';
+import { slabBytes } from '../../base/slab.ts';
 import type { Write } from '../engine/engine.ts';
 import type { Features } from './features.ts';
 import { encodeDocument, RowKeys } from './layout/rows.ts';
@@ -61,7 +61,7 @@ export function rootsOf(
   local: Trie,
   sha256: Sha256,
 ): Pick<Head, 'root' | 'sharedRoot' | 'localRoot'> {
-  const both = brief(64);
+  const both = slabBytes(64);
   both.set(shared.root);
   both.set(local.root, 32);
   return { root: toHex(sha256(both)), sharedRoot: toHex(shared.root), localRoot: toHex(local.root) };

@@ -7,9 +7,9 @@
  *   -   The base never changes, so a draft that fails is simply dropped.
  */
 import { assert } from '../../base/assert.ts';
-import { briefUtf8 } from '../../base/brief.ts';
 import { type Bytes, EMPTY, fromHex } from '../../base/bytes.ts';
 import type { Steps } from '../../base/pace.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 import type { Key, StorageEngine, Write } from '../engine/engine.ts';
 import { type Content, headRow, rootsOf } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
@@ -67,7 +67,7 @@ export class IndexDraft<B extends Backing = Backing> {
   }
 
   has(key: Key): boolean {
-    return this.#edits[replicatedClassOf(key)].get(this.sha256(briefUtf8(key))) !== undefined;
+    return this.#edits[replicatedClassOf(key)].get(this.sha256(slabUtf8(key))) !== undefined;
   }
 
   /** `undefined` deletes. Returns the hash of the value that it replaces. */
@@ -81,7 +81,7 @@ export class IndexDraft<B extends Backing = Backing> {
   /** The part of `write` that changes the Merkle index. */
   setHash(key: Key, valueHash: Bytes | undefined): Bytes | undefined {
     const edit = this.#edits[replicatedClassOf(key)];
-    const keyBytes = briefUtf8(key);
+    const keyBytes = slabUtf8(key);
     const keyHash = this.sha256(keyBytes);
     const was = valueHash === undefined ? edit.delete(keyHash) : edit.set(keyHash, valueHash);
     this.changes += 1;

@@ -262,7 +262,7 @@ export interface Following {
   /** The filling of a staged ledger that is being repaired and holds nothing yet, the same until it is finished. */
   filling(): Filling | undefined;
   /** Applies records of the source without checking `was` or the chain to the local head. Only while repairing. */
-  patchRecords(records: readonly EncodedRecord[]): Promise<void>;
+  patchFromWal(records: readonly EncodedRecord[]): Promise<void>;
   /**
    * Ends the repair at the source's `head`: throws Divergence unless the local roots equal its roots. The log
    * begins anew behind that head.

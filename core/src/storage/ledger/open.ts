@@ -4,12 +4,12 @@ import type { FencingToken, RowEngine, StorageEngine } from '../engine/engine.ts
 import { emptyContent } from './content.ts';
 import { EngineLedger } from './engine-ledger.ts';
 import type { LedgerEnv } from './env.ts';
-import type { FollowingLedger, Seen } from './following-ledger.ts';
 import { Generations } from './layout/generations.ts';
 import { layoutOf } from './layout/layout-of.ts';
 import { RowLayout } from './layout/row-layout.ts';
 import type { Ledger } from './ledger.ts';
 import { SharedLedger } from './shared-ledger.ts';
+import type { Seen, StandbyLedger } from './standby-ledger.ts';
 import { StateMachine } from './state-machine.ts';
 
 /**
@@ -34,7 +34,7 @@ export async function openLedger(
  * Opens what `engine` holds while another node may be writing it. `seen` is what this node knew when it closed its last
  * ledger over the same store: it spares reading the whole index, and what the store has lost since is put back.
  */
-export async function followLedger(engine: RowEngine, env: LedgerEnv, seen?: Seen): Promise<FollowingLedger> {
+export async function followLedger(engine: RowEngine, env: LedgerEnv, seen?: Seen): Promise<StandbyLedger> {
   const content = seen?.content ?? emptyContent(0, (message) => env.crypto.sha256(message));
   const layout = new RowLayout(engine);
   const machine = new StateMachine(engine, undefined, env, {

@@ -7,9 +7,9 @@ import type { FencingToken, Key } from '../engine/engine.ts';
 import { StorageFollower } from './apply/from-shared-storage.ts';
 import type { OwnMemory } from './commit/own-memory.ts';
 import { EngineLedger } from './engine-ledger.ts';
-import type { FollowingLedger, Seen } from './following-ledger.ts';
 import type { Generations } from './layout/generations.ts';
 import type { IndexRows } from './merkle/index-rows.ts';
+import type { Seen, StandbyLedger } from './standby-ledger.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export class SharedLedger extends EngineLedger<IndexRows> {
@@ -25,7 +25,7 @@ export class SharedLedger extends EngineLedger<IndexRows> {
     machine.catchUp = () => (machine.reads ? this.follow() : this.#follower.compare());
   }
 
-  forVault(): FollowingLedger {
+  forVault(): StandbyLedger {
     return {
       ...this.parts,
       follow: () => this.follow(),

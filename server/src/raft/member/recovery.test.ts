@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { describe, test } from 'node:test';
 import { Replica } from '@holdfast/core/cluster/replica/replica';
 import { openMemberStore } from '@holdfast/core/storage/ledger/folder/member-store';
-import type { FollowingLedger } from '@holdfast/core/storage/ledger/following-ledger';
+import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import { contents, write } from '@holdfast/core/storage/ledger/testing/world';
 import { needBundledEtcd } from '../../../../tools/need.ts';
 import { openEmbeddedStore } from '../../storage/embedded.ts';
@@ -42,7 +42,7 @@ async function openStore(node: TestNode, opened: AsyncDisposableStack): Promise<
   };
 }
 
-async function leading(node: TestNode, replica: Replica): Promise<FollowingLedger> {
+async function leading(node: TestNode, replica: Replica): Promise<StandbyLedger> {
   await eventually(() => isRecovered(node));
   const ledger = await replica.openLedger(AbortSignal.timeout(WAIT_MS_MAX));
   await eventually(() => ledger.catchUp([]).then(Boolean, () => false));

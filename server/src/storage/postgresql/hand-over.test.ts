@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { FencedError } from '@holdfast/core/storage/engine/engine';
-import type { FollowingLedger } from '@holdfast/core/storage/ledger/following-ledger';
 import { Conflict } from '@holdfast/core/storage/ledger/ledger';
 import { followLedger, openLedger } from '@holdfast/core/storage/ledger/open';
+import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import { dice } from '@holdfast/core/storage/ledger/testing/world';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import { openPostgresqlEngine } from './open.ts';
@@ -22,7 +22,7 @@ test('writers that depose each other in the middle of their commits leave a whol
   let deposed = 0;
   const random = dice(testEnv());
 
-  const write = async (ledger: FollowingLedger, name: string): Promise<void> => {
+  const write = async (ledger: StandbyLedger, name: string): Promise<void> => {
     try {
       await tryToWrite(ledger, name);
     } catch (error) {
@@ -30,7 +30,7 @@ test('writers that depose each other in the middle of their commits leave a whol
       await write(ledger, name);
     }
   };
-  const tryToWrite = async (ledger: FollowingLedger, name: string): Promise<void> => {
+  const tryToWrite = async (ledger: StandbyLedger, name: string): Promise<void> => {
     const tx = ledger.begin();
     // What another writer stored is read through the index of this one.
     await tx.get(`shared/${random(20)}`);

@@ -4,8 +4,8 @@
  */
 import { type Bytes, text, utf8 } from '@holdfast/core/base/bytes';
 import { FencedError, NoRoom } from '@holdfast/core/storage/engine/engine';
-import type { FollowingLedger } from '@holdfast/core/storage/ledger/following-ledger';
 import { Conflict } from '@holdfast/core/storage/ledger/ledger';
+import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import type { BareNodes } from '../../world/raft/bare-nodes.ts';
 import type { Node } from '../../world/several-nodes.ts';
 import type { World } from '../../world/world.ts';
@@ -84,7 +84,7 @@ export class LedgerClients {
   async call(
     node: Node | undefined,
     what: string,
-    work: (ledger: FollowingLedger) => Promise<void>,
+    work: (ledger: StandbyLedger) => Promise<void>,
   ): Promise<boolean> {
     const [world, term] = [this.#world, this.#cluster.termOf(node)];
     if (node === undefined || term === undefined) return false;

@@ -5,12 +5,12 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Timers } from '@holdfast/core/base/env';
 import { createScope } from '@holdfast/core/base/scope';
-import type { FollowingLedger } from '@holdfast/core/storage/ledger/following-ledger';
+import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import { type Node, SeveralNodes } from '../several-nodes.ts';
 import type { Opened, Opening } from '../shared-store.ts';
 
 /** The life of one ledger. */
-export type Term = { readonly ledger: FollowingLedger; writes: boolean; isOver: boolean };
+export type Term = { readonly ledger: StandbyLedger; writes: boolean; isOver: boolean };
 
 const POLL_MS = 250;
 

@@ -13,8 +13,8 @@ import type { Env, Log, Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { FencingToken, RowEngine } from '../../../storage/engine/engine.ts';
-import type { FollowingLedger } from '../../../storage/ledger/following-ledger.ts';
 import type { RowKeys } from '../../../storage/ledger/layout/rows.ts';
+import type { StandbyLedger } from '../../../storage/ledger/standby-ledger.ts';
 import type { ClusterNode } from '../../election/cluster-node.ts';
 import { type ClusterStorage, sharedStorage } from '../../election/storage.ts';
 import type { Leaser } from '../../lease/lease.ts';
@@ -100,7 +100,7 @@ export class Upgrade implements ClusterStorage {
     return `the Raft storage still has the format of 0.2.0: ${this.#gate.reason}`;
   }
 
-  async openLedger(signal: Signal, previous?: FollowingLedger): Promise<FollowingLedger> {
+  async openLedger(signal: Signal, previous?: StandbyLedger): Promise<StandbyLedger> {
     if (this.#wantsFreeze) await orAborted(this.#freeze(), signal);
     // Without a quorum the rows are tried. Frozen ones do not open, and take no commit.
     await orAborted(

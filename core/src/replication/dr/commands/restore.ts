@@ -21,7 +21,7 @@ import { readState, type StateRead } from '../../../storage/archive/read.ts';
 import { type BarrierControl, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
 import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
 import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
-import { copyPages } from '../../../storage/ledger/copy/by-rows.ts';
+import { copyInKeyOrder } from '../../../storage/ledger/copy/by-rows.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
@@ -276,7 +276,7 @@ async function continueAfter(env: Env, ledger: Ledger, staged: Ledger): Promise<
 /** Own entries are under a key that both sides share, so they are copied as ciphertext. */
 async function carryOwn(from: Ledger, to: Ledger): Promise<void> {
   const range = { to: prefixEnd(OWN), limit: OWN_PER_PAGE, bytesMax: OWN_BYTES_PER_PAGE };
-  await copyPages({
+  await copyInKeyOrder({
     async source(after, take) {
       const page = await from.begin().range({ ...range, from: after === '' ? OWN : keyAfter(after) });
       await take(page);

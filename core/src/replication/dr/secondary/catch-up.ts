@@ -10,7 +10,7 @@ import { keepReplaced, logStranded } from '../../skeleton/stranded/save.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { findFork } from '../../sync/fork.ts';
-import { runSync } from '../../sync/run.ts';
+import { runSync } from '../../sync/merkle-sync.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
 import { keepStranded } from '../stranded/own-writes.ts';
 import { decideCatchUp } from './decide-catch-up.ts';

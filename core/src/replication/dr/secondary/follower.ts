@@ -8,7 +8,7 @@ import { Divergence } from '../../../storage/ledger/ledger.ts';
 import { Follower } from '../../skeleton/follower.ts';
 import type { Next } from '../../skeleton/reconnect.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
-import { NotConverging } from '../../sync/run.ts';
+import { NotConverging } from '../../sync/merkle-sync.ts';
 import { DrRefusal, dialPrimary } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { proven } from '../protocol/lineage-proof.ts';

@@ -4,9 +4,9 @@
  * against what is left, so a hostile frame cannot make it allocate.
  */
 
-import { brief, briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, fromHex, text, toHex } from '../../../base/bytes.ts';
 import { FRAME_TEXT_BYTES_MAX } from '../../../base/limits.ts';
+import { slabBytes, slabUtf8 } from '../../../base/slab.ts';
 import type { FrameBuffers } from '../network.ts';
 
 /** A frame that does not decode, or violates the protocol. Its connection is closed. */
@@ -48,7 +48,7 @@ export class FrameWriter {
   }
 
   text(value: string): this {
-    return this.bytes(briefUtf8(value));
+    return this.bytes(slabUtf8(value));
   }
 
   /** A hex hash of exactly 32 bytes. */
@@ -69,7 +69,7 @@ export class FrameWriter {
   finish(spareBytes = 0, buffers?: FrameBuffers): Bytes {
     let length = spareBytes;
     for (const part of this.#parts) length += typeof part === 'number' ? 1 : part.length;
-    const frame = buffers?.take(length) ?? brief(length);
+    const frame = buffers?.take(length) ?? slabBytes(length);
     let at = 0;
     for (const part of this.#parts) {
       if (typeof part === 'number') frame[at] = part;

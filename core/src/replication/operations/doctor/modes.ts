@@ -2,7 +2,7 @@
 
 import { ALPN_DR, PROTOCOL_VERSION as DR_PROTOCOL } from '../../dr/protocol/frames.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
-import { PROTOCOL_VERSION as PERFORMANCE_PROTOCOL } from '../../performance/frames.ts';
+import { PROTOCOL_VERSION as PERFORMANCE_PROTOCOL } from '../../performance/protocol/frames.ts';
 import type { ReplicationKind } from '../../skeleton/kind.ts';
 
 type Expected = { readonly label: string; readonly alpn: string; readonly protocolVersion: number };

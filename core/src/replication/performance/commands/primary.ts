@@ -12,8 +12,8 @@ import { accepted, checkClusterAddr, createCertificates } from '../../skeleton/c
 import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
-import { addMember } from '../gap.ts';
-import { pauseWarnings } from '../paused-links.ts';
+import { addMember } from '../filters/gap.ts';
+import { pauseWarnings } from '../filters/paused-links.ts';
 import { unreplicatedWarning } from '../primary/dr-cover.ts';
 import type { PerformancePrimaryRole } from '../primary/primary-role.ts';
 import type { PerformanceRoleMachine } from '../role-machine.ts';

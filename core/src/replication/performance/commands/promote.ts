@@ -14,7 +14,7 @@ import {
   storeNewerPrimary,
 } from '../fencing/newer-primary.ts';
 import { loadPromotion, lossText, storePromotion } from '../fencing/promotion.ts';
-import { mayLackFilter, openGap } from '../gap.ts';
+import { mayLackFilter, openGap } from '../filters/gap.ts';
 import type { PerformanceRoleMachine } from '../role-machine.ts';
 import { currentEpoch, loadEpochs, loadProgress, openEpoch, storeProgress, storeRole } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';

@@ -24,8 +24,8 @@ import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barr
 import { joinKept } from '../../../storage/barrier/kept-keyrings.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
+import { mountOfKey } from '../filters/selection.ts';
 import { loadProgress } from '../rows.ts';
-import { mountOfKey } from '../selection.ts';
 import { awaitsRevocation, type Departure, findDeparture } from './rows.ts';
 
 export type ReplicatedCommit = {

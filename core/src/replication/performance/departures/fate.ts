@@ -8,7 +8,7 @@ import { ofPartWith } from '../../../model/mounts/part-search.ts';
 import { isDiscarded } from '../../../model/mounts/retained.ts';
 import { hasTombstone, isNamespaceDeleted } from '../../../model/mounts/tombstones.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { ownFilter } from '../withheld.ts';
+import { ownFilter } from '../filters/withheld.ts';
 import { type Departure, sharedId } from './rows.ts';
 
 export type Fate =

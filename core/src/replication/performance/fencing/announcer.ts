@@ -11,7 +11,7 @@ import { PERFORMANCE_ALPN } from '../../link/network.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
 import { announce } from '../../skeleton/announcer.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { CODEC, type Frame } from '../frames.ts';
+import { CODEC, type Frame } from '../protocol/frames.ts';
 import type { SharedDataFencer, Standing } from './fencer.ts';
 
 type Parts = {

@@ -7,8 +7,8 @@
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import type { Announce, EpochReport, Hello } from '../frames.ts';
-import { greetingOf } from '../greeting.ts';
+import type { Announce, EpochReport, Hello } from '../protocol/frames.ts';
+import { greetingOf } from '../protocol/greeting.ts';
 import {
   compareEpochs,
   FORMER_SECONDARIES,

@@ -6,7 +6,7 @@ import { performanceStatus, Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { dial } from '../../link/dial.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
-import { CODEC, type Frame } from '../frames.ts';
+import { CODEC, type Frame } from '../protocol/frames.ts';
 import { loadRole } from '../rows.ts';
 import { UNNAMED } from './claim.ts';
 

@@ -14,8 +14,8 @@ import { ABSENCES_KEY } from '../../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { EPOCHS_KEY } from '../../../storage/ledger/epochs.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { openGap, timelineOf } from '../gap.ts';
-import { pauseAll, pauseLink } from '../paused-links.ts';
+import { openGap, timelineOf } from '../filters/gap.ts';
+import { pauseAll, pauseLink } from '../filters/paused-links.ts';
 import { currentEpoch, SECONDARIES, SECONDARIES_PREFIX } from '../rows.ts';
 
 /** With the epochs of the set and of the WAL, and the last forced Raft recovery, when it was written. */

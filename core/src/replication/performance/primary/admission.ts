@@ -6,7 +6,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
 import { tooOldText } from '../../link/program.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import type { Hello, Refuse } from '../frames.ts';
+import type { Hello, Refuse } from '../protocol/frames.ts';
 import { compareEpochs, currentEpoch, NO_EPOCH, type PrimaryRow, SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT as TEXT } from '../texts.ts';
 

@@ -15,17 +15,17 @@ import type { Session } from '../../skeleton/session.ts';
 import type { Sender } from '../../skeleton/session-table.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
-import { CallBodies } from '../call-bodies.ts';
 import type { LinkedCluster, PerformanceDeps } from '../deps.ts';
-import { mountsFor } from '../filters.ts';
-import type { Call, EpochReport, Follow, Frame, Hello, Ping } from '../frames.ts';
+import { mountsFor } from '../filters/filters.ts';
+import { isPaused, openLink } from '../filters/paused-links.ts';
 import { MemberExchange, type SetMember } from '../members.ts';
-import { isPaused, openLink } from '../paused-links.ts';
+import { CallBodies } from '../protocol/call-bodies.ts';
+import type { Call, EpochReport, Follow, Frame, Hello, Ping } from '../protocol/frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { FilteredFeed } from './filtered-feed.ts';
 import type { Source } from './source.ts';
 
-/** Repair requests and check requests that may wait. A secondary sends no more. */
+/** Sync requests and check requests that may wait. A secondary sends no more. */
 const QUEUED_REQUESTS_MAX = 2 * SYNC_QUESTIONS_MAX;
 
 const PAUSE_POLL_MS = 250;

@@ -4,7 +4,7 @@
  */
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { ADDRESSES_MAX } from '../frames.ts';
+import { ADDRESSES_MAX } from '../protocol/frames.ts';
 
 const KEY = 'own/replication/performance/dr-addresses';
 

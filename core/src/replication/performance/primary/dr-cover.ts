@@ -14,7 +14,7 @@ import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { mountByUuid } from '../../../model/mounts/table.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { mountOfKey } from '../selection.ts';
+import { mountOfKey } from '../filters/selection.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 /** Fault when this cluster serves no reads. */

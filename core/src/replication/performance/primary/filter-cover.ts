@@ -1,7 +1,7 @@
 /**
  * A change of a paths filter takes effect with its commit, and is acknowledged only when no failover or promotion can lift it:
  *
- *   its own secondary has it, and will report it to the next primary (`../lost-filters.ts`) or be paused, or
+ *   its own secondary has it, and will report it to the next primary (`../filters/lost-filters.ts`) or be paused, or
  *   every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`)
  *
  * Only the second can hold for an ID that is not activated yet. A secondary in its initial sync cannot be promoted, and counts
@@ -11,7 +11,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { isOpen } from '../../../model/mounts/merged-filters.ts';
 import { findFilter } from '../../../model/mounts/paths-filter.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { guardsFilters } from '../paused-links.ts';
+import { guardsFilters } from '../filters/paused-links.ts';
 import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { PerformancePrimaryRole } from './primary-role.ts';

@@ -24,7 +24,7 @@ import { findFilter } from '../../../model/mounts/paths-filter.ts';
 import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
 import type { EncodedRecord, Head, Position, Reading } from '../../../storage/ledger/ledger.ts';
-import type { Selection } from '../../../storage/ledger/merkle/partial-index.ts';
+import type { Selection } from '../../../storage/ledger/merkle/filtered-index.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { tooOldText } from '../../link/program.ts';
@@ -34,9 +34,9 @@ import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import type { ScanRequest, TrieRequest, TrieResponse } from '../../sync/frames.ts';
 import { serveScanRequest, serveTrieRequest } from '../../sync/server.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import type { Frame, Hello, Mark } from '../frames.ts';
+import { scanSelection, selectionOf } from '../filters/selection.ts';
+import type { Frame, Hello, Mark } from '../protocol/frames.ts';
 import { loadEpochs } from '../rows.ts';
-import { scanSelection, selectionOf } from '../selection.ts';
 import { historyOf } from '../stranded/history.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { awaitDrCover, awaitService } from './dr-cover.ts';
@@ -171,7 +171,7 @@ export class FilteredFeed implements Feed<Frame> {
   }
 
   async #restartAt(index: number, lastCommon: number): Promise<void> {
-    // Changes after a restart leave the secondary partially synced until its repair.
+    // Changes after a restart leave the secondary partially synced until its Merkle sync.
     if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
     const keyring = await this.#ledger.begin().get(SET_KEYRING_KEY);
     assert(keyring !== undefined, 'a performance primary has a set keyring');

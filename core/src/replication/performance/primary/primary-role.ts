@@ -22,8 +22,8 @@ import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import { announceEpoch } from '../fencing/announcer.ts';
 import type { SharedDataFencer, Standing } from '../fencing/fencer.ts';
 import { loadPromotion, recordRejoin } from '../fencing/promotion.ts';
-import { ADDRESSES_MAX, type Follow, type Hello, type Ping } from '../frames.ts';
-import { detectRollback, reviewPause, settleFormerId } from '../paused-links.ts';
+import { detectRollback, reviewPause, settleFormerId } from '../filters/paused-links.ts';
+import { ADDRESSES_MAX, type Follow, type Hello, type Ping } from '../protocol/frames.ts';
 import { NO_PROGRESS, type PrimaryRow, SECONDARIES, storeProgress } from '../rows.ts';
 import { Absences } from './absences.ts';
 import type { SessionView } from './change-sender.ts';
@@ -191,13 +191,13 @@ export class PerformancePrimaryRole {
       if (this.row.formerly !== undefined && hello.memberId === this.#awaitedMemberId)
         await settleFormerId(tx, this.row.formerly.secondaryId, hello, follow);
     });
-    this.#check.heard(hello.secondaryId);
+    this.#check.frameReceived(hello.secondaryId);
     // Only another secondary's report may show that this cluster has started on an old disk.
     if (this.#state.kind === 'checking') await this.#state.ended;
   }
 
   async #pinged({ secondaryId, memberId }: Hello, { root }: Ping): Promise<void> {
-    this.#check.heard(secondaryId);
+    this.#check.frameReceived(secondaryId);
     if (root === undefined || memberId !== this.#awaitedMemberId) return;
     await recordRejoin(this.#deps.barrier);
     this.#awaitedMemberId = undefined;

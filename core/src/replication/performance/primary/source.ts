@@ -4,9 +4,9 @@ import type { Env } from '../../../base/env.ts';
 import type { MountSet } from '../../../model/mounts/mount-set.ts';
 import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
-import { PartialIndex } from '../../../storage/ledger/merkle/partial-index.ts';
+import { FilteredIndex } from '../../../storage/ledger/merkle/filtered-index.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
-import { selectionOf } from '../selection.ts';
+import { selectionOf } from '../filters/selection.ts';
 
 export class Source {
   /** No WAL entry after it changes the set's data. At a start the head stands in for it. */
@@ -15,7 +15,7 @@ export class Source {
   readonly startIndex: number;
   readonly #env: Env;
   readonly #ledger: Ledger;
-  readonly #indexes = new Map<string, { readonly index: PartialIndex; isUsed: boolean }>();
+  readonly #indexes = new Map<string, { readonly index: FilteredIndex; isUsed: boolean }>();
   readonly #unwatch: () => void;
 
   constructor(env: Env, ledger: Ledger) {
@@ -29,10 +29,10 @@ export class Source {
   }
 
   /** Valid until the second `sweep` from now. */
-  indexOf(mounts: MountSet): PartialIndex {
+  indexOf(mounts: MountSet): FilteredIndex {
     const name = `${mounts.kind} ${mounts.uuids.join()}`;
     const known = this.#indexes.get(name) ?? {
-      index: new PartialIndex(this.#ledger, this.#env, selectionOf(mounts)),
+      index: new FilteredIndex(this.#ledger, this.#env, selectionOf(mounts)),
       isUsed: true,
     };
     known.isUsed = true;

@@ -15,7 +15,7 @@ import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 import { opBytesMax } from '../../../storage/ledger/wal/record.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { ReplicatedCommit } from '../departures/detect.ts';
-import type { Mark } from '../frames.ts';
+import type { Mark } from '../protocol/frames.ts';
 import {
   loadAppliedFilter,
   loadProgress,

@@ -5,8 +5,8 @@ import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { Requests } from '../../link/requests.ts';
 import type { Session } from '../../skeleton/session.ts';
-import { CallBodies } from '../call-bodies.ts';
-import type { Frame, Part, Reply } from '../frames.ts';
+import { CallBodies } from '../protocol/call-bodies.ts';
+import type { Frame, Part, Reply } from '../protocol/frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 /** There is no connection, so the primary has not seen the call. */

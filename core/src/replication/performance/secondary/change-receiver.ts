@@ -1,7 +1,7 @@
 /**
  * A performance secondary's work on one connection. The session's reader is the only writer of shared data.
  *
- * A Merkle root that differs starts a repair. One that matches ends a partial state, and adds the mounts that the primary
+ * A Merkle root that differs starts a Merkle sync. One that matches ends a partial state, and adds the mounts that the primary
  * sends to those that this cluster holds. So a mount appears only when all its data is here.
  */
 
@@ -14,24 +14,24 @@ import type { Json } from '../../../model/logical/request.ts';
 import { complement, intersection, type MountSet, mountSet, union } from '../../../model/mounts/mount-set.ts';
 import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
 import {
+  FilteredIndex,
   type IndexSnapshot,
-  PartialIndex,
   type Selection,
-} from '../../../storage/ledger/merkle/partial-index.ts';
+} from '../../../storage/ledger/merkle/filtered-index.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { ownStrandedRows } from '../../skeleton/stranded/rows.ts';
 import { DifferenceCopy, type DifferenceTarget } from '../../sync/by-differences.ts';
+import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
-import { NotConverging } from '../../sync/run.ts';
 import { unorderedDepartures } from '../departures/rows.ts';
-import type { Check, Frame, Mark, Mounts, Pong } from '../frames.ts';
-import { mayLackFilter, timelineOf } from '../gap.ts';
-import { reportedFilters } from '../lost-filters.ts';
+import { mayLackFilter, timelineOf } from '../filters/gap.ts';
+import { reportedFilters } from '../filters/lost-filters.ts';
+import { selectionOf } from '../filters/selection.ts';
+import type { Check, Frame, Mark, Mounts, Pong } from '../protocol/frames.ts';
 import { stalenessOf } from '../rows.ts';
-import { selectionOf } from '../selection.ts';
 import { filterStrandedSets } from '../stranded/apply-filter.ts';
 import { StrandedKeeper } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
@@ -50,8 +50,8 @@ type Offer = {
   readonly mounts: MountSet;
   readonly selection: Selection;
   /** Over all shared data here, but for the mounts that the primary itself lacks. */
-  readonly index: PartialIndex;
-  /** Repairs since the last match. */
+  readonly index: FilteredIndex;
+  /** Merkle syncs since the last match. */
   rounds: number;
 };
 
@@ -61,16 +61,16 @@ type Stage =
   /** Until the first mark, the stored position may be in another WAL than this primary's. */
   | { readonly kind: 'offered'; readonly offer: Offer }
   | { readonly kind: 'unverified'; readonly offer: Offer }
-  | { readonly kind: 'repairing'; readonly offer: Offer; readonly repair: DifferenceCopy }
+  | { readonly kind: 'syncing'; readonly offer: Offer; readonly copy: DifferenceCopy }
   | { readonly kind: 'verified'; readonly offer: Offer; readonly check: Check };
 
 const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } = {
   waiting: ['paused', 'offered'],
   paused: ['waiting', 'offered'],
   offered: ['unverified'],
-  unverified: ['repairing', 'verified'],
-  repairing: ['unverified'],
-  verified: ['unverified', 'repairing'],
+  unverified: ['syncing', 'verified'],
+  syncing: ['unverified'],
+  verified: ['unverified', 'syncing'],
 };
 
 export class ChangeReceiver extends PerformanceReceiver {
@@ -97,7 +97,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   }
 
   get sync(): SyncProgress | undefined {
-    return this.#repair?.source.progress;
+    return this.#copy?.source.progress;
   }
 
   /** The primary has missed several heartbeats. A call that was sent now would probably have an unknown outcome. */
@@ -150,8 +150,8 @@ export class ChangeReceiver extends PerformanceReceiver {
     return 'offer' in this.#stage ? this.#stage.offer : undefined;
   }
 
-  get #repair(): DifferenceCopy | undefined {
-    return this.#stage.kind === 'repairing' ? this.#stage.repair : undefined;
+  get #copy(): DifferenceCopy | undefined {
+    return this.#stage.kind === 'syncing' ? this.#stage.copy : undefined;
   }
 
   get #matched(): Check | undefined {
@@ -202,7 +202,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     const { applier, barrier } = this.#parts;
     switch (frame.kind) {
       case 'changes':
-        this.#repair?.streamed(frame.writes);
+        this.#copy?.streamed(frame.writes);
         await this.#add(frame.writes);
         return this.#advance(frame);
       case 'restart':
@@ -265,7 +265,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     const mounts = intersection(filter, held);
     const compared = union(held, complement(filter));
     this.#offer?.index.close();
-    const index = new PartialIndex(barrier.ledger, deps.env, selectionOf(compared));
+    const index = new FilteredIndex(barrier.ledger, deps.env, selectionOf(compared));
     const offer = { mounts, selection: selectionOf(mounts), index, rounds: 0 };
     const stage = this.#stage;
     if (stage.kind === 'verified') this.#enter({ kind: 'unverified', offer });
@@ -280,9 +280,9 @@ export class ChangeReceiver extends PerformanceReceiver {
     const offer = this.#offered();
     this.#advance(check);
     await this.#flush();
-    if (this.#repair !== undefined) return;
+    if (this.#copy !== undefined) return;
     const mine = await offer.index.snapshot();
-    if (mine.root !== check.root) return this.#beginRepair(offer, mine);
+    if (mine.root !== check.root) return this.#beginMerkleSync(offer, mine);
     this.#enter({ kind: 'verified', offer, check });
     offer.rounds = 0;
     await this.#stranded.finish(check.position.index);
@@ -292,7 +292,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     synced?.();
   }
 
-  #beginRepair(offer: Offer, mine: IndexSnapshot): void {
+  #beginMerkleSync(offer: Offer, mine: IndexSnapshot): void {
     const { deps, barrier } = this.#parts;
     if (++offer.rounds > SYNC_ROUNDS_MAX) throw new NotConverging();
     const target: DifferenceTarget = {
@@ -301,15 +301,15 @@ export class ChangeReceiver extends PerformanceReceiver {
       node: mine.node,
       isOffered: (key) => this.#offered().selection.includes(key),
       write: async (writes) => {
-        await this.#stranded.beforeRepair(writes, this.#replacedMounts());
+        await this.#stranded.beforeReplacing(writes, this.#replacedMounts());
         await this.#add(writes);
       },
       isStreaming: true,
     };
-    const repair = new DifferenceCopy(deps.env, this.newSource(), target, this.signal);
-    this.#enter({ kind: 'repairing', offer, repair });
+    const copy = new DifferenceCopy(deps.env, this.newSource(), target, this.signal);
+    this.#enter({ kind: 'syncing', offer, copy });
     this.#session.spawn(async () => {
-      await repair.run();
+      await copy.run();
       this.#enter({ kind: 'unverified', offer: this.#offered() });
       await this.#session.send({ kind: 'check-request' });
     });

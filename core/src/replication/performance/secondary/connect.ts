@@ -13,8 +13,15 @@ import { mayBecomeStrict } from '../../skeleton/own-seal.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { proofOf } from '../fencing/claim.ts';
 import { followedEpoch, loadNewerPrimary, promotedText } from '../fencing/newer-primary.ts';
-import { CODEC, type EpochReport, type Frame, type Hello, type Refuse, type Welcome } from '../frames.ts';
-import { greetingOf } from '../greeting.ts';
+import {
+  CODEC,
+  type EpochReport,
+  type Frame,
+  type Hello,
+  type Refuse,
+  type Welcome,
+} from '../protocol/frames.ts';
+import { greetingOf } from '../protocol/greeting.ts';
 import { compareEpochs, loadProgress, NO_EPOCH, type Progress, type SetEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 

@@ -11,8 +11,8 @@ import type { ScanRequest, TrieRequest } from '../../sync/frames.ts';
 import { newProgress, type SyncProgress } from '../../sync/progress.ts';
 import type { CopySource } from '../../sync/source.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import type { Frame, Ping, Pong } from '../frames.ts';
 import { MemberExchange, ownMember } from '../members.ts';
+import type { Frame, Ping, Pong } from '../protocol/frames.ts';
 import { type Connected, PrimaryStopped } from './connect.ts';
 
 export type Contact = {

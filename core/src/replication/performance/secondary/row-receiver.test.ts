@@ -5,7 +5,7 @@ import { FILTER, mount, SECRET } from '../../../testing/performance/filters.ts';
 import { addDrSecondary, reopen, statusOf } from '../../../testing/performance/steps.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE } from '../../../testing/sites.ts';
-import { CODEC, type Frame } from '../frames.ts';
+import { CODEC, type Frame } from '../protocol/frames.ts';
 
 const SECRETS = 12;
 

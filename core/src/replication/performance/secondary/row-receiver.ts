@@ -12,9 +12,9 @@ import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barr
 import type { Following } from '../../../storage/ledger/ledger.ts';
 import { copyByRows } from '../../sync/by-rows.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
-import type { Frame, Mark } from '../frames.ts';
+import { mountOfKey } from '../filters/selection.ts';
+import type { Frame, Mark } from '../protocol/frames.ts';
 import { NO_EPOCH, NO_PROGRESS, type Progress } from '../rows.ts';
-import { mountOfKey } from '../selection.ts';
 import { contains } from '../stranded/history.ts';
 import { mustBeOfSet } from './applier.ts';
 import type { Followed } from './connect.ts';

@@ -3,15 +3,16 @@
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS } from '../../../model/mounts/mount-set.ts';
-import { PartialIndex } from '../../../storage/ledger/merkle/partial-index.ts';
+import { FilteredIndex } from '../../../storage/ledger/merkle/filtered-index.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
-import { type PerformancePort, performancePort, type ServePeer, sendLast } from '../cluster-port.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { announceEpoch } from '../fencing/announcer.ts';
 import type { SharedDataFencer } from '../fencing/fencer.ts';
 import { type NewerPrimary, replacedText } from '../fencing/newer-primary.ts';
 import { hasReached, type Loss } from '../fencing/promotion.ts';
-import type { EpochReport } from '../frames.ts';
+import { selectionOf } from '../filters/selection.ts';
+import { type PerformancePort, performancePort, type ServePeer, sendLast } from '../protocol/cluster-port.ts';
+import type { EpochReport } from '../protocol/frames.ts';
 import {
   compareEpochs,
   loadRole,
@@ -21,7 +22,6 @@ import {
   storeRole,
   type WalPoint,
 } from '../rows.ts';
-import { selectionOf } from '../selection.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { Applier } from './applier.ts';
 import { NoPrimary, refusalIn } from './calls.ts';
@@ -49,7 +49,7 @@ export class PerformanceSecondaryRole {
   readonly started: number;
   readonly #deps: PerformanceDeps;
   readonly #scope: Scope = createScope();
-  readonly #index: PartialIndex;
+  readonly #index: FilteredIndex;
   readonly #fencer: SharedDataFencer;
   /** Of a former primary, which tells every caller the newest epoch. */
   readonly #port: PerformancePort | undefined;
@@ -66,7 +66,7 @@ export class PerformanceSecondaryRole {
       sendLast(channel, (await fencer.hear(first, pin)).report);
     this.#port = row.former && performancePort(deps, row.former, this.#scope, answer);
     const { barrier } = deps;
-    this.#index = new PartialIndex(barrier.ledger, deps.env, selectionOf(ALL_MOUNTS));
+    this.#index = new FilteredIndex(barrier.ledger, deps.env, selectionOf(ALL_MOUNTS));
     const storeLink = (link: PrimaryLink) =>
       barrier.transact(async (tx) => {
         const stored = await loadRole(tx);

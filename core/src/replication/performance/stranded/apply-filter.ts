@@ -9,8 +9,8 @@ import { filterSet } from '../../skeleton/stranded/save.ts';
 import { kindOf, listQuarantined, listStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
 import { awaitsRevocation, findDeparture } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { selectionOf } from '../selection.ts';
-import { ownFilter, withheldMounts } from '../withheld.ts';
+import { selectionOf } from '../filters/selection.ts';
+import { ownFilter, withheldMounts } from '../filters/withheld.ts';
 
 /** For the sets that the primary reads, as soon as it has named the filter. */
 export async function filterStrandedSets(store: Store, filter: MountSet, pace: Pace): Promise<void> {

@@ -27,8 +27,8 @@ import {
 } from '../../skeleton/stranded/save.ts';
 import { findStranded, incompleteText, type StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { PerformanceDeps } from '../deps.ts';
+import { selectionOf } from '../filters/selection.ts';
 import { EPOCHS_KEY, loadEpochs, loadProgress, loadRole } from '../rows.ts';
-import { selectionOf } from '../selection.ts';
 import type { History } from './history.ts';
 import { findLostRange } from './lost-range.ts';
 
@@ -149,7 +149,7 @@ export class StrandedKeeper {
   }
 
   /** The same for the writes of a Merkle sync, whose old values go into quarantine. */
-  async beforeRepair(writes: readonly StoredWrite[], mounts: MountSet): Promise<void> {
+  async beforeReplacing(writes: readonly StoredWrite[], mounts: MountSet): Promise<void> {
     const { quarantine } = this;
     if (quarantine === undefined || this.#unfinished !== undefined || writes.length === 0) return;
     const keyring = await this.#barrier.read(keptKeyring);

@@ -9,7 +9,11 @@ import { utf8 } from '../../../base/bytes.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { isRead, type Request } from '../../../model/logical/request.ts';
-import { POSITION_CALL, type Reached, reachedBy } from '../../../replication/performance/position.ts';
+import {
+  POSITION_CALL,
+  type Reached,
+  reachedBy,
+} from '../../../replication/performance/protocol/position.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { HttpAnswer } from '../answer.ts';
 import type { Core } from '../core.ts';

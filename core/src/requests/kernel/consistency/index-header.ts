@@ -5,7 +5,7 @@
  * failover or a promotion is less than every state after it, however many WAL entries were lost.
  */
 import { equalConstantTime, fromBase64, text, toBase64, utf8 } from '../../../base/bytes.ts';
-import type { SetPosition } from '../../../replication/performance/position.ts';
+import type { SetPosition } from '../../../replication/performance/protocol/position.ts';
 
 export const INDEX_HEADER = 'x-vault-index';
 

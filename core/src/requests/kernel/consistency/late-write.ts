@@ -3,7 +3,7 @@
  * (`forwarding/freshness.ts`), so standby nodes forward every read until it has arrived.
  */
 
-import { reachedBy } from '../../../replication/performance/position.ts';
+import { reachedBy } from '../../../replication/performance/protocol/position.ts';
 import { loadProgress, ROWS_PREFIX } from '../../../replication/performance/rows.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';

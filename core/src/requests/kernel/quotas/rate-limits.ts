@@ -24,7 +24,7 @@ import { type ChargeDeps, chargesOf, plainCharges, type RateRules } from './rate
 import { type Charge, RateCounts } from './rate-counts.ts';
 
 /** What the limits say to one request. */
-export type Verdict = {
+export type RateDecision = {
   /** The labels of the limit that refuses it. */
   readonly refusedBy: Labels | undefined;
   readonly isAudited: boolean;
@@ -98,7 +98,7 @@ export class RateLimits {
   }
 
   /** Counts a request. */
-  take(charges: readonly Charge[]): Verdict {
+  take(charges: readonly Charge[]): RateDecision {
     const { refused, headers } = this.#counts.take(charges);
     const { isAudited = false, hasHeaders = false } = this.#rules?.config ?? {};
     return { refusedBy: refused?.labels, isAudited, headers: hasHeaders ? headers : {} };
@@ -119,7 +119,7 @@ export class RateLimits {
 export async function refuseOverLimit(
   { core, read }: Omit<ChargeDeps, 'router'>,
   request: Request,
-  { refusedBy, isAudited, headers }: Verdict,
+  { refusedBy, isAudited, headers }: RateDecision,
 ): Promise<HttpAnswer> {
   core.env.metrics.increment('vault.quota.rate_limit.violation', 1, refusedBy);
   const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];

@@ -38,7 +38,7 @@ export function routingFacts(core: Core, isWorker = false, servesReads = false):
 
 /** Returns only when this thread answers the request. */
 export function admit(core: Core, request: RoutedRequest, facts: RoutingFacts): Admitted {
-  return follow(core, routeRequest(request, facts));
+  return enforceRouting(core, routeRequest(request, facts));
 }
 
 /** After a wait outside the gate, in which the node may have changed its role. */
@@ -48,7 +48,7 @@ export function readmit({ core, request: { path, operation }, target, isOnWorker
 }
 
 /** The pipeline turns what this throws into an answer, which tells the edge where the request goes. */
-export function follow(core: Core, routing: Routing): Admitted {
+export function enforceRouting(core: Core, routing: Routing): Admitted {
   switch (routing.kind) {
     case 'main-thread':
       throw new NeedsWriter();

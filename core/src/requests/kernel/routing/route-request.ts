@@ -1,7 +1,7 @@
 /**
  * Where a request runs: on which cluster, node and thread. Pure: `admission.ts` gathers the facts and acts on the result.
  *
- * It is asked before the body is read, and again when the endpoint is known. Invariant: a request that it sends elsewhere for its
+ * A standby node also asks before the body is read and the endpoint is known. Invariant: a request that it sends elsewhere for its
  * path alone would go there with any endpoint. What only running the request can tell is decided in `reroute.ts`.
  */
 import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';

@@ -11,7 +11,7 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
-import { keepLostFilter } from '../../../replication/performance/lost-filters.ts';
+import { keepLostFilter } from '../../../replication/performance/filters/lost-filters.ts';
 import { incompleteText, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, type SystemContext, systemRoutes } from '../../kernel/core.ts';

@@ -22,7 +22,10 @@ import { applyCommit, type Change, type OnMismatch } from './apply-commit.ts';
 type Acknowledged = { readonly head: Head | undefined; readonly onMismatch: OnMismatch };
 
 /** Skips the WAL entries that we have already. Throws Divergence when one does not follow from our head and data. */
-export async function applyRecords(machine: StateMachine, records: readonly EncodedRecord[]): Promise<void> {
+export async function applyWalEntries(
+  machine: StateMachine,
+  records: readonly EncodedRecord[],
+): Promise<void> {
   const { head, repairing } = machine.content;
   if (repairing) throw new Divergence('a repair is in progress');
   for (const encoded of records) if (encoded.index <= head.index) await assertOurs(machine, encoded);
@@ -52,8 +55,8 @@ export function patch(machine: StateMachine, writes: readonly Write[]): Promise<
 }
 
 /** Partially synced data is at no position, so only the writes of these WAL entries count. */
-export function patchRecords(machine: StateMachine, records: readonly EncodedRecord[]): Promise<void> {
-  assert(machine.content.repairing, 'patchRecords: no repair is under way');
+export function patchFromWal(machine: StateMachine, records: readonly EncodedRecord[]): Promise<void> {
+  assert(machine.content.repairing, 'patchFromWal: no repair is under way');
   function* writes() {
     for (const encoded of records) yield* verified(machine, encoded).record.ops;
   }

@@ -5,16 +5,16 @@ import { testEnv } from '../../../base/testing/env.ts';
 import { FencedError } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { nextEpoch } from '../epochs.ts';
-import type { FollowingLedger, Seen } from '../following-ledger.ts';
 import { Conflict } from '../ledger.ts';
 import { followLedger } from '../open.ts';
+import type { Seen, StandbyLedger } from '../standby-ledger.ts';
 import { contents, damageRecord, open, tamper, valueAt, write } from '../testing/world.ts';
 
-async function follower(disk: MemoryDisk, seen?: Seen, env = testEnv()): Promise<FollowingLedger> {
+async function follower(disk: MemoryDisk, seen?: Seen, env = testEnv()): Promise<StandbyLedger> {
   return followLedger(memoryEngine('inmem', disk), env, seen);
 }
 
-async function takeOver(ledger: FollowingLedger, disk: MemoryDisk) {
+async function takeOver(ledger: StandbyLedger, disk: MemoryDisk) {
   return ledger.write(await memoryEngine('inmem', disk).acquire());
 }
 
@@ -134,7 +134,7 @@ describe('a ledger that another node writes', () => {
     await reader.follow();
     assert.equal(reader.repairing(), true);
     await ledger.patch([{ key: 'shared/old', value: undefined }]);
-    await ledger.patchRecords(await source.ledger.read(1, 1e9));
+    await ledger.patchFromWal(await source.ledger.read(1, 1e9));
     assert.equal(await valueAt(reader, 'shared/new3'), '3');
     await ledger.settle(source.ledger.head());
     await reader.follow();

@@ -6,9 +6,9 @@
  * answer.
  */
 import { assert } from '../../../base/assert.ts';
-import { briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import {
   DamagedData,
   type Entry,
@@ -131,7 +131,7 @@ export class Transaction implements LedgerTransaction {
     if (keyClass === undefined || keyClass === 'own' || recent.changed(key, sequence)) return true;
     // What another node repairs is in no index that is known here.
     if (reads && content.repairing) return true;
-    const expected = await find(content[keyClass], sha256(briefUtf8(key)));
+    const expected = await find(content[keyClass], sha256(slabUtf8(key)));
     if (expected === undefined || value === undefined) return expected === value;
     return equalConstantTime(expected, sha256(value));
   }
@@ -170,7 +170,7 @@ export class Transaction implements LedgerTransaction {
       const { content, recent, reads, sha256 } = machine;
       const keyClass = keyClassOf(key);
       if (keyClass === undefined || keyClass === 'own' || (reads && content.repairing)) return true;
-      return lookup(content[keyClass], sha256(briefUtf8(key))) !== undefined || recent.changed(key, sequence);
+      return lookup(content[keyClass], sha256(slabUtf8(key))) !== undefined || recent.changed(key, sequence);
     };
     for (const [at, { key }] of entries.entries()) {
       if (at % STEP_KEYS === STEP_KEYS - 1) await pace();

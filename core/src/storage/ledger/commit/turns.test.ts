@@ -70,7 +70,7 @@ async function eachPage(take: (page: Awaited<ReturnType<Ledger['scan']>>) => Pro
 }
 
 const REPAIRS: Readonly<Record<string, (staged: Ledger) => Promise<void>>> = {
-  records: (staged) => staged.patchRecords(records),
+  records: (staged) => staged.patchFromWal(records),
   entries: (staged) => eachPage((page) => staged.patch(page)),
   async 'a first copy'(staged) {
     const filling = staged.filling();

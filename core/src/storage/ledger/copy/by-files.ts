@@ -4,7 +4,7 @@
  *   files/sender.ts  →  a transport  →  files/receiver.ts
  *
  *                  which files                  transport
- *   DR secondary   files/dr-checkpoint.ts       replication/sync/file-server.ts and file-copy.ts
+ *   DR secondary   files/dr-checkpoint.ts       replication/sync/file-server.ts and by-files.ts
  *   Raft member    files/member-generation.ts   server/src/raft/log/copy-channel.ts
  *
  * No entry is read on the way. `isIntact` compares the entries of either copy with its Merkle index afterwards.

@@ -1,5 +1,5 @@
 /**
- * The copy by rows: pages in key order, from any store into any other. `copyPages` is the loop, which also serves the initial sync of
+ * The copy by rows: pages in key order, from any store into any other. `copyInKeyOrder` is the loop, which also serves the initial sync of
  * a secondary. `copyGeneration` runs it over a ledger: for `operator migrate`, the conversion of an old embedded store, and the
  * upgrade of a Raft cluster.
  *
@@ -55,7 +55,7 @@ export type ResumePoint = { readonly source: string; readonly next: Key };
 const START: Cursor = { key: '', rows: 0, bytes: 0 };
 const PAGE_ROWS_MAX = 4096;
 
-export async function copyPages({
+export async function copyInKeyOrder({
   source,
   target,
   from = START,
@@ -83,14 +83,14 @@ export async function copyGeneration(copy: GenerationCopy): Promise<number> {
   const unread = (from: Key, to: Key) =>
     pagesIn(source, { from: compareKeys(from, next) < 0 ? next : from, to, limit: PAGE_ROWS_MAX, bytesMax });
   const entries = unread(rows.data, prefixEnd(rows.data));
-  const from = await copyPages({ ...copy, source: readAhead(entries, pagesMax) });
+  const from = await copyInKeyOrder({ ...copy, source: readAhead(entries, pagesMax) });
 
   const document = await copy.head();
   const end = document.head.index + 1;
   let first = document.oldest;
   while (first < end && rows.logRow(first) < next) first += 1;
   const wal = withoutGaps(unread(rows.logRow(first), rows.logRow(end)), rows, first, end);
-  const cursor = await copyPages({ ...copy, source: readAhead(wal, pagesMax), from });
+  const cursor = await copyInKeyOrder({ ...copy, source: readAhead(wal, pagesMax), from });
 
   await copy.target([{ key: rows.head, value: encodeDocument(document, copy.sha256) }], cursor);
   return cursor.rows + 1;

@@ -35,7 +35,7 @@ async function repairFrom(target: Ledger, source: Ledger, between: () => Promise
     const records: readonly EncodedRecord[] = (await source.read(index, 5000)).filter(
       (record) => record.index <= head.index,
     );
-    await target.patchRecords(records);
+    await target.patchFromWal(records);
     index += records.length;
   }
   await target.settle(head);
@@ -167,7 +167,7 @@ describe('repair', () => {
     await ledger.beginRepair();
     await assert.rejects(ledger.settle(source.head()), Divergence);
     assert.equal(ledger.repairing(), true);
-    await ledger.patchRecords(await source.read(1, 1e9));
+    await ledger.patchFromWal(await source.read(1, 1e9));
     const other = { ...source.head(), epoch: { counter: 1, id: 'ab'.repeat(16) } };
     await assert.rejects(ledger.settle(other), Divergence);
     await assert.rejects(ledger.settle({ ...source.head(), localRoot: 'nonsense' }), Divergence);
@@ -194,7 +194,7 @@ describe('repair', () => {
   it('is refused outside of a repair', async () => {
     const { ledger } = await open();
     await assert.rejects(ledger.patch([{ key: 'shared/a', value: utf8('x') }]), /no repair is under way/);
-    await assert.rejects(ledger.patchRecords([]), /no repair is under way/);
+    await assert.rejects(ledger.patchFromWal([]), /no repair is under way/);
   });
 
   it('patches more than one engine commit holds', async () => {

@@ -4,10 +4,11 @@
  * The old rows stay as they are until one commit to the root ends the conversion. Before it, the old version opens them as ever,
  * and an interrupted conversion goes on where it stopped. Damage is converted too: the index still reveals it.
  */
-import { briefUtf8 } from '../../../base/brief.ts';
+
 import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import {
   type FencingToken,
   type Key,
@@ -181,7 +182,7 @@ class Conversion {
     let [count, checksum] = [0, 0];
     for await (const page of pagesOf(engine, prefix)) {
       for (const { key, value } of page)
-        checksum = this.#volume.checksum(value, this.#volume.checksum(briefUtf8(key), checksum));
+        checksum = this.#volume.checksum(value, this.#volume.checksum(slabUtf8(key), checksum));
       count += page.length;
       this.#tell('verifying the copy', count);
     }

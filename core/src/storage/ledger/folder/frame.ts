@@ -1,7 +1,7 @@
 /** The payload of a frame of the WAL: one commit to a generation. docs/formats/embedded-store.md has the bytes. */
 import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
-import { briefUtf8 } from '../../../base/brief.ts';
 import type { Bytes } from '../../../base/bytes.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import type { Write } from '../../engine/engine.ts';
 import { HASH_BYTES } from '../merkle/trie.ts';
 import { decodeRecord } from '../wal/record.ts';
@@ -32,7 +32,7 @@ export const APPLIED = 'applied';
 
 /** With room for the header in front. */
 export function encodeFrame({ kind, oldest, first, records, rows }: Frame): Bytes {
-  const keys = rows.map(({ key }) => briefUtf8(key));
+  const keys = rows.map(({ key }) => slabUtf8(key));
   let size = FRAME_HEADER_BYTES + 25;
   for (const record of records) size += 4 + record.length;
   for (const [i, { value }] of rows.entries())

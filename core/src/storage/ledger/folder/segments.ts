@@ -10,10 +10,10 @@
  * can be torn, and a start cuts the WAL at the first. A segment is always synced before the next one begins.
  */
 import { assert } from '../../../base/assert.ts';
-import { brief } from '../../../base/brief.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { slabBytes } from '../../../base/slab.ts';
 import { NoRoom } from '../../engine/engine.ts';
 import { LostFile, type Volume, type VolumeFile, type WalPosition } from '../../engine/volume.ts';
 import { SyncMark } from './sync-mark.ts';
@@ -138,7 +138,7 @@ export class Segments {
   /** The next frame begins a segment. */
   async rotate(): Promise<void> {
     if (this.#end.offset === 0) return;
-    await this.#write(brief(FRAME_HEADER_BYTES), false);
+    await this.#write(slabBytes(FRAME_HEADER_BYTES), false);
     this.#end = { segment: this.#end.segment + 1, offset: 0 };
     await this.#closeFile();
   }

@@ -13,7 +13,7 @@ import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../../../base/pace.ts'
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { GenerationFolder, GenerationFolders } from '../../engine/volume.ts';
 import { assertFollows, assertInEpoch } from '../apply/apply-commit.ts';
-import { applyAcknowledged, applyRecords, verified } from '../apply/from-primary.ts';
+import { applyAcknowledged, applyWalEntries, verified } from '../apply/from-primary.ts';
 import { Divergence, type EncodedRecord, type Head, type Inbox, type Position } from '../ledger.ts';
 import { DamagedPage } from '../pages/pages.ts';
 import type { StateMachine } from '../state-machine.ts';
@@ -99,7 +99,7 @@ export class FileInbox implements Inbox {
     if (await this.#changingFiles.run(() => this.#store(records, bytes, head)))
       return this.#workInBackground();
     await this.drain();
-    await machine.applying(records.length, () => applyRecords(machine, records));
+    await machine.applying(records.length, () => applyWalEntries(machine, records));
   }
 
   async drain(): Promise<void> {

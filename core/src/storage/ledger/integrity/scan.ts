@@ -1,9 +1,9 @@
 /** Tries computed from the stored rows, and the comparison of what is stored with what is in memory. */
 
-import { briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
 import { inTurns, type Pace } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import {
   DamagedData,
   type Entry,
@@ -100,7 +100,7 @@ export async function trieOfData(
   const sorter = new TrieSorter();
   for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
     for (const { key, value } of page) {
-      sorter.add(sha256(briefUtf8(key.slice(rows.data.length))), sha256(value));
+      sorter.add(sha256(slabUtf8(key.slice(rows.data.length))), sha256(value));
     }
     progress(page.length);
   }

@@ -6,10 +6,11 @@
  * that the scan has not reached, and each row is subtracted. A row that is written while its page is read counts as the index
  * has it. Where the index is stored in rows, these are checked in the same way.
  */
-import { briefUtf8 } from '../../../base/brief.ts';
+
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import { DamagedData, type Entry, type Key, prefixEnd } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
 import { keyClassOf } from '../layout/rows.ts';
@@ -73,7 +74,7 @@ function dataRows({ content: { rows }, sha256 }: StateMachine, keyClass: Replica
     keyClass,
     prefix: rows.dataRow(`${keyClass}/`),
     rowOf: (key) => rows.dataRow(key),
-    hashesOf: ({ key, value }) => [sha256(briefUtf8(key.slice(rows.data.length))), sha256(value)],
+    hashesOf: ({ key, value }) => [sha256(slabUtf8(key.slice(rows.data.length))), sha256(value)],
   };
 }
 

@@ -17,7 +17,7 @@ async function source(): Promise<Ledger> {
 
 async function fill(staged: Ledger, from: Ledger): Promise<void> {
   await staged.beginRepair();
-  await staged.patchRecords(await from.read(1, 1e9));
+  await staged.patchFromWal(await from.read(1, 1e9));
   await staged.settle(from.head());
   await write(staged, { 'own/role': 'secondary' });
 }
@@ -141,7 +141,7 @@ describe('a staged ledger', () => {
     const staged = await ledger.stage();
     await staged.beginRepair();
     await assert.rejects(ledger.adopt(staged), /not settled/);
-    await staged.patchRecords(await from.read(1, 1e9));
+    await staged.patchFromWal(await from.read(1, 1e9));
     await staged.settle(from.head());
     await ledger.adopt(staged);
     await assert.rejects(write(staged, { 'own/x': '1' }), /has been adopted/);

@@ -12,9 +12,9 @@
  * The embedded store has no index rows.
  */
 import { assert } from '../../../base/assert.ts';
-import { briefConcat } from '../../../base/brief.ts';
 import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { slabConcat } from '../../../base/slab.ts';
 import { DamagedData, type Key, type Write } from '../../engine/engine.ts';
 import type { EncodedRecord, KeyClass } from '../ledger.ts';
 
@@ -98,7 +98,7 @@ export function indexRowsOf(writes: readonly Write[], rows: RowKeys, sha256: Sha
 }
 
 export function encodeIndexRow(key: Bytes, valueHash: Bytes): Bytes {
-  return briefConcat(valueHash, key);
+  return slabConcat(valueHash, key);
 }
 
 /** The hash of the value in an index row, as a view. Throws Fault when `row` is none. */
@@ -110,7 +110,7 @@ export function valueHashOf(row: Bytes): Bytes {
 /** A log row: the record and behind it its hash, so that the row can be checked alone. */
 export function encodeLogRow(bytes: Bytes, hash: Bytes): Bytes {
   assert(hash.length === HASH_BYTES, 'log row: hash of a wrong length');
-  return briefConcat(bytes, hash);
+  return slabConcat(bytes, hash);
 }
 
 /** Undefined when the record does not have the hash behind it (R6). */
@@ -128,7 +128,7 @@ export const LOST_LOG_ROW: Bytes = Uint8Array.of(0);
 /** A JSON document behind its SHA-256. */
 export function encodeDocument(document: unknown, sha256: Sha256): Bytes {
   const body = utf8(JSON.stringify(document));
-  return briefConcat(sha256(body), body);
+  return slabConcat(sha256(body), body);
 }
 
 /** The document, whose shape is what this program wrote. Throws Fault when the hash differs. */

@@ -1,7 +1,8 @@
 /** The entries of one key class, gathered in key order, from which a Merkle index is built. */
-import { briefUtf8 } from '../../../base/brief.ts';
+
 import type { Bytes } from '../../../base/bytes.ts';
 import { inTurns, type Pace, type Steps } from '../../../base/pace.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import type { Key } from '../../engine/engine.ts';
 import type { PagedClass } from '../pages/page-writer.ts';
 import type { PagedIndex } from '../pages/paged-index.ts';
@@ -29,7 +30,7 @@ export class GatheredIndex {
   }
 
   add(key: Key, value: Bytes): void {
-    const keyBytes = briefUtf8(key);
+    const keyBytes = slabUtf8(key);
     this.#keys.push(keyBytes);
     this.#sorter.add(this.#sha256(keyBytes), this.#sha256(value));
   }

@@ -1,7 +1,7 @@
 /** The hashes that the writes of one commit took out of the Merkle index and put in. Flat memory costs the garbage collector nothing. */
 
-import { brief } from '../../../base/brief.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
+import { slabBytes } from '../../../base/slab.ts';
 import type { Key } from '../../engine/engine.ts';
 import { ENTRY_BYTES, HASH_BYTES } from './trie.ts';
 
@@ -23,7 +23,7 @@ export class IndexChanges {
   add(key: Key, sign: 1 | -1, keyHash: Bytes, valueHash: Bytes): void {
     const at = this.#keys.length * ENTRY_BYTES;
     if (at === this.#entries.length) {
-      const grown = brief(Math.max(ENTRIES_MIN * ENTRY_BYTES, 2 * at));
+      const grown = slabBytes(Math.max(ENTRIES_MIN * ENTRY_BYTES, 2 * at));
       grown.set(this.#entries);
       this.#entries = grown;
     }

@@ -1,6 +1,7 @@
 /** Millions of keys that come in order, by their number. Neighbours begin alike, and a block keeps that part once. */
-import { briefConcat } from '../../../base/brief.ts';
+
 import { type Bytes, concat } from '../../../base/bytes.ts';
+import { slabConcat } from '../../../base/slab.ts';
 
 const BLOCK_KEYS = 256;
 
@@ -22,7 +23,7 @@ export class KeyList {
     const place = number % BLOCK_KEYS;
     if (block === undefined) return this.#newest[place] as Bytes;
     const { bytes, ends } = block;
-    return briefConcat(bytes.subarray(0, ends[0]), bytes.subarray(ends[place], ends[place + 1]));
+    return slabConcat(bytes.subarray(0, ends[0]), bytes.subarray(ends[place], ends[place + 1]));
   }
 }
 

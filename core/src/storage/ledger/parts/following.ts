@@ -1,6 +1,6 @@
 /** The `Following` part of a ledger. */
 
-import { applyRecords, patch, patchRecords } from '../apply/from-primary.ts';
+import { applyWalEntries, patch, patchFromWal } from '../apply/from-primary.ts';
 import { BulkFilling } from '../copy/filling.ts';
 import { beginRepair, settle } from '../copy/repair.ts';
 import type { Following, Inbox } from '../ledger.ts';
@@ -22,7 +22,7 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
     inbox,
     async apply(records) {
       if (inbox !== undefined) await inbox.drain();
-      return machine.applying(records.length, () => applyRecords(machine, records));
+      return machine.applying(records.length, () => applyWalEntries(machine, records));
     },
 
     async beginRepair() {
@@ -35,7 +35,7 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
       if (shared.count + local.count > 0 || filling?.isFinished) filling = undefined;
       return filling;
     },
-    patchRecords: (records) => machine.exclusive(() => patchRecords(machine, records)),
+    patchFromWal: (records) => machine.exclusive(() => patchFromWal(machine, records)),
     async settle(head) {
       await machine.exclusive(() => settle(machine, head));
       log.beginAnew();

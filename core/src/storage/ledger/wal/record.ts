@@ -5,9 +5,9 @@
 
 import { assert } from '../../../base/assert.ts';
 import { BinaryReader, BinaryWriter, MalformedBinary } from '../../../base/binary.ts';
-import { briefUtf8 } from '../../../base/brief.ts';
 import { type Bytes, fromHex, toHex } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import type { Entry } from '../../engine/engine.ts';
 import type { EncodedRecord, LogRecord, Op } from '../ledger.ts';
 
@@ -24,7 +24,7 @@ const HAS_WAS = 2;
 
 /** Bytes of `record`: versioned, self-contained. */
 export function encodeRecord(record: LogRecord): Bytes {
-  const keys = record.ops.map(({ key }) => briefUtf8(key));
+  const keys = record.ops.map(({ key }) => slabUtf8(key));
   let size = HEADER_BYTES;
   for (const [i, { value, was }] of record.ops.entries()) {
     size += 1 + 2 + (keys[i] as Bytes).length;

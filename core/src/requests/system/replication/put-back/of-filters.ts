@@ -17,7 +17,7 @@ import {
   resolveFilter,
   reviseFilter,
 } from '../../../../model/mounts/paths-filter.ts';
-import { isKnownFilter, noteLostFilter } from '../../../../replication/performance/lost-filters.ts';
+import { isKnownFilter, noteLostFilter } from '../../../../replication/performance/filters/lost-filters.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 
 const WIDENS = 'it lets mounts pass that are withheld from this secondary';

@@ -1,6 +1,6 @@
 import { sysReplicationPerformancePrimaryDynamicFilter } from '@holdfast/api/endpoints/sys-replication-performance';
 import { heldMounts, intersection } from '../../../../../model/mounts/mount-set.ts';
-import { dynamicFilter, mountsFor } from '../../../../../replication/performance/filters.ts';
+import { dynamicFilter, mountsFor } from '../../../../../replication/performance/filters/filters.ts';
 import { systemRoutes } from '../../../../kernel/core.ts';
 import { checkFilterRequest } from '../filter-handlers.ts';
 

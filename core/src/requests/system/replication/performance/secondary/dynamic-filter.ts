@@ -2,7 +2,7 @@ import { sysReplicationPerformanceSecondaryDynamicFilter } from '@holdfast/api/e
 import { badRequest } from '../../../../../base/refusal.ts';
 import { heldMounts } from '../../../../../model/mounts/mount-set.ts';
 import { secondaryOf } from '../../../../../replication/performance/commands/secondary.ts';
-import { dynamicFilter } from '../../../../../replication/performance/filters.ts';
+import { dynamicFilter } from '../../../../../replication/performance/filters/filters.ts';
 import { PERFORMANCE_TEXT } from '../../../../../replication/performance/texts.ts';
 import { systemRoutes } from '../../../../kernel/core.ts';
 

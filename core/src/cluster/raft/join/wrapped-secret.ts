@@ -2,14 +2,14 @@
  * The secret of a challenge under the cluster's auto seals. Anybody may ask for a challenge, so each secret is wrapped only once,
  * even if that fails.
  */
-import { type Bytes, wipe } from '../../base/bytes.ts';
-import type { Env, Signal } from '../../base/env.ts';
-import { createScope } from '../../base/scope.ts';
-import { RootKeyOpener } from '../../storage/seal/root-key-opener.ts';
-import type { SealDeps } from '../../storage/seal/seal.ts';
-import { unwrapRootKey, type VerifyRootKey, wrapVerified } from '../../storage/seal/seal-calls.ts';
-import type { SealEntries } from '../../storage/seal/seal-entries.ts';
-import type { WrappedCopy } from '../../storage/seal/wrapped-root-key.ts';
+import { type Bytes, wipe } from '../../../base/bytes.ts';
+import type { Env, Signal } from '../../../base/env.ts';
+import { createScope } from '../../../base/scope.ts';
+import { RootKeyOpener } from '../../../storage/seal/root-key-opener.ts';
+import type { SealDeps } from '../../../storage/seal/seal.ts';
+import { unwrapRootKey, type VerifyRootKey, wrapVerified } from '../../../storage/seal/seal-calls.ts';
+import type { SealEntries } from '../../../storage/seal/seal-entries.ts';
+import type { WrappedCopy } from '../../../storage/seal/wrapped-root-key.ts';
 
 export type WrappedSecretDeps = {
   readonly env: Env;

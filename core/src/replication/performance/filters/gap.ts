@@ -3,11 +3,11 @@
  * (docs/decisions/0093-lost-filters.md). The entry is shared, so every later primary inherits it.
  */
 
-import { allFilters } from '../../model/mounts/paths-filter.ts';
-import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import type { PerformanceDeps } from './deps.ts';
-import type { Progress } from './rows.ts';
+import { allFilters } from '../../../model/mounts/paths-filter.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { PerformanceDeps } from '../deps.ts';
+import type { Progress } from '../rows.ts';
 
 export const GAP_KEY = 'shared/core/performance/gap';
 

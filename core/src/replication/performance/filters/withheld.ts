@@ -7,12 +7,12 @@ import {
   type MountSet,
   mountSet,
   union,
-} from '../../model/mounts/mount-set.ts';
-import { findFilter, type PathsFilter } from '../../model/mounts/paths-filter.ts';
-import type { ReadTx } from '../../storage/barrier/store.ts';
-import { purgeState } from '../sync/purge.ts';
-import { DEPARTURES_PREFIX, findDeparture } from './departures/rows.ts';
-import { loadAppliedFilter, loadRole } from './rows.ts';
+} from '../../../model/mounts/mount-set.ts';
+import { findFilter, type PathsFilter } from '../../../model/mounts/paths-filter.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { purgeState } from '../../sync/purge.ts';
+import { DEPARTURES_PREFIX, findDeparture } from '../departures/rows.ts';
+import { loadAppliedFilter, loadRole } from '../rows.ts';
 
 const DEPARTURES_READ_MAX = 1000;
 

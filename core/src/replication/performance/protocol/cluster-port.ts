@@ -1,12 +1,12 @@
 /** The performance protocol on the cluster port, for a primary or a former primary. */
-import type { Signal } from '../../base/env.ts';
-import { CONNECT_MS_MAX, HEARTBEAT_MS } from '../../base/limits.ts';
-import type { Scope } from '../../base/scope.ts';
-import { expectFrame } from '../link/frames/channel.ts';
-import { PERFORMANCE_ALPN } from '../link/network.ts';
-import { ClusterPort } from '../skeleton/cluster-port.ts';
-import type { Certificates } from '../skeleton/commands.ts';
-import type { PerformanceDeps } from './deps.ts';
+import type { Signal } from '../../../base/env.ts';
+import { CONNECT_MS_MAX, HEARTBEAT_MS } from '../../../base/limits.ts';
+import type { Scope } from '../../../base/scope.ts';
+import { expectFrame } from '../../link/frames/channel.ts';
+import { PERFORMANCE_ALPN } from '../../link/network.ts';
+import { ClusterPort } from '../../skeleton/cluster-port.ts';
+import type { Certificates } from '../../skeleton/commands.ts';
+import type { PerformanceDeps } from '../deps.ts';
 import {
   type Announce,
   type Channel,

@@ -3,8 +3,8 @@
  * The pause is part of the filter's `undecided`, so any write or deletion of the filter ends it.
  */
 
-import { addRevision, revisionFrom } from '../../model/mounts/filter-revisions.ts';
-import { isOpen, openFilter, sameRule, undecidedFrom } from '../../model/mounts/merged-filters.ts';
+import { addRevision, revisionFrom } from '../../../model/mounts/filter-revisions.ts';
+import { isOpen, openFilter, sameRule, undecidedFrom } from '../../../model/mounts/merged-filters.ts';
 import {
   allFilters,
   filterKey,
@@ -12,17 +12,17 @@ import {
   type Pause,
   reviseFilter,
   storeFilter,
-} from '../../model/mounts/paths-filter.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { type Feature, type Features, featureKey } from '../../storage/ledger/features.ts';
-import type { Position, Reading } from '../../storage/ledger/ledger.ts';
-import { storeFirstUse } from '../link/first-use.ts';
-import { hashAt } from '../sync/fork.ts';
-import type { PerformanceDeps } from './deps.ts';
-import type { Follow, Hello } from './frames.ts';
+} from '../../../model/mounts/paths-filter.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { type Feature, type Features, featureKey } from '../../../storage/ledger/features.ts';
+import type { Position, Reading } from '../../../storage/ledger/ledger.ts';
+import { storeFirstUse } from '../../link/first-use.ts';
+import { hashAt } from '../../sync/fork.ts';
+import type { PerformanceDeps } from '../deps.ts';
+import type { Follow, Hello } from '../protocol/frames.ts';
+import { loadEpochs, SECONDARIES } from '../rows.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
 import { addMember, type Gap, isWitness, loadGap, memberOf, openGap, settleId } from './gap.ts';
-import { loadEpochs, SECONDARIES } from './rows.ts';
-import { PERFORMANCE_TEXT } from './texts.ts';
 
 type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config' | 'recordEvent'>;
 

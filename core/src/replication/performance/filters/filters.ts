@@ -6,9 +6,9 @@ import {
   type FilteredMount,
   removalWarnings,
 } from '@holdfast/api/paths-filter';
-import { paceOf } from '../../base/pace.ts';
-import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
-import { type MountEntry, mountPrefix, mountRequestPath } from '../../model/mounts/mount.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { type MountEntry, mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
 import {
   ALL_MOUNTS,
   complement,
@@ -16,18 +16,18 @@ import {
   heldMounts,
   intersection,
   type MountSet,
-} from '../../model/mounts/mount-set.ts';
-import { sharedMountsIn } from '../../model/mounts/part-search.ts';
+} from '../../../model/mounts/mount-set.ts';
+import { sharedMountsIn } from '../../../model/mounts/part-search.ts';
 import {
   type FilterRule,
   filterKey,
   findFilter,
   resolveFilter,
   reviseFilter,
-} from '../../model/mounts/paths-filter.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { prefixEnd } from '../../storage/engine/engine.ts';
-import type { PerformanceDeps } from './deps.ts';
+} from '../../../model/mounts/paths-filter.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { prefixEnd } from '../../../storage/engine/engine.ts';
+import type { PerformanceDeps } from '../deps.ts';
 import { settleId } from './gap.ts';
 import { updatePauseFeature } from './paused-links.ts';
 

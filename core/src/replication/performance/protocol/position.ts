@@ -1,8 +1,8 @@
 /** How far a cluster's shared data has got, in terms that every cluster of its set can compare. */
-import type { BarrierControl } from '../../storage/barrier/barrier.ts';
-import type { ReadTx } from '../../storage/barrier/store.ts';
-import type { RunningRole } from './role-machine.ts';
-import { currentEpoch, loadProgress } from './rows.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { RunningRole } from '../role-machine.ts';
+import { currentEpoch, loadProgress } from '../rows.ts';
 
 /** It does nothing on the primary. Its reply names the last shared write, as that of every call does. */
 export const POSITION_CALL = 'position';

@@ -3,16 +3,16 @@
  * the active node may change meanwhile.
  */
 import { messageOf } from '@holdfast/api/values';
-import { type Bytes, wipe } from '../../base/bytes.ts';
-import type { Env, Signal } from '../../base/env.ts';
-import { Refusal } from '../../base/refusal.ts';
-import { createScope, type Scope } from '../../base/scope.ts';
-import type { RaftCandidate } from '../../model/ha/raft.ts';
-import type { JoinRequest } from '../../model/ha/raft-lifecycle.ts';
-import type { HeldKeys } from './held-keys.ts';
+import { type Bytes, wipe } from '../../../base/bytes.ts';
+import type { Env, Signal } from '../../../base/env.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { createScope, type Scope } from '../../../base/scope.ts';
+import type { RaftCandidate } from '../../../model/ha/raft.ts';
+import type { JoinRequest } from '../../../model/ha/raft-lifecycle.ts';
+import type { HeldKeys } from '../held-keys.ts';
+import { RepeatedProblem } from '../repeated-problem.ts';
 import { wipeProof } from './join-protocol.ts';
 import { type Challenge, JoinRefused, type LeaderClient, type Peer } from './leader-client.ts';
-import { RepeatedProblem } from './repeated-problem.ts';
 
 /** Between two attempts, ms: Vault's interval. */
 export const JOIN_RETRY_MS = 2000;

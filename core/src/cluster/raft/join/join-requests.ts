@@ -1,22 +1,22 @@
 /** Starts the join that sys/storage/raft/join or `retry_join` asks for. A node that has data is never changed by either. */
 import { messageOf } from '@holdfast/api/values';
-import type { Env, Signal } from '../../base/env.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
-import { createScope, type Scope } from '../../base/scope.ts';
-import type { JoinTarget } from '../../model/ha/join-target.ts';
-import type { JoinRequest } from '../../model/ha/raft-lifecycle.ts';
-import type { CoreConfig } from '../../requests/kernel/core.ts';
-import { withConfiguredKeysOnly } from './configured-keys.ts';
-import { HeldKeys } from './held-keys.ts';
-import type { RaftHost } from './host.ts';
+import type { Env, Signal } from '../../../base/env.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { createScope, type Scope } from '../../../base/scope.ts';
+import type { JoinTarget } from '../../../model/ha/join-target.ts';
+import type { JoinRequest } from '../../../model/ha/raft-lifecycle.ts';
+import type { CoreConfig } from '../../../requests/kernel/core.ts';
+import { withConfiguredKeysOnly } from '../configured-keys.ts';
+import { HeldKeys } from '../held-keys.ts';
+import type { RaftHost } from '../host.ts';
+import type { Lifecycle } from '../lifecycle.ts';
+import type { LocalVaultDeps } from '../local-vault.ts';
+import { watchOtherClusters } from '../other-clusters.ts';
+import { RepeatedProblem } from '../repeated-problem.ts';
+import { describeSelf, type RaftSettings } from '../self.ts';
+import { awaitJoin } from '../stand-in.ts';
 import { JOIN_RETRY_MS, Joiner, joinFailure } from './joiner.ts';
 import { JoinRefused, LeaderClient } from './leader-client.ts';
-import type { Lifecycle } from './lifecycle.ts';
-import type { LocalVaultDeps } from './local-vault.ts';
-import { watchOtherClusters } from './other-clusters.ts';
-import { RepeatedProblem } from './repeated-problem.ts';
-import { describeSelf, type RaftSettings } from './self.ts';
-import { awaitJoin } from './stand-in.ts';
 
 export type JoinRequestsDeps = {
   readonly env: Env;

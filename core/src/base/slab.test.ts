@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { brief, briefUtf8 } from './brief.ts';
 import { utf8 } from './bytes.ts';
+import { slabBytes, slabUtf8 } from './slab.ts';
 
 test('pieces of many slabs begin as zeros, and none overwrites another', () => {
   const pieces = Array.from({ length: 255 }, (_, i) => {
-    const piece = brief(i * 37);
+    const piece = slabBytes(i * 37);
     assert.deepEqual(piece, new Uint8Array(i * 37));
     return piece.fill(i);
   });
@@ -13,5 +13,5 @@ test('pieces of many slabs begin as zeros, and none overwrites another', () => {
 });
 
 test('a text has its UTF-8 bytes, whatever its letters', () => {
-  for (const text of ['', 'a\x7f', 'a\x80', 'é', 'k😀']) assert.deepEqual(briefUtf8(text), utf8(text));
+  for (const text of ['', 'a\x7f', 'a\x80', 'é', 'k😀']) assert.deepEqual(slabUtf8(text), utf8(text));
 });

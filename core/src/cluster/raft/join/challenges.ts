@@ -3,14 +3,22 @@
  * expiry under a MAC, which also covers the seal entries. Only challenges that were answered correctly are remembered, to refuse
  * a replay.
  */
-import { dataViewOf } from '../../base/binary.ts';
-import { type Bytes, concat, equalConstantTime, fromBase64, toBase64, utf8, wipe } from '../../base/bytes.ts';
-import type { MacKey } from '../../base/crypto.ts';
-import type { Env } from '../../base/env.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
-import type { JoinAnswer } from '../../model/ha/raft-lifecycle.ts';
-import type { SealEntries } from '../../storage/seal/seal-entries.ts';
-import { quorumOf, wipeQuorum } from '../../storage/seal/sealed-root-key.ts';
+import { dataViewOf } from '../../../base/binary.ts';
+import {
+  type Bytes,
+  concat,
+  equalConstantTime,
+  fromBase64,
+  toBase64,
+  utf8,
+  wipe,
+} from '../../../base/bytes.ts';
+import type { MacKey } from '../../../base/crypto.ts';
+import type { Env } from '../../../base/env.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import type { JoinAnswer } from '../../../model/ha/raft-lifecycle.ts';
+import type { SealEntries } from '../../../storage/seal/seal-entries.ts';
+import { quorumOf, wipeQuorum } from '../../../storage/seal/sealed-root-key.ts';
 import { answerMac, type SealProof, unsealKeyOf } from './join-protocol.ts';
 
 /** Vault's text. The joining node asks for a new challenge when it reads this. */

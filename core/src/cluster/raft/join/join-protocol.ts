@@ -6,10 +6,10 @@
  * grant is encrypted under a key that depends on both sides' nonces: only a holder of the proof can read it, and only one
  * can have written it for this exchange.
  */
-import { type Bytes, concat, EMPTY, fromBase64, toBase64, utf8, wipe } from '../../base/bytes.ts';
-import type { Env } from '../../base/env.ts';
-import type { RaftCandidate } from '../../model/ha/raft.ts';
-import type { JoinAnswer } from '../../model/ha/raft-lifecycle.ts';
+import { type Bytes, concat, EMPTY, fromBase64, toBase64, utf8, wipe } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import type { RaftCandidate } from '../../../model/ha/raft.ts';
+import type { JoinAnswer } from '../../../model/ha/raft-lifecycle.ts';
 
 /** A joining node names it among its features if it can follow a commit log. */
 export const COMMIT_LOG_FEATURE = 'raft-format-4';

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UNPACED } from '../../base/pace.ts';
-import type { Json } from '../../model/logical/request.ts';
-import { filterKey, resolveFilter } from '../../model/mounts/paths-filter.ts';
-import { putJson } from '../../storage/barrier/json-entry.ts';
+import { UNPACED } from '../../../base/pace.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { filterKey, resolveFilter } from '../../../model/mounts/paths-filter.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
 import {
   data,
   FILTER,
@@ -14,11 +14,17 @@ import {
   mounted,
   SECRET,
   withFilter,
-} from '../../testing/performance/filters.ts';
-import { addDrSecondary, cutOffSpare, reopen, restore, statusOf } from '../../testing/performance/steps.ts';
-import type { Regions } from '../../testing/regions.ts';
-import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
-import { snapshotOf } from '../testing/snapshot.ts';
+} from '../../../testing/performance/filters.ts';
+import {
+  addDrSecondary,
+  cutOffSpare,
+  reopen,
+  restore,
+  statusOf,
+} from '../../../testing/performance/steps.ts';
+import type { Regions } from '../../../testing/regions.ts';
+import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
+import { snapshotOf } from '../../testing/snapshot.ts';
 
 const LATER = 'name-of-a-later-secret';
 const deny = (...paths: string[]) => ({ mode: 'deny', paths });

@@ -4,11 +4,12 @@
  * A selection that leaves out little is derived anew after each change, and shares its memory with the ledger's index. Any
  * other is derived once, and then follows the keys that change.
  */
-import { briefUtf8 } from '../../../base/brief.ts';
+
 import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { inTurns, type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { slabUtf8 } from '../../../base/slab.ts';
 import { type Key, keyAfter } from '../../engine/engine.ts';
 import type { LedgerEnv } from '../env.ts';
 import type { Head, Ledger, TrieNode } from '../ledger.ts';
@@ -40,7 +41,7 @@ const PAGE_KEYS = 512;
 /** Removals that are hashed together. Many share each hash, while their nodes take more memory until then. */
 const UNHASHED_KEYS_MAX = 200_000;
 
-export class PartialIndex {
+export class FilteredIndex {
   readonly #ledger: Ledger;
   readonly #env: LedgerEnv;
   readonly #selection: Selection;
@@ -161,6 +162,6 @@ export class PartialIndex {
   }
 
   #hash(key: Key): Bytes {
-    return this.#env.crypto.sha256(briefUtf8(key));
+    return this.#env.crypto.sha256(slabUtf8(key));
   }
 }

@@ -3,18 +3,18 @@
  * Numbers stay as they were written, as in a client's request.
  */
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, joined, text } from '../../base/bytes.ts';
-import type { Env } from '../../base/env.ts';
-import { readJsonExact } from '../../base/json.ts';
-import { jsonBytes } from '../../base/json-text.ts';
-import { HTTP_BODIES_BYTES_MAX } from '../../base/limits.ts';
-import { Mutex } from '../../base/mutex.ts';
-import { inTurns, paceOf } from '../../base/pace.ts';
-import { Refusal } from '../../base/refusal.ts';
-import type { Json } from '../../model/logical/request.ts';
-import { MalformedFrame } from '../link/frames/wire.ts';
+import { type Bytes, joined, text } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { readJsonExact } from '../../../base/json.ts';
+import { jsonBytes } from '../../../base/json-text.ts';
+import { HTTP_BODIES_BYTES_MAX } from '../../../base/limits.ts';
+import { Mutex } from '../../../base/mutex.ts';
+import { inTurns, paceOf } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { MalformedFrame } from '../../link/frames/wire.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { Call, Frame, Part, Reply } from './frames.ts';
-import { PERFORMANCE_TEXT } from './texts.ts';
 
 /** Small enough that heartbeats and changes pass between two parts. */
 const PART_BYTES: number = 512 * 1024;

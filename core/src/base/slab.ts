@@ -10,7 +10,7 @@ let slab = new ArrayBuffer(0);
 let left = 0;
 
 /** `length` zeros. */
-export function brief(length: number): Bytes {
+export function slabBytes(length: number): Bytes {
   if (length > SLAB_BYTES / 8 || length === 0) return new Uint8Array(length);
   if (length > left) {
     slab = new ArrayBuffer(SLAB_BYTES);
@@ -20,15 +20,15 @@ export function brief(length: number): Bytes {
   return new Uint8Array(slab, left, length);
 }
 
-export function briefConcat(first: Bytes, second: Bytes): Bytes {
-  const both = brief(first.length + second.length);
+export function slabConcat(first: Bytes, second: Bytes): Bytes {
+  const both = slabBytes(first.length + second.length);
   both.set(first);
   both.set(second, first.length);
   return both;
 }
 
-export function briefUtf8(text: string): Bytes {
-  const bytes = brief(text.length);
+export function slabUtf8(text: string): Bytes {
+  const bytes = slabBytes(text.length);
   // Only ASCII fits.
   return utf8Into(text, bytes) ? bytes : utf8(text);
 }

@@ -17,7 +17,7 @@ export type Seen = {
   readonly takeoversToDecline: number;
 };
 
-export interface FollowingLedger extends Ledger {
+export interface StandbyLedger extends Ledger {
   /** Brings it to what is stored now. Nothing happens once it writes. */
   follow(): Promise<void>;
   /**

@@ -5,8 +5,8 @@ import { createScope } from '../../base/scope.ts';
 import { type Cluster, World } from '../testing/world.ts';
 import type { SyncClient } from './client.ts';
 import type { SyncRequest, SyncResponse } from './frames.ts';
+import { NotConverging, runSync } from './merkle-sync.ts';
 import { newProgress } from './progress.ts';
-import { NotConverging, runSync } from './run.ts';
 import { serveSyncRequest } from './server.ts';
 
 /** Asks `primary` without a network; `change` may put another answer in the place of the last one. */

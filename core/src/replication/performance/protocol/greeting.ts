@@ -1,7 +1,7 @@
 /** What this cluster says of itself in a hello or a welcome. */
-import type { PerformanceDeps } from './deps.ts';
+import type { PerformanceDeps } from '../deps.ts';
+import type { SetEpoch } from '../rows.ts';
 import { type Greeting, PROTOCOL_VERSION } from './frames.ts';
-import type { SetEpoch } from './rows.ts';
 
 const NAME_LENGTH_MAX = 128;
 

@@ -5,15 +5,15 @@
  * has had that revision itself. Only an operator lifts this.
  */
 
-import { paceOf } from '../../base/pace.ts';
-import { addRevision, hasRevision, revisionFrom } from '../../model/mounts/filter-revisions.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { addRevision, hasRevision, revisionFrom } from '../../../model/mounts/filter-revisions.ts';
 import {
   mergeFilters,
   openFilter,
   sameRule,
   undecidedFrom,
   withNewMounts,
-} from '../../model/mounts/merged-filters.ts';
+} from '../../../model/mounts/merged-filters.ts';
 import {
   allFilters,
   findFilter,
@@ -21,13 +21,13 @@ import {
   reviseFilter,
   revisionOf,
   storeFilter,
-} from '../../model/mounts/paths-filter.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import type { PerformanceDeps } from './deps.ts';
-import type { Follow, Hello } from './frames.ts';
-import { loadAppliedFilter, loadEpochs } from './rows.ts';
-import { contains, historyOf } from './stranded/history.ts';
-import { PERFORMANCE_TEXT } from './texts.ts';
+} from '../../../model/mounts/paths-filter.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { PerformanceDeps } from '../deps.ts';
+import type { Follow, Hello } from '../protocol/frames.ts';
+import { loadAppliedFilter, loadEpochs } from '../rows.ts';
+import { contains, historyOf } from '../stranded/history.ts';
+import { PERFORMANCE_TEXT } from '../texts.ts';
 
 type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'recordEvent'>;
 

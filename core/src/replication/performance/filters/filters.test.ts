@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Json } from '../../model/logical/request.ts';
-import { mountPrefix } from '../../model/mounts/mount.ts';
-import { filterKey, findFilter } from '../../model/mounts/paths-filter.ts';
-import { findMount } from '../../model/mounts/table.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { mountPrefix } from '../../../model/mounts/mount.ts';
+import { filterKey, findFilter } from '../../../model/mounts/paths-filter.ts';
+import { findMount } from '../../../model/mounts/table.ts';
 import {
   data,
   FILTER,
@@ -12,12 +12,12 @@ import {
   mounted,
   SECRET,
   withFilter,
-} from '../../testing/performance/filters.ts';
-import { addDrSecondary, reopen, restore, statusOf } from '../../testing/performance/steps.ts';
-import { performanceStatus } from '../../testing/regions.ts';
-import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
-import { LAYOUT_PAIRS, LAYOUTS } from '../../testing/stores.ts';
-import { snapshotOf } from '../testing/snapshot.ts';
+} from '../../../testing/performance/filters.ts';
+import { addDrSecondary, reopen, restore, statusOf } from '../../../testing/performance/steps.ts';
+import { performanceStatus } from '../../../testing/regions.ts';
+import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
+import { LAYOUT_PAIRS, LAYOUTS } from '../../../testing/stores.ts';
+import { snapshotOf } from '../../testing/snapshot.ts';
 
 const errors = async (site: Site, path: string, body: Json) =>
   (await site.send('update', path, body)).text('errors');

@@ -1,21 +1,21 @@
 /** The active node's side of a join. Nothing is changed or stored for a caller that has not proved the current seal. */
 
 import { messageOf } from '@holdfast/api/values';
-import { type Bytes, wipe } from '../../base/bytes.ts';
-import type { Env } from '../../base/env.ts';
-import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
-import type { RaftCandidate } from '../../model/ha/raft.ts';
-import type { JoinAnswer, JoinChallenge } from '../../model/ha/raft-lifecycle.ts';
-import { tooOldText } from '../../replication/link/program.ts';
-import { unsupported } from '../../storage/ledger/features.ts';
-import { readSealEntries, type SealEntries } from '../../storage/seal/seal-entries.ts';
-import { encodeCopies } from '../../storage/seal/wrapped-root-key.ts';
+import { type Bytes, wipe } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
+import type { RaftCandidate } from '../../../model/ha/raft.ts';
+import type { JoinAnswer, JoinChallenge } from '../../../model/ha/raft-lifecycle.ts';
+import { tooOldText } from '../../../replication/link/program.ts';
+import { unsupported } from '../../../storage/ledger/features.ts';
+import { readSealEntries, type SealEntries } from '../../../storage/seal/seal-entries.ts';
+import { encodeCopies } from '../../../storage/seal/wrapped-root-key.ts';
+import type { RaftHost } from '../host.ts';
+import type { Lifecycle } from '../lifecycle.ts';
+import type { LocalVaultDeps } from '../local-vault.ts';
+import { describeSelf, type RaftSettings } from '../self.ts';
 import { Challenges } from './challenges.ts';
-import type { RaftHost } from './host.ts';
 import { COMMIT_LOG_FEATURE, encrypt, grantKey } from './join-protocol.ts';
-import type { Lifecycle } from './lifecycle.ts';
-import type { LocalVaultDeps } from './local-vault.ts';
-import { describeSelf, type RaftSettings } from './self.ts';
 import { WrappedSecret } from './wrapped-secret.ts';
 
 export type AdmissionDeps = {

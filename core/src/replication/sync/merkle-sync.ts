@@ -88,7 +88,7 @@ async function replay({ ledger, primary }: SyncOptions, index: number): Promise<
     const last = records.at(-1);
     if (!response.retained || last === undefined) return undefined;
     if (last.index < next) throw new MalformedFrame('a log-answer ends before the requested index');
-    await ledger.patchRecords(records);
+    await ledger.patchFromWal(records);
     next = last.index + 1;
   }
   return head;

@@ -1,18 +1,18 @@
 /** The requests of a joining node to the cluster. Any node of it will do, because standby nodes forward them. */
 
 import { isObject, messageOf } from '@holdfast/api/values';
-import { type Bytes, fromBase64, wipe } from '../../base/bytes.ts';
-import type { Env, Signal } from '../../base/env.ts';
-import { Fault } from '../../base/refusal.ts';
-import { createScope } from '../../base/scope.ts';
-import type { JoinTarget, JoinTls } from '../../model/ha/join-target.ts';
-import type { RaftCandidate } from '../../model/ha/raft.ts';
-import type { Json } from '../../model/logical/request.ts';
-import { FEATURES } from '../../storage/ledger/features.ts';
-import { parseSealEntries, type SealEntries } from '../../storage/seal/seal-entries.ts';
-import { decodeCopies, type WrappedCopy } from '../../storage/seal/wrapped-root-key.ts';
+import { type Bytes, fromBase64, wipe } from '../../../base/bytes.ts';
+import type { Env, Signal } from '../../../base/env.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { createScope } from '../../../base/scope.ts';
+import type { JoinTarget, JoinTls } from '../../../model/ha/join-target.ts';
+import type { RaftCandidate } from '../../../model/ha/raft.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { FEATURES } from '../../../storage/ledger/features.ts';
+import { parseSealEntries, type SealEntries } from '../../../storage/seal/seal-entries.ts';
+import { decodeCopies, type WrappedCopy } from '../../../storage/seal/wrapped-root-key.ts';
+import type { RaftHost } from '../host.ts';
 import { UNKNOWN_CHALLENGE } from './challenges.ts';
-import type { RaftHost } from './host.ts';
 import { answerChallenge, COMMIT_LOG_FEATURE, decrypt, grantKey, type SealProof } from './join-protocol.ts';
 
 export type Peer = { readonly address: string; readonly tls: JoinTls };

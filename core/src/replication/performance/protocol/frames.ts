@@ -3,12 +3,12 @@
  * for the WAL or for `local/`, so a secondary cannot ask for them.
  */
 
-import { RECORD_OPS_MAX } from '../../base/limits.ts';
-import { type MountSet, mountSet } from '../../model/mounts/mount-set.ts';
-import { FILTERS_MAX, type PathsFilter } from '../../model/mounts/paths-filter.ts';
-import type { StoredWrite } from '../../storage/barrier/barrier.ts';
-import type { FrameChannel } from '../link/frames/channel.ts';
-import { FrameCodec } from '../link/frames/codec.ts';
+import { RECORD_OPS_MAX } from '../../../base/limits.ts';
+import { type MountSet, mountSet } from '../../../model/mounts/mount-set.ts';
+import { FILTERS_MAX, type PathsFilter } from '../../../model/mounts/paths-filter.ts';
+import type { StoredWrite } from '../../../storage/barrier/barrier.ts';
+import type { FrameChannel } from '../../link/frames/channel.ts';
+import { FrameCodec } from '../../link/frames/codec.ts';
 import {
   appended,
   bytes,
@@ -29,14 +29,14 @@ import {
   struct,
   text,
   whole,
-} from '../link/frames/fields.ts';
-import { EPOCH_ID, NAMES, WAL_POINT } from '../link/frames/ledger-fields.ts';
-import { strandedFrames } from '../skeleton/stranded/frames.ts';
-import { ENTRY_FRAMES } from '../sync/frames.ts';
-import { VERIFIED } from '../sync/verification.ts';
-import type { Claim } from './fencing/claim.ts';
-import { MEMBERS } from './members.ts';
-import { HISTORY_EPOCHS_MAX, type History } from './stranded/history.ts';
+} from '../../link/frames/fields.ts';
+import { EPOCH_ID, NAMES, WAL_POINT } from '../../link/frames/ledger-fields.ts';
+import { strandedFrames } from '../../skeleton/stranded/frames.ts';
+import { ENTRY_FRAMES } from '../../sync/frames.ts';
+import { VERIFIED } from '../../sync/verification.ts';
+import type { Claim } from '../fencing/claim.ts';
+import { MEMBERS } from '../members.ts';
+import { HISTORY_EPOCHS_MAX, type History } from '../stranded/history.ts';
 
 export const PROTOCOL_VERSION = 1;
 /** Of the nodes of a primary and of its DR secondaries. */

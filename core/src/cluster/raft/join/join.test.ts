@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isObject } from '@holdfast/api/values';
-import { toBase64, utf8 } from '../../base/bytes.ts';
-import type { Json } from '../../model/logical/request.ts';
-import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
-import { addressOf, errorsOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
-import type { Node } from '../../testing/several-nodes.ts';
+import { toBase64, utf8 } from '../../../base/bytes.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { sealsOf, TestKeyService } from '../../../storage/seal/testing/key-service.ts';
+import { addressOf, errorsOf, logOf, RaftNodes } from '../../../testing/raft-nodes.ts';
+import type { Node } from '../../../testing/several-nodes.ts';
+import type { ApiRequest } from '../host.ts';
 import { CHALLENGE_MS } from './challenges.ts';
-import type { ApiRequest } from './host.ts';
 import { JOIN_RETRY_MS } from './joiner.ts';
 
 const ANSWER = 'sys/storage/raft/bootstrap/answer';

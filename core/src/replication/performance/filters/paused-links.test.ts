@@ -2,15 +2,21 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryRaft } from '../../cluster/testing/memory-raft.ts';
-import type { VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';
-import { FILTER, mounted, withFilter } from '../../testing/performance/filters.ts';
-import { addDrSecondary, cutOffSpare, reopen, restore, statusOf } from '../../testing/performance/steps.ts';
-import type { Regions } from '../../testing/regions.ts';
-import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
-import { snapshotOf } from '../testing/snapshot.ts';
-import { storeNewerPrimary } from './fencing/newer-primary.ts';
-import { currentEpoch } from './rows.ts';
+import { MemoryRaft } from '../../../cluster/testing/memory-raft.ts';
+import type { VolumeDisk } from '../../../storage/engine/testing/memory-volume.ts';
+import { FILTER, mounted, withFilter } from '../../../testing/performance/filters.ts';
+import {
+  addDrSecondary,
+  cutOffSpare,
+  reopen,
+  restore,
+  statusOf,
+} from '../../../testing/performance/steps.ts';
+import type { Regions } from '../../../testing/regions.ts';
+import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
+import { snapshotOf } from '../../testing/snapshot.ts';
+import { storeNewerPrimary } from '../fencing/newer-primary.ts';
+import { currentEpoch } from '../rows.ts';
 
 const DENY_EU = { mode: 'deny', paths: ['eu/'] };
 const LATER = 'name-of-a-later-secret';

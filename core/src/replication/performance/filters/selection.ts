@@ -1,11 +1,11 @@
 /** The entries that a set of mounts selects: those of the replication set, without the data of other mounts. */
 
-import { type MountSet, membership } from '../../model/mounts/mount-set.ts';
-import { isSetKey, RANGES_OF_EACH_CLUSTER } from '../../storage/barrier/set-keys.ts';
-import { type Entry, prefixEnd } from '../../storage/engine/engine.ts';
-import { compareKeys } from '../../storage/engine/key-order.ts';
-import type { Reading } from '../../storage/ledger/ledger.ts';
-import type { KeyRange, Selection } from '../../storage/ledger/merkle/partial-index.ts';
+import { type MountSet, membership } from '../../../model/mounts/mount-set.ts';
+import { isSetKey, RANGES_OF_EACH_CLUSTER } from '../../../storage/barrier/set-keys.ts';
+import { type Entry, prefixEnd } from '../../../storage/engine/engine.ts';
+import { compareKeys } from '../../../storage/engine/key-order.ts';
+import type { Reading } from '../../../storage/ledger/ledger.ts';
+import type { KeyRange, Selection } from '../../../storage/ledger/merkle/filtered-index.ts';
 
 /** As in `mountPrefix`. */
 const MOUNT_ROOTS: readonly string[] = ['shared/auth/', 'shared/logical/'];
