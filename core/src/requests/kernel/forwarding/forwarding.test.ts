@@ -346,7 +346,7 @@ test('enable fails when the initial sync is abandoned', async () => {
 test('during the initial sync a client hears why it is not served', async () => {
   const c = await regions.add('c');
   // The primary's disk never delivers the entries.
-  a.vault.core.barrier.ledger.fetch = () => new Promise(() => undefined);
+  a.vault.core.barrier.ledger.scan = () => new Promise(() => undefined);
   await write(c, `${PERFORMANCE}/secondary/enable`, { token: await regions.activationToken(a, 'c') });
   const refused = await send(c, 'update', 'auth/userpass/login/ann', { password: 'x' }, '');
   assert.equal(refused.status, 503);
