@@ -12,7 +12,7 @@ test('a path leads to one file', () => {
   const sys = (path: string) => placeOf({ backend: 'sys', path });
   assert.equal(
     sys('replication/dr/secondary/promote'),
-    'core/src/requests/system/replication/dr/secondary/promote.ts',
+    'core/src/requests/system/replication/dr/secondary.ts',
   );
   assert.equal(sys('replication/performance/lag'), 'core/src/requests/system/replication/lag.ts');
   assert.equal(sys('policies/acl/{name}'), 'core/src/requests/system/policies/acl.ts');

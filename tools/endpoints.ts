@@ -35,6 +35,9 @@ const ALIASES: Readonly<Record<string, string>> = {
 const OF_BOTH_KINDS =
   /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|recover|reindex|revived|status|stranded|verdict)/;
 
+/** These only pass their fields on to `replication/` or `backup/`, so the commands of one role or feature share a file. */
+const COMMAND = /(?<=^replication\/\w+\/(?:primary|secondary|backup|drill|lost-rekey))\/.*/;
+
 /**
  * The file of an endpoint's handlers, or the folder (with a slash at its end) for engines and auth methods.
  * Parameters have no file of their own: `policies/acl/{name}` is served in `policies/acl.ts`.
@@ -53,7 +56,7 @@ export function placeOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
     .join('/');
   // The older paths of performance replication.
   const current = literal.replace(/^replication\/(?=primary\/|secondary\/)/, 'replication/performance/');
-  return `core/src/requests/system/${ALIASES[literal] ?? current.replace(OF_BOTH_KINDS, 'replication/')}.ts`;
+  return `core/src/requests/system/${ALIASES[literal] ?? current.replace(OF_BOTH_KINDS, 'replication/').replace(COMMAND, '')}.ts`;
 }
 
 function isEndpoint(value: unknown): value is Endpoint {

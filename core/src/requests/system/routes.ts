@@ -62,8 +62,6 @@ import { rekeyUpdateRoutes } from './rekey/update.ts';
 import { rekeyVerifyRoutes } from './rekey/verify.ts';
 import { remountStatusRoute } from './remount/status.ts';
 import { remountRoute } from './remount.ts';
-import { generateOperationTokenAttemptRoute } from './replication/dr/secondary/generate-operation-token/attempt.ts';
-import { generateOperationTokenUpdateRoute } from './replication/dr/secondary/generate-operation-token/update.ts';
 import { replicationRoutes } from './replication/routes.ts';
 import { rotateConfigRoute } from './rotate/config.ts';
 import { rotateKeyringRoute, rotateRoute } from './rotate.ts';
@@ -100,8 +98,6 @@ export const systemRoutes: readonly Route[] = [
   configUiHeadersRoute,
   decodeTokenRoute,
   featuresRoute,
-  generateOperationTokenAttemptRoute,
-  generateOperationTokenUpdateRoute,
   generateRootAttemptRoute,
   generateRootTokenAttemptRoute,
   generateRootTokenUpdateRoute,

@@ -1,10 +1,43 @@
-import { sysReplicationDrLostRekey } from '@holdfast/api/endpoints/sys-replication-lost-rekey';
+/** A rekey that a failover has lost, and the two ways to settle it. */
+import {
+  sysReplicationDrLostRekey,
+  sysReplicationDrLostRekeyCarryOver,
+  sysReplicationDrLostRekeyConfirm,
+} from '@holdfast/api/endpoints/sys-replication-lost-rekey';
+import { wipe } from '../../../../base/bytes.ts';
+import { badRequest } from '../../../../base/refusal.ts';
+import { decodeShare, shareText } from '../../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../../kernel/core.ts';
+import { requireUnlessOpen } from '../../required-token.ts';
 import { checkListener } from '../status.ts';
+import { checkExactParameters } from './exact-parameters.ts';
 
-export const replicationDrLostRekeyRoute = systemRoute(sysReplicationDrLostRekey, {
-  async read(call) {
-    checkListener(call);
-    return { data: await call.core.replication.lostRekey.status() };
-  },
-});
+export const lostRekeyRoutes = [
+  systemRoute(sysReplicationDrLostRekey, {
+    async read(call) {
+      checkListener(call);
+      return { data: await call.core.replication.lostRekey.status() };
+    },
+  }),
+  systemRoute(sysReplicationDrLostRekeyCarryOver, {
+    async update(call) {
+      const { core, fields, request } = call;
+      await requireUnlessOpen(call, 'rekey');
+      checkExactParameters('carry-over', sysReplicationDrLostRekeyCarryOver, request);
+      if (fields.primary_token === '')
+        throw badRequest('a carry-over needs "primary_token", a sudo token of the primary');
+      return { data: await core.replication.lostRekey.carryOver(fields.primary_token) };
+    },
+  }),
+  systemRoute(sysReplicationDrLostRekeyConfirm, {
+    async update(call) {
+      await requireUnlessOpen(call, 'rekey');
+      const share = decodeShare(shareText(call.fields.key));
+      try {
+        return { data: await call.core.replication.lostRekey.confirm(share, call.request.remoteAddress) };
+      } finally {
+        wipe(share);
+      }
+    },
+  }),
+];

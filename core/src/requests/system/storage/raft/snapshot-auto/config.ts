@@ -2,7 +2,7 @@
 import { sysSnapshotAutoConfig, sysSnapshotAutoConfigs } from '@holdfast/api/endpoints/sys-backup';
 import { VAULT_DEFAULTS } from '../../../../../backup/settings.ts';
 import { systemRoute } from '../../../../kernel/core.ts';
-import { listBackups, settingsHandlers } from '../../../replication/dr/backup/settings-handlers.ts';
+import { listBackups, settingsHandlers } from '../../../replication/dr/backup-settings.ts';
 
 export const snapshotAutoConfigsRoute = systemRoute(sysSnapshotAutoConfigs, { list: listBackups });
 

@@ -1,12 +1,12 @@
 /** The handlers that backup/config and Vault's snapshot-auto/config share. */
 
-import { backupNames, readSettings } from '../../../../../backup/rows.ts';
-import { type GivenSettings, type Settings, shownSettings } from '../../../../../backup/settings.ts';
-import { notFound } from '../../../../../base/refusal.ts';
-import { listResponse } from '../../../../../model/logical/page.ts';
-import { NO_CONTENT, type Response } from '../../../../../model/logical/request.ts';
-import type { Tx } from '../../../../../storage/barrier/store.ts';
-import type { Core } from '../../../../kernel/core.ts';
+import { backupNames, readSettings } from '../../../../backup/rows.ts';
+import { type GivenSettings, type Settings, shownSettings } from '../../../../backup/settings.ts';
+import { notFound } from '../../../../base/refusal.ts';
+import { listResponse } from '../../../../model/logical/page.ts';
+import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
+import type { Tx } from '../../../../storage/barrier/store.ts';
+import type { Core } from '../../../kernel/core.ts';
 
 type Call = {
   readonly core: Core;

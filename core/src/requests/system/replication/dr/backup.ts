@@ -1,0 +1,46 @@
+/** The endpoints of backups. */
+import {
+  sysBackupConfig,
+  sysBackupConfigs,
+  sysBackupFiles,
+  sysBackupRestore,
+  sysBackupRun,
+  sysBackupStatus,
+  sysBackupVerify,
+} from '@holdfast/api/endpoints/sys-backup';
+import { parseMoment } from '../../../../backup/moment.ts';
+import { DEFAULTS } from '../../../../backup/settings.ts';
+import { systemRoute } from '../../../kernel/core.ts';
+import { listBackups, settingsHandlers } from './backup-settings.ts';
+import { checkExactParameters } from './exact-parameters.ts';
+
+export const backupRoutes = [
+  systemRoute(sysBackupConfigs, { list: listBackups }),
+  systemRoute(sysBackupConfig, settingsHandlers(DEFAULTS)),
+  systemRoute(sysBackupFiles, {
+    update: async ({ core, fields }) => ({ data: await core.backups.files(fields) }),
+  }),
+  systemRoute(sysBackupRestore, {
+    update: async ({ core, fields, request }) => {
+      checkExactParameters('a restore', sysBackupRestore, request);
+      return { data: await core.backups.restore(fields, (behind) => core.seal.seal(behind)) };
+    },
+  }),
+  systemRoute(sysBackupRun, {
+    update: async ({ core, fields }) => {
+      const schedule = core.backups.schedule(fields.name);
+      await schedule.runNow(fields.full);
+      return { data: schedule.row() };
+    },
+  }),
+  systemRoute(sysBackupStatus, {
+    read: async ({ core }) => ({ data: await core.backups.status() }),
+  }),
+  systemRoute(sysBackupVerify, {
+    update: async ({ core, fields }) => {
+      const schedule = core.backups.schedule(fields.name);
+      await schedule.verifyNow(parseMoment(fields.time));
+      return { data: schedule.row() };
+    },
+  }),
+];

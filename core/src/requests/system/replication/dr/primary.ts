@@ -1,0 +1,36 @@
+/** The commands of a DR primary. */
+
+import {
+  sysReplicationDrPrimaryDemote,
+  sysReplicationDrPrimaryDisable,
+  sysReplicationDrPrimaryEnable,
+  sysReplicationDrPrimaryRevokeSecondary,
+  sysReplicationDrPrimarySecondaryToken,
+} from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationDrPrimaryCarriedRekey } from '@holdfast/api/endpoints/sys-replication-lost-rekey';
+import { systemRoute } from '../../../kernel/core.ts';
+import { tokenOptions } from '../token-options.ts';
+
+export const drPrimaryRoutes = [
+  systemRoute(sysReplicationDrPrimaryCarriedRekey, {
+    update: async ({ core, fields }) => ({
+      data: { lacking: await core.replication.lostRekey.take(fields) },
+    }),
+  }),
+  systemRoute(sysReplicationDrPrimaryDemote, {
+    update: ({ core }) => core.replication.demote(),
+  }),
+  systemRoute(sysReplicationDrPrimaryDisable, {
+    update: ({ core, fields }) => core.replication.disable({ force: fields.force }),
+  }),
+  systemRoute(sysReplicationDrPrimaryEnable, {
+    update: ({ core, fields }) =>
+      core.replication.enablePrimary({ primaryClusterAddr: fields.primary_cluster_addr }),
+  }),
+  systemRoute(sysReplicationDrPrimaryRevokeSecondary, {
+    update: ({ core, fields }) => core.replication.revokeSecondary({ id: fields.id }),
+  }),
+  systemRoute(sysReplicationDrPrimarySecondaryToken, {
+    update: (context) => context.core.replication.secondaryToken(context.tx, tokenOptions(context)),
+  }),
+];

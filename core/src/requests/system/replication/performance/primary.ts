@@ -1,0 +1,54 @@
+/** The commands and paths filters of a performance primary. */
+import {
+  sysReplicationPerformancePrimaryDemote,
+  sysReplicationPerformancePrimaryDisable,
+  sysReplicationPerformancePrimaryDynamicFilter,
+  sysReplicationPerformancePrimaryEnable,
+  sysReplicationPerformancePrimaryMountFilter,
+  sysReplicationPerformancePrimaryMountFilters,
+  sysReplicationPerformancePrimaryPathsFilter,
+  sysReplicationPerformancePrimaryPathsFilters,
+  sysReplicationPerformancePrimaryRevokeSecondary,
+  sysReplicationPerformancePrimarySecondaryToken,
+} from '@holdfast/api/endpoints/sys-replication-performance';
+import { heldMounts, intersection } from '../../../../model/mounts/mount-set.ts';
+import { dynamicFilter, mountsFor } from '../../../../replication/performance/filters/filters.ts';
+import { systemRoutes } from '../../../kernel/core.ts';
+import { tokenOptions } from '../token-options.ts';
+import { checkFilterRequest, filterHandlers, listFilters } from './filter-handlers.ts';
+
+export const performancePrimaryRoutes = [
+  ...systemRoutes(sysReplicationPerformancePrimaryDemote, {
+    update: ({ core }) => core.replication.performance.demote(),
+  }),
+  ...systemRoutes(sysReplicationPerformancePrimaryDisable, {
+    update: ({ core }) => core.replication.performance.disable('primary'),
+  }),
+  ...systemRoutes(sysReplicationPerformancePrimaryDynamicFilter, {
+    async read({ core, tx, fields }) {
+      checkFilterRequest(core, fields.id);
+      const sent = intersection(await mountsFor(tx, fields.id), await heldMounts(tx));
+      return { data: await dynamicFilter(core, tx, sent) };
+    },
+  }),
+  ...systemRoutes(sysReplicationPerformancePrimaryEnable, {
+    update: ({ core, fields }) => core.replication.performance.enablePrimary(fields.primary_cluster_addr),
+  }),
+  ...systemRoutes(sysReplicationPerformancePrimaryRevokeSecondary, {
+    update: ({ core, tx, fields }) => core.replication.performance.revokeSecondary(tx, fields.id),
+  }),
+  ...systemRoutes(sysReplicationPerformancePrimarySecondaryToken, {
+    update: (context) =>
+      context.core.replication.performance.secondaryToken(context.tx, tokenOptions(context)),
+  }),
+  ...systemRoutes(sysReplicationPerformancePrimaryMountFilters, { list: listFilters }),
+  ...systemRoutes(
+    sysReplicationPerformancePrimaryMountFilter,
+    filterHandlers({ allow: 'whitelist', deny: 'blacklist' }),
+  ),
+  ...systemRoutes(sysReplicationPerformancePrimaryPathsFilters, { list: listFilters }),
+  ...systemRoutes(
+    sysReplicationPerformancePrimaryPathsFilter,
+    filterHandlers({ allow: 'allow', deny: 'deny' }),
+  ),
+];
