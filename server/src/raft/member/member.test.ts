@@ -149,6 +149,14 @@ describe('Raft members', { concurrency: 2 }, () => {
         await a.sees('a:voter c:learner');
         await assert.rejects(a.member.cluster.remove('a'), /it is the only voter/);
       });
+
+      await t.test('one of two voters stops right after it has removed itself', async () => {
+        await a.member.cluster.setVoter('c', true);
+        await a.sees('a:voter c:voter');
+        await a.member.cluster.remove('a');
+        await a.stop();
+        await again.put('alone');
+      });
     });
 
     test(`etcd ${etcd.version}: peers.json recovers a lost quorum`, async (t) => {

@@ -112,7 +112,7 @@ export class Membership implements RaftCluster {
   }
 
   async remove(id: string): Promise<void> {
-    const { options, roster, peers } = this.#parts;
+    const { options, peers } = this.#parts;
     const isListed = (registry: Registry) => registry.nodes.some((node) => node.id === id);
     await peers.refresh();
     await this.#update((registry) =>
@@ -120,11 +120,15 @@ export class Membership implements RaftCluster {
     );
     options.env.log.write('info', 'removing node from the Raft configuration', { node_id: id });
     // This node has to answer the request while it is still part of the cluster.
-    if (id === this.nodeId) return;
-    const msMax = REMOVAL_MS_MAX * (options.performanceMultiplier ?? 1);
-    for (let waited = 0; waited < msMax && isListed(roster.registry); waited += REMOVAL_POLL_MS) {
+    if (id !== this.nodeId) await this.awaitRemoval(id, options.performanceMultiplier);
+  }
+
+  /** Waits a bounded time while the node is leaving. Until it has left, the others may need its vote. */
+  async awaitRemoval(id: string, multiplier = 1): Promise<void> {
+    const { options, roster } = this.#parts;
+    const isLeaving = () => roster.registry.nodes.some((node) => node.id === id && node.leaving);
+    for (let waited = 0; waited < REMOVAL_MS_MAX * multiplier && isLeaving(); waited += REMOVAL_POLL_MS)
       await options.env.timers.sleep(REMOVAL_POLL_MS);
-    }
   }
 
   #starting(): Live {

@@ -274,6 +274,7 @@ export class RunningMember implements RaftMember {
 
   async #close(): Promise<void> {
     this.#active = false;
+    if (this.roster.self?.leaving) await this.cluster.awaitRemoval(this.#options.self.id);
     this.leaser.close();
     await this.#scope.end();
     // An election takes the place of a hand-over that fails.
