@@ -22,7 +22,9 @@ export interface DrProtection {
   /** The startup check of a DR primary; undefined when none runs. */
   settled(): Promise<void> | undefined;
   /** The other clusters that hold data of this DR primary, connected or not. */
-  members(): Promise<readonly { readonly clusterId: string; readonly isSecondary: boolean }[]>;
+  members(): Promise<
+    readonly { readonly clusterId: string; readonly name: string; readonly isSecondary: boolean }[]
+  >;
   /** Those that have connected since it started. */
   secondaries(): readonly DrSecondary[];
   /** Whether a DR secondary takes WAL entries now. */

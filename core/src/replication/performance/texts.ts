@@ -33,8 +33,8 @@ export const PERFORMANCE_TEXT = {
     `This cluster has no record of "${id}" from before its last failover or restore. If a paths filter was written for it then, write it again before you use this token.`,
   copyPausesLinks:
     'This copy may lack the latest paths filters. Replication to each former secondary is paused until you write or delete its filter here.',
-  filterUnconfirmed:
-    'the change is in effect on this cluster, but a failover could lose its paths filter, which too few other clusters have confirmed. Reconnect the filtered secondary, or reconnect or revoke the other disconnected DR and performance secondaries, then write the filter again',
+  filterUnconfirmed: (missing: string) =>
+    `the change is in effect on this cluster, but a failover could lose its paths filter, which these have not confirmed: ${missing}. Reconnect or revoke them, or connect the filtered secondary, then write the filter again`,
   decideFilter:
     'Read the filter on the primary, then write it to keep or change it, or delete it to replicate every mount.',
   filtersMayBeLost:

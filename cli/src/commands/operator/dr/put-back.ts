@@ -82,6 +82,7 @@ function setsText(data: TreeMap): readonly (string | false)[] {
       records: 'Records',
       first_time: 'First',
       last_time: 'Last',
+      complete: 'Complete',
     }),
     ...sets.map(
       (set) =>

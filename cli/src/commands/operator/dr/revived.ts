@@ -69,6 +69,8 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
   const done = await printAnswer(call, 'Error revoking revived credentials', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { ...COLUMNS, result: 'Result', reason: 'Reason' }),
     `Credentials revoked: ${numberOf(data.get('revoked'))}.`,
+    rowsOf(data.get('results')).some((row) => row.get('kind') === 'paths-filter') &&
+      'For a restriction such as a paths filter, "revoked" means that it is in effect again.',
     doubt(data),
   ]);
   return rowsOf(done.get('results')).length === numberOf(done.get('revoked')) ? 0 : 2;

@@ -283,7 +283,11 @@ for (const by of ['failover', 'promotion'] as const) {
       (await regions.settle(a.send('update', `${FILTER}/${id}`, DENY_EU))).status;
     assert.equal(await write('added'), 204);
     regions.network.cut(a.address, next.address);
-    assert.equal(await write('new'), 504);
+    const refused = await regions.settle(a.send('update', `${FILTER}/new`, DENY_EU));
+    assert.match(
+      refused.text('errors'),
+      by === 'failover' ? /confirmed: DR secondary "spare"\./ : /confirmed: performance secondary "b"\./,
+    );
     await regions.activationToken(a, 'new');
     assert.equal(await write('new'), 504);
     await regions.settle(a.vault.close());

@@ -141,7 +141,9 @@ export async function pauseWarnings(tx: ReadTx, id: string): Promise<readonly st
   if (await isPaused(tx, id)) return [PERFORMANCE_TEXT.linkPaused(id), PERFORMANCE_TEXT.decideFilter];
   const gap = await loadGap(tx);
   if (gap === undefined || gap.settled.includes(id)) return [];
-  return [gap.known.includes(id) ? PERFORMANCE_TEXT.tokenMayPause(id) : PERFORMANCE_TEXT.tokenAfterLoss(id)];
+  if (gap.known.includes(id)) return [PERFORMANCE_TEXT.tokenMayPause(id)];
+  // Another secondary may have reported its filter.
+  return (await findFilter(tx, id)) === undefined ? [PERFORMANCE_TEXT.tokenAfterLoss(id)] : [];
 }
 
 /** Older versions may read the data exactly while no link is paused. */

@@ -34,19 +34,22 @@ export async function awaitFilterCover(
   const drSecondaries = (await dr.members()).filter(({ isSecondary }) => isSecondary);
   const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
   const willHaveIt = (secondary: string) => (role.session(secondary)?.heartbeat?.stagedIndex ?? -1) >= index;
-  const isCovered = () => {
+  const unconfirmed = () => {
     const pausesFrom = role.absences.recordedAt(id) ?? index;
     const safe = dr
       .secondaries()
       .filter(
         ({ durable, features }) => durable >= index || (guardsFilters(features) && durable >= pausesFrom),
       );
-    return (
-      activated.every((other) => other === id || hasIt(other) || willHaveIt(other)) &&
-      drSecondaries.every(({ clusterId }) => safe.some((one) => one.clusterId === clusterId))
-    );
+    const performance = activated.filter((other) => other !== id && !hasIt(other) && !willHaveIt(other));
+    const behind = drSecondaries.filter(({ clusterId }) => !safe.some((one) => one.clusterId === clusterId));
+    return [
+      ...behind.map(({ name }) => `DR secondary "${name}"`),
+      ...performance.map((other) => `performance secondary "${other}"`),
+    ];
   };
-  const isSafe = () => (hasIt(id) && guardsFilters(role.session(id)?.hello.features ?? [])) || isCovered();
+  const isSafe = () =>
+    (hasIt(id) && guardsFilters(role.session(id)?.hello.features ?? [])) || unconfirmed().length === 0;
   await dr.until(isSafe, WAIT_MS_MAX);
-  if (!isSafe()) throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed);
+  if (!isSafe()) throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed(unconfirmed().join(', ')));
 }

@@ -156,6 +156,7 @@ export class PerformanceBootstrap extends Bootstrap {
     this.#copied = copied;
     await ledger.beginRepair();
     await this.#follow(
+      'copying the entries',
       async () => copied.followed,
       (contact, done) => new RowReceiver(contact, ledger, copied, done),
       signal,
@@ -185,6 +186,7 @@ export class PerformanceBootstrap extends Bootstrap {
       },
     });
     await this.#follow(
+      'comparing the Merkle indexes',
       () => followedIn(barrier),
       (contact, synced) => new ChangeReceiver(contact, { barrier, applier, synced }),
       signal,
@@ -196,10 +198,12 @@ export class PerformanceBootstrap extends Bootstrap {
 
   /** Follows the primary until a receiver is `done`. */
   async #follow(
+    purpose: string,
     followed: FollowerParts['followed'],
     receiverOf: (contact: Contact, done: () => void) => PerformanceReceiver,
     signal: Signal,
   ): Promise<void> {
+    this.#deps.env.log.named('replication').write('info', `initial sync: ${purpose}, on a new connection`);
     const step = createScope(signal);
     const receiver = (contact: Contact) => receiverOf(contact, () => void step.end());
     const storeLink = async (link: PrimaryLink) => {
