@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { NeedsWriter, needsWriter } from './refusal.ts';
 import { Reloader } from './reloader.ts';
 
 function world() {
@@ -40,4 +41,15 @@ test('a failed load is reported, and tried again for the next reader', async () 
   loads[1]?.resolve();
   await waiting;
   assert.deepEqual([reloader.current(), loads.length], [undefined, 2]);
+});
+
+test("the end of a worker's session fails the waiting requests, and is not reported", async () => {
+  const reported: unknown[] = [];
+  const reloader = new Reloader(
+    async () => needsWriter(),
+    (error) => reported.push(error),
+  );
+  reloader.invalidate();
+  await assert.rejects(async () => reloader.current(), NeedsWriter);
+  assert.deepEqual(reported, []);
 });

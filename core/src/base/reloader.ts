@@ -1,5 +1,7 @@
 /** Keeps something in memory in step with stored data. One load runs at a time, and changes during it share the next. */
+
 import { Mutex } from './mutex.ts';
+import { NeedsWriter } from './refusal.ts';
 
 type State =
   | { readonly kind: 'current' }
@@ -33,7 +35,8 @@ export class Reloader {
       }
     });
     this.#state = { kind: 'queued', loaded };
-    loaded.catch(this.#failed);
+    // The session of a request worker may end during a load. That is no failure: its requests go to the main thread.
+    loaded.catch((error: unknown) => error instanceof NeedsWriter || this.#failed(error));
   }
 
   /** Undefined when every change so far is loaded. Otherwise it resolves when they are. A failed load is tried again. */
