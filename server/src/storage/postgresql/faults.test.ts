@@ -159,11 +159,16 @@ test('a statement that the database cancels has written nothing, and the next on
   await server.sql("ALTER DATABASE vault SET statement_timeout = '100ms'", 'postgres');
   await dropConnections();
   // Another session holds the row of the writer for longer than that.
-  const held = server.sql(`
+  let isOver = false;
+  const held = server
+    .sql(`
     SET statement_timeout = 0;
-    BEGIN; UPDATE "${table}" SET value = value WHERE path = 'holdfast-writer'; SELECT pg_sleep(2); ROLLBACK`);
+    BEGIN; UPDATE "${table}" SET value = value WHERE path = 'holdfast-writer'; SELECT pg_sleep(2); ROLLBACK`)
+    .finally(() => {
+      isOver = true;
+    });
   await assert.rejects(async () => {
-    for (;;) await put('b');
+    while (!isOver) await put('b');
   }, /the database cancelled the statement.*the storage is read-only until/);
   await held;
   await put('c');
