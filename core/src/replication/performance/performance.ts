@@ -106,7 +106,7 @@ export class Performance {
   async confirmFilters(ids: readonly string[]): Promise<void> {
     const role = this.roles.latest();
     if (role?.kind === 'secondary' && role.row.former !== undefined)
-      throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed);
+      throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed('the secondaries of this demoted primary'));
     if (role?.kind === 'primary')
       await Promise.all(ids.map((id) => awaitFilterCover(this.roles.deps, role, id)));
   }
