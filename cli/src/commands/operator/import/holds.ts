@@ -3,8 +3,9 @@
  * MFA, Sentinel, a policy that denies, a revocation list. When one of them is not imported, the items that it covers are held
  * back. An operator who accepts the loss excludes the restriction.
  */
+
+import { isSet } from '@holdfast/api/import-rule';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
-import { isSet } from './members.ts';
 import type { Report } from './report.ts';
 import { isExcluded, type Run } from './section.ts';
 import { ItemFailure } from './server.ts';

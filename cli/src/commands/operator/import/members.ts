@@ -1,5 +1,5 @@
 /** Parts of what a server answers. */
-import { isList, isMap, type Struct, type Tree, type TreeMap } from '../../../output/tree.ts';
+import type { Struct, TreeMap } from '../../../output/tree.ts';
 
 export function pick(data: TreeMap, names: readonly string[]): TreeMap {
   return new Map([...data].filter(([name]) => names.includes(name)));
@@ -14,9 +14,4 @@ export function plus(data: TreeMap, more: Struct): TreeMap {
   const all = new Map(data);
   for (const [name, value] of Object.entries(more)) if (value !== undefined) all.set(name, value);
   return all;
-}
-
-/** Whether somebody chose the value: Go's zero values stand for settings that nobody made. */
-export function isSet(value: Tree | undefined): boolean {
-  return isMap(value) ? value.size > 0 : isList(value) ? value.length > 0 : Boolean(value);
 }

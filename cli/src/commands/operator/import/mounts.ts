@@ -2,8 +2,9 @@
 
 import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/api/absent';
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
+import { isSet } from '@holdfast/api/import-rule';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
-import { isSet, pick, plus, without } from './members.ts';
+import { pick, plus, without } from './members.ts';
 import { approle } from './parts/approle.ts';
 import { aws } from './parts/aws.ts';
 import { awsAuth } from './parts/aws-auth.ts';

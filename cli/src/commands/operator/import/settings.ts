@@ -1,34 +1,12 @@
 /** Sections of roles and configurations: a write here takes what a read there gave. */
 import type { Endpoint } from '@holdfast/api';
-import { isSetIn, unsupportedAt } from '@holdfast/api/unsupported-fields';
-import { isMap, type Tree, type TreeMap } from '../../../output/tree.ts';
-import { isSet } from './members.ts';
+import { importedSettings, isSet } from '@holdfast/api/import-rule';
+import type { TreeMap } from '../../../output/tree.ts';
 import { type Item, isExcluded, type Place, type Section } from './section.ts';
 import { ItemFailure } from './server.ts';
 
 /** Turns a read into a write. Undefined leaves the item behind. */
 export type Adapt = (data: TreeMap, name: string) => Promise<TreeMap | undefined> | TreeMap | undefined;
-
-/** Members of answers that are no settings, or that only tune the old server's own work. */
-const FACTS: readonly string[] = [
-  'name',
-  'type',
-  'status',
-  'token_reviewer_jwt_set',
-  'page_size',
-  // Terraform writes the path of the mount into a database connection.
-  'backend',
-  'role_cache_size',
-  // No request to this server chooses a not_before, so each bound holds.
-  'not_before_bound',
-];
-
-/** Settings that this server lacks, with the value that means what it does anyway. */
-const USUAL: Readonly<Record<string, Tree>> = {
-  callback_mode: 'client',
-};
-
-export const NO_CEL = 'Holdfast does not support CEL roles; create a regular role instead';
 
 export const ROTATED_TWICE =
   'both servers now rotate this password; stop rotation on the source server when the clients move';
@@ -91,52 +69,18 @@ export async function leaveAll(place: Place, folder: string, reason: string): Pr
     report.leave(path + name, reason);
 }
 
-/** Throws ItemFailure for a setting that `endpoint` lacks, unless it is known to restrict nothing. */
-export function checkSettings(
-  { report, holds }: Place,
-  endpoint: Endpoint,
-  path: string,
-  data: TreeMap,
-): void {
-  const lacking: string[] = [];
-  for (const [name, value] of data) {
-    if (
-      Object.hasOwn(endpoint.fields, name) ||
-      !isSet(value) ||
-      FACTS.includes(name) ||
-      USUAL[name] === value
-    )
-      continue;
-    const row = unsupportedAt(endpoint).get(name);
-    if (row !== undefined && (row.kind === 'harmless' || !isSetIn(row, isMap(value) ? [...value] : value)))
-      continue;
-    if (row?.kind === 'unusable') report.note(path, `imported without ${name}: ${row.reason}`);
-    else lacking.push(name);
-  }
-  if (lacking.length > 0)
-    throw new ItemFailure(
-      `Holdfast does not support the setting ${lacking.join(', ')}, and the item could be less restricted without it; unset it on the source server, or create the item here manually`,
-    );
+/** The fields that `endpoint` takes. Throws ItemFailure for a setting that it lacks, unless that is known to restrict nothing. */
+export function bodyOf({ report, holds }: Place, endpoint: Endpoint, path: string, data: TreeMap): TreeMap {
+  const { body, notes, refusal } = importedSettings(endpoint, data);
+  for (const note of notes) report.note(path, note);
+  if (refusal !== undefined) throw new ItemFailure(refusal);
   holds.checkPolicies(data);
+  return new Map(body);
 }
 
-/** The members that `endpoint` takes. Throws as `checkSettings`. */
-export function bodyOf(place: Place, endpoint: Endpoint, path: string, data: TreeMap): TreeMap {
-  checkSettings(place, endpoint, path, data);
-  const { fields } = endpoint;
-  const body = new Map<string, Tree>();
-  for (const [name, value] of data) {
-    const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
-    if (
-      field !== undefined &&
-      field.in !== 'path' &&
-      !(field.deprecated && !isSet(value) && field.default === undefined)
-    ) {
-      // A write may ignore null, and would keep what the old server has emptied.
-      body.set(name, value === null && ['list', 'map', 'kvpairs'].includes(field.type) ? [] : value);
-    }
-  }
-  return body;
+/** Throws as `bodyOf`. */
+export function checkSettings(place: Place, endpoint: Endpoint, path: string, data: TreeMap): void {
+  bodyOf(place, endpoint, path, data);
 }
 
 async function itemOf(

@@ -5,10 +5,11 @@ import { certCertificate, certConfig, certRevocationList } from '@holdfast/api/e
 import { jwtConfig, jwtRole } from '@holdfast/api/endpoints/jwt';
 import { kubernetesConfig, kubernetesRole } from '@holdfast/api/endpoints/kubernetes';
 import { userpassUser } from '@holdfast/api/endpoints/userpass';
+import { NO_CEL } from '@holdfast/api/import-rule';
 import { mapOf, textOf } from '../../../../output/tree.ts';
 import { pick, plus } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, HIDDEN, leaveAll, listed, NO_CEL, named, restricting, single } from '../settings.ts';
+import { bodyOf, HIDDEN, leaveAll, listed, named, restricting, single } from '../settings.ts';
 
 export function* token(place: Place): Iterable<Section> {
   // A read leaves these out while they are empty, and a write without them keeps what was.

@@ -10,11 +10,12 @@ import {
   pkiIssuer,
 } from '@holdfast/api/endpoints/pki-issuers';
 import { pkiConfigAutoTidy, pkiConfigCrl } from '@holdfast/api/endpoints/pki-revocation';
+import { NO_CEL } from '@holdfast/api/import-rule';
 import { numberOf, textOf } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../members.ts';
 import type { Item, Place, Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
-import { bodyOf, leaveAll, listed, NO_CEL, named, reference, single } from '../settings.ts';
+import { bodyOf, leaveAll, listed, named, reference, single } from '../settings.ts';
 
 /** Members of an issuer that other sections bring about. */
 const DERIVED = ['ca_chain', 'key_id', 'revoked', 'revocation_time', 'revocation_time_rfc3339'];

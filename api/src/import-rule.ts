@@ -1,0 +1,66 @@
+/** The rule of `operator import` and of the restore of a Vault snapshot: an item fails rather than lose a restriction. */
+import type { Endpoint } from './index.ts';
+import { isSetIn, unsupportedAt } from './unsupported-fields.ts';
+
+/** Fields that are no settings, or that only tune the source server's own work. */
+const FACTS: readonly string[] = [
+  'name',
+  'type',
+  'status',
+  'token_reviewer_jwt_set',
+  'page_size',
+  // Terraform writes the path of the mount into a database connection.
+  'backend',
+  'role_cache_size',
+  // No request to this server chooses a not_before, so each bound holds.
+  'not_before_bound',
+];
+
+/** Settings that Holdfast lacks, with the value that means what it does anyway. */
+const USUAL: ReadonlyMap<string, unknown> = new Map([['callback_mode', 'client']]);
+
+export const NO_CEL = 'Holdfast does not support CEL roles; create a regular role instead';
+
+export type ImportedSettings<V> = {
+  /** The fields that the endpoint takes. */
+  readonly body: readonly (readonly [string, V | readonly never[]])[];
+  /** One for each setting that is dropped because it restricts nothing. */
+  readonly notes: readonly string[];
+  /** Why the item must not be written. */
+  readonly refusal: string | undefined;
+};
+
+/** Whether somebody chose the value: Go's zero values stand for settings that nobody made. */
+export function isSet(value: unknown): boolean {
+  if (value instanceof Map) return value.size > 0;
+  return typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : Boolean(value);
+}
+
+export function importedSettings<V>(
+  endpoint: Endpoint,
+  settings: Iterable<readonly [string, V]>,
+): ImportedSettings<V> {
+  const body: (readonly [string, V | readonly never[]])[] = [];
+  const notes: string[] = [];
+  const lacking: string[] = [];
+  for (const [name, value] of settings) {
+    const field = Object.hasOwn(endpoint.fields, name) ? endpoint.fields[name] : undefined;
+    if (field !== undefined) {
+      const isUnused = field.deprecated && !isSet(value) && field.default === undefined;
+      if (field.in === 'path' || isUnused || value === undefined) continue;
+      // A write may ignore null, and would keep what the source server has emptied.
+      body.push([name, value === null && ['list', 'map', 'kvpairs'].includes(field.type) ? [] : value]);
+    } else if (isSet(value) && !FACTS.includes(name) && USUAL.get(name) !== value) {
+      const row = unsupportedAt(endpoint).get(name);
+      if (row?.kind === 'harmless' || (row && !isSetIn(row, value instanceof Map ? [...value] : value)))
+        continue;
+      if (row?.kind === 'unusable') notes.push(`imported without ${name}: ${row.reason}`);
+      else lacking.push(name);
+    }
+  }
+  const refusal =
+    lacking.length === 0
+      ? undefined
+      : `Holdfast does not support the setting ${lacking.join(', ')}, and the item could be less restricted without it; unset it on the source server, or create the item here manually`;
+  return { body, notes, refusal };
+}
