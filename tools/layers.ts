@@ -22,6 +22,10 @@ export const CORE_GROUPS: Readonly<Record<string, Group>> = {
     rows: ['raft', 'election', 'autopilot replica lease', 'membership'],
   },
   node: { what: 'one node: wiring, unseal, role changes, seal' },
+  convert: {
+    what: 'the data of Vault and OpenBao: restore, warm standby',
+    rows: ['standby', 'restore', 'run', 'converters', 'contract', 'source'],
+  },
   requests: {
     what: 'routing, the pipeline, sys/*, request workers',
     rows: ['workers', 'serving', 'system', 'kernel'],

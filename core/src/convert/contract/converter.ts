@@ -1,0 +1,121 @@
+/**
+ * What a converter declares, and what it gets.
+ *
+ * The unit of conversion is an item: one entry of the source with all that it reads. An item is a function from what it reads to
+ * what it writes. The run records both, so that a warm standby converts only the items whose input has changed, and deletes what
+ * they no longer write. So a converter keeps no state between items, never deletes, and calls nothing outside.
+ *
+ * An item sees the writes of earlier sections. Items that write the same key are converted again together, so numerous items
+ * should not share one.
+ */
+import type { Bytes } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import type { Json } from '../../model/logical/request.ts';
+import type { MountEntry } from '../../model/mounts/mount.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import type { Feature } from '../../storage/ledger/features.ts';
+import type { SourceStorage } from '../source/storage.ts';
+import type { Stored } from '../source/stored.ts';
+
+export type Product = 'vault' | 'openbao';
+
+export type SourceMount = {
+  /** As Holdfast stores it, with the UUID and accessor of the source where it can have them. */
+  readonly entry: MountEntry;
+  /** Of its entries in the source, with a trailing slash. */
+  readonly prefix: string;
+  readonly backendAwareUuid: string;
+  /** Undefined when it is not converted: it is excluded, unsupported, or was being disabled. */
+  readonly converter: Converter | undefined;
+};
+
+export type SourceNamespace = {
+  /** Undefined for the root namespace, whose prefix is ''. */
+  readonly namespace: Namespace | undefined;
+  readonly prefix: string;
+  /** With the built-in ones. */
+  readonly mounts: readonly SourceMount[];
+};
+
+export type Reporter = {
+  isExcluded(path: string): boolean;
+  /**
+   * Converts the thing at the API path `path`, unless it is excluded, and counts it. If `work` throws Unconvertible or a Refusal, its
+   * writes are undone and the path is reported, which stops the restore. Gives whether it was converted.
+   */
+  part(path: string, work: () => Promise<void>): Promise<boolean>;
+  /** Tells the operator of a difference that does not stop the restore. Equal notes are merged. */
+  note(path: string, text: string): void;
+};
+
+/** API paths and source keys are relative to the mount. */
+export type Item = Reporter & {
+  /** What follows `entries` in the key; '' for a single entry. */
+  readonly name: string;
+  readonly value: Bytes;
+  /** `value` as JSON. When the item or part that called it ends, each field that is set must have been taken. */
+  stored(): Stored;
+  readonly source: SourceStorage;
+  /** The storage of the mount's namespace, and that of the whole source. */
+  readonly namespaceSource: SourceStorage;
+  readonly rootSource: SourceStorage;
+  readonly product: Product;
+  /** What had expired at this time is dead, ms since 1970. */
+  readonly takenAt: number;
+  /** The barrier keys of the source, by term. */
+  termKeys(): ReadonlyMap<number, Bytes>;
+  /** The mount of this namespace that serves the request path, such as `auth/approle/login`. */
+  mountOf(path: string): SourceMount | undefined;
+  /** Undefined for one that does not exist or is excluded. The root namespace has the ID `root`. */
+  namespaceOf(id: string): SourceNamespace | undefined;
+  /** This item with the `mount`, `view`, `source` and paths of another mount. */
+  at(mount: SourceMount): Item;
+
+  /** As a handler's context has them. `tx` is in the mount's namespace. */
+  readonly mount: MountEntry;
+  readonly tx: Tx;
+  readonly view: Tx;
+  readonly env: Env;
+  useFeature(feature: Feature): Promise<void>;
+  /**
+   * Runs the handler of a write in `tx`, as the API import would by a request, and gives the data of its response. A path that
+   * starts with a slash is relative to the namespace: `/sys/import/secret`. A field that is set, and that the endpoint lacks, fails
+   * by the import's rule. So does a handler that calls an external system.
+   */
+  write(path: string, body: Json): Promise<Json>;
+};
+
+/**
+ * `entries` is a key, or with a trailing slash all keys below a folder; '' is the whole mount. An entry belongs to the sections with
+ * the longest match. One that belongs to none stops the restore.
+ */
+export type Section =
+  | {
+      readonly entries: string;
+      /** The API path of an item, which makes it one part. Without it, `convert` calls `part` itself. */
+      readonly path?: (name: string) => string;
+      readonly convert: (item: Item) => Promise<void>;
+    }
+  /** `skip` says why they need no conversion of their own: other items read them, or they are an index or a cache. */
+  | { readonly entries: string; readonly skip: string };
+
+/** One for each type of mount. */
+export type Converter = {
+  /** Each after those that it refers to. */
+  readonly sections: (mount: SourceMount) => readonly Section[];
+  /** Secrets engines: Holdfast's form of a lease's `internal_data`. Undefined: Holdfast keeps no lease for such a secret. */
+  readonly lease?: (
+    item: Item,
+    lease: { readonly id: string; readonly internal: Stored; readonly data: Json },
+  ) => Promise<Json | undefined>;
+  /** Auth methods: the `internal` with which Holdfast renews a token, from the `internal_data` of its login. */
+  readonly login?: (
+    item: Item,
+    login: {
+      readonly internal: Stored;
+      readonly metadata: Readonly<Record<string, string>>;
+      readonly auth: Json;
+    },
+  ) => Promise<Json | undefined>;
+};
