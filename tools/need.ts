@@ -195,8 +195,8 @@ export function needMinio(): string {
 }
 
 /** Path of HashiCorp's Vault, as conda-forge builds it. */
-export function needVault(): string {
-  return condaProgram('vault', 'vault', '2.0.1');
+export function needVault(version = '2.0.1'): string {
+  return condaProgram('vault', 'vault', version);
 }
 
 /** Path of the API server of Kubernetes. */

@@ -1,5 +1,5 @@
 /** The rule of `operator import` and of the restore of a Vault snapshot: an item fails rather than lose a restriction. */
-import type { Endpoint } from './index.ts';
+import type { Endpoint } from './endpoint.ts';
 import { isSetIn, unsupportedAt } from './unsupported-fields.ts';
 
 /** Fields that are no settings, or that only tune the source server's own work. */
