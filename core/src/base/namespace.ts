@@ -7,14 +7,20 @@ export type Namespace = {
   readonly path: string;
 };
 
+/** Of a new ID. A namespace from OpenBao keeps its six, because its tokens and lease IDs end in them. */
 export const NAMESPACE_ID_LETTERS = 5;
+const ID_LETTERS_MAX = 6;
 
 /** The types of the mounts that every namespace has. */
 export const BUILTIN_TYPES = ['system', 'identity', 'token', 'cubbyhole'] as const;
 export type BuiltinType = (typeof BUILTIN_TYPES)[number];
 
-const ID_SUFFIX = /\.([0-9A-Za-z]{5})$/;
-const BUILTIN_UUID = /^00000000-0000-0000-000([1-4])-00([0-9a-f]{10})$/;
+const ID = /^[0-9A-Za-z]{5,6}$/;
+const BUILTIN_UUID = /^00000000-0000-0000-000([1-4])-(?=.{12}$)(?:00)?([0-9a-f]+)$/;
+
+export function isNamespaceId(id: string): boolean {
+  return ID.test(id);
+}
 
 export function namespacePath(namespace: Namespace | undefined): string {
   return namespace?.path ?? '';
@@ -50,14 +56,19 @@ export function withNamespaceSuffix(value: string, namespace: Namespace | undefi
 
 /** The ID that `withNamespaceSuffix` has added. */
 export function namespaceSuffixOf(value: string): string | undefined {
-  return value.charAt(value.length - NAMESPACE_ID_LETTERS - 1) === '.'
-    ? ID_SUFFIX.exec(value.slice(-NAMESPACE_ID_LETTERS - 1))?.[1]
-    : undefined;
+  if (!value.includes('.', value.length - ID_LETTERS_MAX - 1)) return undefined;
+  const id = value.slice(value.lastIndexOf('.') + 1);
+  return isNamespaceId(id) ? id : undefined;
 }
 
-/** Derived from the ID, so that a storage key names its namespace. With '' it is the prefix of all such UUIDs of the type. */
+/** What the UUIDs of all built-in mounts of the type begin with. */
+export function builtinUuidPrefix(type: BuiltinType): string {
+  return `00000000-0000-0000-000${BUILTIN_TYPES.indexOf(type) + 1}-`;
+}
+
+/** Derived from the ID, so that a storage key names its namespace. No letter is a zero byte, so no two IDs share one. */
 export function builtinUuid(type: BuiltinType, id: string): string {
-  return `00000000-0000-0000-000${BUILTIN_TYPES.indexOf(type) + 1}-00${toHex(utf8(id))}`;
+  return builtinUuidPrefix(type) + toHex(utf8(id)).padStart(2 * ID_LETTERS_MAX, '0');
 }
 
 /** The inverse of `builtinUuid`. */

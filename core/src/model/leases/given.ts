@@ -11,7 +11,7 @@ import { namespaceOwner } from '../tokens/owner.ts';
 import { issuerOf, owns, ownsAnyBelow } from './owned.ts';
 
 /** The end of a whole lease ID: 24 random characters or a token's storage ID, and the ID of its namespace. */
-const WITH_NAMESPACE = /\/[0-9A-Za-z]{24,65}\.[0-9A-Za-z]{5}$/;
+const WITH_NAMESPACE = /\/[0-9A-Za-z]{24,65}\.[0-9A-Za-z]{5,6}$/;
 /** Names that the search for the path of an absent namespace reads. */
 const SEARCHED_NAMES_MAX = 2000;
 

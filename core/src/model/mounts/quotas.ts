@@ -6,7 +6,13 @@
  * A performance secondary stores those of its local mounts below `local/core/quotas/` (docs/decisions/0095-local-mounts-and-tenants.md).
  */
 
-import { builtinUuid, isWithin, type Namespace, namespacePath, sameNamespace } from '../../base/namespace.ts';
+import {
+  builtinUuidPrefix,
+  isWithin,
+  type Namespace,
+  namespacePath,
+  sameNamespace,
+} from '../../base/namespace.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace, logicalKey } from '../../storage/barrier/namespace-view.ts';
 import { isInSet, isSetReadOnly } from '../../storage/barrier/set-keys.ts';
@@ -74,8 +80,8 @@ const LOCAL_QUOTAS = 'local/core/quotas/';
 
 export const CONFIG = `${QUOTAS}config`;
 
-const OF_NAMESPACES = `shared/logical/${builtinUuid('system', '')}`;
-const LOCAL_OF_NAMESPACES = `local/logical/${builtinUuid('system', '')}`;
+const OF_NAMESPACES = `shared/logical/${builtinUuidPrefix('system')}`;
+const LOCAL_OF_NAMESPACES = `local/logical/${builtinUuidPrefix('system')}`;
 
 /** Vault's: what operators need in trouble, and what monitors ask. */
 const DEFAULT: QuotaConfig = {

@@ -4,7 +4,7 @@
  */
 
 import type { Env, Signal } from '../../base/env.ts';
-import { builtinUuid } from '../../base/namespace.ts';
+import { builtinUuidPrefix } from '../../base/namespace.ts';
 import { inBatches, type Pace, paceOf } from '../../base/pace.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { type MountEntry, slotOf } from './mount.ts';
@@ -48,7 +48,7 @@ export function eachMountInCluster(
 
 /** The identity mounts of the namespaces that have stored anything there. Their UUIDs are neighbors in the storage. */
 async function* identityMountsInUse(store: Reads): AsyncGenerator<MountEntry> {
-  const first = builtinUuid('identity', '');
+  const first = builtinUuidPrefix('identity');
   for (let after = first; ; ) {
     const page = { after, limit: 1 };
     const [name] = await store.read(async (tx) =>

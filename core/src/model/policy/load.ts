@@ -85,7 +85,7 @@ async function loadSet(tx: ReadTx, memory: Memory, wanted: PolicySet, pace: Pace
   const templated =
     identity !== undefined &&
     (await parsedAll(memory, tx.namespace, texts, pace)).some((policy) => policy.templated);
-  const key = (tx.namespace?.id ?? '') + prefix + JSON.stringify(templated ? [names, identity] : [names]);
+  const key = `${namespaceId(tx.namespace)}/${prefix}${JSON.stringify(templated ? [names, identity] : [names])}`;
   const compiledByNames = memory.of(COMPILED_BY_NAMES);
   const known = compiledByNames.get(key);
   if (known?.texts.every((text, i) => text === texts[i])) return await known.compiled;

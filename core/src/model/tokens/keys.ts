@@ -90,4 +90,4 @@ export function authLeaseId(entry: TokenEntry): string {
 }
 
 /** Finds the storage id in the lease ID of a token. That of a secret ends in random letters. */
-export const OF_TOKEN: RegExp = /\/h([0-9a-f]{64})(?:\.[0-9A-Za-z]{5})?$/;
+export const OF_TOKEN: RegExp = /\/h([0-9a-f]{64})(?:\.[0-9A-Za-z]{5,6})?$/;

@@ -81,7 +81,7 @@ export async function lookupByAccessor(
 }
 
 export async function tokenIdOfAccessor(tx: ReadTx, accessor: string): Promise<string | undefined> {
-  if (!/^[0-9A-Za-z]{1,64}(?:\.[0-9A-Za-z]{5})?$/.test(accessor)) return undefined;
+  if (!/^[0-9A-Za-z]{1,64}(?:\.[0-9A-Za-z]{5,6})?$/.test(accessor)) return undefined;
   return (await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor)))?.id;
 }
 

@@ -13,6 +13,7 @@ export type Feature =
   | 'local-paused-links'
   | 'local-quotas'
   | 'login-mfa'
+  | 'long-namespace-ids'
   | 'namespaces'
   | 'performance-replication'
   | 'rate-limit-scopes';
@@ -25,6 +26,7 @@ export const FEATURES: readonly Feature[] = [
   'local-paused-links',
   'local-quotas',
   'login-mfa',
+  'long-namespace-ids',
   'namespaces',
   'performance-replication',
   'rate-limit-scopes',

@@ -1,7 +1,7 @@
 /** The background work for local aliases: moving them out of the shared entities, and removing those of deleted entities. */
 
 import type { Slot } from '../../../base/memory.ts';
-import { builtinUuid, parseBuiltinUuid } from '../../../base/namespace.ts';
+import { builtinUuidPrefix, parseBuiltinUuid } from '../../../base/namespace.ts';
 import { entityOfToken, getEntity, saveEntity } from '../../../model/identity/entity.ts';
 import { ENTITIES, LOCAL_ENTITIES } from '../../../model/identity/keys.ts';
 import { dropLocalRow } from '../../../model/identity/local-aliases.ts';
@@ -33,7 +33,7 @@ export async function moveLocalAliases(tx: Tx, cursor: string): Promise<Migratio
       ? await moveInNamespace(inNamespace(tx, namespace), cursor.slice(folder.length))
       : { moved: 0, cursor: undefined };
   if (step.cursor !== undefined) return { ...step, cursor: folder + step.cursor };
-  const first = builtinUuid('identity', '');
+  const first = builtinUuidPrefix('identity');
   const [next] = await tx.list('shared/logical/', { after: folder || first, limit: 1 });
   return { ...step, cursor: next?.startsWith(first) && next.endsWith('/') ? next : undefined };
 }

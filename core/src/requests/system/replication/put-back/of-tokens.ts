@@ -54,7 +54,7 @@ export function tokenRules(core: Core): readonly LostRule[] {
       'The key that signs wrapping tokens in JWT form is generated again at first use. The tokens that it signed are lost too.',
     ),
     // The lease of a token ends with "h" and the storage id of that token.
-    bookkeeping(/^local\/(?:token\/|lease\/id\/.*\/h[0-9a-f]{64}(?:\.\w{5})?$)/, '/auth/token/lookup'),
+    bookkeeping(/^local\/(?:token\/|lease\/id\/.*\/h[0-9a-f]{64}(?:\.\w{5,6})?$)/, '/auth/token/lookup'),
     {
       ...namedRows('lease', LEASE_PREFIX, 'leases/'),
       plan: (at, rows) => planLease(core, at, rows),
