@@ -61,6 +61,8 @@ export type Libraries = {
   encodeOcspRequest(id: CertificateId): Promise<Bytes>;
   /** A text says why `der` is no answer. */
   decodeOcspResponse(der: Bytes, id: CertificateId): Promise<OcspAnswer | string>;
+  /** Undefined for anything but gzip of at most `bytesMax` bytes. */
+  gunzip(packed: Bytes, bytesMax: number): Promise<Bytes | undefined>;
   /** The rows of a QR code, with 1 for a dark module. */
   qrModules(text: string): Promise<readonly Bytes[]>;
   /** ms since 1970, or what is wrong with the pattern of five fields or the zone. Without a zone it is UTC. */

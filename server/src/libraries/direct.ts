@@ -20,6 +20,14 @@ export const directLibraries: Libraries & CryptoLibraries = {
   encodeOcspRequest: async (...input) => (await import('./ocsp.ts')).encodeOcspRequest(...input),
   decodeOcspResponse: async (...input) => (await import('./ocsp.ts')).decodeOcspResponse(...input),
   nextCronDate: async (...input) => (await import('./cron.ts')).nextCronDate(...input),
+  async gunzip(packed, maxOutputLength) {
+    const { gunzipSync } = await import('node:zlib');
+    try {
+      return gunzipSync(packed, { maxOutputLength });
+    } catch {
+      return undefined;
+    }
+  },
   async qrModules(text) {
     const { encode } = await import('uqr');
     // Readers take any mask. Rating all eight would take five times as long.

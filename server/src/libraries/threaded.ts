@@ -29,6 +29,7 @@ export function librariesOn(thread: Pick<Thread<typeof directLibraries>, 'call'>
     encodeOcspRequest: (...input) => thread.call('encodeOcspRequest', ...input),
     decodeOcspResponse: (...input) => thread.call('decodeOcspResponse', ...input),
     nextCronDate: (...input) => thread.call('nextCronDate', ...input),
+    gunzip: (...input) => thread.call('gunzip', ...input),
     qrModules: (...input) => thread.call('qrModules', ...input),
   };
 }

@@ -10,10 +10,11 @@
  * member has applied, which the appended state rules out. Learners are removed by the reconciler (plan.ts).
  */
 import { open, readFile } from 'node:fs/promises';
+import { decode } from '@holdfast/api/protobuf';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { crcOf } from '@holdfast/core/base/crc';
 import { Fault } from '@holdfast/core/base/refusal';
-import { decode, encode } from '../../storage/etcd/protobuf.ts';
+import { encode } from '../../storage/etcd/protobuf.ts';
 import { walFiles } from './directory.ts';
 
 const RECORD = { type: [1, 'int'], crc: [2, 'int'], data: [3, 'bytes'] } as const;

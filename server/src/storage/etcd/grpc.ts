@@ -1,9 +1,10 @@
 /** Unary gRPC calls to one etcd member, over HTTP/2 on a stream that the caller opens. */
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
 import type { Duplex } from 'node:stream';
+import { decode, type Schema } from '@holdfast/api/protobuf';
 import { METHODS, type Method, type Request, type Response } from './api.ts';
 import { EtcdProblem, statusProblem } from './problem.ts';
-import { decode, encode, type Schema } from './protobuf.ts';
+import { encode } from './protobuf.ts';
 
 /** Before each message: one byte for compression, four for its length. */
 const PREFIX_BYTES = 5;

@@ -3,11 +3,13 @@
  * that is the commit point. From then on anyone may apply the pieces, in any order, because no key is written twice. Until
  * all are applied, readers see the revision of the commit point.
  */
+
+import { decode } from '@holdfast/api/protobuf';
 import { hasRevision, METHODS, type Operation, revisionOf } from './api.ts';
 import type { CallOptions } from './call.ts';
 import type { EtcdClient } from './client.ts';
 import type { Layout } from './layout.ts';
-import { decode, encode } from './protobuf.ts';
+import { encode } from './protobuf.ts';
 
 /** What one transaction may hold: etcd's `--max-request-bytes` and `--max-txn-ops`. */
 export type RequestLimits = { readonly bytesMax: number; readonly operationsMax: number };

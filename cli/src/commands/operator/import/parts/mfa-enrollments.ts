@@ -2,7 +2,7 @@
  * Which entities of the source server have a TOTP secret, from its storage. Vault keeps the key of a destroyed secret, so only
  * the entity says which keys count. It also has the settings that the user's app was given.
  */
-import { decode } from '@holdfast/server/storage/etcd/protobuf';
+import { decode } from '@holdfast/api/protobuf';
 import { mapOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { RawStorage } from '../raw-storage.ts';
 import { ItemFailure, type Server } from '../server.ts';

@@ -1,0 +1,50 @@
+/** Entries that Vault stores as protobuf, and the well-known types in them. */
+import { type Decoded, decode, type Schema } from '@holdfast/api/protobuf';
+import type { Bytes } from '../../base/bytes.ts';
+import { Unconvertible } from './storage.ts';
+
+/** A Timestamp or a Duration. */
+export const TIME = { seconds: [1, 'int'], nanos: [2, 'int'] } as const;
+/** One entry of a `map<string, string>`, which is a repeated field. */
+export const PAIR = { key: [1, 'string'], value: [2, 'string'] } as const;
+
+const NS_PER_MS = 1e6;
+/** The range of a Timestamp: from Go's zero time to the end of the year 9999. */
+const SECONDS_MIN = -62_135_596_800;
+const SECONDS_MAX = 253_402_300_799;
+
+/** A field that is set and not in `schema` may be a restriction, so it fails. Declare harmless ones as `ignored`. */
+export function messageOf<S extends Schema>(schema: S, bytes: Bytes): Decoded<S> {
+  try {
+    return decode(schema, bytes, refuseUnknown);
+  } catch (error) {
+    throw error instanceof RangeError
+      ? new Unconvertible('its entry is not the expected protobuf message')
+      : error;
+  }
+}
+
+/** A Timestamp in ms since 1970; undefined when it is absent or Go's zero time. */
+export function timeOf(time: Decoded<typeof TIME> | undefined): number | undefined {
+  if (time === undefined || time.seconds === SECONDS_MIN) return undefined;
+  if (time.seconds < SECONDS_MIN || time.seconds > SECONDS_MAX || time.nanos < 0 || time.nanos >= 1e9)
+    throw new Unconvertible('a stored time is out of range');
+  return time.seconds * 1000 + Math.floor(time.nanos / NS_PER_MS);
+}
+
+/** A Duration. It is rounded up, because 0 means "no limit". */
+export function msOf(duration: Decoded<typeof TIME> | undefined): number {
+  return duration === undefined ? 0 : duration.seconds * 1000 + Math.ceil(duration.nanos / NS_PER_MS);
+}
+
+export function pairsOf<V>(
+  entries: readonly { readonly key: string; readonly value: V }[],
+): Record<string, V> {
+  return Object.fromEntries(entries.map(({ key, value }) => [key, value]));
+}
+
+function refuseUnknown(tag: number, within: string): never {
+  throw new Unconvertible(
+    `Holdfast does not know the stored field number ${tag}${within && ` of ${within}`}, and the item could be less restricted without it`,
+  );
+}
