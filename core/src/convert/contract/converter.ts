@@ -3,10 +3,10 @@
  *
  * The unit of conversion is an item: one entry of the source with all that it reads. An item is a function from what it reads to
  * what it writes. The run records both, so that a warm standby converts only the items whose input has changed, and deletes what
- * they no longer write. So a converter keeps no state between items, never deletes, and calls nothing outside.
+ * they no longer write. So a converter keeps no state between items, and calls nothing outside.
  *
- * An item sees the writes of earlier sections. Items that write the same key are converted again together, so numerous items
- * should not share one.
+ * An item sees the writes of earlier items, and may replace them. Items that update the same key are converted again together, so
+ * numerous items should not share one. `env.entropy` gives an item the same bytes each time that it is converted.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -42,7 +42,8 @@ export type Reporter = {
   isExcluded(path: string): boolean;
   /**
    * Converts the thing at the API path `path`, unless it is excluded, and counts it. If `work` throws Unconvertible or a Refusal, its
-   * writes are undone and the path is reported, which stops the restore. Gives whether it was converted.
+   * writes are undone and the path is reported, which stops the restore. Gives whether it was converted. Parts may nest, but do not
+   * run concurrently.
    */
   part(path: string, work: () => Promise<void>): Promise<boolean>;
   /** Tells the operator of a difference that does not stop the restore. Equal notes are merged. */
@@ -61,14 +62,18 @@ export type Item = Reporter & {
   readonly namespaceSource: SourceStorage;
   readonly rootSource: SourceStorage;
   readonly product: Product;
-  /** What had expired at this time is dead, ms since 1970. */
+  /** When the snapshot was taken, ms since 1970. A standby converts an item that reads it in every cycle. */
   readonly takenAt: number;
+  /** Whether `time` is at or before `takenAt`. The item is converted again only when the answer changes. */
+  hasPassed(time: number): boolean;
   /** The barrier keys of the source, by term. */
   termKeys(): ReadonlyMap<number, Bytes>;
   /** The mount of this namespace that serves the request path, such as `auth/approle/login`. */
   mountOf(path: string): SourceMount | undefined;
   /** Undefined for one that does not exist or is excluded. The root namespace has the ID `root`. */
   namespaceOf(id: string): SourceNamespace | undefined;
+  /** Parents first. */
+  namespaces(): readonly SourceNamespace[];
   /** This item with the `mount`, `view`, `source` and paths of another mount. */
   at(mount: SourceMount): Item;
 

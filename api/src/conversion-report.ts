@@ -1,0 +1,34 @@
+/** What the conversion of a Vault or OpenBao storage has found. It holds paths and reasons, and no stored value. */
+
+export type ConvertedMount = {
+  /** From the root namespace, with a trailing slash. */
+  readonly path: string;
+  readonly type: string;
+  /** Numbers of items. */
+  readonly converted: number;
+  readonly excluded: number;
+  readonly failed: number;
+};
+
+/** Paths of one mount to which the same text applies. */
+export type ConversionFinding = {
+  readonly text: string;
+  readonly count: number;
+  /** The first of them. For a blocker, each is the value of `-exclude` that accepts its loss. */
+  readonly paths: readonly string[];
+};
+
+export type ConversionReport = {
+  readonly product: 'vault' | 'openbao';
+  /** Items of all mounts. */
+  readonly converted: number;
+  readonly mounts: readonly ConvertedMount[];
+  /** What stops the restore until it is excluded. */
+  readonly blockers: readonly ConversionFinding[];
+  /** Differences that do not stop it. */
+  readonly notes: readonly ConversionFinding[];
+  /** Each exclusion that was given, and how often it applied. */
+  readonly exclusions: readonly { readonly path: string; readonly count: number }[];
+  /** Mounts and paths beyond the size limits of the lists above. */
+  readonly omitted: { readonly mounts: number; readonly blockers: number; readonly notes: number };
+};

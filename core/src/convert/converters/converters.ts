@@ -1,0 +1,15 @@
+/** The converter of each type of mount. */
+import type { MountEntry } from '../../model/mounts/mount.ts';
+import type { Converter } from '../contract/converter.ts';
+
+const BUILT_IN: Readonly<Record<string, Converter>> = {};
+
+const ENGINES: Readonly<Record<string, Converter>> = {};
+
+const AUTH_METHODS: Readonly<Record<string, Converter>> = {};
+
+/** Undefined for a type that Holdfast does not support. */
+export function converterOf({ table, type }: Pick<MountEntry, 'table' | 'type'>): Converter | undefined {
+  const tables = [BUILT_IN, table === 'auth' ? AUTH_METHODS : ENGINES];
+  return tables.find((converters) => Object.hasOwn(converters, type))?.[type];
+}

@@ -1,0 +1,71 @@
+/** What a restore and a warm standby ask of the conversion. */
+import type { ConversionReport } from '@holdfast/api/conversion-report';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import type { CoreConfig } from '../../requests/kernel/core.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import type { StorageEngine } from '../../storage/engine/engine.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import type { SourceStorage } from '../source/storage.ts';
+
+export type ConversionDeps = {
+  readonly env: Env;
+  readonly config: CoreConfig;
+  /** Empty, and taking any rows. It gets ciphertext only, and the caller discards it. */
+  readonly scratch: StorageEngine;
+  /** Whether `convert` is called more than once. Recording the inputs of each item costs time and room. */
+  readonly isIncremental: boolean;
+  /** The unsealed barrier of a ledger that an earlier conversion has filled. Generated values, such as salts, are then the same. */
+  readonly continues?: Pick<BarrierControl, 'lineageMac'> | undefined;
+};
+
+export type Watch = {
+  readonly signal: Signal;
+  /** Hears often how many entries are done. */
+  readonly progress?: ((entries: number) => void) | undefined;
+};
+
+export type ConversionInput = Watch & {
+  readonly source: SourceStorage;
+  /** ms since 1970. */
+  readonly takenAt: number;
+  /** As `-exclude` gives them. */
+  readonly exclude: readonly string[];
+  /** The source keys that were added, changed or deleted since the last call. Without it, every item is converted. */
+  readonly changed?: AsyncIterable<string> | Iterable<string> | undefined;
+};
+
+export type FillOptions = Watch & {
+  readonly rootKey: Bytes;
+  /** Of the first epoch; a random one by default. */
+  readonly clusterId?: string | undefined;
+  /** Runs in the first transaction of the new data, for the entries of the seal and those below `own/`. */
+  readonly extra: (tx: Tx) => Promise<void>;
+};
+
+/** Plaintext; undefined deletes. */
+export type Difference = { readonly key: string; readonly value: Bytes | undefined };
+
+/** Calls take turns. The output can be used only after a `convert` that has ended without blockers. */
+export interface Conversion {
+  /** Bad data gives blockers. It throws only when it is aborted or a storage fails, and the next call catches up. */
+  convert(input: ConversionInput): Promise<ConversionReport>;
+  /** Makes `staged`, which is new, a complete ledger with a new keyring under `rootKey`. The caller adopts it. */
+  fill(staged: Ledger, options: FillOptions): Promise<void>;
+  /** What has changed in the output since `markApplied`, in pages of a transaction's size. */
+  differences(signal: Signal): AsyncIterable<readonly Difference[]>;
+  /**
+   * What makes the replicated entries of `barrier` equal to the output. The seal's entries, the keyring, the epochs and what
+   * `isKept` are left out. A page may be committed before the next one is read.
+   */
+  differencesFrom(
+    barrier: BarrierControl,
+    isKept: (key: string) => boolean,
+    signal: Signal,
+  ): AsyncIterable<readonly Difference[]>;
+  /** The caller's ledger now equals the output, by `fill` or by differences. */
+  markApplied(): Promise<void>;
+  /** Forgets the keys of the output. */
+  close(): Promise<void>;
+}
