@@ -3,6 +3,7 @@
  * Times are RFC 3339. Null means unknown.
  */
 import type { Check, Cluster, LostWrites, Readiness } from './failover.ts';
+import type { SourcePromotion, SourceStatus } from './warm-standby.ts';
 
 export const DR_MODES = ['disabled', 'primary', 'secondary', 'bootstrapping'] as const;
 export type DrMode = (typeof DR_MODES)[number];
@@ -110,6 +111,8 @@ export type SecondaryStatus = CommonStatus &
     readonly last_error?: string;
     /** How long a promotion would wait for the primary's write lease to expire. */
     readonly promotion_wait_ms?: number;
+    /** Only on the warm standby of a Vault or OpenBao cluster. */
+    readonly source?: SourceStatus;
   };
 
 /** Vault's fields of a cluster's Merkle tree, in the status of either kind of replication. */
@@ -214,6 +217,8 @@ export type PromotionStatus = {
   readonly stranded_records: number | null;
   /** How many of those it still keeps. */
   readonly stranded_records_kept: number | null;
+  /** This cluster was a warm standby. */
+  readonly source?: SourcePromotion;
 };
 
 export type CommandStatus = {

@@ -1,4 +1,5 @@
 /** The responses of the readiness check and of the four DR workflows. Times are RFC 3339; null is unknown. */
+import type { SourcePromotion } from './warm-standby.ts';
 
 export const WORKFLOWS = ['failover', 'switchover', 'failback', 'follow'] as const;
 export type Workflow = (typeof WORKFLOWS)[number];
@@ -119,6 +120,8 @@ export type Report = {
   readonly gap_ms: number | null;
   readonly skipped: readonly string[];
   readonly missing: Missing | null;
+  /** This cluster was a warm standby. */
+  readonly source?: SourcePromotion;
   readonly steps: readonly Step[];
   readonly next: readonly string[];
   /** All of it as plain text, to copy. */
