@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { run } from '../../../../cli/src/run.ts';
 import { pretendedHost } from '../../../../cli/src/testing/pretended-host.ts';
+import { passcodeOf } from '../../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import { until } from '../../../../tools/cluster/node.ts';
 import { type Site, startSite } from '../../site.ts';
@@ -143,4 +144,29 @@ test('a namespace that is gone on the source stays until -overwrite, and one tha
   await site.must('DELETE', 'sys/namespaces/lab');
   assert.equal((await moveIn('-exclude=safe', '-overwrite')).failed, '');
   assert.deepEqual((await site.must('GET', 'sys/namespaces?list=true')).data.keys, ['lab/', 'taken/']);
+});
+
+test('an MFA enrollment in a namespace arrives, and so does a KV mount whose salt looks compressed', async () => {
+  await old('POST', 'lab/sys/auth/userpass', { type: 'userpass' });
+  await old('POST', 'lab/auth/userpass/users/eve', { password: 'of-eve' });
+  const login = ['POST', 'lab/auth/userpass/login/eve', { password: 'of-eve' }] as const;
+  const { entity_id } = await old(...login);
+  const { method_id } = await old('POST', 'lab/identity/mfa/method/totp', { issuer: 'lab' });
+  const { url } = await old('POST', 'lab/identity/mfa/method/totp/admin-generate', { method_id, entity_id });
+  const enforcement = { mfa_method_ids: [method_id], auth_method_types: ['userpass'] };
+  await old('POST', 'lab/identity/mfa/login-enforcement/all', enforcement);
+
+  await old('POST', 'sys/mounts/salted', { type: 'kv-v2' });
+  await until('KV has started', () => old('GET', 'salted/config').catch(() => false));
+  const folder = `sys/raw/logical/${(await old('GET', 'sys/mounts/salted')).uuid}/`;
+  const [inner] = (await old('GET', `${folder}?list=true`)).keys;
+  await old('POST', `${folder}${inner}salt`, { value: '4 is the mark of LZ4' });
+  await old('POST', 'salted/data/db', { data: { password: 'deleted' } });
+  await old('DELETE', 'salted/data/db');
+
+  assert.equal((await moveIn('-exclude=safe')).failed, '');
+  const headers = { 'x-vault-mfa': `${method_id}:${passcodeOf(url, Date.now())}` };
+  assert.notEqual((await site.must(...login, { headers })).auth.client_token, '');
+  await site.must('POST', 'salted/undelete/db', { versions: [1] });
+  assert.deepEqual((await site.must('GET', 'salted/data/db')).data.data, { password: 'deleted' });
 });

@@ -16,15 +16,21 @@ export class RawStorage {
     return this.#source.list(this.#path + folder);
   }
 
-  /** Throws ItemFailure when the entry is missing: the caller has seen its item by the usual paths. */
-  async bytes(key: string): Promise<Buffer> {
-    const entry = await this.#source.read(this.#path + key, { encoding: 'base64' });
+  /**
+   * Throws ItemFailure when the entry is missing: the caller has seen its item by the usual paths. The source guesses a
+   * compression from the first byte, so it is asked to decompress only what may be compressed.
+   */
+  async bytes(key: string, compressed = false): Promise<Buffer> {
+    const entry = await this.#source.read(this.#path + key, {
+      encoding: 'base64',
+      compressed: `${compressed}`,
+    });
     if (entry === undefined) throw new ItemFailure('its entry is missing from sys/raw on the source server');
     return Buffer.from(textOf(entry.get('value')), 'base64');
   }
 
   async json(key: string): Promise<TreeMap> {
-    const text = (await this.bytes(key)).toString();
+    const text = (await this.bytes(key, true)).toString();
     try {
       return mapOf(parseAnswer(text));
     } catch {

@@ -14,13 +14,13 @@ import { getSecret, type MfaSecret, secretKey } from '../../../model/identity/mf
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { systemRoute } from '../../kernel/core.ts';
-import { uuidOf } from './given.ts';
+import { idOf, uuidOf } from './given.ts';
 
 const SETTINGS = ['periodSeconds', 'algorithm', 'digits', 'skew'] as const;
 
 export const mfaSecretRoute = systemRoute(sysImportMfaSecret, {
   async update({ tx, env, fields }) {
-    const [entityId, methodId] = [uuidOf(fields.entity_id), uuidOf(fields.method_id)];
+    const [entityId, methodId] = [idOf(fields.entity_id), uuidOf(fields.method_id)];
     if (!fields.key) {
       tx.delete(secretKey(entityId, methodId));
       return NO_CONTENT;

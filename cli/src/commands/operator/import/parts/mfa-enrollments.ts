@@ -19,11 +19,12 @@ const ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
 
 export type Enrollment = { readonly entity: string; readonly method: string; readonly settings: TreeMap };
 
-export async function* enrollments(source: Server): AsyncIterable<Enrollment> {
+/** `storage` is where sys/raw has the namespace of `source`. */
+export async function* enrollments(source: Server, storage: string): AsyncIterable<Enrollment> {
   const uuid = textOf(mapOf((await source.read('sys/mounts'))?.get('identity/')).get('uuid'));
-  const buckets = new RawStorage(source, `logical/${uuid}/packer/buckets/`);
+  const buckets = new RawStorage(source, `${storage}logical/${uuid}/packer/buckets/`);
   for (const bucket of await buckets.list('')) {
-    for (const { id, packed } of itemsOf(await buckets.bytes(bucket))) {
+    for (const { id, packed } of itemsOf(await buckets.bytes(bucket, true))) {
       for (const { method, secret } of packed?.entity?.secrets ?? []) {
         if (secret?.totp === undefined) continue;
         const settings = { ...secret.totp, algorithm: ALGORITHMS[secret.totp.algorithm] ?? 'unknown' };

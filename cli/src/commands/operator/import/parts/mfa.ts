@@ -84,10 +84,21 @@ async function enforcement(place: Place, shown: TreeMap, name: string): Promise<
   ]);
 }
 
+/** An entity may also be enrolled in the methods of its namespace's ancestors. */
+async function usableMethods({ source, mount }: Place): Promise<readonly string[]> {
+  const ids = new Set<string>();
+  let server = source.root();
+  for (const name of ['', ...(source.namespace.match(/[^/]+\//g) ?? [])]) {
+    server = server.below(name);
+    for (const id of await server.list(mount + METHODS)) ids.add(id);
+  }
+  return [...ids];
+}
+
 /** Each is named `<entity>/<method>`. */
 function secrets(place: Place): Section {
-  const { source, target, report, mount } = place;
-  const keys = new RawStorage(source, 'sys/mfa/totpkeys/');
+  const { source, target, report, mount, storage = '' } = place;
+  const keys = new RawStorage(source, `${storage}sys/mfa/totpkeys/`);
   const enrolled = new Map<string, TreeMap>();
   const write = (name: string, secret: TreeMap = new Map()) => {
     const [entity = '', method = ''] = name.split('/');
@@ -97,11 +108,11 @@ function secrets(place: Place): Section {
   return {
     folder: SECRETS,
     async names() {
-      const methods = await source.list(mount + METHODS);
+      const methods = await usableMethods(place);
       if (methods.length === 0) return [];
       const stored = new Set<string>();
       for (const id of methods) for (const entity of await keys.list(id)) stored.add(`${entity}/${id}`);
-      for await (const { entity, method, settings } of enrollments(source)) {
+      for await (const { entity, method, settings } of enrollments(source, storage)) {
         const name = `${entity}/${method}`;
         if (stored.has(name)) enrolled.set(name, settings);
         else if (methods.includes(method))
