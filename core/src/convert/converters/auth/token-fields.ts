@@ -1,0 +1,66 @@
+/** The token settings that Vault stores with each role, user or configuration of an auth method. */
+import { type OldTokenField, shownOldNames } from '../../../backends/auth/old-token-fields.ts';
+import { shownTokenFields, type TokenParameters } from '../../../backends/auth/token-parameters.ts';
+import { shortRange } from '../../../base/cidr.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import type { Stored } from '../../source/stored.ts';
+
+/** The stored name of each deprecated field that the method has. It counts while its `token_` twin is empty. */
+export type Twins = { readonly [name in OldTokenField]?: string };
+
+type TokenSettings = { readonly token: TokenParameters; readonly oldNames: readonly OldTokenField[] };
+
+/** By their stored numbers. */
+const TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'] as const;
+
+/** As a backend stores them. `oldNames` are the deprecated fields that a read shows. */
+export function tokenSettings(stored: Stored, twins: Twins = {}): TokenSettings {
+  const oldNames: OldTokenField[] = [];
+  function either<T extends number | readonly string[]>(name: OldTokenField, read: (field: string) => T): T {
+    const twin = twins[name];
+    const current = read(`token_${name}`);
+    const old = twin === undefined ? undefined : read(twin);
+    if (old === undefined || !isGiven(old)) return current;
+    oldNames.push(name);
+    return isGiven(current) ? current : old;
+  }
+  const ms = (field: string) => stored.seconds(field) * 1000;
+  const duration = (name: OldTokenField) => either(name, ms);
+  const list = (name: OldTokenField) => either(name, (field) => stored.texts(field));
+  const [ttlMs, maxTtlMs] = [duration('ttl'), duration('max_ttl')];
+  const aliasCustomMetadata = stored.pairs('alias_metadata');
+  const token: TokenParameters = {
+    // Old versions stored a TTL above the maximum, and capped it at each login.
+    ttlMs: maxTtlMs > 0 ? Math.min(ttlMs, maxTtlMs) : ttlMs,
+    maxTtlMs,
+    explicitMaxTtlMs: ms('token_explicit_max_ttl'),
+    periodMs: duration('period'),
+    policies: list('policies'),
+    noDefaultPolicy: stored.flag('token_no_default_policy'),
+    boundCidrs: list('bound_cidrs').map(shortRange),
+    numUses: either('num_uses', (field) => stored.number(field)),
+    type: typeOf(stored.raw('token_type')),
+    ...(Object.keys(aliasCustomMetadata).length > 0 && { aliasCustomMetadata }),
+  };
+  if ([ttlMs, maxTtlMs, token.explicitMaxTtlMs, token.periodMs, token.numUses].some((limit) => limit < 0))
+    throw new Unconvertible('a TTL or the use count of its tokens is negative');
+  return { token, oldNames };
+}
+
+/** The same as the fields of a request, with durations in seconds. */
+export function tokenFields(stored: Stored, twins: Twins = {}): Json {
+  const { token, oldNames } = tokenSettings(stored, twins);
+  return { ...shownTokenFields(token), ...shownOldNames(oldNames, token) };
+}
+
+function isGiven(value: number | readonly string[]): boolean {
+  return (typeof value === 'number' ? value : value.length) > 0;
+}
+
+/** AppRole stored the name before Vault 1.2. */
+function typeOf(stored: unknown): TokenParameters['type'] {
+  const type = TYPES.find((name, number) => name === stored || number === (stored || 0));
+  if (type === undefined) throw new Unconvertible('its token type is unknown');
+  return type;
+}
