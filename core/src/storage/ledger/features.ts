@@ -7,6 +7,7 @@ import { Fault } from '../../base/refusal.ts';
 import type { Key } from '../engine/engine.ts';
 
 export type Feature =
+  | 'adopted-recovery-keys'
   | 'group-aliases-local'
   | 'group-policy-any'
   | 'lease-count-quotas'
@@ -20,6 +21,7 @@ export type Feature =
 
 /** Those that this version supports. */
 export const FEATURES: readonly Feature[] = [
+  'adopted-recovery-keys',
   'group-aliases-local',
   'group-policy-any',
   'lease-count-quotas',

@@ -15,6 +15,8 @@ export type SealConfig = {
   readonly nonce: string;
   /** Fingerprint of every share, base64. */
   readonly fingerprints: readonly string[];
+  /** In their place, for adopted shares that this cluster has never seen: the fingerprint of the key that they combine to. */
+  readonly keyFingerprint?: string;
   /** The shares are strict recovery keys: a verifier is stored in place of the sealed root key. */
   readonly strict?: true;
   /** Nonces of the sets before this one, newest first. Absent in the first set, and after a rekey by release 0.1.0. */

@@ -38,8 +38,7 @@ export function quorumOf(env: Env, stored: Bytes, shares: readonly Bytes[]): Quo
   const [version] = stored;
   if (version !== VERSION && version !== VERSION_VERIFIER)
     throw new Fault('the sealed root key has an unknown version');
-  // A single share is the unseal key itself (Vault with threshold 1).
-  const unsealKey = shares.length === 1 ? shares[0]?.slice() : combine(shares);
+  const unsealKey = unsealKeyOf(shares);
   if (unsealKey === undefined) return undefined;
   const nonce = stored.subarray(1, 1 + NONCE_BYTES);
   const opened =
@@ -49,6 +48,11 @@ export function quorumOf(env: Env, stored: Bytes, shares: readonly Bytes[]): Quo
   if (opened !== undefined) return { unsealKey, rootKey: version === VERSION ? opened : undefined };
   wipe(unsealKey);
   return undefined;
+}
+
+/** Unverified. A single share is the unseal key itself (Vault with threshold 1). Wipe it after use. */
+export function unsealKeyOf(shares: readonly Bytes[]): Bytes | undefined {
+  return shares.length === 1 ? shares[0]?.slice() : combine(shares);
 }
 
 export function wipeQuorum({ unsealKey, rootKey }: Quorum): void {

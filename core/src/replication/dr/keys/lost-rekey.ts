@@ -66,7 +66,7 @@ export function canCarryOver({ mine, theirs }: Pick<ShareConflict, 'mine' | 'the
 }
 
 export function haveSameShares(one: SealConfig, other: SealConfig): boolean {
-  return one.fingerprints.join() === other.fingerprints.join();
+  return one.fingerprints.join() === other.fingerprints.join() && one.keyFingerprint === other.keyFingerprint;
 }
 
 /** Before a command makes this cluster follow `link`, which it greets with `hello`. Refusal 400 for a lost rekey. */

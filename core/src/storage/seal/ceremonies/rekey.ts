@@ -30,7 +30,7 @@ import {
 } from '../ceremonies.ts';
 import type { NewShares, SealControl } from '../control.ts';
 import { checkShareNumbers, type SealConfig } from '../seal-config.ts';
-import { createShareCollection } from '../share-collection.ts';
+import { createShareCollection, failedRoundText } from '../share-collection.ts';
 import { checkShareLength } from '../share-text.ts';
 import { cancelLimit, startLimit, wrongShareLimit } from './address-limit.ts';
 import { hasRecoveryKeys, openConfig } from './open-config.ts';
@@ -176,7 +176,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       case 'duplicate':
         throw badRequest('given key has already been provided during this generation operation');
       case 'failed':
-        throw failed(attempt.nonce, address);
+        throw await failed(attempt.nonce, address);
       case 'collected':
         return status();
       case 'complete':
@@ -191,18 +191,15 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     if (attempt !== current) throw badRequest(`no ${target} rekey in progress`);
   }
 
-  function failed(nonce: string, address: string): Refusal {
+  async function failed(nonce: string, address: string): Promise<Refusal> {
     log.write('warn', 'rekey failed: wrong key shares', { nonce, remote_address: address });
-    return target === 'recovery'
-      ? badRequest(
-          'recovery key verification failed: at least one of the keys is wrong; the valid ones are kept',
-        )
-      : badRequest('failed to read root key: at least one of the keys is wrong; the valid ones are kept');
+    const what = target === 'recovery' ? 'recovery key verification failed' : 'failed to read root key';
+    return badRequest(`${what}: ${failedRoundText(await openConfig(deps))}`);
   }
 
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
     const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
-    if (!isQuorum) throw failed(current.nonce, address);
+    if (!isQuorum) throw await failed(current.nonce, address);
     if (current.onlyRewraps) return rewrap(current);
     const { options, nonce, pgpFingerprints } = current;
     const made = await deps.seal.newShares(options);

@@ -24,7 +24,12 @@ import {
   type TokenCeremony,
 } from '../ceremonies.ts';
 import type { SealControl } from '../control.ts';
-import { createShareCollection, type ShareCollection, wrongShare } from '../share-collection.ts';
+import {
+  createShareCollection,
+  failedRoundText,
+  type ShareCollection,
+  wrongShare,
+} from '../share-collection.ts';
 import { checkShareLength } from '../share-text.ts';
 import { type AddressLimit, cancelLimit, startLimit, wrongShareLimit } from './address-limit.ts';
 import { hasRecoveryKeys, openConfig } from './open-config.ts';
@@ -244,7 +249,7 @@ async function update(
     case 'duplicate':
       throw badRequest('given key has already been provided during this generation operation');
     case 'failed':
-      throw aborted(deps, attempt, remoteAddress);
+      throw await aborted(deps, attempt, remoteAddress);
     case 'collected':
       break;
     case 'complete':
@@ -269,13 +274,13 @@ function wrongNonce({ nonce }: Attempt): Refusal {
 }
 
 /** The attempt and the right shares stay (share-collection.ts). */
-function aborted(deps: CeremonyDeps, attempt: Attempt, remoteAddress: string): Refusal {
+async function aborted(deps: CeremonyDeps, attempt: Attempt, remoteAddress: string): Promise<Refusal> {
   deps.env.log.named('core').write('warn', `${attempt.strategy.name} generation aborted: wrong key shares`, {
     nonce: attempt.nonce,
     remote_address: remoteAddress,
   });
   return badRequest(
-    'root generation aborted: unable to authenticate: at least one of the keys is wrong; the valid ones are kept',
+    `root generation aborted: unable to authenticate: ${failedRoundText(await openConfig(deps))}`,
   );
 }
 
@@ -290,7 +295,7 @@ async function complete(
   const { env } = deps;
   const log = env.log.named('core');
   const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
-  if (!isQuorum) throw aborted(deps, attempt, remoteAddress);
+  if (!isQuorum) throw await aborted(deps, attempt, remoteAddress);
   try {
     const token = await attempt.strategy.make(attempt.recipient);
     const encoded = await encodeToken(env, token, attempt.recipient);

@@ -3,7 +3,7 @@
  * the secret, and then the x coordinate (1..255). Fewer than `threshold` shares say nothing about the secret.
  */
 import { assert } from '../../../base/assert.ts';
-import { type Bytes, wipe } from '../../../base/bytes.ts';
+import { type Bytes, concat, wipe } from '../../../base/bytes.ts';
 import type { Entropy } from '../../../base/env.ts';
 import { inverse, multiply } from './gf256.ts';
 
@@ -66,23 +66,40 @@ export function combine(shares: readonly Bytes[]): Bytes | undefined {
   if (shares.length < 2 || length <= SHARE_OVERHEAD_BYTES) return undefined;
   if (shares.some((share) => share.length !== length)) return undefined;
   if (coordinates.includes(0) || new Set(coordinates).size !== coordinates.length) return undefined;
-
-  const secret = new Uint8Array(length - SHARE_OVERHEAD_BYTES);
-  shares.forEach((share, i) => {
-    const weight = weightAtZero(coordinates, i);
-    for (let at = 0; at < secret.length; at++) {
-      secret[at] = (secret[at] as number) ^ multiply(weight, share[at] as number);
-    }
-  });
-  return secret;
+  return interpolate(shares, 0);
 }
 
-/** Lagrange's basis polynomial of sample `i` at x = 0: the product of x_j / (x_j - x_i). Coordinates are no secret. */
-function weightAtZero(coordinates: readonly number[], i: number): number {
-  const own = coordinates[i] as number;
-  let weight = 1;
-  coordinates.forEach((x, j) => {
-    if (j !== i) weight = multiply(weight, multiply(x, inverse(x ^ own)));
+/** The share at each of the 255 coordinates, from a threshold of shares that `combine` accepts. */
+export function allShares(quorum: readonly Bytes[]): Bytes[] {
+  return Array.from({ length: SHARES_MAX }, (_, i) => {
+    const values = interpolate(quorum, i + 1);
+    const share = concat(values, Uint8Array.of(i + 1));
+    wipe(values);
+    return share;
   });
-  return weight;
+}
+
+/** The values of the polynomials at `x`. */
+function interpolate(shares: readonly Bytes[], x: number): Bytes {
+  const coordinates = shares.map((share) => share.at(-1) ?? 0);
+  const values = new Uint8Array((shares[0]?.length ?? 0) - SHARE_OVERHEAD_BYTES);
+  shares.forEach((share, i) => {
+    const weight = weightAt(x, coordinates, i);
+    for (let at = 0; at < values.length; at++) {
+      values[at] = (values[at] as number) ^ multiply(weight, share[at] as number);
+    }
+  });
+  return values;
+}
+
+/** Lagrange's basis polynomial of sample `i`: the product of (x_j - x) / (x_j - x_i). Coordinates are no secret. */
+function weightAt(x: number, coordinates: readonly number[], i: number): number {
+  const own = coordinates[i] as number;
+  let [numerator, denominator] = [1, 1];
+  coordinates.forEach((other, j) => {
+    if (j === i) return;
+    numerator = multiply(numerator, other ^ x);
+    denominator = multiply(denominator, other ^ own);
+  });
+  return multiply(numerator, inverse(denominator));
 }

@@ -1,0 +1,39 @@
+/** Makes shares that Vault or OpenBao generated the shares of a root key of ours, so that their holders keep them. */
+import { assert } from '../../base/assert.ts';
+import { type Bytes, toBase64, wipe } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import { uuid } from '../../base/ids.ts';
+import { fingerprint, type SealConfig, sealConfig } from './seal-config.ts';
+import { sealRootKey, unsealKeyOf, verifierOf } from './sealed-root-key.ts';
+import { allShares } from './shamir/split.ts';
+import type { ShareSet } from './share-set.ts';
+
+export type AdoptedShares = { readonly shares: number; readonly threshold: number } & (
+  | /** A threshold of them, already verified. */ { readonly quorum: readonly Bytes[] }
+  /** What they combine to. An auto seal yields that, and no share. */
+  | { readonly key: Bytes }
+);
+
+/**
+ * Without `rootKey` they become strict recovery keys. A configuration with `keyFingerprint` needs the storage feature
+ * `adopted-recovery-keys`.
+ */
+export function adoptShares(
+  env: Env,
+  adopted: AdoptedShares,
+  rootKey: Bytes | undefined,
+): Omit<ShareSet, 'shares'> {
+  const { threshold } = adopted;
+  const key = 'key' in adopted ? adopted.key.slice() : unsealKeyOf(adopted.quorum);
+  assert(key !== undefined, 'verified shares combine to a key');
+  // The coordinates of the absent holders are unknown, so every share that can exist is recognised.
+  const shares = threshold === 1 ? [key] : 'quorum' in adopted ? allShares(adopted.quorum) : [];
+  const config: SealConfig = {
+    ...sealConfig(env.crypto, { shares, threshold, nonce: uuid(env.entropy), strict: rootKey === undefined }),
+    shares: adopted.shares,
+    ...(shares.length === 0 && { keyFingerprint: toBase64(fingerprint(env.crypto, key)) }),
+  };
+  const sealedRootKey = rootKey ? sealRootKey(env, key, rootKey) : verifierOf(env, key);
+  [key, ...shares].forEach(wipe);
+  return { config, sealedRootKey };
+}
