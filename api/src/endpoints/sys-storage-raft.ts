@@ -214,7 +214,71 @@ export const sysStorageRaftSnapshotForce = declare({
   backend: 'sys',
   path: 'storage/raft/snapshot-force',
   synopsis: 'Restores a snapshot even if its unseal keys differ.',
-  description: `${SNAPSHOT} If they differ from the current keys, the server is sealed afterwards and must be unsealed with them.`,
+  description: `${SNAPSHOT} If they differ from the current keys, the server is sealed afterwards and must be unsealed with them.
+It also takes a snapshot of Vault or OpenBao, as sys/storage/raft/snapshot-convert does.`,
   fields: {},
   operations: { update: { summary: 'Restore a snapshot.', ...OF_ANY_SIZE, status: 204 } },
+});
+
+const EXCLUDE = {
+  exclude: {
+    type: 'list',
+    in: 'query',
+    description: 'Path of a namespace, mount or item to leave out. Repeat the parameter for each one.',
+  },
+} as const;
+
+export const sysStorageRaftSnapshotConvert = declare({
+  backend: 'sys',
+  path: 'storage/raft/snapshot-convert',
+  synopsis: 'Replaces all data with that of a Vault or OpenBao snapshot.',
+  description: `The body is the snapshot. Every node then reports that it is sealed, and takes the key shares of the source at
+sys/unseal. With the auto seal of the source, the conversion starts at once. It may outlast the request: "restore" in
+sys/seal-status shows its progress. After a failure the cluster serves its former data again.`,
+  fields: EXCLUDE,
+  operations: { update: { summary: 'Restore a Vault or OpenBao snapshot.', ...OF_ANY_SIZE, status: 204 } },
+});
+
+export const sysStorageRaftSnapshotDryRun = declare({
+  backend: 'sys',
+  path: 'storage/raft/snapshot-dry-run',
+  synopsis: 'Reports what the restore of a Vault or OpenBao snapshot would convert.',
+  description: `The body is the snapshot. The server changes nothing, and keeps serving. The response is the status of
+sys/storage/raft/conversion: submit the key shares there, and read the report.`,
+  fields: EXCLUDE,
+  operations: { update: { summary: 'Start a dry run.', ...OF_ANY_SIZE } },
+});
+
+/** While a restore is pending the nodes only report that they are sealed, and can still check a token. */
+const ALSO_PENDING = { ...OF_ANY_SIZE, states: ['active', 'sealed'] } as const;
+
+export const sysStorageRaftConversion = declare({
+  backend: 'sys',
+  path: 'storage/raft/conversion',
+  synopsis: 'Shows or cancels the latest restore or dry run of a Vault or OpenBao snapshot.',
+  description: `Until a restore has completed, the tokens of the former data are valid here. Afterwards those of the source are.
+The report of a restore is stored; that of a dry run is kept in the memory of the active node.`,
+  fields: {
+    id: {
+      type: 'string',
+      default: '',
+      description: 'ID of the dry run that the share is for, or of the run to cancel.',
+    },
+    key: {
+      type: 'string',
+      pasted: true,
+      default: '',
+      sensitive: true,
+      description: 'One key share of the source, hex or base64.',
+    },
+  },
+  operations: {
+    read: { summary: 'Show the status and the report.', ...ALSO_PENDING },
+    update: { summary: 'Submit a key share to a dry run.', ...OF_ANY_SIZE },
+    delete: {
+      summary: 'Cancel it, or dismiss the notice of a failed restore.',
+      ...ALSO_PENDING,
+      status: 204,
+    },
+  },
 });
