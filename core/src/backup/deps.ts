@@ -41,6 +41,14 @@ export type CopyQuestion = {
 
 export type CopyAnswer = Pick<CopyQuestion, 'headers' | 'body'> & { readonly status: number };
 
+/** It has no name, so a crash leaves nothing behind. */
+export interface ScratchFile {
+  append(parts: readonly Bytes[]): Promise<void>;
+  /** Exactly `length` bytes, on this thread. */
+  read(offset: number, length: number): Bytes;
+  discard(): Promise<void>;
+}
+
 export interface BackupEdge {
   readonly suggestedDirectory: string;
   destination(settings: Settings, signal: Signal): Promise<Destination>;
@@ -48,6 +56,8 @@ export interface BackupEdge {
   unpack(bytes: AsyncIterable<Bytes>): ArchiveFile;
   /** An empty storage for about `bytes` of data. */
   scratch(bytes: number): Promise<{ readonly engine: StorageEngine; discard(): Promise<void> }>;
+  /** An empty file for `bytes` of data. Refusal 507 without room for them. */
+  scratchFile(bytes: number): Promise<ScratchFile>;
   /** Reads the question as a listener would, had it come from the client of `from`. Throws Refusal. */
   readRequest(question: CopyQuestion, from: Request | undefined): Promise<Request>;
 }

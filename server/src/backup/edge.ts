@@ -10,6 +10,7 @@ import { readTarget } from '../http/path.ts';
 import { API_PREFIX, readRequest } from '../http/read-request.ts';
 import { archiveFile } from '../snapshot/open.ts';
 import { packSnapshot } from '../snapshot/pack.ts';
+import { scratchFile } from '../snapshot/scratch-file.ts';
 import { STORE_FOLDERS } from '../storage/embedded.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { folderDestination } from './folder.ts';
@@ -32,6 +33,7 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
     },
     pack: (archive) => packSnapshot(archive, storage.kind === 'embedded' ? storage.path : undefined),
     unpack: archiveFile,
+    scratchFile: (bytes) => scratchFile(storage.kind === 'embedded' ? storage.path : undefined, bytes),
     scratch: scratchStorages(storage, env.log),
     async readRequest({ method, target, headers, body }, from) {
       const { path, query } = readTarget(Buffer.from(target).toString('latin1'));

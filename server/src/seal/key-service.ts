@@ -1,10 +1,16 @@
 /** What each type of seal implements. `Seals` adds the name and the loading. */
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/storage/seal/key-wrapper';
+import {
+  type ForeignCiphertext,
+  type KeyScope,
+  SealError,
+  type WrappedKey,
+} from '@holdfast/core/storage/seal/key-wrapper';
 
 export interface KeyService {
   wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey>;
   unwrap(wrapped: WrappedKey, signal: AbortSignal, scope: KeyScope): Promise<Bytes>;
+  unwrapForeign(foreign: ForeignCiphertext, signal: AbortSignal): Promise<Bytes>;
   /** Ends its background work. Calls that are under way finish. */
   close?(): void;
 }

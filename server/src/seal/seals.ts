@@ -3,6 +3,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log, Signal } from '@holdfast/core/base/env';
 import {
+  type ForeignCiphertext,
   type KeyScope,
   type KeyWrapper,
   SealError,
@@ -71,6 +72,8 @@ export class Seals {
         abortable(signal, async (ended) => (await this.#serviceOf(seal)).wrap(plaintext, ended)),
       unwrap: (wrapped: WrappedKey, signal: Signal, scope: KeyScope = 'any-key') =>
         abortable(signal, async (ended) => (await this.#serviceOf(seal)).unwrap(wrapped, ended, scope)),
+      unwrapForeign: (foreign: ForeignCiphertext, signal: Signal) =>
+        abortable(signal, async (ended) => (await this.#serviceOf(seal)).unwrapForeign(foreign, ended)),
       reread: () => {
         const files = seal.reread();
         if (files === 'changed') this.#close(seal);

@@ -20,7 +20,11 @@ export async function* writeInBatches(
   if (bytes > 0) yield await writeWhole(file, batch, bytes);
 }
 
-async function writeWhole(file: FileHandle, batch: Uint8Array[], bytes: number): Promise<number> {
+export async function writeWhole(
+  file: FileHandle,
+  batch: readonly Uint8Array[],
+  bytes: number,
+): Promise<number> {
   const { bytesWritten } = await file.writev(batch);
   // A disk that fills up takes a part. The next write tells the reason.
   if (bytesWritten < bytes) await file.appendFile(Buffer.concat(batch).subarray(bytesWritten));

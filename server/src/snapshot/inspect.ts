@@ -1,5 +1,5 @@
 /** What the command line looks for in a snapshot file. */
-import { messagesIn } from '@holdfast/core/storage/archive/message';
+import { FOREIGN_MESSAGE_BYTES_MAX, messagesIn } from '@holdfast/core/storage/archive/message';
 import { openSnapshot, type SnapshotMeta } from './open.ts';
 
 export { readSnapshotMeta, type SnapshotMeta } from './open.ts';
@@ -14,7 +14,8 @@ export async function inspectSnapshot(
 ): Promise<SnapshotMeta> {
   const { meta } = await openSnapshot(source, async (state) => {
     if (found === undefined) return;
-    for await (const { name, value } of messagesIn(state)) found(name, name.length + value.length);
+    for await (const { name, value } of messagesIn(state, FOREIGN_MESSAGE_BYTES_MAX))
+      found(name, name.length + value.length);
   });
   return meta;
 }

@@ -3,11 +3,15 @@ import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { badRequest, type Refusal } from '@holdfast/core/base/refusal';
-import type { ArchiveFile, ArchiveRead } from '@holdfast/core/storage/archive/archive';
-import { readTarHead, TAR_BLOCK_BYTES, tarPadding } from './tar.ts';
+import type { ArchiveFile, ArchiveRead, ForeignArchive } from '@holdfast/core/storage/archive/archive';
+import { paxSize, readTarHead, TAR_BLOCK_BYTES, type TarMember, tarPadding } from './tar.ts';
 
 /** Largest of the small members. */
 const SMALL_BYTES_MAX = 64 * 1024;
+const SMALL_MEMBERS_MAX = 32;
+
+/** The `ID` in the files that Holdfast packs. Vault and OpenBao write `bolt-snapshot`. */
+export const SNAPSHOT_ID = { own: 'holdfast-snapshot', files: 'vault-file-storage' } as const;
 
 /** What `meta.json` says. */
 export type SnapshotMeta = {
@@ -22,84 +26,123 @@ export type OpenedSnapshot<T> = ArchiveRead<T> & { readonly meta: SnapshotMeta }
 
 /** As an upload. Errors of `source` itself pass through. */
 export function archiveFile(source: AsyncIterable<Uint8Array>): ArchiveFile {
-  return { read: (take) => openSnapshot(source, take) };
+  let opened: Members | undefined;
+  const members = () => (opened ??= new Members(new Input(source)));
+  return { foreign: () => members().foreign(), read: (take) => members().read(take) };
 }
 
 /** Refusal 400 with the cause when it is none, or no whole one. */
-export async function openSnapshot<T>(
+export function openSnapshot<T>(
   source: AsyncIterable<Uint8Array>,
   take: (state: AsyncIterable<Uint8Array>) => Promise<T>,
 ): Promise<OpenedSnapshot<T>> {
-  const input = new Input(source);
-  try {
-    return await readMembers(input, take);
-  } catch (error) {
-    throw input.causeOf(error);
-  } finally {
-    input.end();
-  }
+  return new Members(new Input(source)).read(take);
 }
 
 /** What the begin of a snapshot says of it, unchecked; undefined when it says nothing. */
 export async function readSnapshotMeta(source: AsyncIterable<Uint8Array>): Promise<SnapshotMeta | undefined> {
   const input = new Input(source);
-  try {
-    const head = readTarHead(await input.take(TAR_BLOCK_BYTES));
-    if (head === undefined || head === 'end' || head.name !== 'meta.json' || head.size > SMALL_BYTES_MAX) {
-      return undefined;
-    }
-    return JSON.parse((await input.take(head.size)).toString('utf8'));
-  } catch {
-    return undefined;
-  } finally {
-    input.end();
-  }
+  const members = new Members(input);
+  await members.stateHead().catch(() => undefined);
+  input.end();
+  return members.meta();
 }
 
-async function readMembers<T>(
-  input: Input,
-  take: (state: AsyncIterable<Uint8Array>) => Promise<T>,
-): Promise<OpenedSnapshot<T>> {
-  const hashes = new Map<string, string>();
-  const small = new Map<string, Buffer>();
-  let taken: { readonly value: T } | undefined;
-  for (;;) {
-    const head = readTarHead(await input.take(TAR_BLOCK_BYTES));
-    if (head === undefined) throw notOne();
-    if (head === 'end') break;
-    const { name, size, plain } = head;
-    if (name === 'state.bin' && plain && taken === undefined) {
+class Members {
+  readonly #input: Input;
+  readonly #small = new Map<string, Buffer>();
+  #stateHead: Promise<TarMember> | undefined;
+
+  constructor(input: Input) {
+    this.#input = input;
+  }
+
+  /** Reads the members before the state. */
+  stateHead(): Promise<TarMember> {
+    this.#stateHead ??= this.#readSmall().then((head) => head ?? Promise.reject(notOne()));
+    return this.#stateHead;
+  }
+
+  meta(): SnapshotMeta | undefined {
+    try {
+      return JSON.parse(String(this.#small.get('meta.json'))) ?? undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  async foreign(): Promise<ForeignArchive | undefined> {
+    try {
+      const { size, seconds } = await this.stateHead();
+      const meta = this.meta();
+      if (meta === undefined || meta.ID === SNAPSHOT_ID.own) return undefined;
+      if (!Number.isSafeInteger(meta.Index) || !Number.isSafeInteger(meta.Term)) throw notOne();
+      const kind = meta.ID === SNAPSHOT_ID.files ? 'files' : 'raft';
+      return { kind, bytes: size, index: meta.Index, term: meta.Term, takenAt: seconds * 1000 };
+    } catch (error) {
+      this.#input.end();
+      throw this.#input.causeOf(error);
+    }
+  }
+
+  async read<T>(take: (state: AsyncIterable<Uint8Array>) => Promise<T>): Promise<OpenedSnapshot<T>> {
+    const input = this.#input;
+    try {
+      const { size } = await this.stateHead();
       const state = { left: size, hash: createHash('sha256') };
-      taken = { value: await take(input.member(state)) };
+      const taken = await take(input.member(state));
       // What `take` did not want is part of the file, too.
       for await (const _ of input.member(state));
-      hashes.set(name, state.hash.digest('hex'));
-    } else if (size > SMALL_BYTES_MAX) throw notOne();
-    else {
-      const content = await input.take(size);
-      if (plain) small.set(name, content);
-      hashes.set(name, createHash('sha256').update(content).digest('hex'));
+      await input.take(tarPadding(size).length);
+      if ((await this.#readSmall()) !== undefined) throw notOne();
+      await input.finish();
+      return { taken, ...this.#checked(state.hash) };
+    } catch (error) {
+      throw input.causeOf(error);
+    } finally {
+      input.end();
     }
-    await input.take(tarPadding(size).length);
   }
-  await input.finish();
-  const meta = small.get('meta.json');
-  const sums = small.get('SHA256SUMS');
-  const sealedSums = small.get('SHA256SUMS.sealed');
-  if (taken === undefined || meta === undefined || sums === undefined || sealedSums === undefined)
+
+  /** Up to the head of a state, which it gives, or to the end of the archive. */
+  async #readSmall(): Promise<TarMember | undefined> {
+    let givenSize: number | undefined;
+    for (let count = 0; count < SMALL_MEMBERS_MAX; count++) {
+      const head = readTarHead(await this.#input.take(TAR_BLOCK_BYTES));
+      if (head === 'end') return undefined;
+      if (head === undefined) break;
+      const size = givenSize ?? head.size;
+      if (head.name === 'state.bin' && head.kind === 'file') return { ...head, size };
+      // With a name twice, the checksum could cover another member than the one that is used.
+      if (size > SMALL_BYTES_MAX || this.#small.has(head.name)) break;
+      const content = await this.#input.take(size);
+      if (head.kind === 'file') this.#small.set(head.name, content);
+      givenSize = head.kind === 'pax' ? paxSize(content) : undefined;
+      await this.#input.take(tarPadding(size).length);
+    }
     throw notOne();
-  const listed = new Map(
-    sums
-      .toString('utf8')
-      .split('\n')
-      .map((line) => [line.slice(66), line.slice(0, 64)]),
-  );
-  for (const name of ['meta.json', 'state.bin']) {
-    if (listed.get(name) !== hashes.get(name)) {
-      throw badRequest(`the snapshot was modified or is damaged: ${name} does not match its checksum`);
-    }
   }
-  return { taken: taken.value, sums, sealedSums, meta: JSON.parse(meta.toString('utf8')) };
+
+  #checked(stateHash: Hash): Omit<OpenedSnapshot<unknown>, 'taken'> {
+    const metaFile = this.#small.get('meta.json');
+    const sums = this.#small.get('SHA256SUMS');
+    if (metaFile === undefined || sums === undefined) throw notOne();
+    const lines = sums.toString('utf8').split('\n');
+    const listed = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
+    const hashes = { 'meta.json': createHash('sha256').update(metaFile), 'state.bin': stateHash };
+    for (const [name, hash] of Object.entries(hashes)) {
+      if (listed.get(name) !== hash.digest('hex'))
+        throw badRequest(`the snapshot was modified or is damaged: ${name} does not match its checksum`);
+    }
+    const meta = this.meta();
+    if (meta === undefined) throw notOne();
+    const sealedSums = this.#small.get('SHA256SUMS.sealed');
+    if (sealedSums === undefined)
+      throw badRequest(
+        'the snapshot is incomplete: SHA256SUMS.sealed is missing; check the seal of the server that wrote it',
+      );
+    return { sums, sealedSums, meta };
+  }
 }
 
 function notOne(): Refusal {

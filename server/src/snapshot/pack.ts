@@ -16,6 +16,7 @@ import { Refusal } from '@holdfast/core/base/refusal';
 import type { Archive, ArchiveSummary } from '@holdfast/core/storage/archive/archive';
 import { isOutOfSpace } from '../storage/room.ts';
 import { BATCH_BYTES, writeInBatches } from './batches.ts';
+import { SNAPSHOT_ID } from './open.ts';
 import { storedGzip } from './stored-gzip.ts';
 import { TAR_END, tarHead, tarPadding } from './tar.ts';
 
@@ -31,7 +32,11 @@ export type PackedFile = {
 };
 
 /** `folder` has room for the whole state; undefined takes that of the system for temporary files. */
-export async function packSnapshot(archive: Archive, folder: string | undefined): Promise<PackedFile> {
+export async function packSnapshot(
+  archive: Archive,
+  folder: string | undefined,
+  id: string = SNAPSHOT_ID.own,
+): Promise<PackedFile> {
   const file = await openNameless(folder ?? tmpdir()).catch(refuseWhenFull);
   try {
     const hash = createHash('sha256');
@@ -47,7 +52,7 @@ export async function packSnapshot(archive: Archive, folder: string | undefined)
     let written = 0;
     for await (const bytes of writeInBatches(file, storedGzip(raw()))) written += bytes;
     const seconds = Math.floor(Date.now() / 1000);
-    const meta = Buffer.from(`${JSON.stringify(metaOf(archive.summary(), size))}\n`);
+    const meta = Buffer.from(`${JSON.stringify(metaOf(id, archive.summary(), size))}\n`);
     const sums = Buffer.from(`${sha256(meta)}  meta.json\n${hash.digest('hex')}  state.bin\n`);
     const head = gzipSync(
       Buffer.concat([member('meta.json', meta, seconds), tarHead('state.bin', size, seconds)]),
@@ -72,7 +77,7 @@ export async function packSnapshot(archive: Archive, folder: string | undefined)
 }
 
 /** A file that is gone when it is closed, also after a crash. */
-async function openNameless(folder: string): Promise<FileHandle> {
+export async function openNameless(folder: string): Promise<FileHandle> {
   const path = join(folder, `.snapshot-${randomUUID()}`);
   const file = await open(path, 'wx+', 0o600);
   await unlink(path);
@@ -106,11 +111,11 @@ function member(name: string, content: Uint8Array, seconds: number): Uint8Array 
 }
 
 /** The members of Vault's file, by which tools describe a snapshot. */
-function metaOf({ index, term, nodeId, nodeAddress }: ArchiveSummary, size: number): object {
+function metaOf(id: string, { index, term, nodeId, nodeAddress }: ArchiveSummary, size: number): object {
   const servers = [{ Suffrage: 0, ID: nodeId, Address: nodeAddress }];
   return {
     Version: 1,
-    ID: 'holdfast-snapshot',
+    ID: id,
     Index: index,
     Term: term,
     Peers: null,

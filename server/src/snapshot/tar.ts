@@ -8,6 +8,8 @@ const NAME_BYTES = 100;
 /** Where the fields of a head begin, and their lengths. */
 const SIZE_AT = 124;
 const SIZE_BYTES = 12;
+const TIME_AT = 136;
+const TIME_BYTES = 12;
 const CHECKSUM_AT = 148;
 const CHECKSUM_BYTES = 8;
 const TYPE_AT = 156;
@@ -30,7 +32,7 @@ export function tarHead(name: string, size: number, seconds: number): Uint8Array
     head.writeBigUInt64BE(BigInt(size), SIZE_AT + 4);
     head[SIZE_AT] = BINARY;
   }
-  head.write(`${octal(seconds, 11)}\0`, 136, 'latin1');
+  head.write(`${octal(seconds, TIME_BYTES - 1)}\0`, TIME_AT, 'latin1');
   head.write('0', TYPE_AT, 'latin1');
   head.write('ustar\x0000', 257, 'latin1');
   head.write(`${octal(checksum(head), 6)}\0 `, CHECKSUM_AT, 'latin1');
@@ -42,7 +44,14 @@ export function tarPadding(size: number): Uint8Array {
   return new Uint8Array((BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES);
 }
 
-export type TarMember = { readonly name: string; readonly size: number; readonly plain: boolean };
+export type TarMember = {
+  readonly name: string;
+  readonly size: number;
+  /** `pax` holds attributes of the next member. */
+  readonly kind: 'file' | 'pax' | 'other';
+  /** Of its last change, since 1970. */
+  readonly seconds: number;
+};
 
 /** The member that `head` begins; `end` behind the last one, undefined when it is no head. */
 export function readTarHead(head: Buffer): TarMember | 'end' | undefined {
@@ -58,8 +67,15 @@ export function readTarHead(head: Buffer): TarMember | 'end' | undefined {
   return {
     name: textAt(head, 0, NAME_BYTES).replace(/^\.\//, ''),
     size,
-    plain: type === '0' || type === '\0',
+    kind: type === '0' || type === '\0' ? 'file' : type === 'x' ? 'pax' : 'other',
+    seconds: Number.parseInt(textAt(head, TIME_AT, TIME_BYTES), 8) || 0,
   };
+}
+
+/** Go gives the size of a member of 8 GiB or more in a PAX header (POSIX.1-2001). */
+export function paxSize(attributes: Buffer): number | undefined {
+  const size = /^\d+ size=(\d{1,15})$/m.exec(attributes.toString('latin1'))?.[1];
+  return size === undefined ? undefined : Number(size);
 }
 
 export const TAR_BLOCK_BYTES: number = BLOCK_BYTES;

@@ -28,8 +28,21 @@ export type Archive = {
   seal(sums: Bytes): Bytes;
 };
 
+/** The data of Vault or OpenBao: a Raft snapshot, or a packed `file` storage, which has no sealed checksums. */
+export type ForeignArchive = {
+  readonly kind: 'raft' | 'files';
+  /** Of the state. */
+  readonly bytes: number;
+  readonly index: number;
+  readonly term: number;
+  /** By the clock of its writer, ms since 1970, to the second. No checksum covers it. */
+  readonly takenAt: number;
+};
+
 /** A file on its way in. */
 export interface ArchiveFile {
+  /** Looks at the start of the file, which `read` checks later. Undefined or absent for a snapshot of Holdfast. */
+  foreign?(): Promise<ForeignArchive | undefined>;
   /**
    * Gives the state to `take` as it arrives, then checks the file to its end. Refusal 400, naming the cause, for a file
    * that is cut off, changed or something else: what `take` made of it is then worth nothing.

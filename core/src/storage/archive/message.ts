@@ -17,6 +17,8 @@ const VALUE_TAG = 0x12;
 const FLAG_TAG = 0x18;
 /** Tags and lengths around the largest record. */
 const MESSAGE_BYTES_MAX: number = RECORD_BYTES_MAX + FRAME_KEY_BYTES_MAX + 32;
+/** Vault's `file` storage has no limit of its own: this is twice the default `max_request_size`. */
+export const FOREIGN_MESSAGE_BYTES_MAX: number = 64 * 1024 * 1024;
 const VARINT_BYTES_MAX = 5;
 
 /** The messages behind each other, in one allocation. */
@@ -49,7 +51,10 @@ export function forEachEncoded(piece: Bytes, take: (name: Bytes, value: Bytes) =
 }
 
 /** The messages in `chunks`, however these are cut. Refusal 400 for anything else, or for a message that is cut off. */
-export async function* messagesIn(chunks: AsyncIterable<Bytes>): AsyncGenerator<Message> {
+export async function* messagesIn(
+  chunks: AsyncIterable<Bytes>,
+  bytesMax: number = MESSAGE_BYTES_MAX,
+): AsyncGenerator<Message> {
   let waiting: Bytes[] = [];
   let length = 0;
   /** So many bytes are needed before it is worth looking again. */
@@ -66,7 +71,7 @@ export async function* messagesIn(chunks: AsyncIterable<Bytes>): AsyncGenerator<
         needed = bytes.length - at + 1;
         break;
       }
-      if (size.value > MESSAGE_BYTES_MAX) throw malformed();
+      if (size.value > bytesMax) throw malformed();
       const end = size.next + size.value;
       if (end > bytes.length) {
         needed = end - at;

@@ -8,6 +8,9 @@ export type WrappedKey = {
   readonly ciphertext: Bytes;
 };
 
+/** What a seal of Vault or OpenBao got from the key service. Fields that its type does not use are empty. */
+export type ForeignCiphertext = WrappedKey & { readonly iv: Bytes };
+
 /**
  * By default a wrapper also decrypts with an earlier key of its service, which the wrapped value names. A value from another
  * node, such as a join challenge, must not choose the key.
@@ -29,6 +32,8 @@ export interface KeyWrapper {
   wrap(plaintext: Bytes, signal: Signal): Promise<WrappedKey>;
   /** Rejects with SealError. Wipe the result after use. */
   unwrap(wrapped: WrappedKey, signal: Signal, scope?: KeyScope): Promise<Bytes>;
+  /** The same for what the seal of this type in Vault or OpenBao has encrypted. */
+  unwrapForeign(foreign: ForeignCiphertext, signal: Signal): Promise<Bytes>;
   /** Reads the seal's files as a restart would, and uses changed credentials from now on. Returns why it cannot. */
   reread?(): SealError | undefined;
 }

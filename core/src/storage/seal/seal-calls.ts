@@ -4,7 +4,13 @@ import { type Bytes, equalConstantTime, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { createScope, orAborted } from '../../base/scope.ts';
 import { KEY_BYTES } from '../barrier/keyring.ts';
-import { type KeyScope, type KeyWrapper, SealError, type WrappedKey } from './key-wrapper.ts';
+import {
+  type ForeignCiphertext,
+  type KeyScope,
+  type KeyWrapper,
+  SealError,
+  type WrappedKey,
+} from './key-wrapper.ts';
 import type { SealCheck, SealOutcome } from './seal-checks.ts';
 import type { SealSlot } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
@@ -70,6 +76,15 @@ export async function wrapVerified(
   wipe(unwrapped);
   if (!isSame) throw new SealError('wrong-key', 'the key service does not decrypt what it has encrypted');
   return { type: wrapper.type, name: wrapper.name, keyId, ciphertext };
+}
+
+export function unwrapForeign(
+  env: Env,
+  wrapper: KeyWrapper,
+  foreign: ForeignCiphertext,
+  signal: Signal,
+): Promise<Bytes> {
+  return call(env, wrapper, 'decrypt', signal, (until) => wrapper.unwrapForeign(foreign, until));
 }
 
 /** Returns a SealError, and throws anything else, such as the end of the caller's scope. */

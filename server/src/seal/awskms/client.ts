@@ -5,6 +5,7 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import { fieldOf } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
+  type ForeignCiphertext,
   type KeyScope,
   SealError,
   type SealErrorKind,
@@ -75,6 +76,11 @@ export class AwsKmsClient implements KeyService {
       if (Plaintext === undefined) throw notKms();
       return Plaintext;
     });
+  }
+
+  /** Vault stores the ARN of the key too, except in its oldest format. */
+  unwrapForeign({ keyId, ciphertext }: ForeignCiphertext, signal: AbortSignal): Promise<Bytes> {
+    return this.unwrap({ keyId: keyId || this.#config.key, ciphertext }, signal, 'any-key');
   }
 
   async #call<T>(

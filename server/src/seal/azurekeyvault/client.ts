@@ -2,6 +2,7 @@
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { textAt } from '@holdfast/core/base/parsed';
 import {
+  type ForeignCiphertext,
   type KeyScope,
   SealError,
   type SealErrorKind,
@@ -57,6 +58,17 @@ export class KeyVaultClient implements KeyService {
     return decryptWithEither({ configured, earlier }, scope, async (key) =>
       fromBase64(requiredText(await this.#call(`${key}/${version}/unwrapkey`, ciphertext, signal), 'value')),
     );
+  }
+
+  /** Vault's key ID is the version alone. Its older releases store the ciphertext in base64url. */
+  unwrapForeign({ keyId, ciphertext }: ForeignCiphertext, signal: AbortSignal): Promise<Bytes> {
+    const { vaultUrl, keyName } = this.#config;
+    const text = Buffer.from(ciphertext).toString('latin1');
+    const wrapped = {
+      keyId: `${vaultUrl}/keys/${keyName}/${keyId}`,
+      ciphertext: /^[\w-]+$/.test(text) ? fromBase64(text) : ciphertext,
+    };
+    return this.unwrap(wrapped, signal, 'configured-key');
   }
 
   async #call(address: string, value: Bytes | undefined, signal: AbortSignal): Promise<JsonReply> {

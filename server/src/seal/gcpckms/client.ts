@@ -2,7 +2,12 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { fieldOf, textAt } from '@holdfast/core/base/parsed';
-import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/storage/seal/key-wrapper';
+import {
+  type ForeignCiphertext,
+  type KeyScope,
+  SealError,
+  type WrappedKey,
+} from '@holdfast/core/storage/seal/key-wrapper';
 import type { AuthClient } from 'google-auth-library';
 import { quoted } from '../../outside/configured.ts';
 import { fromBase64, type JsonReply, kindOfStatus, postJson, requiredText, toBase64 } from '../http.ts';
@@ -43,6 +48,10 @@ export class GcpKmsClient implements KeyService {
           'plaintext',
         ),
     );
+  }
+
+  unwrapForeign(foreign: ForeignCiphertext, signal: AbortSignal): Promise<Bytes> {
+    return this.unwrap(foreign, signal, 'any-key');
   }
 
   async #call(path: string, body: object, signal: AbortSignal): Promise<JsonReply> {

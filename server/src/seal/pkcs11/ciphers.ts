@@ -1,7 +1,7 @@
 /** Encryption with the keys of a token, by each mechanism. */
 import { constants, createPublicKey, publicEncrypt, randomBytes, timingSafeEqual } from 'node:crypto';
 import { type KeyScope, SealError } from '@holdfast/core/storage/seal/key-wrapper';
-import { covers, type Envelope } from './envelope.ts';
+import { covers, type Envelope, GCM_IV_BYTES } from './envelope.ts';
 import type { Key, KeyKind, MechanismCall, Session } from './session.ts';
 import {
   HMAC_MECHANISMS,
@@ -14,7 +14,6 @@ import {
 } from './settings.ts';
 
 const BLOCK_BYTES = 16;
-const GCM_IV_BYTES = 12;
 const GCM_TAG_BITS = 128;
 const CKZ_DATA_SPECIFIED = 1;
 

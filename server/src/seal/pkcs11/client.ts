@@ -7,10 +7,15 @@ import { once } from 'node:events';
 import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Mutex } from '@holdfast/core/base/mutex';
-import { type KeyScope, SealError, type WrappedKey } from '@holdfast/core/storage/seal/key-wrapper';
+import {
+  type ForeignCiphertext,
+  type KeyScope,
+  SealError,
+  type WrappedKey,
+} from '@holdfast/core/storage/seal/key-wrapper';
 import { startProcess } from '../../threads/programs.ts';
 import type { KeyService } from '../key-service.ts';
-import { covers, parseEnvelope } from './envelope.ts';
+import { covers, foreignEnvelope, parseEnvelope } from './envelope.ts';
 import type { Reply, Request } from './serve.ts';
 import type { Pkcs11Config } from './settings.ts';
 
@@ -50,6 +55,11 @@ export class Pkcs11Client implements KeyService {
     assert(reply.kind === 'unwrapped', 'the HSM process answers the request it was sent');
     const { buffer, byteOffset, length } = reply.plaintext;
     return new Uint8Array(buffer, byteOffset, length);
+  }
+
+  unwrapForeign(foreign: ForeignCiphertext, signal: AbortSignal): Promise<Bytes> {
+    const ciphertext = Buffer.from(JSON.stringify(foreignEnvelope(foreign, this.#config)));
+    return this.unwrap({ keyId: foreign.keyId, ciphertext }, signal, 'any-key');
   }
 
   close(): void {

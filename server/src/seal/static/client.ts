@@ -18,6 +18,9 @@ export function staticKeys(current: StaticKey, previous: StaticKey | undefined):
       const parts = [nonce, cipher.update(plaintext), cipher.final(), cipher.getAuthTag()];
       return { keyId: current.id, ciphertext: new Uint8Array(Buffer.concat(parts)) };
     },
+    unwrapForeign({ keyId, iv, ciphertext }, signal) {
+      return this.unwrap({ keyId, ciphertext: Buffer.concat([iv, ciphertext]) }, signal, 'any-key');
+    },
     async unwrap({ keyId, ciphertext }) {
       const key = keys.find(({ id }) => id === keyId)?.key;
       if (key === undefined) {

@@ -2,6 +2,7 @@
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
 import {
+  type ForeignCiphertext,
   type KeyScope,
   SealError,
   type SealErrorKind,
@@ -54,13 +55,21 @@ export class TransitClient implements KeyService {
       throw new SealError('wrong-key', 'the value was not wrapped by a transit seal');
     const configured = this.#config.key;
     const earlier = mount === configured.mount && name === configured.name ? undefined : { mount, name };
-    return decryptWithEither({ configured, earlier }, scope, async (key) =>
-      fromBase64(requiredText(await this.#call('decrypt', key, { ciphertext }, signal), 'data', 'plaintext')),
-    );
+    return decryptWithEither({ configured, earlier }, scope, (key) => this.#decrypt(key, ciphertext, signal));
+  }
+
+  unwrapForeign({ ciphertext }: ForeignCiphertext, signal: AbortSignal): Promise<Bytes> {
+    return this.#decrypt(this.#config.key, new TextDecoder().decode(ciphertext), signal);
   }
 
   close(): void {
     this.#closed.abort();
+  }
+
+  async #decrypt(key: TransitKey, ciphertext: string, signal: AbortSignal): Promise<Bytes> {
+    return fromBase64(
+      requiredText(await this.#call('decrypt', key, { ciphertext }, signal), 'data', 'plaintext'),
+    );
   }
 
   async #call(

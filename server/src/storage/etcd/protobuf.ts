@@ -53,7 +53,7 @@ function measureValue(type: FieldType, value: unknown, sizes: number[]): number 
   if (type === 'id') return idBytes(value as string).length;
   let size: number;
   if (type === 'bytes') size = (value as Bytes).length;
-  else if (type === 'string') size = Buffer.byteLength(value as string);
+  else if (typeof type === 'string') size = Buffer.byteLength(value as string);
   else {
     const at = sizes.push(0) - 1;
     size = measure(type(), value as Message, sizes);

@@ -60,6 +60,7 @@ export class TestKeyService {
         const key = crypto.aeadKey(this.#versions.get(this.#keyId) ?? EMPTY);
         return { keyId: this.#keyId, ciphertext: concat(nonce, key.seal(nonce, plaintext, EMPTY)) };
       },
+      unwrapForeign: (foreign, signal) => this.wrapper().unwrap(foreign, signal),
       unwrap: async ({ keyId, ciphertext }, signal) => {
         await this.#admit(signal);
         if (this.encryptsOnly) throw new SealError('denied', 'permission denied');

@@ -1,0 +1,72 @@
+/**
+ * The keys of a barrier of Vault. An entry is four bytes of key term, a version byte, and AES-256-GCM: nonce, ciphertext and tag.
+ * Version 2 authenticates the entry's key too, so it does not open as version 1 or in another place.
+ */
+import { dataViewOf } from '../../base/binary.ts';
+import { type Bytes, EMPTY, fromBase64, utf8, wipe } from '../../base/bytes.ts';
+import type { AeadKey, Crypto } from '../../base/crypto.ts';
+import { fieldOf, textAt } from '../../base/parsed.ts';
+import { damaged, jsonIn, WRAPPED_ROOT_KEY } from './seal-entries.ts';
+
+const KEY_BYTES = 32;
+const TERM_BYTES = 4;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+
+export class Keyring {
+  readonly terms: ReadonlyMap<number, Bytes>;
+  readonly #keys: Map<number, AeadKey>;
+
+  private constructor(crypto: Crypto, terms: ReadonlyMap<number, Bytes>) {
+    this.terms = terms;
+    this.#keys = new Map([...terms].map(([term, key]) => [term, crypto.aeadKey(key)]));
+  }
+
+  /** Undefined when `rootKey` is not that of the keyring, which is stored as an entry of term 1 under it. */
+  static open(crypto: Crypto, rootKey: Bytes, key: string, stored: Bytes = EMPTY): Keyring | undefined {
+    if (rootKey.length !== KEY_BYTES) return undefined;
+    const plaintext = new Keyring(crypto, new Map([[1, rootKey]])).decrypt(key, stored);
+    if (plaintext === undefined) return undefined;
+    const listed = fieldOf(jsonIn(key, plaintext), 'Keys');
+    wipe(plaintext);
+    if (!Array.isArray(listed)) throw damaged(key);
+    const terms = listed.map((one): [number, Bytes] => {
+      const [term, value] = [fieldOf(one, 'Term'), fromBase64(textAt(one, 'Value'))];
+      if (typeof term !== 'number' || value?.length !== KEY_BYTES) throw damaged(key);
+      return [term, value];
+    });
+    return new Keyring(crypto, new Map(terms));
+  }
+
+  decrypt(key: string, stored: Bytes): Bytes | undefined {
+    const version = stored[TERM_BYTES];
+    if (version !== 1 && version !== 2) return undefined;
+    const termKey = this.#keys.get(dataViewOf(stored).getUint32(0));
+    return termKey && openGcm(termKey, stored.subarray(TERM_BYTES + 1), version === 2 ? utf8(key) : EMPTY);
+  }
+
+  wipe(): void {
+    for (const key of this.terms.values()) wipe(key);
+    this.#keys.clear();
+  }
+}
+
+/** A seal encrypts the root key as a JSON array of one. Wipes `unwrapped`. */
+export function rootKeyIn(unwrapped: Bytes): Bytes {
+  const keys = jsonIn(WRAPPED_ROOT_KEY, unwrapped);
+  wipe(unwrapped);
+  const key =
+    Array.isArray(keys) && keys.length === 1 && typeof keys[0] === 'string' ? fromBase64(keys[0]) : undefined;
+  if (key === undefined) throw damaged(WRAPPED_ROOT_KEY);
+  return key;
+}
+
+/** Nonce, ciphertext and tag without associated data, as a Shamir seal writes them. */
+export function decryptWith(crypto: Crypto, key: Bytes, sealed: Bytes): Bytes | undefined {
+  return key.length === KEY_BYTES ? openGcm(crypto.aeadKey(key), sealed, EMPTY) : undefined;
+}
+
+function openGcm(key: AeadKey, sealed: Bytes, aad: Bytes): Bytes | undefined {
+  if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
+  return key.open(sealed.subarray(0, NONCE_BYTES), sealed.subarray(NONCE_BYTES), aad);
+}

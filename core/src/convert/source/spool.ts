@@ -1,0 +1,133 @@
+/**
+ * The entries of one snapshot, still encrypted, in a scratch file. They arrive in key order, so the file is written once, in blocks,
+ * and memory holds only the first key of each block. A spool never changes: the next snapshot gets its own.
+ */
+import type { ScratchFile } from '../../backup/deps.ts';
+import { type Bytes, text, utf8 } from '../../base/bytes.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { encodeMessages, forEachEncoded, type Message } from '../../storage/archive/message.ts';
+import { compareKeys } from '../../storage/engine/key-order.ts';
+
+/** A `get` reads one block. A gigabyte of them has about 20 MB of first keys. */
+const BLOCK_BYTES = 8 * 1024;
+const APPEND_BYTES = 1024 * 1024;
+const INDEX_CHARACTERS_MAX = 512 * 1024 * 1024;
+
+export class Spool {
+  readonly #file: ScratchFile;
+  readonly #firstKeys: string[] = [];
+  /** Where each block ends. */
+  readonly #ends: number[] = [];
+  #indexCharacters = 0;
+
+  private constructor(file: ScratchFile) {
+    this.#file = file;
+  }
+
+  /** `inspect` sees each entry before it is written. */
+  static async write(
+    file: ScratchFile,
+    entries: AsyncIterable<Message>,
+    inspect: (entry: Message) => void,
+  ): Promise<Spool> {
+    const spool = new Spool(file);
+    const block: Message[] = [];
+    const unwritten: Bytes[] = [];
+    let [last, blockBytes, unwrittenBytes] = ['', 0, 0];
+    for await (const entry of entries) {
+      if (compareKeys(last, entry.name) >= 0)
+        throw badRequest('the snapshot is damaged: its entries are not in key order');
+      last = entry.name;
+      inspect(entry);
+      const bytes = entry.name.length + entry.value.length;
+      if (blockBytes + bytes > BLOCK_BYTES && block.length > 0) {
+        unwritten.push(spool.#addBlock(block.splice(0)));
+        unwrittenBytes += blockBytes;
+        blockBytes = 0;
+      }
+      block.push(entry);
+      blockBytes += bytes;
+      if (unwrittenBytes < APPEND_BYTES) continue;
+      await file.append(unwritten.splice(0));
+      unwrittenBytes = 0;
+    }
+    if (block.length === 0) throw badRequest('the snapshot is empty');
+    await file.append([...unwritten, spool.#addBlock(block)]);
+    return spool;
+  }
+
+  get(key: string): Bytes | undefined {
+    const wanted = utf8(key);
+    let found: Bytes | undefined;
+    forEachEncoded(this.#read(this.#blockOf(key)), (name, value) => {
+      if (isSame(name, wanted)) found = value;
+    });
+    return found;
+  }
+
+  /** The entries whose key begins with `prefix`, from the key `from` on. */
+  *scan(prefix: string, from: string = prefix): Generator<Message, undefined> {
+    const start = compareKeys(from, prefix) > 0 ? from : prefix;
+    const first = this.#blockOf(start);
+    for (let block = first; block < this.#ends.length; block++) {
+      const entries: Message[] = [];
+      forEachEncoded(this.#read(block), (name, value) => entries.push({ name: text(name), value }));
+      for (const entry of entries) {
+        if (block === first && compareKeys(entry.name, start) < 0) continue;
+        if (!entry.name.startsWith(prefix)) return;
+        yield entry;
+      }
+    }
+  }
+
+  firstKey(prefix: string): string | undefined {
+    return this.scan(prefix).next().value?.name;
+  }
+
+  /** Each key of either spool, in order. */
+  *comparedWith(other: Spool): Generator<{ readonly key: string; readonly differs: boolean }> {
+    const theirs = other.scan('');
+    let their = theirs.next().value;
+    for (const { name, value } of this.scan('')) {
+      for (; their && their.name !== name && compareKeys(their.name, name) < 0; their = theirs.next().value)
+        yield { key: their.name, differs: true };
+      yield { key: name, differs: their?.name !== name || !isSame(their.value, value) };
+      if (their?.name === name) their = theirs.next().value;
+    }
+    for (; their; their = theirs.next().value) yield { key: their.name, differs: true };
+  }
+
+  #addBlock(entries: readonly Message[]): Bytes {
+    const block = encodeMessages(entries);
+    const key = entries[0]?.name ?? '';
+    this.#indexCharacters += key.length;
+    if (this.#indexCharacters > INDEX_CHARACTERS_MAX)
+      throw badRequest('the snapshot is too large to convert');
+    this.#firstKeys.push(key);
+    this.#ends.push((this.#ends.at(-1) ?? 0) + block.length);
+    return block;
+  }
+
+  /** The last block that begins at or before `key`, or else the first. */
+  #blockOf(key: string): number {
+    let [low, high] = [0, this.#firstKeys.length - 1];
+    while (low < high) {
+      const middle = (low + high + 1) >> 1;
+      if (compareKeys(key, this.#firstKeys[middle] ?? '') >= 0) low = middle;
+      else high = middle - 1;
+    }
+    return low;
+  }
+
+  #read(block: number): Bytes {
+    const start = this.#ends[block - 1] ?? 0;
+    return this.#file.read(start, (this.#ends[block] ?? start) - start);
+  }
+}
+
+/** From the end, because neighboring keys begin alike. Neither keys nor ciphertexts are secret. */
+function isSame(a: Bytes, b: Bytes): boolean {
+  if (a.length !== b.length) return false;
+  for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
+  return true;
+}
