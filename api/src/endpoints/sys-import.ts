@@ -407,3 +407,19 @@ export const sysImportAwsDeniedTag = declare({
     update: { summary: 'Store an entry.', access: 'sudo', status: 204, onPerformanceSecondary: 'forward' },
   },
 });
+
+export const sysImportBatchTokens = declare({
+  backend: 'sys',
+  path: 'import/batch-tokens',
+  synopsis: 'Controls how long the batch tokens of a restored Vault or OpenBao are accepted.',
+  description: `They are decrypted with the encryption keys of the source. Anyone who can open one of its snapshots can forge such a
+token, so delete the keys once the genuine tokens have expired. By default they are kept for the longest max_lease_ttl.`,
+  fields: {
+    ttl: { type: 'duration', default: 0, description: 'How long to keep the keys, from now.' },
+  },
+  operations: {
+    read: { summary: 'Show until when the tokens are accepted.', access: 'sudo' },
+    update: { summary: 'Change that time.', access: 'sudo', status: 204, onPerformanceSecondary: 'local' },
+    delete: { summary: 'Delete the keys now.', access: 'sudo', status: 204, onPerformanceSecondary: 'local' },
+  },
+});

@@ -116,6 +116,7 @@ function startJobs({ core, outside }: RoleDeps, { mounts }: ServingScope): Activ
     outside,
     sharesCredentials: core.config.sharesCredentials,
     tokens: tokenDeps(core),
+    maxLeaseTtlMs: core.config.maxLeaseTtlMs,
     backends,
     mayWrite: () => replication.guard.mayWrite(),
     cluster: jobCluster(core),

@@ -15,6 +15,7 @@ import { isFirstLogin, tokenOfBlock } from '../logical/auth-block.ts';
 import type { Caller } from '../logical/context.ts';
 import type { AuthBlock, Request, Response } from '../logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
+import { innerToken, isLongToken } from '../tokens/imported/long-token.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { SERVICE_PREFIX } from '../tokens/token-text.ts';
 import type { AuditRecord, LineHead } from './broker.ts';
@@ -111,7 +112,9 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
   const { request, caller, mount } = record;
   const known = caller && tokenMembers(caller, record, style);
   const auth = known && caller ? callerAuth(caller, known, record, now) : loginAuth(record, style);
-  const isCallers = known !== undefined && caller?.tokenText === request.token;
+  // As in Vault, `auth` has a long token as it was sent, and `request` the token inside.
+  const sent = caller && request.token ? innerToken(request.token) : request.token;
+  const isCallers = known !== undefined && caller?.tokenText === sent;
   const clear = mount?.config.auditNonHmacRequestKeys ?? [];
   const { hmac, longHmac } = style;
   const data = yield* hashed(requestData(request), style, {
@@ -125,7 +128,7 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
     (known?.clientId ?? '') +
     member('operation', record.operation ?? request.operation) +
     mountMembers(mount, style).request +
-    (isCallers ? known.clientToken : member('client_token', secret(request.token, style))) +
+    (isCallers ? known.clientToken : member('client_token', secret(sent, style))) +
     (known?.clientTokenAccessor ?? '') +
     jsonMember('namespace', request.namespace ? JSON.stringify(request.namespace) : '{"id":"root"}') +
     member('path', request.path) +
@@ -167,8 +170,9 @@ function grantingPolicy(name: string, namespace: Namespace | undefined): string 
 
 /** Three hashes and a dozen members, which are the same in every line of a token until its entry changes. */
 function tokenMembers({ token, tokenText }: Caller, record: AuditRecord, style: LineStyle): TokenMembers {
-  // The id of a service token stands for one text. A raw line holds the text itself, which no cache is to keep.
-  const kept = tokenText.startsWith(SERVICE_PREFIX) && !style.raw ? style.tokens : undefined;
+  // The id of a service token stands for one short text. A raw line holds the text itself, which no cache is to keep.
+  const kept =
+    tokenText.startsWith(SERVICE_PREFIX) && !isLongToken(tokenText) && !style.raw ? style.tokens : undefined;
   const known = kept?.get(token.id);
   if (known?.token === token) return known;
   const shownAccessor = accessor(token.accessor, style);

@@ -27,6 +27,7 @@ export function sealBatch(deps: TokenDeps, entry: TokenEntry): string {
 
 /** The entry inside `text`, undefined when it was not made here. Says nothing of expiry or parent. */
 export function openBatch(deps: TokenDeps, text: string): TokenEntry | undefined {
+  if (!text.startsWith(BATCH_PREFIX)) return undefined;
   const namespaceId = namespaceSuffixOf(text);
   const sealed = fromBase64(
     text.slice(BATCH_PREFIX.length, namespaceId === undefined ? undefined : text.lastIndexOf('.')),

@@ -130,13 +130,7 @@ export async function createToken(
     ...(spec.mountUuid !== undefined && { mountUuid: spec.mountUuid }),
     ...(spec.internal !== undefined && { internal: spec.internal }),
   };
-  putJson(tx, tokenKey(id), entry);
-  putJson(tx, accessorKey(entry.accessor), { id });
-  if (entry.parent !== '') tx.put(childKey(entry.parent, id), EMPTY);
-  if (entry.expireTime !== undefined) {
-    putJson(tx, leaseKey(authLeaseId(entry)), { kind: 'auth', tokenId: id });
-    tx.put(leaseExpiryKey(entry.expireTime, authLeaseId(entry)), EMPTY);
-  }
+  putToken(tx, entry);
   const took = clock.monotonic() - begun;
   // Alert rules compare how many were made with how many were stored: here one commit does both.
   tx.afterCommit(() => {
@@ -147,6 +141,18 @@ export async function createToken(
     if (entry.policies.includes('root')) metrics.increment('vault.token.create_root');
   });
   return { text, entry };
+}
+
+/** Writes all rows of a new service token. */
+export function putToken(tx: Tx, entry: TokenEntry): void {
+  const { id } = entry;
+  putJson(tx, tokenKey(id), entry);
+  putJson(tx, accessorKey(entry.accessor), { id });
+  if (entry.parent !== '') tx.put(childKey(entry.parent, id), EMPTY);
+  if (entry.expireTime !== undefined) {
+    putJson(tx, leaseKey(authLeaseId(entry)), { kind: 'auth', tokenId: id });
+    tx.put(leaseExpiryKey(entry.expireTime, authLeaseId(entry)), EMPTY);
+  }
 }
 
 /** What a root token is: everything, for ever, without a lease. */

@@ -10,11 +10,12 @@ import { liveChain } from '../namespaces/registry.ts';
 import { openBatch } from './batch.ts';
 import type { TokenDeps } from './deps.ts';
 import { tokenGraceEnd } from './grace.ts';
+import { openImportedBatch } from './imported/batch.ts';
 import { accessorKey, accessorPrefix, revokedKey, tokenKey } from './keys.ts';
 import { belowRevoked, revokedPrefixes } from './revoked-prefixes.ts';
 import { isSuspended } from './suspension.ts';
 import type { TokenEntry } from './token.ts';
-import { BATCH_PREFIX, isJwt, tokenIdOf } from './token-text.ts';
+import { isBatchText, isJwt, tokenIdOf } from './token-text.ts';
 
 /** What a revocation left to clean, and what becomes of the children. */
 export type RevokedToken = {
@@ -29,7 +30,7 @@ export async function lookupToken(
   text: string,
 ): Promise<TokenEntry | undefined> {
   if (text === '' || text.length > TOKEN_TEXT_BYTES_MAX) return undefined;
-  if (text.startsWith(BATCH_PREFIX)) return visibleIn(tx, await lookupBatch(tx, deps, text));
+  if (isBatchText(text)) return visibleIn(tx, await lookupBatch(tx, deps, text));
   if (isJwt(text)) {
     const inner = await deps.jwtTokenText?.(tx, deps, text);
     return inner === undefined || isJwt(inner) ? undefined : lookupToken(tx, deps, inner);
@@ -81,7 +82,8 @@ export async function lookupByAccessor(
 }
 
 export async function tokenIdOfAccessor(tx: ReadTx, accessor: string): Promise<string | undefined> {
-  if (!/^[0-9A-Za-z]{1,64}(?:\.[0-9A-Za-z]{5,6})?$/.test(accessor)) return undefined;
+  // Those of Vault before 1.0 are UUIDs.
+  if (!/^[0-9A-Za-z-]{1,64}(?:\.[0-9A-Za-z]{5,6})?$/.test(accessor)) return undefined;
   return (await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor)))?.id;
 }
 
@@ -132,7 +134,7 @@ export async function ancestors(
 }
 
 async function lookupBatch(tx: ReadTx, deps: TokenDeps, text: string): Promise<TokenEntry | undefined> {
-  const entry = openBatch(deps, text);
+  const entry = openBatch(deps, text) ?? (await openImportedBatch(tx, deps, text));
   if (entry === undefined || isExpired(entry, tokenNow(deps, entry))) return undefined;
   if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
   // A batch token cannot be made an orphan later, since its parent is written inside it: its parent itself

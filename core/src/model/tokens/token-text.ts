@@ -9,6 +9,7 @@ import { base62 } from '../../base/ids.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from './deps.ts';
+import { isLongToken, verifyLongToken } from './imported/long-token.ts';
 import { SALT_KEY } from './keys.ts';
 
 export const SERVICE_PREFIX = 'hvs.';
@@ -22,19 +23,25 @@ export function newServiceText(deps: TokenDeps): string {
   return SERVICE_PREFIX + base62(deps.env.entropy, RANDOM_LETTERS);
 }
 
+/** OpenBao, and Vault before 1.10, have the shorter prefix. */
+export function isBatchText(text: string): boolean {
+  return text.startsWith(BATCH_PREFIX) || text.startsWith('b.');
+}
+
 /** Whether `text` has the shape of a JWT: three dotted parts, the first a base64url JSON object. */
 export function isJwt(text: string): boolean {
   return text.startsWith('eyJ') && text.split('.').length === 3;
 }
 
-/** The storage id of a token text (hex HMAC-SHA-256); undefined before the first token was made. */
+/** The storage id of a token text (hex HMAC-SHA-256); undefined before the first token was made, and for a forged long token. */
 export async function tokenIdOf(tx: ReadTx, deps: TokenDeps, text: string): Promise<string | undefined> {
   const salt = await readSalt(tx);
-  return salt === undefined ? undefined : hash(deps, salt, text);
+  const token = isLongToken(text) ? await verifyLongToken(tx, deps.env.crypto, text) : text;
+  return salt === undefined || token === undefined ? undefined : hash(deps, salt, token);
 }
 
 /** Like `tokenIdOf`, and makes the salt when there is none. */
-export async function ensureTokenId(tx: Tx, deps: TokenDeps, text: string): Promise<string> {
+export async function ensureTokenId(tx: Tx, deps: Pick<TokenDeps, 'env'>, text: string): Promise<string> {
   let salt = await readSalt(tx);
   if (salt === undefined) {
     salt = deps.env.entropy.bytes(SALT_BYTES);
@@ -54,6 +61,6 @@ function parseSalt(bytes: Bytes): Bytes {
   return salt;
 }
 
-function hash(deps: TokenDeps, salt: Bytes, text: string): string {
+function hash(deps: Pick<TokenDeps, 'env'>, salt: Bytes, text: string): string {
   return deps.env.crypto.textMac(salt)(text);
 }

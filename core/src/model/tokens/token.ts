@@ -27,6 +27,8 @@ export type TokenEntry = {
    */
   readonly askedExplicitMaxTtlMs?: number;
   readonly periodMs: number;
+  /** Of a token from Vault, whose lookups leave out what its role has set. */
+  readonly shown?: { readonly explicitMaxTtlMs: number; readonly periodMs: number };
   readonly renewable: boolean;
   /** Left uses; 0 = unlimited. */
   readonly numUses: number;

@@ -120,12 +120,16 @@ export function parseJwt(jwt: string, lengthMax: number = TOKEN_TEXT_BYTES_MAX):
   return { header, claims, signature, signed: utf8(`${head}.${body}`) };
 }
 
+export function putWrappingKey(tx: Tx, { d, x, y }: P521Jwk): void {
+  putJson(tx, JWT_KEY, { type: 'p521', d, x, y });
+}
+
 async function ensureKey(tx: Tx, deps: TokenDeps): Promise<P521Jwk> {
   const stored = await getJson<StoredKey>(tx, JWT_KEY);
   if (stored !== undefined) return { x: stored.x, y: stored.y, d: stored.d };
-  const { x, y, d } = deps.env.crypto.p521Generate();
-  putJson(tx, JWT_KEY, { type: 'p521', d, x, y });
-  return d === undefined ? { x, y } : { x, y, d };
+  const key = deps.env.crypto.p521Generate();
+  putWrappingKey(tx, key);
+  return key;
 }
 
 function jsonPart(value: unknown): string {

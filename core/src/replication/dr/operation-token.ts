@@ -16,7 +16,7 @@ import type { Caller } from '../../model/logical/context.ts';
 import type { AccessQuestion, Acl } from '../../model/policy/acl.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
-import { BATCH_PREFIX } from '../../model/tokens/token-text.ts';
+import { isBatchText } from '../../model/tokens/token-text.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
@@ -103,7 +103,7 @@ export async function authorizeDrOperation(
   if (await isOperationToken(barrier, env, token)) return 'operation-token';
   if (request.repeats && (await isOperationToken(barrier, env, token, SPENT_TOKEN_KEY)))
     return 'operation-token';
-  const batch = token.startsWith(BATCH_PREFIX);
+  const batch = isBatchText(token);
   if (!batch && !request.serviceTokens && !FOR_ALL_TOKENS.has(question.path)) throw permissionDenied();
   const deps: TokenDeps = { env, cipher: barrier.cipher };
   return barrier.read(async (tx) => {

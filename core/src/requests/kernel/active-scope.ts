@@ -18,6 +18,7 @@ import { deleteRemovedMounts } from '../../model/mounts/deletions.ts';
 import type { MountDeps } from '../../model/mounts/lifecycle.ts';
 import { expireTombstones } from '../../model/mounts/tombstones.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
+import { BATCH_KEYS_CHECK_MS, expireBatchKeys } from '../../model/tokens/imported/batch-keys.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../../storage/seal/rotation.ts';
@@ -35,6 +36,7 @@ export type ActiveDeps = OutsideDeps & {
   /** Their jobs are aborted when they end. */
   readonly mounts: MountInstances;
   readonly tokens: TokenDeps;
+  readonly maxLeaseTtlMs: number;
   readonly backends: readonly Backend[];
   /** False while the write lease has lapsed. */
   readonly mayWrite: () => boolean;
@@ -118,6 +120,12 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   const expire = createExpiry(store, tokens, revoker);
   leasedJob('lease expiry', async () => (await expire()).pauseMs);
   leasedJob('expiry of postdated leases', createPostdatedExpiry(store, tokens, revoker));
+  if (barrier.ledger.features().includes('local-imported-tokens')) {
+    leasedJob('expiry of imported batch tokens', async () => {
+      await store.transact((tx) => expireBatchKeys(tx, env, deps.maxLeaseTtlMs));
+      return BATCH_KEYS_CHECK_MS;
+    });
+  }
   job('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   job('migration of cluster-local data', async (signal) =>
     (await migrate(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,

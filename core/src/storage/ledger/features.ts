@@ -11,6 +11,7 @@ export type Feature =
   | 'group-aliases-local'
   | 'group-policy-any'
   | 'lease-count-quotas'
+  | 'local-imported-tokens'
   | 'local-paused-links'
   | 'local-quotas'
   | 'login-mfa'
@@ -25,6 +26,7 @@ export const FEATURES: readonly Feature[] = [
   'group-aliases-local',
   'group-policy-any',
   'lease-count-quotas',
+  'local-imported-tokens',
   'local-paused-links',
   'local-quotas',
   'login-mfa',

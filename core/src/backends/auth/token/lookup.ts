@@ -49,6 +49,7 @@ async function tokenJson(call: Context, entry: TokenEntry, text: string): Promis
   const now = tokenNow(call, entry);
   // Clients take a ttl of 0 for a token that never ends.
   const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
+  const { explicitMaxTtlMs, periodMs } = entry.shown ?? entry;
   return {
     id: text,
     accessor: entry.accessor,
@@ -64,11 +65,11 @@ async function tokenJson(call: Context, entry: TokenEntry, text: string): Promis
     creation_ttl: seconds(entry.creationTtlMs),
     expire_time: entry.expireTime === undefined ? null : rfc3339(entry.expireTime),
     ttl: end === undefined ? 0 : seconds(end - now),
-    explicit_max_ttl: seconds(entry.explicitMaxTtlMs),
+    explicit_max_ttl: seconds(explicitMaxTtlMs),
     entity_id: entry.entityId,
     type: entry.type,
     ...(entry.role !== '' && { role: entry.role }),
-    ...(entry.periodMs > 0 && { period: seconds(entry.periodMs) }),
+    ...(periodMs > 0 && { period: seconds(periodMs) }),
     ...(entry.boundCidrs.length > 0 && { bound_cidrs: entry.boundCidrs }),
     ...(entry.lastRenewalTime !== undefined && {
       last_renewal_time: Math.floor(entry.lastRenewalTime / 1000),

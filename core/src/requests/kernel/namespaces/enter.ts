@@ -10,6 +10,7 @@ import { holdsNamespace, isServed } from '../../../model/mounts/builtin.ts';
 import { descendShown } from '../../../model/mounts/hidden.ts';
 import { type FoundMount, findMount } from '../../../model/mounts/table.ts';
 import { liveChain, namespaceById } from '../../../model/namespaces/registry.ts';
+import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { isJwt } from '../../../model/tokens/token-text.ts';
 import { parseJwt } from '../../../model/wrapping/jwt.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -124,12 +125,14 @@ function subjectOf({ path, body, token = '' }: Request): { readonly id: string |
   if (ABOUT_WRAPPING.test(path)) return { id: namespaceIdOfToken(field('token') || token) };
   const [isToken, name = 'token'] = ABOUT_TOKEN.exec(path) ?? [];
   const [isLease, inPath = ''] = ABOUT_LEASE.exec(path) ?? [];
-  const id = namespaceSuffixOf(isToken ? field(name) : isLease ? field('lease_id') || inPath : '');
+  const id = namespaceSuffixOf(
+    isToken ? innerToken(field(name)) : isLease ? field('lease_id') || inPath : '',
+  );
   return id === undefined ? undefined : { id };
 }
 
 function namespaceIdOfToken(text: string): string | undefined {
-  const inner = isJwt(text) ? parseJwt(text)?.claims['jti'] : text;
+  const inner = isJwt(text) ? parseJwt(text)?.claims['jti'] : innerToken(text);
   return typeof inner === 'string' ? namespaceSuffixOf(inner) : undefined;
 }
 

@@ -3,6 +3,7 @@ import { accessorRoute } from './accessor.ts';
 import { awsDeniedTagRoute } from './aws-denied-tag.ts';
 import { awsInstanceRoute } from './aws-instance.ts';
 import { awsRoleRoute } from './aws-role.ts';
+import { batchTokensRoute } from './batch-tokens.ts';
 import { entityRoute } from './entity.ts';
 import { groupRoute } from './group.ts';
 import { journalRoute } from './journal.ts';
@@ -23,6 +24,7 @@ export const importRoutes: readonly Route[] = [
   awsDeniedTagRoute,
   awsInstanceRoute,
   awsRoleRoute,
+  batchTokensRoute,
   entityRoute,
   groupRoute,
   journalRoute,

@@ -1,4 +1,5 @@
 /** Lost tokens, leases and lockouts. */
+
 import { takeoverBy } from '../../../../backends/accounts/found-users.ts';
 import { LOCKS, type Lock } from '../../../../backends/auth/lockout/locks.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -19,7 +20,8 @@ import {
 import { engineNamed } from '../../../../model/mounts/catalog.ts';
 import { mountPrefix } from '../../../../model/mounts/mount.ts';
 import { findMountInCluster } from '../../../../model/mounts/table.ts';
-import { LEASE_PREFIX, leaseKey, TOKEN_PREFIX } from '../../../../model/tokens/keys.ts';
+import { type BatchKeys, batchKeys } from '../../../../model/tokens/imported/batch-keys.ts';
+import { IMPORTED_BATCH_KEY, LEASE_PREFIX, leaseKey, TOKEN_PREFIX } from '../../../../model/tokens/keys.ts';
 import type { TokenEntry } from '../../../../model/tokens/token.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -53,6 +55,14 @@ export function tokenRules(core: Core): readonly LostRule[] {
       'wrapping/pubkey',
       'The key that signs wrapping tokens in JWT form is generated again at first use. The tokens that it signed are lost too.',
     ),
+    {
+      ...namedRows('config', IMPORTED_BATCH_KEY, 'import/batch-tokens'),
+      async restrictions({ tx, env }, rows) {
+        const [, lost] = onlyRow(rows);
+        const until = (lost && parseJsonEntry<BatchKeys>(lost).window?.until) ?? 0;
+        return until < ((await batchKeys(tx, env))?.window?.until ?? 0) ? [{}] : [];
+      },
+    },
     // The lease of a token ends with "h" and the storage id of that token.
     bookkeeping(/^local\/(?:token\/|lease\/id\/.*\/h[0-9a-f]{64}(?:\.\w{5,6})?$)/, '/auth/token/lookup'),
     {

@@ -3,7 +3,7 @@ import { identityOidcUserinfo } from '@holdfast/api/endpoints/identity-oidc-prov
 import { type Context, route } from '../../../../../model/logical/context.ts';
 import type { Response } from '../../../../../model/logical/request.ts';
 import { allowsClient } from '../named-key.ts';
-import { openAccessToken } from './access-token.ts';
+import { openAccessToken, openImportedAccessToken } from './access-token.ts';
 import { isAssigned } from './assignment.ts';
 import { authorizedClaims, currentIdentity } from './authorization.ts';
 import { clientById, providers } from './entries.ts';
@@ -36,7 +36,8 @@ function answer(call: Call): Promise<Response> {
 
 async function userinfo(call: Call): Promise<Response> {
   const { tx, request, fields } = call;
-  const authorization = openAccessToken(call, request.token ?? '');
+  const { token = '' } = request;
+  const authorization = openAccessToken(call, token) ?? (await openImportedAccessToken(call, token));
   const identity = authorization?.provider === fields.name && (await currentIdentity(tx, authorization));
   if (authorization === undefined || !identity) throw new OAuthError('invalid_token', 'permission denied');
   const provider = await providers.get(tx, fields.name);

@@ -1,0 +1,77 @@
+/** Which batch tokens of Vault or OpenBao this cluster accepts. */
+import { fromBase64 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { namespacePath } from '../../../base/namespace.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { mountRequestPath } from '../../mounts/mount.ts';
+import { findMountInCluster } from '../../mounts/table.ts';
+import { namespaceById } from '../../namespaces/registry.ts';
+import type { TokenDeps } from '../deps.ts';
+import { sanitizePolicies } from '../policies.ts';
+import type { TokenEntry } from '../token.ts';
+import { tokenIdOf } from '../token-text.ts';
+import { decryptBatch, type SourceBatch } from './batch-format.ts';
+import { batchKeys } from './batch-keys.ts';
+
+/** How far the clock of the source may have been ahead. */
+const CLOCK_SKEW_MS_MAX = 300_000;
+
+/** What the token says, with an expiry inside the window. The caller checks that expiry. */
+export async function readImportedBatch(
+  tx: ReadTx,
+  env: Env,
+  text: string,
+): Promise<SourceBatch | undefined> {
+  const stored = await batchKeys(tx, env);
+  if (stored === undefined) return undefined;
+  const { keys, namespaces, window } = stored;
+  const batch = decryptBatch(env.crypto, (term) => (keys[term] ? fromBase64(keys[term]) : undefined), text);
+  if (batch === undefined || !Object.hasOwn(namespaces, batch.namespaceId)) return undefined;
+  if (namespaces[batch.namespaceId]?.some((leftOut) => batch.path.startsWith(leftOut))) return undefined;
+  // A source that still runs knows nothing of the users and roles that were deleted here.
+  if (batch.creationTime > (window?.from ?? env.clock.now()) + CLOCK_SKEW_MS_MAX) return undefined;
+  return { ...batch, expireTime: Math.min(batch.expireTime, window?.until ?? batch.expireTime) };
+}
+
+/** The counterpart of `openBatch`. Says nothing of expiry or parent. */
+export async function openImportedBatch(
+  tx: ReadTx,
+  deps: TokenDeps,
+  text: string,
+): Promise<TokenEntry | undefined> {
+  const batch = await readImportedBatch(tx, deps.env, text);
+  // Only the access tokens of an OIDC provider have an inline policy, and its userinfo endpoint reads those itself.
+  if (batch === undefined || batch.inlinePolicy !== '') return undefined;
+  const policies = sanitizePolicies(batch.policies, false);
+  // Vault issues no batch token with the root policy.
+  if (policies.includes('root')) return undefined;
+  const namespace = batch.namespaceId === 'root' ? undefined : await namespaceById(tx, batch.namespaceId);
+  const parent = batch.parent && (await tokenIdOf(tx, deps, batch.parent));
+  if (parent === undefined || (namespace === undefined && batch.namespaceId !== 'root')) return undefined;
+  const path = namespacePath(namespace) + batch.path;
+  const mount = (await findMountInCluster(tx, path))?.mount;
+  return {
+    type: 'batch',
+    id: '',
+    accessor: '',
+    parent,
+    policies,
+    ...(namespace && { namespace: { id: namespace.id, path: namespace.path } }),
+    path,
+    displayName: batch.displayName,
+    metadata: Object.fromEntries(batch.meta.map(({ key, value }) => [key, value])),
+    creationTime: batch.creationTime,
+    expireTime: batch.expireTime,
+    creationTtlMs: batch.expireTime - batch.creationTime,
+    explicitMaxTtlMs: 0,
+    periodMs: 0,
+    renewable: false,
+    numUses: 0,
+    role: batch.role,
+    entityId: batch.entityId,
+    boundCidrs: batch.boundCidrs,
+    noIdentityPolicies: batch.noIdentityPolicies,
+    mountPath: mount ? mountRequestPath(mount) : '',
+    lastRenewalTime: undefined,
+  };
+}
