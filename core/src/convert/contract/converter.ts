@@ -18,6 +18,9 @@ import type { Feature } from '../../storage/ledger/features.ts';
 import type { SourceStorage } from '../source/storage.ts';
 import type { Stored } from '../source/stored.ts';
 
+/** Items write below it for later items. These keys never reach the ledger. */
+export const INDEX_PREFIX = 'local/token/conversion-index/';
+
 export type Product = 'vault' | 'openbao';
 
 export type SourceMount = {

@@ -1,8 +1,14 @@
 /** The converter of each type of mount. */
+
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import type { Converter } from '../contract/converter.ts';
+import { tokenConverter } from './tokens/converter.ts';
+import { cubbyholeConverter } from './tokens/cubbyhole.ts';
 
-const BUILT_IN: Readonly<Record<string, Converter>> = {};
+const BUILT_IN: Readonly<Record<string, Converter>> = {
+  token: tokenConverter,
+  cubbyhole: cubbyholeConverter,
+};
 
 const ENGINES: Readonly<Record<string, Converter>> = {};
 

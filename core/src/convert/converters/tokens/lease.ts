@@ -1,0 +1,115 @@
+/**
+ * The lease of a secret, under its own ID. One that has expired, or whose token is dead, is converted too: its secret may still exist
+ * in a database or a cloud. It is stored as revoked, so it gets no renewal and no grace, and the expiry job takes the secret back.
+ */
+import { isObject } from '@holdfast/api/values';
+import { LEASE_REVOKE_ATTEMPTS_MAX } from '../../../base/limits.ts';
+import { namespacePath } from '../../../base/namespace.ts';
+import { putSecretLease, type SecretLease } from '../../../model/leases/lease.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { mountPrefix, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
+import { decryptBatch } from '../../../model/tokens/imported/batch-format.ts';
+import { ensureTokenId, isBatchText } from '../../../model/tokens/token-text.ts';
+import type { Item, SourceMount } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { jsonOf, Stored } from '../../source/stored.ts';
+import { lastRenewalOf } from './source-lease.ts';
+import { liveToken, tokenStoreOf } from './source-token.ts';
+
+type Holder = Pick<SecretLease, 'tokenId' | 'tokenExpireTime'>;
+
+/** The key of the lease of a token ends in the name of its entry. Below a secrets engine, that is a wrapping token. */
+const OF_SOURCE_TOKEN = /\/(?:[0-9a-f]{40}|h[0-9a-f]{64}(?:\.\w+)?)$/;
+
+export async function convertLease(item: Item): Promise<void> {
+  const { name } = item;
+  if (OF_SOURCE_TOKEN.test(name)) return;
+  const mount = item.mountOf(name);
+  if (mount === undefined) {
+    return item.note(
+      `/${name.slice(0, name.lastIndexOf('/'))}`,
+      'its leases are not converted, because their mount is gone; revoke their secrets manually',
+    );
+  }
+  const engine = item.at(mount);
+  if (mount.converter === undefined)
+    return engine.note(
+      '',
+      'its leases are not converted, so Holdfast will not revoke their secrets; revoke them on the source',
+    );
+  await engine.part(name.slice(pathInNamespace(mount.entry).length), async () => {
+    const stored = new Stored(jsonOf(item.value));
+    const internal = await internalOf(engine, mount, stored);
+    if (internal === undefined)
+      return engine.note('', 'leases that have nothing to revoke are not converted');
+    putSecretLease(item.tx, await leaseOf(item, mount, stored, internal));
+    stored.ignore('lease_id', 'token_type', 'login_role', 'version').mustBeTaken();
+  });
+}
+
+async function internalOf(
+  engine: Item,
+  { converter }: SourceMount,
+  stored: Stored,
+): Promise<Json | undefined> {
+  if (converter?.lease === undefined)
+    throw new Unconvertible('Holdfast cannot revoke the secret of this lease');
+  const data = stored.raw('data');
+  const internal = stored.object('secret').object('internal_data').ignore('secret_type');
+  return converter.lease(engine, { id: engine.name, internal, data: isObject(data) ? data : {} });
+}
+
+async function leaseOf(
+  item: Item,
+  { entry }: SourceMount,
+  stored: Stored,
+  internal: Json,
+): Promise<SecretLease> {
+  const { namespace } = entry;
+  const secret = stored.object('secret').ignore('LeaseID', 'lease_id');
+  const issueTime = stored.time('issue_time') ?? 0;
+  const lease: SecretLease = {
+    kind: 'secret',
+    id: namespacePath(namespace) + item.name,
+    ...(namespace && { namespace }),
+    path: namespacePath(namespace) + stored.text('path'),
+    tokenId: '',
+    mountPath: mountRequestPath(entry),
+    mountType: entry.type,
+    storage: mountPrefix(entry),
+    issueTime,
+    // Vault revokes a secret without an expiry at once.
+    expireTime: stored.time('expire_time') ?? issueTime,
+    lastRenewal: lastRenewalOf(stored, secret.ms('lease')),
+    ttlMs: secret.ms('lease'),
+    maxTtlMs: secret.ms('max_ttl'),
+    renewable: secret.flag('renewable'),
+    internal,
+  };
+  const [token, revokeError] = [stored.text('client_token'), stored.text('revokeErr')];
+  const hasExpired = item.hasPassed(lease.expireTime);
+  const holder = hasExpired || revokeError !== '' ? undefined : await holderOf(item, token);
+  if (holder !== undefined) return { ...lease, ...holder };
+  return {
+    ...lease,
+    expireTime: hasExpired ? lease.expireTime : (lease.lastRenewal ?? issueTime),
+    revoked: true,
+    attempts: 0,
+    ...(revokeError !== '' && { irrevocable: true, attempts: LEASE_REVOKE_ATTEMPTS_MAX, revokeError }),
+  };
+}
+
+/** Undefined when the token is dead. The lease of a batch token ends with it, and with its parent. */
+async function holderOf(item: Item, text: string): Promise<Holder | undefined> {
+  if (!isBatchText(text)) {
+    const token = await liveToken(item, text);
+    return token && { tokenId: await ensureTokenId(item.tx, item, token.text) };
+  }
+  const batch = decryptBatch(item.env.crypto, (term) => item.termKeys().get(term), text);
+  if (batch === undefined) throw new Unconvertible('its batch token cannot be read');
+  const store = tokenStoreOf(item, batch.namespaceId);
+  const mount = store?.mountOf(batch.path);
+  if (store === undefined || (mount !== undefined && mount.converter === undefined)) return undefined;
+  const parent = batch.parent === '' ? { tokenId: '' } : await holderOf(item, batch.parent);
+  return parent && { ...parent, tokenExpireTime: batch.expireTime };
+}

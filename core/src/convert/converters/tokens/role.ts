@@ -1,0 +1,33 @@
+/** Token roles. They are stored directly, because Vault serves combinations that it would refuse to write today. */
+import { putRole } from '../../../backends/auth/token/role.ts';
+import type { Item } from '../../contract/converter.ts';
+import { tokenSettings } from '../auth/token-fields.ts';
+
+export async function convertRole(item: Item): Promise<void> {
+  const stored = item.stored().ignore('name');
+  // The token store applies no `token_ttl`, `token_max_ttl` or `token_policies`.
+  const { token, oldNames } = tokenSettings(stored, { period: 'period', bound_cidrs: 'bound_cidrs' });
+  const oldMaxTtlMs = stored.ms('explicit_max_ttl');
+  await putRole(item.tx, {
+    name: item.name,
+    allowedPolicies: stored.texts('allowed_policies'),
+    allowedPoliciesGlob: stored.texts('allowed_policies_glob'),
+    disallowedPolicies: stored.texts('disallowed_policies'),
+    disallowedPoliciesGlob: stored.texts('disallowed_policies_glob'),
+    allowedEntityAliases: stored.texts('allowed_entity_aliases'),
+    orphan: stored.flag('orphan'),
+    renewable: stored.flag('renewable'),
+    pathSuffix: stored.text('path_suffix'),
+    type: token.type === 'default' ? 'default-service' : token.type,
+    periodMs: token.periodMs,
+    explicitMaxTtlMs: token.explicitMaxTtlMs || oldMaxTtlMs,
+    numUses: token.numUses,
+    noDefaultPolicy: token.noDefaultPolicy,
+    boundCidrs: token.boundCidrs,
+    old: {
+      periodMs: oldNames.includes('period') ? token.periodMs : 0,
+      explicitMaxTtlMs: oldMaxTtlMs,
+      boundCidrs: oldNames.includes('bound_cidrs') ? token.boundCidrs : [],
+    },
+  });
+}

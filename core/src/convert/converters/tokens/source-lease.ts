@@ -1,0 +1,16 @@
+/** What the leases of tokens and of secrets have in common in `sys/expire/id/`. */
+import type { Stored } from '../../source/stored.ts';
+
+export const LEASES = 'sys/expire/id/';
+
+const CLOCK_READS_APART_MS_MAX = 1000;
+
+/**
+ * A renewal without an increment repeats the last TTL, which Holdfast takes from this time and the expiry. Vault reads its clock once
+ * for each, so an hour would become 59m59s.
+ */
+export function lastRenewalOf(lease: Stored, ttlMs: number): number | undefined {
+  const renewed = lease.time('last_renewal_time');
+  const exact = (lease.time('expire_time') ?? 0) - ttlMs;
+  return renewed !== undefined && Math.abs(renewed - exact) < CLOCK_READS_APART_MS_MAX ? exact : renewed;
+}
