@@ -10,7 +10,7 @@ export function withConfiguredKeysOnly({ seals, sealMemory }: SealDeps): SealDep
     const result = known.get(wrapper) ?? {
       ...{ type, name, priority, disabled },
       wrap: (plaintext, signal) => wrapper.wrap(plaintext, signal),
-      unwrapForeign: wrapper.unwrapForeign.bind(wrapper),
+      unwrapForeign: (foreign, signal) => wrapper.unwrapForeign(foreign, signal),
       unwrap: (wrapped, signal) => wrapper.unwrap(wrapped, signal, 'configured-key'),
     };
     known.set(wrapper, result);

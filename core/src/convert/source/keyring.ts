@@ -15,10 +15,13 @@ const TAG_BYTES = 16;
 
 export class Keyring {
   readonly terms: ReadonlyMap<number, Bytes>;
+  /** The keyring without its keys, as JSON: the settings of `sys/rotate/config`. Old keyrings have none. */
+  readonly settings: string | undefined;
   readonly #keys: Map<number, AeadKey>;
 
-  private constructor(crypto: Crypto, terms: ReadonlyMap<number, Bytes>) {
+  private constructor(crypto: Crypto, terms: ReadonlyMap<number, Bytes>, RotationConfig?: unknown) {
     this.terms = terms;
+    this.settings = RotationConfig === undefined ? undefined : JSON.stringify({ RotationConfig });
     this.#keys = new Map([...terms].map(([term, key]) => [term, crypto.aeadKey(key)]));
   }
 
@@ -27,7 +30,8 @@ export class Keyring {
     if (rootKey.length !== KEY_BYTES) return undefined;
     const plaintext = new Keyring(crypto, new Map([[1, rootKey]])).decrypt(key, stored);
     if (plaintext === undefined) return undefined;
-    const listed = fieldOf(jsonIn(key, plaintext), 'Keys');
+    const keyring = jsonIn(key, plaintext);
+    const listed = fieldOf(keyring, 'Keys');
     wipe(plaintext);
     if (!Array.isArray(listed)) throw damaged(key);
     const terms = listed.map((one): [number, Bytes] => {
@@ -35,7 +39,7 @@ export class Keyring {
       if (typeof term !== 'number' || value?.length !== KEY_BYTES) throw damaged(key);
       return [term, value];
     });
-    return new Keyring(crypto, new Map(terms));
+    return new Keyring(crypto, new Map(terms), fieldOf(keyring, 'RotationConfig'));
   }
 
   decrypt(key: string, stored: Bytes): Bytes | undefined {

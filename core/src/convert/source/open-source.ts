@@ -1,5 +1,5 @@
-/** A snapshot with its keys. An entry is decrypted when it is read, and only in memory. */
-import { type Bytes, wipe } from '../../base/bytes.ts';
+/** A snapshot with its keys. An entry is decrypted when it is read, and only in memory. Of `core/keyring` it shows only the settings. */
+import { type Bytes, sameValue, utf8, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
 import { textAt } from '../../base/parsed.ts';
@@ -7,7 +7,7 @@ import { Fault } from '../../base/refusal.ts';
 import { prefixEnd } from '../../storage/engine/engine.ts';
 import type { Keyring } from './keyring.ts';
 import { type ClosedNamespace, NamespaceKeyrings } from './namespace-keyrings.ts';
-import { isBelowBarrier, jsonIn, namespacePrefixOf } from './seal-entries.ts';
+import { isBelowBarrier, jsonIn, KEYRING, namespacePrefixOf } from './seal-entries.ts';
 import type { SourceSnapshot } from './snapshot.ts';
 import type { Spool } from './spool.ts';
 import { type SourceStorage, Unconvertible } from './storage.ts';
@@ -35,14 +35,16 @@ export class OpenSource implements SourceStorage {
   readonly #env: Env;
   readonly #spool: Spool;
   readonly #keyrings: NamespaceKeyrings;
+  readonly #isFromFiles: boolean;
   #isClosed = false;
 
-  constructor(env: Env, { spool, takenAt, entries, bytes }: SourceSnapshot, keys: Keys) {
+  constructor(env: Env, { kind, spool, takenAt, entries, bytes }: SourceSnapshot, keys: Keys) {
     this.product = isOpenBao(spool, keys.keyring) ? 'openbao' : 'vault';
     this.takenAt = takenAt;
     this.entries = entries;
     this.bytes = bytes;
     this.recoveryKey = keys.recoveryKey;
+    this.#isFromFiles = kind === 'files';
     this.#env = env;
     this.#spool = spool;
     this.#keyrings = new NamespaceKeyrings(env.crypto, spool, keys.keyring);
@@ -51,7 +53,8 @@ export class OpenSource implements SourceStorage {
 
   async get(key: string): Promise<Bytes | undefined> {
     this.#mustBeOpen(key);
-    const stored = isBelowBarrier(key) ? undefined : this.#spool.get(key);
+    if (isBelowBarrier(key)) return this.#settingsAt(key);
+    const stored = this.#spool.get(this.#isFromFiles ? fileNameOf(key) : key);
     return stored && this.#decrypt(key, stored);
   }
 
@@ -71,7 +74,9 @@ export class OpenSource implements SourceStorage {
   /** In key order, from the key `from` on. It never waits, so the caller gives others their turns. */
   *scan(prefix: string, from?: string): Generator<SourceEntry, undefined> {
     for (const { name, value } of this.#spool.scan(prefix, from)) {
-      if (!isBelowBarrier(name)) yield { key: name, value: () => this.#decrypt(name, value) };
+      const settings = this.#settingsAt(name);
+      if (settings !== undefined || !isBelowBarrier(name))
+        yield { key: name, value: () => settings ?? this.#decrypt(name, value) };
     }
   }
 
@@ -83,7 +88,10 @@ export class OpenSource implements SourceStorage {
     const pace = paceOf(this.#env);
     let count = 0;
     for (const { key, differs } of this.#spool.comparedWith(previous.#spool)) {
-      if ((differs || this.#hasKeyring(key) !== previous.#hasKeyring(key)) && !isBelowBarrier(key)) yield key;
+      const isChanged = isBelowBarrier(key)
+        ? !sameValue(this.#settingsAt(key), previous.#settingsAt(key))
+        : differs || this.#hasKeyring(key) !== previous.#hasKeyring(key);
+      if (isChanged) yield key;
       if (++count % STEP_ENTRIES === 0) await pace();
     }
   }
@@ -110,13 +118,23 @@ export class OpenSource implements SourceStorage {
     if (this.recoveryKey !== undefined) wipe(this.recoveryKey);
   }
 
+  #settingsAt(key: string): Bytes | undefined {
+    const settings = key.endsWith(KEYRING)
+      ? this.#keyrings.of(key.slice(0, -KEYRING.length))?.settings
+      : undefined;
+    return settings === undefined || this.#spool.get(key) === undefined ? undefined : utf8(settings);
+  }
+
   #hasKeyring(key: string): boolean {
     return this.#keyrings.of(namespacePrefixOf(key)) !== undefined;
   }
 
   #decrypt(key: string, stored: Bytes): Bytes {
-    const plaintext = this.#keyrings.of(namespacePrefixOf(key))?.decrypt(key, stored);
-    if (plaintext !== undefined) return plaintext;
+    const keyring = this.#keyrings.of(namespacePrefixOf(key));
+    for (const name of this.#isFromFiles ? keysOfFile(key) : [key]) {
+      const plaintext = keyring?.decrypt(name, stored);
+      if (plaintext !== undefined) return plaintext;
+    }
     this.#mustBeOpen(key);
     throw new Unconvertible(`the keyring of the source does not decrypt the entry ${key}`);
   }
@@ -129,6 +147,16 @@ export class OpenSource implements SourceStorage {
         `the namespace ${closed.path} has its own seal, and needs ${closed.threshold} of its ${closed.shares} unseal keys`,
       );
   }
+}
+
+/** `file` storage drops a trailing or doubled slash from a key, but the ciphertext is bound to the key that has it. */
+function fileNameOf(key: string): string {
+  return key.replace(/\/(?=\/|$)/g, '');
+}
+
+function* keysOfFile(name: string): Generator<string> {
+  yield name;
+  for (const { index } of name.matchAll(/\/|$/g)) yield `${name.slice(0, index)}/${name.slice(index)}`;
 }
 
 function isOpenBao(spool: Spool, keyring: Keyring): boolean {

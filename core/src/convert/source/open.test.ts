@@ -195,3 +195,15 @@ test('a sealed namespace and its children open with its own key, and then count 
   assert.equal(await read(next, 'namespaces/i/x'), 'inner');
   assert.deepEqual(await Array.fromAsync(next.changesSince(source)), ['namespaces/i/x']);
 });
+
+test('the keyring shows only its settings, and changes only with them', async () => {
+  const vault = new TestVault(env);
+  const without = await vault.open();
+  vault.rotationConfig = { Interval: 5 };
+  const source = await vault.open();
+  assert.deepEqual(await source.list('core/'), ['keyring']);
+  assert.equal(await read(source, 'core/keyring'), '{"RotationConfig":{"Interval":5}}');
+  assert.deepEqual(await Array.fromAsync(source.changesSince(without)), ['core/keyring']);
+  vault.rotate();
+  assert.deepEqual(await Array.fromAsync((await vault.open()).changesSince(source)), []);
+});

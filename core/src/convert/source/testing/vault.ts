@@ -28,6 +28,7 @@ export class TestVault {
   shares: readonly Bytes[] = [];
   unsealKey: Bytes = EMPTY;
   index = 1;
+  rotationConfig: object | undefined;
   /** The entries as they are stored. They override those of the seal, and undefined removes one. */
   readonly raw = new Map<string, Bytes | undefined>();
   readonly #env: Env;
@@ -144,7 +145,9 @@ export class TestVault {
     const { wrapper } = this.#options;
     const [rootKey, nonce] = [entropy.bytes(32), entropy.bytes(12)];
     const Keys = this.#terms.map(({ bytes }, at) => ({ Term: at + 1, Value: toBase64(bytes) }));
-    const keyring = crypto.aeadKey(rootKey).seal(nonce, bytesOf({ Keys }), utf8(`${prefix}core/keyring`));
+    const keyring = crypto
+      .aeadKey(rootKey)
+      .seal(nonce, bytesOf({ Keys, RotationConfig: this.rotationConfig }), utf8(`${prefix}core/keyring`));
     const entries = {
       'core/keyring': concat(Uint8Array.of(0, 0, 0, 1, 2), nonce, keyring),
       'core/hsm/barrier-unseal-keys': seal(bytesOf([toBase64(rootKey)])),
