@@ -2,10 +2,14 @@
 
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import type { Converter } from '../contract/converter.ts';
+import { identityConverter } from './identity/identity.ts';
+import { systemConverter } from './system/system.ts';
 import { tokenConverter } from './tokens/converter.ts';
 import { cubbyholeConverter } from './tokens/cubbyhole.ts';
 
 const BUILT_IN: Readonly<Record<string, Converter>> = {
+  identity: identityConverter,
+  system: systemConverter,
   token: tokenConverter,
   cubbyhole: cubbyholeConverter,
 };

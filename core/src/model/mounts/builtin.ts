@@ -47,7 +47,7 @@ function builtin(type: BuiltinType, ids: Pick<MountEntry, 'uuid' | 'accessor'>):
   };
 }
 
-function ofRoot({ entropy }: Env, type: BuiltinType): MountEntry {
+export function newRootMount({ entropy }: Env, type: BuiltinType): MountEntry {
   return builtin(type, {
     uuid: uuid(entropy),
     accessor: newAccessor(entropy, type === 'token' ? 'auth_token' : type),
@@ -62,13 +62,13 @@ export function builtinMount({ id, path }: Namespace, type: BuiltinType): MountE
 
 /** `cubbyhole/`, which a new performance secondary does not get from its primary. */
 export async function createLocalMounts(tx: Tx, env: Env): Promise<void> {
-  await storeMount(tx, { ...ofRoot(env, 'cubbyhole'), local: true });
+  await storeMount(tx, { ...newRootMount(env, 'cubbyhole'), local: true });
 }
 
 /** Those of the root namespace, made at init. */
 export async function createDefaultMounts(tx: Tx, env: Env): Promise<void> {
   await createLocalMounts(tx, env);
-  for (const type of ['identity', 'system', 'token'] as const) await storeMount(tx, ofRoot(env, type));
+  for (const type of ['identity', 'system', 'token'] as const) await storeMount(tx, newRootMount(env, type));
 }
 
 export async function createNamespaceMounts(tx: Tx, namespace: Namespace, writing: Writing): Promise<void> {

@@ -64,7 +64,7 @@ export async function createNamespace(tx: Tx, core: Core, entry: NamespaceEntry)
   await createDefaultPolicies(inNamespace(tx, entry));
 }
 
-async function refuseMountAt(tx: ReadTx, name: string): Promise<void> {
+export async function refuseMountAt(tx: ReadTx, name: string): Promise<void> {
   const used = await mountInTheWay(tx, { table: 'mounts', local: false }, `${name}/`);
   if (used !== undefined)
     throw badRequest(`new namespace conflicts with existing mount ${quoted(used.path)}`);

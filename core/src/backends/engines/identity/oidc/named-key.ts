@@ -10,6 +10,7 @@
  */
 
 import { type Bytes, fromBase64, toBase64 } from '../../../../base/bytes.ts';
+import type { Asker } from '../../../../base/crypto.ts';
 import { uuid } from '../../../../base/ids.ts';
 import type { Jwk, KeyType, SignatureScheme } from '../../../../base/keys.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
@@ -133,7 +134,7 @@ export function allowsClient({ allowedClientIds }: Pick<NamedKey, 'allowedClient
   return allowedClientIds.includes('*') || allowedClientIds.includes(id);
 }
 
-type Maker = Pick<World, 'env' | 'turn' | 'signal'>;
+type Maker = Pick<World, 'env'> & Asker;
 
 export async function newPair(maker: Maker, algorithm: Algorithm): Promise<KeyPair> {
   const { env } = maker;

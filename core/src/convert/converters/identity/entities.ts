@@ -1,0 +1,82 @@
+/** Entities with their aliases. An item is one of 256 buckets, and an ID has the same bucket among the local aliases. */
+import type { Decoded } from '@holdfast/api/protobuf';
+import type { Bytes } from '../../../base/bytes.ts';
+import { namespaceId } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import type { Alias } from '../../../model/identity/alias.ts';
+import { type Entity, saveEntity } from '../../../model/identity/entity.ts';
+import { mountByAccessor } from '../../../model/mounts/table.ts';
+import { idOf } from '../../../requests/system/import/given.ts';
+import type { Item, Section } from '../../contract/converter.ts';
+import { messageOf } from '../../source/protobuf.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { admitAlias, freeName } from './duplicates.ts';
+import { type ALIAS, ENTITY, LOCAL_ALIASES, metadataOf, timesOf, unpack } from './messages.ts';
+import { convertSecrets } from './mfa-secrets.ts';
+
+const LOCAL_BUCKETS = 'packer/local-aliases/buckets/';
+
+export const ENTITY_SECTIONS: readonly Section[] = [
+  { entries: 'packer/buckets/', convert: convertBucket },
+  { entries: LOCAL_BUCKETS, skip: 'local aliases are read with their entities' },
+];
+
+const EXCLUDED =
+  'the user of an excluded entity gets a new one at the next login: it is not disabled, and has no policies, internal groups or MFA secrets';
+
+async function convertBucket(item: Item): Promise<void> {
+  const pace = paceOf(item.env);
+  const local = await unpack(item.env, await item.source.get(LOCAL_BUCKETS + item.name));
+  for (const [id, message] of await unpack(item.env, item.value)) {
+    const path = `entity/id/${id}`;
+    if (item.isExcluded(path)) item.note('entity', EXCLUDED);
+    await item.part(path, () => convertEntity(item, messageOf(ENTITY, message), local.get(id)));
+    await pace();
+  }
+}
+
+async function convertEntity(
+  item: Item,
+  stored: Decoded<typeof ENTITY>,
+  local: Bytes | undefined,
+): Promise<void> {
+  const namespace = stored.namespace || 'root';
+  if (item.namespaceOf(namespace) === undefined) return;
+  if (namespace !== namespaceId(item.tx.namespace))
+    throw new Unconvertible('it is stored outside its namespace');
+  const aliases = [...stored.aliases, ...(local ? messageOf(LOCAL_ALIASES, local).aliases : [])];
+  if (stored.externalId || aliases.some(({ externalId, issuer }) => externalId || issuer))
+    item.note('entity', 'entities and aliases are restored without external_id and issuer');
+  const entity: Entity = {
+    id: idOf(stored.id),
+    name: await freeName(item, 'entity', stored),
+    metadata: metadataOf(stored.metadata),
+    policies: stored.policies,
+    disabled: stored.disabled,
+    aliases: await aliasesOf(item, aliases),
+    ...(stored.mergedIds.length > 0 && { mergedEntityIds: stored.mergedIds.map(idOf) }),
+    ...timesOf(stored),
+  };
+  await saveEntity(item.tx, entity, undefined);
+  await convertSecrets(item, stored);
+}
+
+/** The last of an ID counts. Those of removed mounts stay, because policy templates still see them. */
+async function aliasesOf(item: Item, all: readonly Decoded<typeof ALIAS>[]): Promise<readonly Alias[]> {
+  const aliases: Alias[] = [];
+  for (const stored of new Map(all.map((alias) => [alias.id, alias])).values()) {
+    const mount = await mountByAccessor(item.tx, stored.mountAccessor);
+    if (!(await admitAlias(item, 'entity', stored, mount !== undefined))) continue;
+    aliases.push({
+      id: idOf(stored.id),
+      mountAccessor: idOf(stored.mountAccessor),
+      name: stored.name,
+      metadata: metadataOf(stored.metadata),
+      customMetadata: metadataOf(stored.customMetadata),
+      local: mount?.local ?? stored.local,
+      ...(stored.mergedFrom.length > 0 && { mergedFromCanonicalIds: stored.mergedFrom }),
+      ...timesOf(stored),
+    });
+  }
+  return aliases;
+}

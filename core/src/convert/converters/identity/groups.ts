@@ -1,0 +1,149 @@
+/**
+ * Groups. Vault stores a group's parents with it, and Holdfast its member groups, so a second pass over the buckets nests them.
+ * Members and parents that no longer exist are dropped, as Vault ignores them.
+ */
+import type { Decoded } from '@holdfast/api/protobuf';
+import { isWithin, namespaceId } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import type { Member } from '../../../model/identity/foreign-members.ts';
+import {
+  type Group,
+  type GroupAlias,
+  getGroup,
+  joinExternalGroup,
+  saveGroup,
+} from '../../../model/identity/group.ts';
+import { entityKey, groupKey } from '../../../model/identity/keys.ts';
+import { allEnforcements } from '../../../model/identity/mfa/enforcements.ts';
+import { mountByAccessor } from '../../../model/mounts/table.ts';
+import { idOf } from '../../../requests/system/import/given.ts';
+import type { Item, Section } from '../../contract/converter.ts';
+import { messageOf } from '../../source/protobuf.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { admitAlias, freeName } from './duplicates.ts';
+import { homeOf } from './home.ts';
+import { type ALIAS, GROUP, metadataOf, timesOf, unpack } from './messages.ts';
+
+const BUCKETS = 'packer/group/buckets/';
+
+export const GROUP_SECTIONS: readonly Section[] = [
+  { entries: BUCKETS, convert: convertBucket },
+  { entries: BUCKETS, convert: nestBucket },
+];
+
+const EXCLUDED =
+  'the members of an excluded group are no longer restricted by its policies and login enforcements, nor by those of its parent groups';
+
+async function convertBucket(item: Item): Promise<void> {
+  for (const [id, message] of await unpack(item.env, item.value)) {
+    const path = `group/id/${id}`;
+    if (item.isExcluded(path)) item.note('group', EXCLUDED);
+    await item.part(path, () => convertGroup(item, messageOf(GROUP, message)));
+  }
+}
+
+async function convertGroup(item: Item, stored: Decoded<typeof GROUP>): Promise<void> {
+  // Early versions of OpenBao have left copies in other namespaces, which it deletes when it starts.
+  if ((stored.namespace || 'root') !== namespaceId(item.tx.namespace)) return;
+  const type = stored.type || 'internal';
+  if (type !== 'internal' && type !== 'external') throw new Unconvertible('Holdfast does not know its type');
+  const { own, foreign } = await entitiesOf(item, stored);
+  const alias = stored.alias && (await aliasOf(item, stored.alias));
+  const group: Group = {
+    id: idOf(stored.id),
+    name: await freeName(item, 'group', stored),
+    type,
+    metadata: metadataOf(stored.metadata),
+    policies: stored.policies,
+    memberEntityIds: [],
+    memberGroupIds: [],
+    modifyIndex: stored.modifyIndex,
+    ...timesOf(stored),
+  };
+  if (type === 'external') {
+    if (foreign.length > 0)
+      throw new Unconvertible('an external group cannot have members from other namespaces');
+    for (const id of own) joinExternalGroup(item.tx, id, group.id);
+  }
+  await save(item, group, {
+    ...(alias && { alias }),
+    ...(type === 'internal' && { memberEntityIds: own }),
+    ...(foreign.length > 0 && { ancestorMembers: foreign }),
+  });
+}
+
+async function entitiesOf(
+  item: Item,
+  group: Decoded<typeof GROUP>,
+): Promise<{ readonly own: readonly string[]; readonly foreign: readonly Member[] }> {
+  const pace = paceOf(item.env);
+  const own: string[] = [];
+  const foreign: Member[] = [];
+  for (const id of group.entityIds) {
+    const home = await homeOf(item, id, entityKey(idOf(id)));
+    if (home === item) own.push(id);
+    else if (home)
+      foreign.push({ namespaceId: await admitForeign(item, group.id, home), kind: 'entity', id });
+    await pace();
+  }
+  return { own, foreign };
+}
+
+async function aliasOf(item: Item, stored: Decoded<typeof ALIAS>): Promise<GroupAlias | undefined> {
+  const mount = await mountByAccessor(item.tx, stored.mountAccessor);
+  if (!(await admitAlias(item, 'group', stored, mount !== undefined))) return undefined;
+  if (mount?.local) await item.useFeature('group-aliases-local');
+  return {
+    id: idOf(stored.id),
+    mountAccessor: idOf(stored.mountAccessor),
+    name: stored.name,
+    ...(mount?.local && { local: true }),
+    ...timesOf(stored),
+  };
+}
+
+async function nestBucket(item: Item): Promise<void> {
+  const children = new Map<string, string[]>();
+  for (const [id, message] of await unpack(item.env, item.value)) {
+    if ((await item.tx.get(groupKey(id))) === undefined) continue;
+    for (const parentId of new Set(messageOf(GROUP, message).parentIds))
+      children.set(parentId, [...(children.get(parentId) ?? []), id]);
+  }
+  for (const [parentId, ids] of children) {
+    const home = await homeOf(item, parentId, groupKey(idOf(parentId)));
+    const parent = home && (await getGroup(home.tx, parentId));
+    if (home === undefined || parent === undefined) continue;
+    if (home === item) {
+      await save(home, parent, { memberGroupIds: [...parent.memberGroupIds, ...ids].sort() });
+    } else {
+      const from = await admitForeign(home, parentId, item);
+      const members = ids.map((id): Member => ({ namespaceId: from, kind: 'group', id }));
+      await save(home, parent, { ancestorMembers: [...(parent.ancestorMembers ?? []), ...members] });
+    }
+  }
+}
+
+/** For a group at `item` with a member from `home`. Gives the ID of that namespace. */
+async function admitForeign(item: Item, groupId: string, home: Item): Promise<string> {
+  const isFromAbove = isWithin(item.tx.namespace, home.tx.namespace);
+  if (!isFromAbove && (await allEnforcements(item.tx)).some(({ groupIds }) => groupIds.length > 0)) {
+    throw new Unconvertible(
+      `the group ${groupId} has members from other namespaces, whom a login enforcement for groups would not cover in Holdfast`,
+    );
+  }
+  item.note(
+    `group/id/${groupId}`,
+    'it keeps its members from other namespaces, as with unsafe_cross_namespace_identity',
+  );
+  return namespaceId(home.tx.namespace);
+}
+
+/** `saveGroup` counts a change, and a conversion is none. */
+function save({ tx, env }: Item, before: Group, added: Partial<Group>): Promise<void> {
+  return saveGroup(
+    tx,
+    { ...before, ...added },
+    { ...before, modifyIndex: before.modifyIndex - 1 },
+    paceOf(env),
+  );
+}

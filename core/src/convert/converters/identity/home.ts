@@ -1,0 +1,18 @@
+/** Which namespace an object of the identity store belongs to. */
+import { namespaceSuffixOf } from '../../../base/namespace.ts';
+import type { Item } from '../../contract/converter.ts';
+
+/** `item` at the identity mount of a namespace; undefined when that is not restored. Old objects have '' for the root. */
+export function identityIn(item: Item, namespaceId: string): Item | undefined {
+  const mount = item
+    .namespaceOf(namespaceId || 'root')
+    ?.mounts.find(({ entry }) => entry.type === 'identity');
+  return mount && item.at(mount);
+}
+
+/** Where the entity or group with the storage key `key` has arrived, if it has. OpenBao ends its ID in that of its namespace. */
+export async function homeOf(item: Item, id: string, key: string): Promise<Item | undefined> {
+  if ((await item.tx.get(key)) !== undefined) return item;
+  const other = identityIn(item, namespaceSuffixOf(id) ?? 'root');
+  return (await other?.tx.get(key)) === undefined ? undefined : other;
+}

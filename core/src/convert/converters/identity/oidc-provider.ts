@@ -1,0 +1,82 @@
+/** The OIDC provider. References are not checked: one to a deleted entity, or to an excluded assignment or scope, grants nothing. */
+import {
+  ALLOW_ALL,
+  type Assignment,
+  assignments,
+  DEFAULT_PROVIDER,
+  type Provider,
+  providers,
+  replaceClient,
+  type Scope,
+  scopes,
+} from '../../../backends/engines/identity/oidc/provider/entries.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Item, Section } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { keyNameOf } from './oidc-tokens.ts';
+
+export const OIDC_PROVIDER_SECTIONS: readonly Section[] = [
+  { entries: `oidc_provider/assignment/${ALLOW_ALL}`, skip: 'it is built in, and cannot be changed' },
+  {
+    entries: 'oidc_provider/assignment/',
+    path: (name) => `oidc/assignment/${name}`,
+    convert: convertAssignment,
+  },
+  { entries: 'oidc_provider/scope/', path: (name) => `oidc/scope/${name}`, convert: convertScope },
+  { entries: 'oidc_provider/client/', path: (name) => `oidc/client/${name}`, convert: convertClient },
+  { entries: 'oidc_provider/provider/', convert: convertProvider },
+];
+
+/** The other type, 0, is confidential. */
+const PUBLIC_CLIENT = 1;
+
+async function convertAssignment(item: Item): Promise<void> {
+  const stored = item.stored();
+  const assignment: Assignment = {
+    entityIds: stored.texts('entity_ids'),
+    groupIds: stored.texts('group_ids'),
+  };
+  putJson(item.tx, assignments.prefix + item.name, assignment);
+}
+
+async function convertScope(item: Item): Promise<void> {
+  const stored = item.stored();
+  const scope: Scope = { template: stored.text('template'), description: stored.text('description') };
+  putJson(item.tx, scopes.prefix + item.name, scope);
+}
+
+async function convertClient(item: Item): Promise<void> {
+  const stored = item.stored().ignore('name', 'namespace_id');
+  const [isPublic, secret] = [stored.number('type') === PUBLIC_CLIENT, stored.text('client_secret')];
+  if (!isPublic && secret === '') throw new Unconvertible('it is confidential, and has no secret');
+  if (stored.has('authorization_code') && !stored.flag('authorization_code'))
+    throw new Unconvertible('it may not use the authorization code flow, which is the only one in Holdfast');
+  if (stored.flag('client_credentials'))
+    item.note(
+      `oidc/client/${item.name}`,
+      'restored without client_credentials: Holdfast has only the authorization code flow',
+    );
+  await replaceClient(item.tx, item.name, {
+    id: stored.text('client_id'),
+    ...(!isPublic && { secret }),
+    key: keyNameOf(item, stored),
+    redirectUris: stored.texts('redirect_uris'),
+    assignments: stored.texts('assignments'),
+    idTokenTtlMs: stored.ms('id_token_ttl'),
+    accessTokenTtlMs: stored.ms('access_token_ttl'),
+  });
+}
+
+async function convertProvider(item: Item): Promise<void> {
+  const put = (provider: Provider) => putJson(item.tx, providers.prefix + item.name, provider);
+  const isConverted = await item.part(`oidc/provider/${item.name}`, async () => {
+    const stored = item.stored();
+    put({
+      issuer: stored.text('issuer'),
+      allowedClientIds: stored.texts('allowed_client_ids'),
+      scopes: stored.texts('scopes_supported'),
+    });
+  });
+  // Without an entry it would allow every client.
+  if (!isConverted && item.name === DEFAULT_PROVIDER) put({ issuer: '', allowedClientIds: [], scopes: [] });
+}

@@ -1,0 +1,122 @@
+/** Identity tokens. Keys keep their IDs and their schedule, so services verify old and new tokens with the key set that they hold. */
+import {
+  ALGORITHMS,
+  type Algorithm,
+  type KeyPair,
+  type NamedKey,
+  newPair,
+  type PublicKey,
+  putNamedKey,
+} from '../../../backends/engines/identity/oidc/named-key.ts';
+import { putRole } from '../../../backends/engines/identity/oidc/role-entry.ts';
+import { type Bytes, toBase64 } from '../../../base/bytes.ts';
+import type { Item, Section } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { jsonOf, Stored } from '../../source/stored.ts';
+
+const PUBLIC_KEYS = 'oidc_tokens/public_keys/';
+const CONFIG = { path: () => 'oidc/config', convert: convertConfig };
+
+export const OIDC_TOKEN_SECTIONS: readonly Section[] = [
+  // The key itself ends in a slash, which file storage drops.
+  { entries: 'oidc_tokens/config/', ...CONFIG },
+  { entries: 'oidc_tokens/config', ...CONFIG },
+  { entries: 'oidc_tokens/named_keys/', path: (name) => `oidc/key/${name}`, convert: convertKey },
+  { entries: PUBLIC_KEYS, skip: 'a public key is read with the named key that lists it' },
+  { entries: 'oidc_tokens/roles/', path: (name) => `oidc/role/${name}`, convert: convertRole },
+];
+
+/** The key that a role or a client names. Holdfast's own `default` must not stand in for an excluded one: it allows every client. */
+export function keyNameOf(item: Item, user: Stored): string {
+  const name = user.text('key');
+  if (item.isExcluded(`oidc/key/${name}`))
+    throw new Unconvertible(`its key identity/oidc/key/${name} is excluded`);
+  return name;
+}
+
+async function convertConfig(item: Item): Promise<void> {
+  await item.write('oidc/config', item.stored().rest());
+}
+
+async function convertRole(item: Item): Promise<void> {
+  const stored = item.stored();
+  const role = {
+    key: keyNameOf(item, stored),
+    template: stored.text('template'),
+    ttlMs: stored.ms('token_ttl'),
+    clientId: stored.text('client_id'),
+  };
+  putRole(item.tx, item.name, role, undefined);
+}
+
+async function convertKey(item: Item): Promise<void> {
+  const stored = item.stored().ignore('name');
+  const algorithm = algorithmOf(stored.text('signing_algorithm'));
+  const pairs = await pairsOf(item, stored, algorithm);
+  const [nextRotation = 0, verificationTtlMs] = [stored.time('next_rotation'), stored.ms('verification_ttl')];
+  const replaced: NamedKey['replaced'][number][] = [];
+  for (const listed of stored.objects('key_ring')) {
+    // A change of the algorithm leaves the former keys without an end. No token of theirs outlives this one.
+    const [id, expireTime = nextRotation + verificationTtlMs] = [
+      listed.text('key_id'),
+      listed.time('expire_at'),
+    ];
+    if (id === pairs?.signing.publicKey.kid || id === pairs?.next.publicKey.kid || item.hasPassed(expireTime))
+      continue;
+    const value = await item.source.get(PUBLIC_KEYS + id);
+    if (value) replaced.push({ publicKey: readJwk(item, new Stored(jsonOf(value))).publicKey, expireTime });
+  }
+  putNamedKey(item.tx, item.name, {
+    algorithm,
+    rotationPeriodMs: stored.ms('rotation_period'),
+    verificationTtlMs,
+    allowedClientIds: stored.texts('allowed_client_ids'),
+    ...(pairs && { pairs }),
+    replaced,
+    nextRotation: pairs ? nextRotation : 0,
+  });
+}
+
+/** `default` may have none before its first use. A key that has not rotated since Vault 1.8 has no next one. */
+async function pairsOf(item: Item, stored: Stored, algorithm: Algorithm): Promise<NamedKey['pairs']> {
+  if (!stored.has('signing_key')) return undefined;
+  const pairAt = (name: string): KeyPair => {
+    const { publicKey, privateKey } = readJwk(item, stored.object(name));
+    if (privateKey === undefined || publicKey.alg !== algorithm)
+      throw new Unconvertible(
+        `its ${name} is not a private key for ${algorithm}; rotate it on the source server`,
+      );
+    return { publicKey, privateKey: toBase64(privateKey) };
+  };
+  return {
+    signing: pairAt('signing_key'),
+    next: stored.has('next_signing_key')
+      ? pairAt('next_signing_key')
+      : await newPair({ env: item.env, turn: 'conversion' }, algorithm),
+  };
+}
+
+function readJwk(
+  { env }: Item,
+  jwk: Stored,
+): { readonly publicKey: PublicKey; readonly privateKey: Bytes | undefined } {
+  const { keys } = env.crypto;
+  const key = keys.readJwk(Object.fromEntries(jwk.names().map((name) => [name, jwk.text(name)])));
+  if (key === undefined) throw new Unconvertible('one of its keys is not a valid JWK');
+  return {
+    publicKey: {
+      ...keys.toJwk(key.publicKey),
+      kid: jwk.text('kid'),
+      alg: algorithmOf(jwk.text('alg')),
+      use: 'sig',
+    },
+    privateKey: key.privateKey,
+  };
+}
+
+function algorithmOf(name: string): Algorithm {
+  if (!Object.hasOwn(ALGORITHMS, name))
+    throw new Unconvertible('Holdfast does not support its signing algorithm');
+  // It is a key of the table.
+  return name as Algorithm;
+}

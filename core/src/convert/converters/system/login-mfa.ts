@@ -1,0 +1,95 @@
+/** The methods and enforcements of login MFA. Vault stores them below `sys/`, and serves them below `identity/`. */
+import { ABSENT_PATHS, absentAt } from '@holdfast/api/absent';
+import type { Decoded } from '@holdfast/api/protobuf';
+import { namespaceId, namespaceSuffixOf } from '../../../base/namespace.ts';
+import { enforcementByName, putEnforcement } from '../../../model/identity/mfa/enforcements.ts';
+import { usableMethod } from '../../../model/identity/mfa/methods.ts';
+import type { Item, Section } from '../../contract/converter.ts';
+import { messageOf } from '../../source/protobuf.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { identityIn } from '../identity/home.ts';
+import { ENFORCEMENT, MFA_METHOD, totpSettingsOf } from '../identity/messages.ts';
+import { TOTP_KEYS } from '../identity/mfa-secrets.ts';
+import { currentType } from './mount-rows.ts';
+
+export const LOGIN_MFA_SECTIONS: readonly Section[] = [
+  { entries: 'sys/login-mfa/method/', convert: convertMethod },
+  { entries: 'sys/login-mfa/enforcement/', convert: convertEnforcement },
+  { entries: TOTP_KEYS, skip: 'a key is read with its entity, and outlasts a destroyed secret' },
+];
+
+async function convertMethod(item: Item): Promise<void> {
+  const { id, name, type, totp, namespace } = messageOf(MFA_METHOD, item.value);
+  const home = identityIn(item, namespace);
+  await home?.part(`mfa/method/${type}/${id}`, async () => {
+    if (type !== 'totp' || totp === undefined) {
+      const absent = absentAt(ABSENT_PATHS, `identity/mfa/method/${type}`, '/');
+      throw new Unconvertible(
+        `Holdfast does not support this type of MFA method${absent ? `: ${absent.instead}` : ''}`,
+      );
+    }
+    await home.write('/sys/import/mfa-method', {
+      id,
+      method_name: name,
+      ...totpSettingsOf(totp),
+      issuer: totp.issuer,
+      key_size: totp.keyBytes,
+      qr_size: totp.qrPixels,
+      max_validation_attempts: totp.attemptsMax,
+      enable_self_enrollment: totp.selfEnrollment,
+    });
+  });
+}
+
+async function convertEnforcement(item: Item): Promise<void> {
+  const enforcement = messageOf(ENFORCEMENT, item.value);
+  const home = identityIn(item, enforcement.namespace);
+  const path = `mfa/login-enforcement/${enforcement.name}`;
+  await home?.part(path, () => writeEnforcement(home, path, enforcement));
+}
+
+/** It arrives even when its methods are excluded, and then refuses the logins that it covers. */
+async function writeEnforcement(
+  item: Item,
+  path: string,
+  stored: Decoded<typeof ENFORCEMENT>,
+): Promise<void> {
+  const { tx } = item;
+  const { id, name, methodIds, accessors, types, groupIds, entityIds } = stored;
+  if (await enforcementByName(tx, name)) throw new Unconvertible('two login enforcements have this name');
+  if (
+    [...entityIds, ...groupIds].some(
+      (one) => (namespaceSuffixOf(one) ?? 'root') !== namespaceId(tx.namespace),
+    )
+  )
+    throw new Unconvertible(
+      'it names an entity or a group of another namespace, which it would not cover in Holdfast',
+    );
+  if (types.includes('plugin'))
+    throw new Unconvertible(
+      'it covers the auth method type "plugin"; name the accessors of those mounts instead',
+    );
+  for (const methodId of methodIds) {
+    if ((await usableMethod(tx, methodId)) === undefined)
+      item.note(
+        path,
+        `its method ${methodId} is not restored; users without another of its methods cannot log in`,
+      );
+  }
+  const covered = [
+    ...entityIds.map((one) => `entity/id/${one}`),
+    ...groupIds.map((one) => `group/id/${one}`),
+  ];
+  for (const excluded of covered.filter((one) => item.isExcluded(one)))
+    item.note(path, `it no longer covers the users of the excluded identity/${excluded}`);
+  await item.useFeature('login-mfa');
+  await putEnforcement(tx, {
+    id,
+    name,
+    methodIds,
+    accessors,
+    types: types.map(currentType),
+    groupIds,
+    entityIds,
+  });
+}

@@ -1,0 +1,76 @@
+/** The rows of the source's mount tables. A table is one compressed entry, or in OpenBao a folder with an entry for each row. */
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import type { MountTable } from '../../../model/mounts/table.ts';
+import { decompress } from '../../source/compression.ts';
+import type { SourceStorage } from '../../source/storage.ts';
+import { jsonOf, Stored } from '../../source/stored.ts';
+
+export type MountRow = {
+  readonly table: MountTable;
+  /** By its current name. */
+  readonly type: string;
+  /** '' in old rows. */
+  readonly namespaceId: string;
+  readonly stored: Stored;
+};
+
+export const TABLE_KEYS: ReadonlyMap<string, MountTable> = new Map([
+  ['core/mounts', 'mounts'],
+  ['core/local-mounts', 'mounts'],
+  ['core/auth', 'auth'],
+  ['core/local-auth', 'auth'],
+]);
+
+const RENAMED: ReadonlyMap<string, string> = new Map([
+  ['generic', 'kv'],
+  ['aws-ec2', 'aws'],
+  ['ns_system', 'system'],
+  ['ns_identity', 'identity'],
+  ['ns_token', 'token'],
+  ['ns_cubbyhole', 'cubbyhole'],
+]);
+
+export function currentType(type: string): string {
+  return RENAMED.get(type) ?? type;
+}
+
+export async function readMountRows(
+  env: Env,
+  source: SourceStorage,
+  prefix: string,
+): Promise<readonly MountRow[]> {
+  const rows: MountRow[] = [];
+  for (const [key, table] of TABLE_KEYS) {
+    const whole = await source.get(prefix + key);
+    for (const stored of await (whole
+      ? rowsOfTable(env, whole)
+      : rowsOfFolder(env, source, `${prefix + key}/`))) {
+      const [type, plugin] = [stored.text('type'), stored.object('config').text('plugin_name')];
+      rows.push({
+        table,
+        // Before Vault 1.0, the built-in plugins were mounted like external ones.
+        type: currentType(type === 'plugin' ? plugin : type),
+        namespaceId: stored.text('namespace_id'),
+        stored,
+      });
+    }
+  }
+  return rows;
+}
+
+/** The audit tables have this form too. */
+export async function rowsOfTable(env: Env, value: Bytes): Promise<readonly Stored[]> {
+  const rows = new Stored(jsonOf(await decompress(env, value))).objects('entries');
+  // Apart from the table, so that a message names a field without the number of its row.
+  return rows.map((row) => new Stored(row.rest()));
+}
+
+async function rowsOfFolder(env: Env, source: SourceStorage, folder: string): Promise<readonly Stored[]> {
+  const rows: Stored[] = [];
+  for (const name of await source.list(folder)) {
+    const value = await source.get(folder + name);
+    if (value !== undefined) rows.push(new Stored(jsonOf(await decompress(env, value))));
+  }
+  return rows;
+}

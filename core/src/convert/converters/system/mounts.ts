@@ -1,0 +1,190 @@
+/** The mounts of one namespace. They keep their accessors, which aliases and policy templates name. */
+import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, absentAt } from '@holdfast/api/absent';
+import { BACKENDS } from '../../../backends/backends.ts';
+import { isUuid } from '../../../base/ids.ts';
+import { BUILTIN_TYPES, type BuiltinType, parseBuiltinUuid } from '../../../base/namespace.ts';
+import { builtinMount, newRootMount } from '../../../model/mounts/builtin.ts';
+import { backendAt, CORE_PLUGIN_VERSION, SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { checkMountPath, quoted } from '../../../model/mounts/mount-path.ts';
+import { writingOf } from '../../../model/mounts/stored-table.ts';
+import {
+  DEFAULT_CONFIG,
+  mountByAccessorInCluster,
+  mountByUuid,
+  mountInTheWay,
+  storeMount,
+} from '../../../model/mounts/table.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Converter, Item, Reporter, SourceMount, SourceNamespace } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { mountConfigOf } from './mount-config.ts';
+import type { MountRow } from './mount-rows.ts';
+
+/** In the root namespace, from which all paths count. */
+export type TablesCall = Reporter &
+  Pick<Item, 'source' | 'tx' | 'env' | 'useFeature'> & {
+    converterOf(entry: MountEntry): Converter | undefined;
+  };
+
+type Place = Omit<SourceNamespace, 'mounts'>;
+
+export const PLUGIN_CATALOG = 'core/plugin-catalog/';
+
+export async function convertMounts(
+  call: TablesCall,
+  place: Place,
+  rows: readonly MountRow[],
+): Promise<SourceNamespace> {
+  const mounts: SourceMount[] = [];
+  const others = new Set(rows);
+  for (const type of BUILTIN_TYPES) {
+    const row = rows.find((one) => one.type === type);
+    if (row !== undefined) others.delete(row);
+    mounts.push(await convertBuiltin(call, place, type, row));
+  }
+  for (const row of others) mounts.push(await convertMount(call, place, row));
+  return { namespace: place.namespace, prefix: place.prefix, mounts };
+}
+
+/** A namespace cannot do without it, so it cannot be excluded. Vault also creates one that is missing. */
+async function convertBuiltin(
+  call: TablesCall,
+  place: Place,
+  type: BuiltinType,
+  row: MountRow | undefined,
+): Promise<SourceMount> {
+  const own = place.namespace ? builtinMount(place.namespace, type) : newRootMount(call.env, type);
+  const theirs = row ? tuned(call, untuned(place, row), row) : own;
+  // Vault adds the headers that a built-in mount needs whenever it loads the table.
+  const headers = new Set([
+    ...own.config.passthroughRequestHeaders,
+    ...theirs.config.passthroughRequestHeaders,
+  ]);
+  const entry: MountEntry = {
+    ...own,
+    uuid: place.namespace ? own.uuid : checkedUuid(theirs.uuid),
+    local: type === 'cubbyhole' && place.namespace === undefined,
+    accessor: theirs.accessor,
+    description: theirs.description,
+    config: { ...theirs.config, passthroughRequestHeaders: [...headers] },
+  };
+  await store(call, entry);
+  const prefix = type === 'system' || type === 'token' ? place.prefix : prefixOf(place, theirs);
+  return { entry, prefix, backendAwareUuid: '', converter: call.converterOf(entry) };
+}
+
+async function convertMount(call: TablesCall, place: Place, row: MountRow): Promise<SourceMount> {
+  const { stored } = row;
+  let entry = untuned(place, row);
+  const path = mountRequestPath(entry);
+  const prefix = prefixOf(place, entry);
+  const leftOut = {
+    entry,
+    prefix,
+    backendAwareUuid: stored.text('backend_aware_uuid'),
+    converter: undefined,
+  };
+  // Every Vault 2.0 has this mount.
+  if (entry.type === 'agent_registry' && (await call.source.list(prefix)).length === 0) return leftOut;
+  if (stored.flag('tainted') && stored.text('mount_state') === 'unmounting') {
+    call.note(path, 'the mount was being disabled, and is not restored');
+    return leftOut;
+  }
+  const isConverted = await call.part(path, async () => {
+    // Without a state the flag may also mean a move, whose data must not be dropped.
+    if (stored.flag('tainted'))
+      throw new Unconvertible(
+        'the mount was being disabled or moved; take a snapshot after that has finished',
+      );
+    await checkSupported(call, entry, row);
+    checkMountPath(entry.path);
+    entry = { ...tuned(call, entry, row), uuid: checkedUuid(entry.uuid) };
+    await store(call, entry);
+  });
+  return isConverted ? { ...leftOut, entry, converter: call.converterOf(entry) } : leftOut;
+}
+
+function untuned({ namespace }: Place, { table, type, stored }: MountRow): MountEntry {
+  return {
+    table,
+    ...(namespace && { namespace }),
+    path: stored.text('path'),
+    type,
+    description: stored.text('description'),
+    uuid: stored.text('uuid'),
+    accessor: stored.text('accessor'),
+    local: stored.flag('local'),
+    sealWrap: stored.flag('seal_wrap'),
+    externalEntropyAccess: stored.flag('external_entropy_access'),
+    options: stored.has('options') ? stored.pairs('options') : null,
+    config: DEFAULT_CONFIG,
+    runningVersion: backendAt(BACKENDS, { table, type })?.version ?? CORE_PLUGIN_VERSION,
+  };
+}
+
+/** Takes the rest of the row. */
+function tuned(call: TablesCall, entry: MountEntry, { stored }: MountRow): MountEntry {
+  const config = mountConfigOf(stored.object('config'), (text) => call.note(mountRequestPath(entry), text));
+  stored
+    .ignore(
+      'table',
+      'backend_aware_uuid',
+      'mount_state',
+      'plugin_version',
+      'running_plugin_version',
+      'running_sha256',
+    )
+    .mustBeTaken();
+  return { ...entry, config };
+}
+
+function prefixOf({ prefix }: Place, { table, uuid }: MountEntry): string {
+  return `${prefix}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;
+}
+
+async function checkSupported(call: TablesCall, entry: MountEntry, row: MountRow): Promise<void> {
+  const { table, type } = entry;
+  if (await isExternal(call, row))
+    throw new Unconvertible(
+      `the mount runs the external plugin ${quoted(type)}, whose storage Holdfast cannot read`,
+    );
+  if (call.converterOf(entry) !== undefined && !SINGLETON_TYPES.has(type)) return;
+  const absent = absentAt(table === 'auth' ? ABSENT_AUTH_METHODS : ABSENT_ENGINES, type, '/');
+  const kind = table === 'auth' ? 'auth method' : 'secrets engine';
+  throw new Unconvertible(
+    `Holdfast does not support the ${kind} ${quoted(type)}${absent ? `: ${absent.instead}` : ''}`,
+  );
+}
+
+/** A plugin that is registered without a version, or is pinned, replaces the built-in one with its name. */
+async function isExternal({ source }: TablesCall, { table, type, stored }: MountRow): Promise<boolean> {
+  const version = stored.text('plugin_version');
+  if (stored.text('running_sha256') !== '' || (version !== '' && !version.includes('+builtin'))) return true;
+  const typed = `${table === 'auth' ? 'auth' : 'secret'}/${type}`;
+  for (const key of [typed, `pinned/${typed}`, type]) {
+    if ((await source.get(PLUGIN_CATALOG + key)) !== undefined) return true;
+  }
+  return false;
+}
+
+/** A UUID names the storage of a mount, and a derived one that of a namespace. */
+function checkedUuid(uuid: string): string {
+  if (isUuid(uuid) && parseBuiltinUuid(uuid) === undefined) return uuid;
+  throw new Unconvertible('the UUID of the mount is malformed');
+}
+
+async function store({ tx, env }: TablesCall, entry: MountEntry): Promise<void> {
+  const { table, uuid, accessor, namespace, path } = entry;
+  if (!/^[\w.-]+$/.test(accessor)) throw new Unconvertible('the accessor of the mount is malformed');
+  const rival =
+    (await mountByAccessorInCluster(tx, accessor)) ??
+    (await mountByUuid(tx, { table, local: false }, uuid)) ??
+    (await mountByUuid(tx, { table, local: true }, uuid)) ??
+    (await mountInTheWay(inNamespace(tx, namespace), entry, path));
+  if (rival !== undefined)
+    throw new Unconvertible(
+      `its path, UUID or accessor conflicts with the mount ${quoted(mountRequestPath(rival))}`,
+    );
+  await storeMount(tx, entry, writingOf({ env, isAlone: true }));
+}

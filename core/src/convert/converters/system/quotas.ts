@@ -1,0 +1,65 @@
+/** Rate limits. The root namespace stores them all, also those for other namespaces. */
+import { namespacePath } from '../../../base/namespace.ts';
+import { pathInNamespace } from '../../../model/mounts/mount.ts';
+import { quotaConfig } from '../../../model/mounts/quotas.ts';
+import type { Item, Section } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { jsonOf } from '../../source/stored.ts';
+
+/** Until it is true, the default exempt paths apply instead of the stored ones. */
+const HAS_EXEMPT_PATHS = 'sys/quotas/default_rate_limit_exempt_paths_toggle';
+
+export const QUOTA_SECTIONS: readonly Section[] = [
+  { entries: 'sys/quotas/config', path: () => 'quotas/config', convert: convertConfig },
+  { entries: HAS_EXEMPT_PATHS, skip: 'it is read with the quota configuration' },
+  { entries: 'sys/quotas/rate-limit/', path: pathOf, convert: convertRateLimit },
+];
+
+function pathOf(name: string): string {
+  return `quotas/rate-limit/${name}`;
+}
+
+async function convertConfig(item: Item): Promise<void> {
+  const stored = item.stored();
+  const toggle = await item.source.get(HAS_EXEMPT_PATHS);
+  const [paths, absolute] = [
+    stored.texts('rate_limit_exempt_paths'),
+    stored.texts('absolute_rate_limit_exempt_paths'),
+  ];
+  if ([...paths, ...absolute].some((path) => path.startsWith('!')))
+    throw new Unconvertible('Holdfast does not support exceptions ("!") among the exempt paths');
+  await item.write('quotas/config', {
+    ...stored.rest(),
+    rate_limit_exempt_paths:
+      toggle && jsonOf(toggle) === true ? paths : (await quotaConfig(item.tx)).exemptPaths,
+    absolute_rate_limit_exempt_paths: absolute,
+  });
+}
+
+async function convertRateLimit(item: Item): Promise<void> {
+  const stored = item.stored().ignore('id', 'type', 'name');
+  const [namespace, mount] = [stored.text('namespace_path').replace(/^root$/, ''), stored.text('mount_path')];
+  const path = namespace + mount + stored.text('path_suffix');
+  const body = {
+    path,
+    // A global quota covers every namespace, whatever it says.
+    inheritable: stored.flag('inheritable') || path === '',
+    interval: stored.seconds('interval'),
+    block_interval: stored.seconds('block_interval'),
+    ...stored.rest(),
+  };
+  // A remount leaves the former path in the stored quota, so the source loses such a limit at its next start too.
+  if (!arrives(item, namespace, mount))
+    return item.note(
+      pathOf(item.name),
+      `not restored: it limits ${namespace + mount}, which was moved or is not restored`,
+    );
+  await item.write(pathOf(item.name), body);
+}
+
+function arrives(item: Item, namespace: string, mount: string): boolean {
+  const mounts = item.namespaces().find((one) => namespacePath(one.namespace) === namespace)?.mounts ?? [];
+  return mounts.some(
+    ({ entry, converter }) => converter && (mount === '' || pathInNamespace(entry) === mount),
+  );
+}

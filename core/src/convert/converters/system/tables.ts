@@ -1,0 +1,42 @@
+/** The namespaces and mounts of the source. They are one item, which runs before all converters. */
+import { namespaceId } from '../../../base/namespace.ts';
+import type { SourceNamespace } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { readMountRows } from './mount-rows.ts';
+import { convertMounts, type TablesCall } from './mounts.ts';
+import { childrenOf, convertNamespace, descendantsOf, type NamespaceRow } from './namespaces.ts';
+
+export type Tables = {
+  /** Parents first. */
+  readonly namespaces: readonly SourceNamespace[];
+  /** The source prefixes of the namespaces that are excluded, blocked or half deleted. */
+  readonly leftOut: readonly string[];
+};
+
+export async function convertTables(call: TablesCall): Promise<Tables> {
+  const { env, source } = call;
+  // On storage without transactions, early versions of OpenBao keep the mounts of all namespaces in the tables of the root.
+  const inRoot = Map.groupBy(await readMountRows(env, source, ''), (row) => row.namespaceId || 'root');
+  const root = { namespace: undefined, prefix: '' };
+  const namespaces: SourceNamespace[] = [await convertMounts(call, root, inRoot.get('root') ?? [])];
+  const leftOut: NamespaceRow[] = [];
+  for (const parent of namespaces) {
+    for (const child of await childrenOf(source, parent.prefix)) {
+      const rows = await convertNamespace(call, parent, child);
+      if (rows === undefined) leftOut.push(child, ...(await descendantsOf(source, child)));
+      else
+        namespaces.push(
+          await convertMounts(call, child, rows.length > 0 ? rows : (inRoot.get(child.namespace.id) ?? [])),
+        );
+    }
+  }
+  for (const { namespace } of [...namespaces, ...leftOut]) inRoot.delete(namespaceId(namespace));
+  for (const id of inRoot.keys()) {
+    await call.part(`sys/namespaces/${id}`, async () => {
+      throw new Unconvertible(
+        'the mount table names a namespace with this ID, which is not listed; for Vault Enterprise use "operator import"',
+      );
+    });
+  }
+  return { namespaces, leftOut: leftOut.map(({ prefix }) => prefix) };
+}
