@@ -2,7 +2,7 @@
  * Opens a received snapshot with its unseal key or its auto seal. The barrier authenticates each entry alone. The sealed checksums
  * also show that none was removed or replaced by an older one, so they are verified before anything is read.
  */
-import { type Bytes, sameValue } from '../../base/bytes.ts';
+import { type Bytes, textIn } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
@@ -53,7 +53,7 @@ export async function openSource(env: Env, snapshot: SourceSnapshot, keys: Sourc
     ? byUnsealKey(env, snapshot, keys)
     : await byAutoSeal(env, snapshot, keys);
   try {
-    if (snapshot.kind === 'raft' && !sameValue(await unwrap(blobOf(SEALED_SUMS, sealedSums)), sums))
+    if (snapshot.kind === 'raft' && !hasSameLines(await unwrap(blobOf(SEALED_SUMS, sealedSums)), sums))
       throw badRequest(
         `the snapshot was modified, or taken during a rekey or seal migration: ${SEALED_SUMS} does not match its checksums`,
       );
@@ -68,6 +68,12 @@ export async function openSource(env: Env, snapshot: SourceSnapshot, keys: Sourc
     keyring.wipe();
     throw error;
   }
+}
+
+/** Vault writes the two lists of checksums separately, each in a random order. */
+function hasSameLines(unsealed: Bytes | undefined, sums: Bytes): boolean {
+  const [one, other] = [unsealed, sums].map((bytes) => bytes && textIn(bytes)?.split('\n').sort().join('\n'));
+  return one !== undefined && one === other;
 }
 
 function byUnsealKey(

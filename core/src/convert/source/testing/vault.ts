@@ -101,10 +101,14 @@ export class TestVault {
     const { state, summary, seal } = await this.archive(bulk);
     const { index, term } = summary();
     const bytes = [...this.raw].reduce((sum, [key, value]) => sum + key.length + (value?.length ?? 0), 0);
-    const [takenAt, sums] = [this.#env.clock.now(), utf8(`the checksums at index ${index}`)];
+    const [takenAt, sums] = [this.#env.clock.now(), [`${index}  meta.json\n`, `${index}  state.bin\n`]];
     return {
       foreign: async () => ({ kind: 'raft', bytes, index, term, takenAt }),
-      read: async (take) => ({ taken: await take(state), sums, sealedSums: seal(sums) }),
+      read: async (take) => ({
+        taken: await take(state),
+        sums: utf8(sums.join('')),
+        sealedSums: seal(utf8(sums.toReversed().join(''))),
+      }),
     };
   }
 
