@@ -1,5 +1,5 @@
 /** moto, a stand-in for AWS, on loopback. */
-import type { TestContext } from 'node:test';
+
 import type { AwsKeys, AwsParameters, AwsService } from '@holdfast/core/base/aws';
 import { createScope } from '@holdfast/core/base/scope';
 import { callAws } from '@holdfast/server/outside/aws/call';
@@ -7,6 +7,7 @@ import type { AnyJson } from '../../tools/cluster/api.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { needMoto } from '../../tools/need.ts';
 import { Daemon } from './platforms/daemon.ts';
+import type { Cleanup } from './site.ts';
 
 export type Moto = {
   readonly endpoint: string;
@@ -24,7 +25,7 @@ export const ALLOW_ALL = JSON.stringify({
 });
 
 /** It ends with the test. */
-export async function startMoto(t: TestContext): Promise<Moto> {
+export async function startMoto(t: Cleanup): Promise<Moto> {
   const port = await freePort();
   const endpoint = `http://127.0.0.1:${port}`;
   const variables = [`PYTHONPATH=${needMoto()}`, 'MOTO_EC2_LOAD_DEFAULT_AMIS=false'];

@@ -27,7 +27,10 @@ export async function startSource(t: Cleanup, name: SourceName, options: SiteOpt
       ui: false,
       dataFolder,
       ...(options.storage === undefined && { storageConfig: 'performance_multiplier = 1' }),
-      launch: { program: programOf(name), env: { CHECKPOINT_DISABLE: '1' } },
+      launch: {
+        program: programOf(name),
+        env: { CHECKPOINT_DISABLE: '1', AWS_EC2_METADATA_DISABLED: 'true' },
+      },
       ...options,
       extraConfig: `${audit}\n${options.extraConfig ?? ''}`,
     });

@@ -77,6 +77,13 @@ async function nextDate({ env, instance }: Mount, cron: string, after: number): 
   const gaps = instance.memory(GAPS);
   const gap = gaps.get(cron);
   if (gap !== undefined && gap.after <= after && after < gap.date) return gap.date;
+  const date = await cronDate(env, cron, after);
+  gaps.set(cron, { after, date });
+  return date;
+}
+
+/** The first date after `after`. Refusal 400 for a mistake. */
+export async function cronDate(env: World['env'], cron: string, after: number): Promise<number> {
   const [, timezone, pattern = ''] = /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(cron) ?? [];
   // The library reads a text with a colon as a single date.
   const date =
@@ -84,6 +91,5 @@ async function nextDate({ env, instance }: Mount, cron: string, after: number): 
       ? 'it needs five fields, such as "0 3 * * SAT"'
       : await env.libraries.nextCronDate(pattern, timezone, after);
   if (typeof date === 'string') throw badRequest(`could not parse rotation_schedule: ${date}`);
-  gaps.set(cron, { after, date });
   return date;
 }

@@ -108,15 +108,24 @@ export type Section =
   /** `skip` says why they need no conversion of their own: other items read them, or they are an index or a cache. */
   | { readonly entries: string; readonly skip: string };
 
+export type SourceLease = {
+  readonly id: string;
+  readonly internal: Stored;
+  /** Of the response that gave the secret. */
+  readonly data: Json;
+  /** ms since 1970. The lease of a dead token has expired. */
+  readonly issueTime: number;
+  readonly expireTime: number;
+  /** Holdfast's ID of its service token, or the text of its batch token; '' for a dead token. */
+  readonly holder: string;
+};
+
 /** One for each type of mount. */
 export type Converter = {
   /** Each after those that it refers to. */
   readonly sections: (mount: SourceMount) => readonly Section[];
   /** Secrets engines: Holdfast's form of a lease's `internal_data`. Undefined: Holdfast keeps no lease for such a secret. */
-  readonly lease?: (
-    item: Item,
-    lease: { readonly id: string; readonly internal: Stored; readonly data: Json },
-  ) => Promise<Json | undefined>;
+  readonly lease?: (item: Item, lease: SourceLease) => Promise<Json | undefined>;
   /** Auth methods: the `internal` with which Holdfast renews a token, from the `internal_data` of its login. */
   readonly login?: (
     item: Item,

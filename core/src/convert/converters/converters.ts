@@ -2,6 +2,13 @@
 
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import type { Converter } from '../contract/converter.ts';
+import { awsEngineConverter } from './engines/aws.ts';
+import { databaseConverter } from './engines/database.ts';
+import { ldapEngineConverter } from './engines/ldap.ts';
+import { pkiConverter } from './engines/pki/converter.ts';
+import { sshConverter } from './engines/ssh.ts';
+import { totpConverter } from './engines/totp.ts';
+import { transitConverter } from './engines/transit.ts';
 import { identityConverter } from './identity/identity.ts';
 import { systemConverter } from './system/system.ts';
 import { tokenConverter } from './tokens/converter.ts';
@@ -14,7 +21,16 @@ const BUILT_IN: Readonly<Record<string, Converter>> = {
   cubbyhole: cubbyholeConverter,
 };
 
-const ENGINES: Readonly<Record<string, Converter>> = {};
+const ENGINES: Readonly<Record<string, Converter>> = {
+  aws: awsEngineConverter,
+  database: databaseConverter,
+  ldap: ldapEngineConverter,
+  openldap: ldapEngineConverter,
+  pki: pkiConverter,
+  ssh: sshConverter,
+  totp: totpConverter,
+  transit: transitConverter,
+};
 
 const AUTH_METHODS: Readonly<Record<string, Converter>> = {};
 

@@ -22,5 +22,5 @@ test('a document in format 3 is read back, and a reader of plain JSON fails on i
 });
 
 test('a document in a newer format is refused by name', () => {
-  assert.throws(() => parseJsonEntry(utf8('format 4\n{}')), /format 4 by a newer version/);
+  assert.throws(() => parseJsonEntry(utf8('format 5\n{}')), /format 5 by a newer version/);
 });

@@ -9,9 +9,9 @@ import { Refusal } from '../../base/refusal.ts';
 import type { ReadTx, Tx } from './store.ts';
 
 /** The oldest data format whose programs obey all of a document. Formats 1 and 2 store plain JSON. */
-export type DocumentFormat = 2 | 3;
+export type DocumentFormat = 2 | 3 | 4;
 
-const FORMAT_NEWEST = 3;
+const FORMAT_NEWEST = 4;
 const FORMAT_LINE = /^format (\d+)\n/;
 
 /** The document at `key`, or undefined. Its shape is what this program wrote there: the barrier authenticates it. */
@@ -25,7 +25,7 @@ export function getFrozenJson<T>(tx: ReadTx, key: string): Promise<T | undefined
   return tx.parsed(key, parseFrozen<T>);
 }
 
-/** Stores `document` at `key`. Give format 3 only while the document uses something that format 2 would ignore. */
+/** Stores `document` at `key`. Give a newer format only while the document uses something that the older ones would ignore. */
 export function putJson(tx: Tx, key: string, document: unknown, format: DocumentFormat = 2): void {
   tx.put(key, utf8((format === 2 ? '' : `format ${format}\n`) + JSON.stringify(document)));
 }

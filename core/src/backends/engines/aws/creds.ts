@@ -23,6 +23,12 @@ function generating(ofLegacyRole: string) {
       const role = await getRole(view, fields.name);
       if (role === undefined) throw badRequest(`Role ${JSON.stringify(fields.name)} not found`);
       const type = role.types.length > 1 ? ofLegacyRole : String(role.types[0]);
+      if (role.hasOnePath && (type === 'iam_user') !== (ofLegacyRole === 'iam_user')) {
+        const path = type === 'iam_user' ? 'sts' : 'creds';
+        throw badRequest(
+          `attempted to retrieve ${type} credentials through the ${path} path; this is not allowed for legacy roles`,
+        );
+      }
       if (fields.role_arn && type !== 'assumed_role')
         throw badRequest("cannot supply role_arn when credential_type isn't assumed_role");
       const mistake = mfaMistakeOf(role, type);

@@ -26,7 +26,7 @@ import { ROLES } from './role.ts';
 export const SEARCH = 'search/iam';
 
 /** Stands for a role that the failover lost too. */
-const UNKNOWN_ROLE = '-';
+export const UNKNOWN_ROLE = '-';
 const REFUSED_PAUSE_MS = 3_600_000;
 
 /** `limits` are kept for leases that no request stands behind. */

@@ -1,19 +1,25 @@
 /** A role as it is stored, and the rules that it has to meet. */
 import type { Fields } from '@holdfast/api';
 import { AWS_CREDENTIAL_TYPES, type awsRole } from '@holdfast/api/endpoints/aws';
-import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
-import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
 /** With the names of the API; durations are in ms. A field that was never given is absent. */
 export type Role = Partial<Omit<Fields<typeof awsRole>, 'name' | 'credential_type' | 'policy' | 'arn'>> & {
   /** One, except for a role with the deprecated `policy`. */
   readonly types: readonly string[];
+  /** A converted legacy role, until it is written: only creds/ gives its users, and only sts/ its sessions. */
+  readonly hasOnePath?: boolean;
 };
 
 export const ROLES = 'role/';
 
 export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
   return getFrozenJson(view, ROLES + name);
+}
+
+export function putRole(view: Tx, name: string, role: Role): void {
+  putJson(view, ROLES + name, role, role.hasOnePath ? 4 : 2);
 }
 
 /** What is wrong with it, in Vault's words where Vault has the rule. */

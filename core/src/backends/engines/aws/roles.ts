@@ -6,12 +6,11 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
-import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import { checkName, checkSize } from './entry.ts';
 import { prepareSearch } from './lost-users.ts';
 import { compactPolicy } from './policies.ts';
-import { getRole, mfaMistakeOf, mistakesOf, ROLES, type Role } from './role.ts';
+import { getRole, mfaMistakeOf, mistakesOf, putRole, ROLES, type Role } from './role.ts';
 
 type Call = Context<typeof awsRole>;
 
@@ -38,7 +37,7 @@ async function update(call: Call): Promise<Response> {
   checkDuration('default_sts_ttl', fields.default_sts_ttl ?? 0);
   checkDuration('max_sts_ttl', fields.max_sts_ttl ?? 0);
   const legacy = legacyRole(fields);
-  const role: Role = {
+  const { hasOnePath: _ended, ...role }: Role = {
     types: [],
     ...(legacy ?? (await getRole(view, name))),
     ...Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)),
@@ -52,7 +51,7 @@ async function update(call: Call): Promise<Response> {
   const mistakes = mistakesOf(role);
   if (mistakes.length > 0)
     throw badRequest(`error(s) validating supplied role data: ${JSON.stringify(errorList(mistakes))}`);
-  putJson(view, ROLES + name, role);
+  putRole(view, name, role);
   if (role.types.includes('iam_user'))
     await prepareSearch(view, env, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs });
   return warned(

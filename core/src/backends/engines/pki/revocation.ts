@@ -80,10 +80,14 @@ export async function revocationOf(
   };
 }
 
-export async function recordRevocation(place: Place, serial: string, revocation: Revocation): Promise<void> {
-  const { view } = place;
+export function putRevocation(view: Place['view'], serial: string, revocation: Revocation): void {
   putJson(view, REVOKED_PREFIX + serial, revocation);
   view.put(listedKey(serial, revocation), EMPTY);
+}
+
+export async function recordRevocation(place: Place, serial: string, revocation: Revocation): Promise<void> {
+  const { view } = place;
+  putRevocation(view, serial, revocation);
   if (!(await crlConfig.get(view)).auto_rebuild) outdateLists(place);
   if (!(await hasUnified(view))) return;
   report(view, { kind: 'revoked', serial, ...revocation });

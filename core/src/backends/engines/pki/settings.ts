@@ -10,7 +10,7 @@ import type { Json, Response } from '../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
-type Declared = Readonly<Record<string, Field>>;
+export type Declared = Readonly<Record<string, Field>>;
 
 /** The context of a handler that serves all paths of an endpoint. */
 export type Call<Paths extends readonly Endpoint[]> = Context<Paths[number]>;
@@ -91,15 +91,18 @@ export function configAt<D extends Declared>(
     // An entry may be older than a setting.
     return { ...defaults, ...(await getFrozenJson<Settings<D>>(view, key)) };
   };
+  const put = (view: Context['view'], settings: Settings<D>): void =>
+    putJson(view, key, settings, needsFormat3(settings) ? 3 : 2);
   return {
     get,
+    put,
     read: async ({ view }: Pick<Context, 'view'>): Promise<Response> => ({
       data: shownSettings(declared, await get(view)),
     }),
     /** Stores the values of the request. A refusal after it ends the transaction, so checks may follow. */
     async change(call: Pick<Context, 'view' | 'given'> & { readonly fields: Json }): Promise<Settings<D>> {
       const settings = withGiven(declared, await get(call.view), call);
-      putJson(call.view, key, settings, needsFormat3(settings) ? 3 : 2);
+      put(call.view, settings);
       return settings;
     },
   };

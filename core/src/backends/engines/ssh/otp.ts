@@ -103,7 +103,7 @@ export const revivedPassword: FindRevived = async ({ view, mount }, key, lost) =
   );
 };
 
-function entryOf(env: Env, password: string): string {
+export function entryOf(env: Env, password: string): string {
   return PASSWORDS + toHex(env.crypto.sha256(utf8(password)));
 }
 

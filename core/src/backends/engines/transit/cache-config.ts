@@ -7,13 +7,13 @@ import { userError } from './failure.ts';
 type Cache = { readonly size: number };
 
 const ENTRY = 'config/cache';
-const SIZE_MIN = 10;
+export const CACHE_SIZE_MIN = 10;
 
 export const cacheConfigRoute = route(transitCacheConfig, {
   read: async ({ view }) => ({ data: { size: (await getJson<Cache>(view, ENTRY))?.size ?? 0 } }),
   update: async ({ view, fields: { size } }) => {
-    if (size !== 0 && size < SIZE_MIN) {
-      throw userError(`size must be 0 or a value greater or equal to ${SIZE_MIN}`);
+    if (size !== 0 && size < CACHE_SIZE_MIN) {
+      throw userError(`size must be 0 or a value greater or equal to ${CACHE_SIZE_MIN}`);
     }
     putJson(view, ENTRY, { size } satisfies Cache);
     return { data: { size } };

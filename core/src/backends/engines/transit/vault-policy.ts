@@ -239,7 +239,8 @@ function entriesOf(policy: Json, archive: unknown): ReadonlyMap<number, Json> {
 
 function versionOf(env: Env, key: Key, entry: Json): KeyVersion {
   const secret = entry['key'];
-  const hmacKey = entry['hmac_key'] ?? (key.type === 'hmac' ? secret : undefined);
+  // An HMAC key may have an unrelated `hmac_key`, which Vault never uses.
+  const hmacKey = key.type === 'hmac' ? secret : entry['hmac_key'];
   const certificates = entry['certificate_chain'];
   const convergentVersion = whole(entry, 'convergent_version');
   return {

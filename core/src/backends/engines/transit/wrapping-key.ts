@@ -13,7 +13,7 @@ import { reaching } from '../../../model/logical/reach.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
-import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { internalError, userError } from './failure.ts';
 import { type Maker, privateHalf } from './make-version.ts';
 
@@ -36,7 +36,7 @@ export const wrappingKeyRoute = route(transitWrappingKey, {
     reach: async (known, world) => known ?? (await makeWrappingKey(world)),
     handle: async ({ view }, found) => {
       const known = await getWrappingKey(view);
-      if (known === undefined) putJson(view, ENTRY, found);
+      if (known === undefined) putWrappingKey(view, found);
       return { data: { public_key: pem('PUBLIC KEY', (known ?? found).publicKey) } };
     },
   }),
@@ -44,6 +44,10 @@ export const wrappingKeyRoute = route(transitWrappingKey, {
 
 export function getWrappingKey(view: ReadTx): Promise<WrappingKey | undefined> {
   return getJson<WrappingKey>(view, ENTRY);
+}
+
+export function putWrappingKey(view: Tx, key: WrappingKey): void {
+  putJson(view, ENTRY, key);
 }
 
 async function makeWrappingKey(maker: Maker): Promise<WrappingKey> {

@@ -39,10 +39,11 @@ export async function convertLease(item: Item): Promise<void> {
     );
   await engine.part(name.slice(pathInNamespace(mount.entry).length), async () => {
     const stored = new Stored(jsonOf(item.value));
-    const internal = await internalOf(engine, mount, stored);
+    const lease = await leaseOf(item, mount, stored);
+    const internal = await internalOf(engine, mount, stored, lease);
     if (internal === undefined)
-      return engine.note('', 'leases that have nothing to revoke are not converted');
-    putSecretLease(item.tx, await leaseOf(item, mount, stored, internal));
+      return engine.note('', 'leases whose secrets Holdfast does not revoke are not converted');
+    putSecretLease(item.tx, { ...lease, internal });
     stored.ignore('lease_id', 'token_type', 'login_role', 'version').mustBeTaken();
   });
 }
@@ -51,20 +52,24 @@ async function internalOf(
   engine: Item,
   { converter }: SourceMount,
   stored: Stored,
+  { issueTime, expireTime, tokenId, tokenExpireTime }: SecretLease,
 ): Promise<Json | undefined> {
   if (converter?.lease === undefined)
     throw new Unconvertible('Holdfast cannot revoke the secret of this lease');
   const data = stored.raw('data');
   const internal = stored.object('secret').object('internal_data').ignore('secret_type');
-  return converter.lease(engine, { id: engine.name, internal, data: isObject(data) ? data : {} });
+  const holder = tokenExpireTime === undefined ? tokenId : stored.text('client_token');
+  return converter.lease(engine, {
+    id: engine.name,
+    issueTime,
+    expireTime,
+    holder,
+    internal,
+    data: isObject(data) ? data : {},
+  });
 }
 
-async function leaseOf(
-  item: Item,
-  { entry }: SourceMount,
-  stored: Stored,
-  internal: Json,
-): Promise<SecretLease> {
+async function leaseOf(item: Item, { entry }: SourceMount, stored: Stored): Promise<SecretLease> {
   const { namespace } = entry;
   const secret = stored.object('secret').ignore('LeaseID', 'lease_id');
   const issueTime = stored.time('issue_time') ?? 0;
@@ -84,7 +89,7 @@ async function leaseOf(
     ttlMs: secret.ms('lease'),
     maxTtlMs: secret.ms('max_ttl'),
     renewable: secret.flag('renewable'),
-    internal,
+    internal: {},
   };
   const [token, revokeError] = [stored.text('client_token'), stored.text('revokeErr')];
   const hasExpired = item.hasPassed(lease.expireTime);

@@ -118,8 +118,18 @@ export const lendingDuty: Duty = {
     const account = await world.read((view) => getAccount(view, place));
     const loan = account?.kind === 'lent' ? account.loan : undefined;
     if (loan !== undefined && world.env.clock.now() < loan.maxTime) return loan.maxTime + FOLLOW_UP_MS;
-    if (account?.kind !== 'imported' || account.epoch !== currentEpoch(world))
+    if (account?.kind === 'imported' && account.epoch === '') await enterEpoch(world, place);
+    else if (account?.kind !== 'imported' || account.epoch !== currentEpoch(world))
       await makeReady(world, place, loan?.id);
     return undefined;
   },
 };
+
+/** An account from another server's snapshot counts as imported in the first epoch that serves it. */
+function enterEpoch(world: World, place: string): Promise<void> {
+  return world.write(async (view) => {
+    const account = await getAccount(view, place);
+    if (account?.kind === 'imported')
+      putJson(view, ACCOUNTS + place, { ...account, epoch: currentEpoch(world) });
+  });
+}

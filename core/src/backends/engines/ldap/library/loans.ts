@@ -72,13 +72,16 @@ async function shelfOf(
   return { set, shelf };
 }
 
+/** Of the text of a batch token, or the stored ID of a service token. That ID is keyed, so a chosen text cannot be guessed. */
+export function borrowerHash({ crypto }: Context['env'], token: string): string {
+  return toHex(crypto.sha256(utf8(token)).subarray(0, 20));
+}
+
 /** A request that a performance secondary has forwarded has no token text. */
 function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash' | 'namespaceId'> {
   assert(caller !== undefined, 'a library needs a token');
   const { tokenText, token } = caller;
-  // The stored ID of a service token is keyed, so a chosen token text cannot be guessed from this hash.
-  const tokenHash =
-    tokenText === '' ? '' : toHex(env.crypto.sha256(utf8(token.id || tokenText)).subarray(0, 20));
+  const tokenHash = tokenText === '' ? '' : borrowerHash(env, token.id || tokenText);
   return { entityId: token.entityId, tokenHash, namespaceId: namespaceId(token.namespace) };
 }
 

@@ -28,6 +28,10 @@ type ExternalKey = { readonly key: string; readonly directory: string; readonly 
 
 const PREFIX = 'acme/eab/';
 
+export function putExternalKey(view: Tx, id: string, external: ExternalKey): void {
+  putJson(view, PREFIX + id, external);
+}
+
 function shown(external: ExternalKey): Json {
   return {
     key_type: 'hs',
@@ -44,7 +48,7 @@ async function create({ view, env, fields }: Call<typeof pkiNewEab>): Promise<Re
     directory: directoryPath(fields),
     time: env.clock.now(),
   };
-  putJson(view, PREFIX + id, external);
+  putExternalKey(view, id, external);
   return { data: { id, key: external.key, ...shown(external) } };
 }
 

@@ -1,0 +1,20 @@
+/** The dynamic users of a source. Their names carry no mark, so an engine deletes one only while its entry exists. */
+
+import { setUserState, type UserId } from '../../../../backends/accounts/serials.ts';
+import type { Item } from '../../../contract/converter.ts';
+import { sha256Hex } from '../entries.ts';
+
+/**
+ * Gives the user of the lease or intent `id` that entry. Each has an epoch of its own: no counter is shared, and the engine asks the
+ * other system for renewals that came after the snapshot, as it does for the users of a former primary.
+ */
+export function adoptUser(item: Item, connection: string, id: string): UserId & { readonly isUnique: false } {
+  const user = { connection, epoch: `converted-${sha256Hex(item, id).slice(0, 32)}`, serial: 0 };
+  setUserState(item.view, user, 'leased');
+  return { ...user, isUnique: false };
+}
+
+/** For the lease of a user that nothing could revoke. */
+export function leaveUser(item: Item, path: string): undefined {
+  item.note(path, 'it is not converted, and neither are its leases; delete their users manually');
+}

@@ -1,0 +1,157 @@
+/** The AWS secrets engine. */
+
+import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.ts';
+import type { User } from '../../../backends/engines/aws/iam-user.ts';
+import { getLeaseTimes, lifeOf } from '../../../backends/engines/aws/lease-config.ts';
+import { SEARCH, UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
+import { getRole, mfaMistakeOf, putRole, type Role } from '../../../backends/engines/aws/role.ts';
+import {
+  STATIC_KEYS,
+  STATIC_ROLES,
+  type StaticKey,
+  type StaticRole,
+} from '../../../backends/engines/aws/static-role.ts';
+import { assert } from '../../../base/assert.ts';
+import { text } from '../../../base/bytes.ts';
+import { registerOrphanLease } from '../../../model/leases/register.ts';
+import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import type { TtlLimits } from '../../../model/tokens/ttl.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Converter, Item } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { rotationFields } from '../auth/rotation-fields.ts';
+import { type Intent, intentSection } from './accounts/intents.ts';
+import { adoptUser, leaveUser } from './accounts/users.ts';
+import { storedAt, written } from './entries.ts';
+
+export const awsEngineConverter: Converter = {
+  sections: () => [
+    written('config/root', 'config/root', (stored) => ({
+      ...rotationFields(stored),
+      identity_token_ttl: stored.seconds('identity_token_ttl'),
+      max_retries: stored.number('max_retries'),
+      ...stored.rest(),
+    })),
+    written('config/lease', 'config/lease', (stored) => ({
+      lease: `${stored.ms('Lease')}ms`,
+      lease_max: `${stored.ms('LeaseMax')}ms`,
+    })),
+    { entries: 'role/', path: (name) => `roles/${name}`, convert: convertRole },
+    { entries: 'policy/', path: (name) => `roles/${name}`, convert: convertPolicy },
+    { entries: 'static-roles/', path: (name) => `static-roles/${name}`, convert: convertStaticRole },
+    { entries: 'static-creds/', skip: 'read with its static role' },
+    intentSection({ user: convertUserIntent }),
+  ],
+  async lease(item, { id, internal, issueTime }) {
+    const name = internal.ignore('policy').text('username');
+    if (internal.flag('is_sts')) return {};
+    return userOf(item, id, { name, role: id.split('/').at(-2) ?? UNKNOWN_ROLE, createTime: issueTime });
+  },
+};
+
+/** Without its root configuration, the mount would act with the server's own credentials. */
+async function lacksAccount({ view, source }: Item): Promise<boolean> {
+  return (await findAccount(view)) === undefined && (await source.get('config/root')) !== undefined;
+}
+
+async function mustHaveAccount(item: Item): Promise<void> {
+  if (await lacksAccount(item))
+    throw new Unconvertible("without config/root it would use this server's own AWS credentials");
+}
+
+async function convertRole(item: Item): Promise<void> {
+  const stored = item.stored().ignore('version');
+  const types = stored.texts('credential_types');
+  const isLegacy = types.join() === 'iam_user,federation_token';
+  if (stored.text('invalid_data') !== '')
+    throw new Unconvertible('its legacy policy is neither an ARN nor JSON');
+  // The write checks the name and the type, and prepares the mount for IAM users.
+  await item.write(`roles/${item.name}`, { credential_type: isLegacy ? 'iam_user' : types.join() });
+  const given = <T>(names: readonly string[], read: (name: string) => T) =>
+    Object.fromEntries(names.filter((name) => stored.has(name)).map((name) => [name, read(name)]));
+  const role: Role = {
+    types,
+    ...given(
+      ['policy_document', 'user_path', 'permissions_boundary_arn', 'external_id', 'mfa_serial_number'],
+      (name) => stored.text(name),
+    ),
+    ...given(['policy_arns', 'role_arns', 'iam_groups'], (name) => stored.texts(name)),
+    ...given(['iam_tags', 'session_tags'], (name) => stored.pairs(name)),
+    ...given(['default_sts_ttl', 'max_sts_ttl'], (name) => stored.ms(name)),
+  };
+  await storeRole(item, role, stored.flag('prohibit_flexible_cred_path'));
+}
+
+/** A role from before Vault 0.11 is a bare ARN or policy document. */
+async function convertPolicy(item: Item): Promise<void> {
+  if ((await item.source.get(`role/${item.name}`)) !== undefined) return;
+  await item.write(`roles/${item.name}`, { policy: text(item.value) });
+  const role = await getRole(item.view, item.name);
+  assert(role !== undefined, 'a write stores the role');
+  await storeRole(item, role, true);
+}
+
+async function storeRole(item: Item, role: Role, hasOnePath: boolean): Promise<void> {
+  await mustHaveAccount(item);
+  const mistake = mfaMistakeOf(role, role.types[0]);
+  if (mistake !== undefined) item.note(`roles/${item.name}`, mistake);
+  putRole(item.view, item.name, { ...role, ...(hasOnePath && role.types.length === 1 && { hasOnePath }) });
+}
+
+async function convertStaticRole(item: Item): Promise<void> {
+  await mustHaveAccount(item);
+  const stored = item.stored().ignore('name');
+  const role: StaticRole = {
+    username: stored.text('username'),
+    userId: stored.text('id'),
+    periodMs: stored.ms('rotation_period'),
+    assumeRoleArn: stored.text('assume_role_arn'),
+    sessionName: stored.text('assume_role_session_name'),
+    externalId: stored.text('external_id'),
+    priorKeyIds: [],
+  };
+  putJson(item.view, STATIC_ROLES + item.name, role);
+  // The engine creates the first key of a role that has none.
+  const held = await storedAt(item, `static-creds/${item.name}`);
+  if (held === undefined) return;
+  // Without a stored date, Vault counts the period from its own start.
+  const expireTime = held.time('expiration') ?? item.takenAt + role.periodMs;
+  const key: StaticKey = {
+    keys: { accessKeyId: held.text('access_key'), secretAccessKey: held.text('secret_key') },
+    time: expireTime - role.periodMs,
+    expireTime,
+    epoch: '',
+  };
+  held.mustBeTaken();
+  putJson(item.view, STATIC_KEYS + item.name, key);
+}
+
+/** The source may have finished the user after the snapshot, so it ends when its lease would have, like one that a search finds. */
+async function convertUserIntent(item: Item, { data, time }: Intent): Promise<void> {
+  const { mount } = item;
+  const user = await userOf(item, item.name, {
+    name: data.text('UserName'),
+    role: UNKNOWN_ROLE,
+    createTime: time,
+  });
+  if (user === undefined) return;
+  const limits = await getJson<TtlLimits>(item.view, SEARCH);
+  const origin = {
+    path: `${mount.path}creds/${user.role}`,
+    mountPath: mountRequestPath(mount),
+    mountType: mount.type,
+    storage: mountPrefix(mount),
+  };
+  // A mount without limits has no role left that creates users.
+  const end = limits ? lifeOf(await getLeaseTimes(item.view), limits, time).expireTime : time;
+  registerOrphanLease(item.tx, item.env, { ...origin, internal: user }, end);
+}
+
+async function userOf(
+  item: Item,
+  id: string,
+  facts: Pick<User, 'name' | 'role' | 'createTime'>,
+): Promise<User | undefined> {
+  if (await lacksAccount(item)) return leaveUser(item, 'config/root');
+  return { ...adoptUser(item, CONNECTION, id), ...facts };
+}

@@ -1,0 +1,208 @@
+/** The database secrets engine. Statements arrive unchecked: one that Holdfast cannot fill fails when it runs. */
+import type { Field } from '@holdfast/api';
+import { CONNECTION_DETAILS } from '@holdfast/api/endpoints/database';
+import type { Task } from '../../../backends/accounts/agenda.ts';
+import { getPassword, putPassword } from '../../../backends/accounts/password.ts';
+import {
+  dialectOf,
+  getConnection,
+  needConnection,
+  putConnection,
+} from '../../../backends/engines/database/connection.ts';
+import {
+  type Credential,
+  changedCredential,
+  unsupportedCredential,
+} from '../../../backends/engines/database/credential.ts';
+import { PLUGINS } from '../../../backends/engines/database/plugins.ts';
+import {
+  accountOf,
+  getRole,
+  getStaticRole,
+  ROLES,
+  type Role,
+  STATIC_ROLES,
+  type StaticRole,
+} from '../../../backends/engines/database/role.ts';
+import { targetDigest } from '../../../backends/engines/database/session.ts';
+import type { User } from '../../../backends/engines/database/user.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Converter, Item, Section, SourceLease } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { jsonOf, Stored } from '../../source/stored.ts';
+import { rotationFields } from '../auth/rotation-fields.ts';
+import { type Intent, intentSection } from './accounts/intents.ts';
+import { convertStaticIntent, keepPending, rotationOf } from './accounts/passwords.ts';
+import { adoptUser, leaveUser } from './accounts/users.ts';
+
+const DETAILS: Readonly<Record<string, Field>> = CONNECTION_DETAILS;
+
+/** By their stored numbers. */
+const CREDENTIAL_TYPES = ['password', 'rsa_private_key', 'client_certificate'];
+
+export const databaseConverter: Converter = {
+  sections: () => [
+    { entries: 'config/', path: (name) => `config/${name}`, convert: convertConnection },
+    roleSection('role/', 'roles/', convertRole),
+    roleSection('static-role/', 'static-roles/', convertStaticRole),
+    intentSection({
+      rotateRootWALKey: convertRootIntent,
+      staticRotationKey: (item, { data }) => convertStaticIntent(item, data, (name) => ownerOf(item, name)),
+    }),
+  ],
+  lease: convertLease,
+};
+
+async function convertConnection(item: Item): Promise<void> {
+  const { view, name } = item;
+  const stored = item.stored().ignore('plugin_version', 'running_plugin_version');
+  const plugin = stored.text('plugin_name');
+  if (!Object.hasOwn(PLUGINS, plugin))
+    throw new Unconvertible(`Holdfast does not support the plugin ${plugin}`);
+  const details = stored.object('connection_details').rest();
+  await item.write(`config/${name}`, {
+    ...details,
+    ...rotationFields(stored),
+    plugin_name: plugin,
+    skip_static_role_import_rotation: stored.flag('skip_static_role_import_rotation'),
+    verify_connection: false,
+  });
+  putConnection(view, {
+    ...(await needConnection(view, name)),
+    shownDetails: Object.fromEntries(Object.entries(details).filter(([field]) => !DETAILS[field]?.sensitive)),
+    allowedRoles: stored.texts('allowed_roles'),
+    verifies: stored.flag('verify_connection'),
+    passwordPolicy: stored.text('password_policy'),
+    rotationStatements: stored.texts('root_credentials_rotate_statements'),
+  });
+}
+
+/** A role may outlast its connection, but stays behind with one that is excluded. */
+function roleSection(entries: string, path: string, convert: (item: Item) => Promise<void>): Section {
+  return {
+    entries,
+    async convert(item) {
+      const connection = new Stored(jsonOf(item.value)).text('db_name');
+      if (await isLeftOut(item, connection))
+        item.note(`config/${connection}`, 'it is not converted, and neither are its roles');
+      else await item.part(path + item.name, () => convert(item));
+    },
+  };
+}
+
+async function isLeftOut({ view, source }: Item, connection: string): Promise<boolean> {
+  return (
+    (await getConnection(view, connection)) === undefined &&
+    (await source.get(`config/${connection}`)) !== undefined
+  );
+}
+
+async function convertRole(item: Item): Promise<void> {
+  const stored = item.stored().ignore('name');
+  // The first versions misspelled two names.
+  const isFirstFormat = stored.has('statments');
+  const statements = stored.object(isFirstFormat ? 'statments' : 'statements');
+  const role: Role = {
+    name: item.name,
+    connection: stored.text('db_name'),
+    credential: credentialOf(item, stored),
+    creation: statementsOf(
+      statements,
+      'creation',
+      isFirstFormat ? 'creation_statments' : 'creation_statements',
+    ),
+    revocation: statementsOf(statements, 'revocation', 'revocation_statements').filter(Boolean),
+    renewal: statementsOf(statements, 'renewal', 'renew_statements'),
+    rollback: statementsOf(statements, 'rollback', 'rollback_statements'),
+    ttlMs: stored.ms('default_ttl'),
+    maxTtlMs: stored.ms('max_ttl'),
+  };
+  putJson(item.view, ROLES + item.name, role);
+}
+
+/** The list wins over the single text that preceded it. */
+function statementsOf(statements: Stored, name: string, formerName: string): readonly string[] {
+  const [list, former] = [statements.texts(name), statements.text(formerName)];
+  return list.length > 0 || former === '' ? list : [former];
+}
+
+function credentialOf({ env }: Item, stored: Stored): Credential {
+  const config = stored.object('credential_config');
+  const given = new Stored(stored.raw('credential_config') ?? {}).rest();
+  const credential = changedCredential(
+    env,
+    {
+      credential_type: CREDENTIAL_TYPES[stored.number('credential_type')] ?? 'unknown',
+      credential_config: Object.fromEntries(
+        Object.entries(given).map(([name, value]) => [name, String(value)]),
+      ),
+    },
+    undefined,
+  );
+  // An Ed25519 key has no size.
+  config.ignore('key_bits', ...Object.keys(credential.config));
+  return credential;
+}
+
+async function convertStaticRole(item: Item): Promise<void> {
+  const { view, name } = item;
+  const stored = item.stored().ignore('name');
+  const account = stored.object('static_account');
+  const { schedule, password } = await rotationOf(item, account);
+  const role: StaticRole = {
+    name,
+    connection: stored.text('db_name'),
+    credential: credentialOf(item, stored),
+    username: account.text('username'),
+    statements: stored.object('statements').texts('rotation'),
+    schedule,
+    skipsImportRotation: stored.flag('skip_import_rotation'),
+  };
+  if (role.credential.type !== 'password') throw unsupportedCredential(role.credential);
+  const first = account.text('self_managed_password');
+  putJson(view, STATIC_ROLES + name, role);
+  putPassword(view, `static/${name}`, { ...password, current: password.current || first });
+
+  // Holdfast has one password for a root user with a static role. Vault has two, and the database takes one of them.
+  const root = `root/${role.connection}` as const;
+  if ((await ownerOf(item, name)) !== root) return;
+  const pending = (await getPassword(view, root))?.current ?? '';
+  const current = password.current || pending;
+  putPassword(view, root, { ...password, current, ...(pending !== current && { pending }) });
+}
+
+async function ownerOf({ view }: Item, name: string): Promise<Task | undefined> {
+  const role = await getStaticRole(view, name);
+  const connection = role && (await getConnection(view, role.connection));
+  return role && (connection ? accountOf(role, connection).owner : `static/${name}`);
+}
+
+async function convertRootIntent(item: Item, { data }: Intent): Promise<void> {
+  const name = data.text('ConnectionName');
+  const isOfUser = (await getConnection(item.view, name))?.details.username === data.text('UserName');
+  if (isOfUser) await keepPending(item, `root/${name}`, 'NewPassword');
+}
+
+async function convertLease(
+  item: Item,
+  { id, internal, issueTime, expireTime }: SourceLease,
+): Promise<User | undefined> {
+  const [name, roleName] = [internal.text('username'), internal.text('role')];
+  const revocation = internal.texts('revocation_statements');
+  const role = await getRole(item.view, roleName);
+  // An old lease names only its role.
+  const connectionName = internal.text('db_name') || role?.connection;
+  if (connectionName === undefined) return leaveUser(item, `roles/${roleName}`);
+  if (await isLeftOut(item, connectionName)) return leaveUser(item, `config/${connectionName}`);
+  const connection = await getConnection(item.view, connectionName);
+  const hosts = connection && role && dialectOf(connection).hostsIn?.(role.creation);
+  return {
+    ...adoptUser(item, connectionName, id),
+    name,
+    role: roleName,
+    revocation: internal.has('db_name') ? revocation : (role?.revocation ?? []),
+    maxTime: Math.max(expireTime, issueTime + (connection?.limits.maxTtlMs ?? 0)),
+    ...(hosts && { hosts }),
+    ...(connection && { target: targetDigest(item.env, connection) }),
+  };
+}

@@ -1,0 +1,158 @@
+/** The LDAP secrets engine, also under its former name `openldap`. */
+
+import { putPassword } from '../../../backends/accounts/password.ts';
+import { DIRECTORY, getConnection, ROOT } from '../../../backends/directory/connection.ts';
+import type { Config } from '../../../backends/engines/ldap/config.ts';
+import type { User } from '../../../backends/engines/ldap/dynamic/user.ts';
+import {
+  getAccount,
+  type Loan,
+  placeOf,
+  storeAccount,
+} from '../../../backends/engines/ldap/library/accounts.ts';
+import { type Borrowed, borrowerHash } from '../../../backends/engines/ldap/library/loans.ts';
+import { type LibrarySet, storeSet } from '../../../backends/engines/ldap/library/sets.ts';
+import { nameIn } from '../../../backends/engines/ldap/names.ts';
+import { storeStaticRole } from '../../../backends/engines/ldap/static/role.ts';
+import { EMPTY } from '../../../base/bytes.ts';
+import { namespaceId } from '../../../base/namespace.ts';
+import type { Converter, Item, SourceLease } from '../../contract/converter.ts';
+import { jsonOf } from '../../source/stored.ts';
+import { directoryFields } from '../auth/directory-fields.ts';
+import { rotationFields } from '../auth/rotation-fields.ts';
+import { intentSection } from './accounts/intents.ts';
+import { convertStaticIntent, rotationOf } from './accounts/passwords.ts';
+import { adoptUser } from './accounts/users.ts';
+import { sha256Hex, storedAt, written } from './entries.ts';
+
+/** By their stored numbers; 0 is older than the setting. */
+const CREDENTIAL_TYPES = ['password', 'password', 'phrase'];
+
+export const ldapEngineConverter: Converter = {
+  sections: () => [
+    { entries: 'config', path: () => 'config', convert: convertConfig },
+    written('role/', 'role/', (stored) => ({
+      default_ttl: stored.seconds('default_ttl'),
+      max_ttl: stored.seconds('max_ttl'),
+      ...stored.ignore('name').rest(),
+    })),
+    { entries: 'static-role/', path: (name) => `static-role/${name}`, convert: convertStaticRole },
+    { entries: 'library/', path: (name) => `library/${name}`, convert: convertSet },
+    ...['checkout/', 'password/'].map((entries) => ({ entries, skip: 'read with its library set' })),
+    intentSection({
+      staticRotationKey: (item, { data }) =>
+        convertStaticIntent(item, data, async (name) => `static/${name}`),
+    }),
+  ],
+  lease: async (item, lease) =>
+    lease.internal.text('secret_type') === 'checkout-creds'
+      ? convertLoan(item, lease)
+      : convertUser(item, lease),
+};
+
+async function convertConfig(item: Item): Promise<void> {
+  const stored = item.stored();
+  const directory = stored.object('LDAP');
+  await item.write('config', {
+    ...directoryFields(directory),
+    ...rotationFields(stored),
+    credential_type: CREDENTIAL_TYPES[directory.number('credential_type')] ?? 'unknown',
+    ...stored.rest(),
+  });
+  const [previous, time] = [
+    directory.text('last_bind_password'),
+    directory.time('last_bind_password_rotation'),
+  ];
+  if (time !== undefined)
+    putPassword(item.view, ROOT, {
+      current: directory.text('bindpass'),
+      previous,
+      salt: '',
+      time,
+      isRotated: true,
+      epoch: '',
+    });
+}
+
+async function convertStaticRole(item: Item): Promise<void> {
+  const name = nameIn({ fields: item });
+  const account = item.stored().object('static_account');
+  const { schedule, password } = await rotationOf(item, account);
+  await storeStaticRole(item, name, {
+    name,
+    username: account.text('username'),
+    dn: account.text('dn'),
+    schedule,
+    skipsImportRotation: !password.isRotated,
+  });
+  putPassword(item.view, `static/${name}`, { ...password, previous: account.text('last_password') });
+}
+
+function convertUser(item: Item, { id, internal }: SourceLease): User {
+  const values = internal.object('template_data').ignore('RoleName', 'IssueTime', 'ExpirationTime');
+  const [deletion, password] = [internal.text('deletion_ldif'), values.text('Password')];
+  return {
+    ...adoptUser(item, DIRECTORY, id),
+    kind: 'user',
+    deletion,
+    name: values.text('Username'),
+    password: deletion.includes('.Password') ? password : '',
+    role: internal.text('name'),
+    displayName: values.text('DisplayName'),
+    issueTime: 1000 * values.number('IssueTimeSeconds'),
+    expireTime: 1000 * values.number('ExpirationTimeSeconds'),
+  };
+}
+
+/** An available account keeps its password until its next check-out. */
+async function convertSet(item: Item): Promise<void> {
+  const { view, env } = item;
+  const stored = item.stored();
+  const set: LibrarySet = {
+    name: nameIn({ fields: item }),
+    accounts: stored.texts('service_account_names'),
+    ttlMs: stored.ms('ttl'),
+    maxTtlMs: stored.ms('max_ttl'),
+    isCheckInOpen: stored.flag('disable_check_in_enforcement'),
+  };
+  await storeSet(item, set.name, set, { kind: 'imported', epoch: '' });
+  const limitMs = (await getConnection<Config>(view))?.limits.maxTtlMs ?? set.maxTtlMs;
+  const maxTtlMs = Math.min(set.maxTtlMs || limitMs, limitMs);
+  for (const name of set.accounts) {
+    const checkOut = await storedAt(item, `checkout/${name}`);
+    if (checkOut === undefined || checkOut.flag('is_available')) continue;
+    // Its lease, if the snapshot has one, adds the token and the true end.
+    const loan: Loan = {
+      id: loanId(item, jsonOf((await item.source.get(`password/${name}`)) ?? EMPTY)),
+      entityId: checkOut.text('borrower_entity_id'),
+      namespaceId: namespaceId(item.tx.namespace),
+      tokenHash: '',
+      maxTime: item.takenAt + maxTtlMs,
+      maxTtlMs,
+    };
+    await storeAccount(view, env, placeOf(env, set.name, name), { kind: 'lent', name, loan });
+  }
+}
+
+async function convertLoan(
+  item: Item,
+  { internal, data, holder, issueTime, expireTime }: SourceLease,
+): Promise<Borrowed> {
+  const { view, env } = item;
+  const [set, name] = [internal.text('set_name'), internal.text('service_account_name')];
+  const [place, id] = [placeOf(env, set, name), loanId(item, data['password'])];
+  const account = await getAccount(view, place);
+  if (account?.kind === 'lent' && account.loan.id === id) {
+    const maxTime = Math.max(expireTime, issueTime + account.loan.maxTtlMs);
+    await storeAccount(view, env, place, {
+      ...account,
+      loan: { ...account.loan, tokenHash: holder && borrowerHash(env, holder), maxTime },
+    });
+  }
+  return { kind: 'loan', set, name, place, id };
+}
+
+/** A lease outlasts its check-in. Each check-in changes the password, which therefore tells the loans of an account apart. */
+function loanId(item: Item, password: unknown): string {
+  return sha256Hex(item, `${item.mount.uuid}/${password}`);
+}

@@ -1,0 +1,94 @@
+/** Certificates, revocations and CRL numbers. Each certificate and revocation writes only its own entries. */
+
+import {
+  authorityOf,
+  findIssuer,
+  getCatalog,
+  issuerCertificate,
+} from '../../../../backends/engines/pki/catalog.ts';
+import { continueLists } from '../../../../backends/engines/pki/crl-store.ts';
+import { parseSerial } from '../../../../backends/engines/pki/encoding.ts';
+import {
+  putRevocation,
+  recordIssuerRevocation,
+  revocationOf,
+} from '../../../../backends/engines/pki/revocation.ts';
+import { CERTIFICATE_PREFIX, getRevocation } from '../../../../backends/engines/pki/stored.ts';
+import { readCertificate } from '../../../../base/x509/certificate.ts';
+import type { Item, Section } from '../../../contract/converter.ts';
+import { Unconvertible } from '../../../source/storage.ts';
+import { jsonOf, Stored } from '../../../source/stored.ts';
+
+const LISTS = ['crl', 'crls/', 'delta-wal/', 'unified-crls/', 'unified-delta-wal/'];
+
+export const certificateSections: readonly Section[] = [
+  { entries: 'certs/', path: (name) => `cert/${name.replaceAll('-', ':')}`, convert: convertCertificate },
+  { entries: 'config/issuer/', convert: convertIssuerRevocation },
+  {
+    entries: 'revoked/',
+    path: (name) => `certs/revoked/${name.replaceAll('-', ':')}`,
+    convert: convertRevocation,
+  },
+  { entries: 'crls/config', convert: convertListNumbers },
+  ...LISTS.map((entries) => ({ entries, skip: 'CRLs are built from the revocations' })),
+];
+
+/** Vault writes hyphens between the bytes, and once wrote colons. */
+export function serialOf(name: string): string {
+  const serial = parseSerial(name);
+  if (serial === undefined) throw new Unconvertible('its serial number is not hexadecimal');
+  return serial;
+}
+
+/** Old entries have only the seconds. */
+export function revocationTimeOf(stored: Stored): number {
+  const seconds = stored.number('revocation_time');
+  return stored.time('revocation_time_utc') ?? 1000 * seconds;
+}
+
+/** Vault's tidy deletes an empty entry, here and below `revoked/`. */
+async function convertCertificate({ view, name, value }: Item): Promise<void> {
+  if (value.length > 0) view.put(CERTIFICATE_PREFIX + serialOf(name), value);
+}
+
+/** After all issuers, since it belongs to the CRL of the parent. */
+async function convertIssuerRevocation(item: Item): Promise<void> {
+  const catalog = await getCatalog(item.view);
+  const issuer = findIssuer(catalog, item.name);
+  if (issuer?.revocationTime === undefined) return;
+  const parent = catalog.issuers.find(({ id }) => id !== issuer.id && issuer.parents.includes(id));
+  await recordIssuerRevocation(
+    item,
+    await issuerCertificate(item.view, issuer),
+    parent,
+    issuer.revocationTime,
+  );
+}
+
+async function convertRevocation(item: Item): Promise<void> {
+  const { view } = item;
+  const serial = serialOf(item.name);
+  if (item.value.length === 0 || (await getRevocation(view, serial)) !== undefined) return;
+  const stored = item.stored();
+  const certificate = readCertificate(stored.bytes('certificate_bytes'));
+  if (certificate === undefined) throw new Unconvertible('its certificate cannot be parsed');
+  const time = revocationTimeOf(stored);
+  // Where Vault has found the issuer, no signature has to be verified.
+  const issuer = findIssuer(await getCatalog(view), stored.text('issuer_id'));
+  putRevocation(
+    view,
+    serial,
+    issuer
+      ? { time, notAfter: certificate.notAfter, list: authorityOf(issuer) }
+      : await revocationOf(item, certificate, time),
+  );
+}
+
+/** Vault stores the number of each next CRL. The other fields describe its own lists. */
+async function convertListNumbers({ view, value }: Item): Promise<void> {
+  const stored = new Stored(jsonOf(value));
+  for (const issuer of (await getCatalog(view)).issuers) {
+    const list = stored.object('issuer_id_crl_map').text(issuer.id);
+    await continueLists(view, issuer, stored.object('crl_number_map').number(list) - 1);
+  }
+}

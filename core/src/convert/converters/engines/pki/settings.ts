@@ -1,0 +1,50 @@
+/**
+ * Roles, issuers and configurations have mostly the same fields in storage as in the API. They are stored without the checks of a
+ * write, which refuse states that Vault serves: an ACME configuration may name a role that was deleted since.
+ */
+
+import type { Field } from '@holdfast/api';
+import { type Declared, defaultsOf, type Settings } from '../../../../backends/engines/pki/settings.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import { Unconvertible } from '../../../source/storage.ts';
+import type { Stored } from '../../../source/stored.ts';
+
+/** Each declared field has its value in `given`, or else the stored one of its name. */
+export function settingsOf<D extends Declared>(
+  declared: D,
+  stored: Stored,
+  given: Partial<Settings<D>> = {},
+): Settings<D> {
+  const known: Json = given;
+  const values = Object.entries(declared).map(([name, field]) => [
+    name,
+    known[name] ?? fieldOf(stored, name, field),
+  ]);
+  // `fieldOf` gives each field a value of its declared type.
+  return Object.fromEntries(values) as Settings<D>;
+}
+
+/** The same for a configuration, where a text or a number that is newer than the entry has its default. */
+export function configOf<D extends Declared>(
+  declared: D,
+  stored: Stored,
+  given: Partial<Settings<D>> = {},
+): Settings<D> {
+  const chosen = Object.entries(settingsOf(declared, stored, given)).filter(
+    ([, value]) => value !== '' && value !== 0,
+  );
+  return { ...defaultsOf(declared), ...Object.fromEntries(chosen) };
+}
+
+/** An unknown choice could be a restriction. */
+export function choiceOf(name: string, value: string | undefined, choices: readonly string[]): string {
+  if (value !== undefined && choices.includes(value)) return value;
+  throw new Unconvertible(`Holdfast does not support its value of ${name}`);
+}
+
+function fieldOf(stored: Stored, name: string, { type }: Field): unknown {
+  if (type === 'duration') return stored.ms(name);
+  if (type === 'list') return stored.texts(name);
+  if (type === 'bool') return stored.flag(name);
+  return type === 'int' ? stored.number(name) : stored.text(name);
+}

@@ -1,0 +1,20 @@
+/** The TOTP secrets engine. Vault keeps used codes only in memory. */
+import type { Converter } from '../../contract/converter.ts';
+import { written } from './entries.ts';
+
+/** By their stored numbers. */
+const ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
+
+export const totpConverter: Converter = {
+  sections: () => [
+    written('key/', 'keys/', (stored) => ({
+      key: stored.text('key'),
+      issuer: stored.text('issuer'),
+      account_name: stored.text('account_name'),
+      algorithm: ALGORITHMS[stored.number('algorithm')] ?? 'unknown',
+      period: stored.number('period'),
+      digits: stored.number('digits'),
+      skew: stored.number('skew'),
+    })),
+  ],
+};

@@ -1,0 +1,135 @@
+/** The transit secrets engine. A key's two entries together are its backup, so the reader of backups converts them. */
+
+import { CACHE_SIZE_MIN } from '../../../backends/engines/transit/cache-config.ts';
+import { keyName, putKey, putVersion } from '../../../backends/engines/transit/key.ts';
+import { HMAC_KEY_BYTES_MIN, type KeyType } from '../../../backends/engines/transit/key-type.ts';
+import { fromVault } from '../../../backends/engines/transit/vault-policy.ts';
+import { putWrappingKey } from '../../../backends/engines/transit/wrapping-key.ts';
+import { type Bytes, text, toBase64 } from '../../../base/bytes.ts';
+import { readJsonExact } from '../../../base/json.ts';
+import { inTurns, paceOf } from '../../../base/pace.ts';
+import type { Converter, Item, Product } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { Stored } from '../../source/stored.ts';
+import { written } from './entries.ts';
+
+const SHARED_TYPES = [
+  'aes256-gcm96',
+  'ecdsa-p256',
+  'ed25519',
+  'rsa-2048',
+  'rsa-4096',
+  'chacha20-poly1305',
+  'ecdsa-p384',
+  'ecdsa-p521',
+  'aes128-gcm96',
+  'rsa-3072',
+] as const;
+
+/** By their stored numbers. Vault's 10 is a managed key. */
+const TYPES: Readonly<Record<Product, readonly (KeyType | undefined)[]>> = {
+  vault: [...SHARED_TYPES, undefined, 'hmac'],
+  openbao: [...SHARED_TYPES, 'hmac', 'xchacha20-poly1305'],
+};
+
+/** What `fromVault` takes as it is stored. */
+const SETTINGS = [
+  'key_size',
+  'derived',
+  'kdf',
+  'convergent_encryption',
+  'convergent_version',
+  'exportable',
+  'allow_plaintext_backup',
+  'deletion_allowed',
+  'latest_version',
+  'min_decryption_version',
+  'min_encryption_version',
+  'auto_rotate_period',
+  'Imported',
+  'AllowImportedKeyRotation',
+  'backup_info',
+];
+
+export const transitConverter: Converter = {
+  sections: () => [
+    written('config/keys', 'config/keys', (stored) => ({ disable_upsert: stored.flag('disable_upsert') })),
+    written('config/cache', 'cache-config', (stored) => ({
+      size: stored.number('size') && Math.max(stored.number('size'), CACHE_SIZE_MIN),
+    })),
+    { entries: 'policy/', path: (name) => `keys/${name}`, convert: convertKey },
+    { entries: 'policy/import/wrapping-key', path: () => 'wrapping_key', convert: convertWrappingKey },
+    { entries: 'archive/', skip: 'read with its key' },
+  ],
+};
+
+async function convertKey(item: Item): Promise<void> {
+  const { view, env } = item;
+  const stored = item.stored();
+  const { key, versions } = await readKey(item, stored, keyName(item.name));
+  const restored = stored.object('restore_info');
+  const time = restored.time('time');
+  putKey(view, {
+    ...key,
+    ...(stored.flag('soft_deleted') && { softDeleted: true }),
+    ...(time !== undefined && { restoreInfo: { time, version: restored.number('version') } }),
+  });
+  for (const [number, version] of versions) {
+    // Vault gives a key from before HMACs its HMAC key when it loads it.
+    const lacksHmacKey = number === key.latestVersion && version.hmacKey === '';
+    putVersion(
+      view,
+      key.name,
+      number,
+      lacksHmacKey ? { ...version, hmacKey: toBase64(env.entropy.bytes(HMAC_KEY_BYTES_MIN)) } : version,
+    );
+  }
+}
+
+async function convertWrappingKey(item: Item): Promise<void> {
+  const { key, versions } = await readKey(item, item.stored(), 'import/wrapping-key');
+  const { privateKey, publicKey } = versions.get(key.latestVersion) ?? {};
+  if (!privateKey || !publicKey) throw new Unconvertible('it is not a key pair');
+  putWrappingKey(item.view, { privateKey, publicKey });
+}
+
+async function readKey(item: Item, stored: Stored, name: string) {
+  stored.ignore('name', 'keys', 'archive_version', 'archive_min_version');
+  const archive = await item.source.get(`archive/${name}`);
+  const archived = archive ? await exactKeys(item, archive) : undefined;
+  // A key from before rotation has its only version in `key`.
+  const keys = stored.text('key') ? { 1: { key: stored.text('key') } } : await exactKeys(item, item.value);
+  const policy = {
+    ...Object.fromEntries(SETTINGS.map((field) => [field, stored.raw(field)])),
+    type: typeOf(item.product, stored),
+    keys,
+    min_available_version: firstArchived(stored, keys, archived),
+  };
+  return inTurns(fromVault(item.env, { policy, archived_keys: { keys: archived } }, name), paceOf(item.env));
+}
+
+function typeOf(product: Product, stored: Stored): KeyType {
+  const number = stored.number('type');
+  // Only HMAC keys have a size. One that Vault created keeps Vault's number after a move to OpenBao.
+  const type = TYPES[number === 11 && stored.number('key_size') > 0 ? 'vault' : product][number];
+  if (type === undefined)
+    throw new Unconvertible(
+      `Holdfast does not support its key type (${number}), such as a managed, CMAC or post-quantum key`,
+    );
+  return type;
+}
+
+/** The numbers of RSA and elliptic curves have hundreds of digits. */
+async function exactKeys({ env }: Item, entry: Bytes): Promise<unknown> {
+  return new Stored(await inTurns(readJsonExact(text(entry)), paceOf(env))).raw('keys');
+}
+
+/** A trim shortens the archive before it changes the key. The place of the latest version shows where the archive begins. */
+function firstArchived(stored: Stored, keys: unknown, archived: unknown): number {
+  const number = stored.number('latest_version');
+  const latest = new Stored(keys, 'keys.').object(String(number));
+  const isLatest = (entry: unknown) =>
+    ['time', 'key', 'hmac_key'].every((field) => new Stored(entry).raw(field) === latest.raw(field));
+  const at = Array.isArray(archived) ? archived.findLastIndex(isLatest) : -1;
+  return Math.max(stored.number('min_available_version'), at < 0 ? 0 : number - at);
+}
