@@ -54,8 +54,11 @@ export interface BackupEdge {
   destination(settings: Settings, signal: Signal): Promise<Destination>;
   pack(archive: Archive): Promise<Content & { discard(): Promise<void> }>;
   unpack(bytes: AsyncIterable<Bytes>): ArchiveFile;
-  /** An empty storage for about `bytes` of data. */
-  scratch(bytes: number): Promise<{ readonly engine: StorageEngine; discard(): Promise<void> }>;
+  /** An empty storage for about `bytes` of data. That for a ledger takes no other rows. */
+  scratch(
+    bytes: number,
+    content?: 'ledger' | 'rows',
+  ): Promise<{ readonly engine: StorageEngine; discard(): Promise<void> }>;
   /** An empty file for `bytes` of data. Refusal 507 without room for them. */
   scratchFile(bytes: number): Promise<ScratchFile>;
   /** Reads the question as a listener would, had it come from the client of `from`. Throws Refusal. */

@@ -1,4 +1,5 @@
 /** The storage of a scratch server: beside the server's own data, or among the temporary files where it has a database. */
+
 import { mkdtemp, rm, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { memoryEngine } from '@holdfast/core/storage/engine/memory';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { makeFolder } from '../process/make-folder.ts';
 import { openEmbeddedStore } from '../storage/embedded.ts';
+import { openScratchEngine } from '../storage/level.ts';
 
 export const SCRATCH_FOLDER = 'scratch-servers';
 
@@ -33,7 +35,7 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
     return parent;
   }
 
-  return async (bytes) => {
+  return async (bytes, content = 'ledger') => {
     if (storage.kind === 'memory') {
       const engine = memoryEngine();
       return { engine, discard: () => engine.close() };
@@ -47,7 +49,8 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
     }
     const folder = await mkdtemp(join(parent, 'holdfast-scratch-'));
     try {
-      const engine = await openEmbeddedStore(folder, { type: 'file', log: log.named('backup') });
+      const open = content === 'ledger' ? openEmbeddedStore : openScratchEngine;
+      const engine = await open(folder, { type: 'file', log: log.named('backup') });
       return { engine, discard: () => engine.close().finally(() => remove(folder)) };
     } catch (error) {
       await remove(folder);

@@ -87,6 +87,11 @@ export function openLevelEngine(path: string, options: LevelOptions): Promise<Le
   return open({ path, isSmall: true, isSynced: true }, options);
 }
 
+/** The same for data that a crash may lose: no commit is synced. */
+export function openScratchEngine(path: string, options: LevelOptions): Promise<StorageEngine> {
+  return open({ path, isSmall: false, isSynced: false }, options);
+}
+
 /** The same for a table of the embedded store. */
 export async function openLevelTable(
   path: string,

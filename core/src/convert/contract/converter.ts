@@ -8,18 +8,17 @@
  * An item sees the writes of earlier items, and may replace them. Items that update the same key are converted again together, so
  * numerous items should not share one. `env.entropy` gives an item the same bytes each time that it is converted.
  */
+
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
+import type { CoreConfig } from '../../requests/kernel/core.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
 import type { SourceStorage } from '../source/storage.ts';
 import type { Stored } from '../source/stored.ts';
-
-/** Items write below it for later items. These keys never reach the ledger. */
-export const INDEX_PREFIX = 'local/token/conversion-index/';
 
 export type Product = 'vault' | 'openbao';
 
@@ -85,13 +84,16 @@ export type Item = Reporter & {
   readonly tx: Tx;
   readonly view: Tx;
   readonly env: Env;
+  readonly config: CoreConfig;
+  /** For indexes that later items read. All converters share it, and it never reaches the ledger. */
+  readonly links: Tx;
   useFeature(feature: Feature): Promise<void>;
   /**
    * Runs the handler of a write in `tx`, as the API import would by a request, and gives the data of its response. A path that
    * starts with a slash is relative to the namespace: `/sys/import/secret`. A field that is set, and that the endpoint lacks, fails
-   * by the import's rule. So does a handler that calls an external system.
+   * by the import's rule. So does a handler that calls an external system, unless `offline` takes the place of its `reach`.
    */
-  write(path: string, body: Json): Promise<Json>;
+  write(path: string, body: Json, offline?: (question: unknown) => unknown): Promise<Json>;
 };
 
 /**
@@ -122,7 +124,7 @@ export type SourceLease = {
 
 /** One for each type of mount. */
 export type Converter = {
-  /** Each after those that it refers to. */
+  /** Each after those that it refers to. A section runs for all mounts of the type before the next one does. */
   readonly sections: (mount: SourceMount) => readonly Section[];
   /** Secrets engines: Holdfast's form of a lease's `internal_data`. Undefined: Holdfast keeps no lease for such a secret. */
   readonly lease?: (item: Item, lease: SourceLease) => Promise<Json | undefined>;

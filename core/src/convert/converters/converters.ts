@@ -4,6 +4,7 @@ import type { MountEntry } from '../../model/mounts/mount.ts';
 import type { Converter } from '../contract/converter.ts';
 import { awsEngineConverter } from './engines/aws.ts';
 import { databaseConverter } from './engines/database.ts';
+import { kvConverter } from './engines/kv.ts';
 import { ldapEngineConverter } from './engines/ldap.ts';
 import { pkiConverter } from './engines/pki/converter.ts';
 import { sshConverter } from './engines/ssh.ts';
@@ -22,6 +23,7 @@ const BUILT_IN: Readonly<Record<string, Converter>> = {
 };
 
 const ENGINES: Readonly<Record<string, Converter>> = {
+  kv: kvConverter,
   aws: awsEngineConverter,
   database: databaseConverter,
   ldap: ldapEngineConverter,

@@ -7,7 +7,9 @@ import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
-import type { SourceStorage } from '../source/storage.ts';
+import type { OpenSource } from '../source/open-source.ts';
+
+export type ConvertedSource = Pick<OpenSource, 'get' | 'list' | 'scan' | 'termKeys' | 'product' | 'entries'>;
 
 export type ConversionDeps = {
   readonly env: Env;
@@ -27,7 +29,7 @@ export type Watch = {
 };
 
 export type ConversionInput = Watch & {
-  readonly source: SourceStorage;
+  readonly source: ConvertedSource;
   /** ms since 1970. */
   readonly takenAt: number;
   /** As `-exclude` gives them. */

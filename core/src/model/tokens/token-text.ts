@@ -5,6 +5,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { type Bytes, fromBase64, text as textOf, toBase64 } from '../../base/bytes.ts';
+import type { Entropy } from '../../base/env.ts';
 import { base62 } from '../../base/ids.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -42,12 +43,16 @@ export async function tokenIdOf(tx: ReadTx, deps: TokenDeps, text: string): Prom
 
 /** Like `tokenIdOf`, and makes the salt when there is none. */
 export async function ensureTokenId(tx: Tx, deps: Pick<TokenDeps, 'env'>, text: string): Promise<string> {
+  return hash(deps, await ensureTokenSalt(tx, deps.env.entropy), text);
+}
+
+export async function ensureTokenSalt(tx: Tx, entropy: Entropy): Promise<Bytes> {
   let salt = await readSalt(tx);
   if (salt === undefined) {
-    salt = deps.env.entropy.bytes(SALT_BYTES);
+    salt = entropy.bytes(SALT_BYTES);
     putJson(tx, SALT_KEY, { salt: toBase64(salt) });
   }
-  return hash(deps, salt, text);
+  return salt;
 }
 
 function readSalt(tx: ReadTx): Promise<Bytes | undefined> {

@@ -8,6 +8,7 @@
 import { createLockout, type Lockout } from '../../backends/auth/lockout/lockout.ts';
 import type { Env, Log } from '../../base/env.ts';
 import { Memory } from '../../base/memory.ts';
+import { partial } from '../../base/partial.ts';
 import { NotActive, needsWriter } from '../../base/refusal.ts';
 import { type AuditBrokerDeps, createAuditBroker } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
@@ -83,14 +84,9 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
   });
 }
 
-/** A `T` whose other members throw NeedsWriter. Those that it has cost no more than in any object. */
+/** A `T` whose other members throw NeedsWriter. */
 export function partOf<T extends object>(members: Partial<T>): T {
-  const others = new Proxy(
-    {},
-    // A promise asks its value for `then`.
-    { get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : needsWriter()) },
-  );
-  return Object.setPrototypeOf(members, others);
+  return partial(members, needsWriter);
 }
 
 /** Its wall clock is never behind the writer's, so a system time that is set back revives no token here either (R26). */

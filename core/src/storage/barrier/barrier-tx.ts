@@ -97,8 +97,7 @@ export class BarrierTx implements Tx {
 
   put(key: string, value: Bytes, form?: ParsedForm): void {
     this.#assertWritable(key);
-    const bytesMax = bytesMaxOf(key, this.#parts.env.entryBytesMax);
-    if (value.length > bytesMax) throw new Refusal(413, `the entry is larger than ${bytesMax} bytes`);
+    checkEntrySize(key, value, this.#parts.env.entryBytesMax);
     this.writes.set(key, value);
     if (form !== undefined) this.forms = (this.forms ?? new Map()).set(value, form);
     // Its place among the keys, for list and scan; the ciphertext follows at commit.
@@ -171,6 +170,12 @@ export class BarrierTx implements Tx {
     this.#assertOpen(key);
     assert(this.#parts.writable, 'a write in a transaction that only reads');
   }
+}
+
+/** Refusal 413 for a value above the limit, which `max_entry_size` has `configured`. */
+export function checkEntrySize(key: string, value: Bytes, configured: number | undefined): void {
+  const bytesMax = bytesMaxOf(key, configured);
+  if (value.length > bytesMax) throw new Refusal(413, `the entry is larger than ${bytesMax} bytes`);
 }
 
 /** The server cuts its own data, such as mount tables and stranded writes, into entries of the default size. */

@@ -1,4 +1,5 @@
 /** What an import is made of. Each engine describes its sections; `reconcile` decides what happens to their items. */
+import { parseExclusion } from '@holdfast/api/exclusion';
 import type { Tree, TreeMap } from '../../../output/tree.ts';
 import type { Holds } from './holds.ts';
 import type { RawStorage } from './raw-storage.ts';
@@ -70,26 +71,20 @@ export type Section = {
 /** The sections of a mount, each after those that it refers to. */
 export type Sections = (place: Place) => Iterable<Section> | AsyncIterable<Section>;
 
-/** Before a path, it excludes that in every namespace. */
-const EVERY_NAMESPACE = /^\*\/(?=.)/;
-
 export function isExcluded(options: Options, path: string): boolean {
   return excludedHere(options).some((folder) => `${path}/`.startsWith(folder));
 }
 
 /** The exclusions as the child namespace `name`, with its slash, names them. */
 export function excludedBelow({ excluded }: Options, name: string): readonly string[] {
-  return excluded.map(folderOf).flatMap((path) => {
-    if (EVERY_NAMESPACE.test(path)) return [path];
-    return path.startsWith(name) ? [path.slice(name.length)] : [];
+  return excluded.flatMap((given) => {
+    const { folder, isEverywhere } = parseExclusion(given);
+    if (isEverywhere) return [given];
+    return folder.startsWith(name) ? [folder.slice(name.length)] : [];
   });
 }
 
 /** Without the mark for every namespace. */
 export function excludedHere({ excluded }: Options): readonly string[] {
-  return excluded.map((given) => folderOf(given).replace(EVERY_NAMESPACE, ''));
-}
-
-function folderOf(given: string): string {
-  return `${given.trim().replace(/^\/+|\/+$/g, '')}/`;
+  return excluded.map((given) => parseExclusion(given).folder);
 }

@@ -4,14 +4,14 @@ import { cubbyholePrefix } from '../../../model/tokens/keys.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { isWrappingToken, type WrapRecord } from '../../../model/wrapping/wrap.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
-import { type Converter, INDEX_PREFIX, type Item } from '../../contract/converter.ts';
+import type { Converter, Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 import { type LiveToken, SALT, saltedSha1 } from './source-token.ts';
 
 type Owner = Pick<TokenEntry, 'id' | 'accessor'> & { readonly isWrapping: boolean };
 
-const OWNERS = `${INDEX_PREFIX}cubbyhole/`;
+const OWNERS = 'cubbyhole/';
 
 export const cubbyholeConverter: Converter = { sections: () => [{ entries: '', convert: convertEntry }] };
 
@@ -23,7 +23,7 @@ export async function indexCubbyhole(
   const owner: Owner = { id: entry.id, accessor: entry.accessor, isWrapping: isWrappingToken(entry) };
   const id = stored.text('cubbyhole_id');
   for (const folder of id === '' ? await saltedFolders(item, text) : [id])
-    putJson(item.tx, OWNERS + folder, owner);
+    putJson(item.links, OWNERS + folder, owner);
 }
 
 /** A UUID or a chosen ID has one in each namespace: its text, salted by the token store and then with the UUID of the mount. */
@@ -43,7 +43,7 @@ async function saltedFolders(item: Item, text: string): Promise<readonly string[
 async function convertEntry(item: Item): Promise<void> {
   const [folder = ''] = item.name.split('/', 1);
   const path = item.name.slice(folder.length + 1);
-  const owner = await getJson<Owner>(item.tx, OWNERS + folder);
+  const owner = await getJson<Owner>(item.links, OWNERS + folder);
   if (owner === undefined) return;
   await item.part(`${owner.accessor}/${path}`, async () => {
     const key = cubbyholePrefix(owner.id) + path;

@@ -1,17 +1,12 @@
-/** sys/import/secret. Afterwards, as ever, a version has a document unless it is destroyed. */
+/** sys/import/secret: a KV version 2 secret, as the API of another server shows it. */
 
 import { sysImportSecret } from '@holdfast/api/endpoints/sys-import';
 import { encodeDocument } from '../../../backends/engines/document.ts';
 import type { History, Version } from '../../../backends/engines/kv-v2/history.ts';
+import { importSecret } from '../../../backends/engines/kv-v2/import.ts';
 import { checkMaxVersions } from '../../../backends/engines/kv-v2/numbers.ts';
-import {
-  dropVersions,
-  loadHistoryToChange,
-  storeHistory,
-  storeVersion,
-} from '../../../backends/engines/kv-v2/secrets.ts';
+import { loadHistoryToChange } from '../../../backends/engines/kv-v2/secrets.ts';
 import { mapInTurns, type Pace, paceOf } from '../../../base/pace.ts';
-import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
 import { type Json, NO_CONTENT } from '../../../model/logical/request.ts';
@@ -22,32 +17,13 @@ import { membersOf, objectOf, placeAt, timeOf } from './given.ts';
 export const secretRoute = withSubject(
   systemRoute(sysImportSecret, {
     async update({ tx, env, fields: { mount, path, metadata, documents = {} } }) {
-      if (/(?:^|\/)\.{0,2}(?:\/|$)|\p{Cc}/u.test(path)) throw badRequest('this path cannot be requested');
-      const place = await placeAt(tx, mount, 'kv-v2');
-      const pace = paceOf(env);
-      const history = await historyOf(metadata, pace);
-      const before = (await loadHistoryToChange(place, path))?.versions ?? {};
-      const versions: Record<string, Version> = {};
-      for (const [number, version] of Object.entries(history.versions)) {
-        const document = version.destroyed ? undefined : documents[number];
-        if (document !== undefined) {
-          storeVersion(
-            place,
-            path,
-            Number(number),
-            await encodeDocument(env, document === null ? null : objectOf('a document', document)),
-          );
-        }
-        const isStored =
-          before[number]?.destroyed === false && before[number].createdTime === version.createdTime;
-        versions[number] = document !== undefined || isStored ? version : { ...version, destroyed: true };
-        await pace();
-      }
-      const ended = Object.keys(before).filter(
-        (number) => !before[number]?.destroyed && versions[number]?.destroyed !== false,
-      );
-      dropVersions(place, path, ended.map(Number));
-      storeHistory(place, path, { ...history, versions });
+      const place = { ...(await placeAt(tx, mount, 'kv-v2')), env };
+      const history = await historyOf(metadata, paceOf(env));
+      await importSecret(place, path, history, await loadHistoryToChange(place, path), async (number) => {
+        const document = documents[number];
+        if (document === undefined) return undefined;
+        return encodeDocument(env, document === null ? null : objectOf('a document', document));
+      });
       return NO_CONTENT;
     },
   }),
@@ -68,13 +44,6 @@ async function historyOf(metadata: Json, pace: Pace): Promise<History> {
   });
   const { current_version: currentVersion = 0, oldest_version: oldestVersion = 0, versions = {} } = given;
   const numbers = Object.keys(versions);
-  if (
-    oldestVersion < 0 ||
-    oldestVersion > currentVersion ||
-    numbers.some((number) => !/^[1-9]\d*$/.test(number) || Number(number) > currentVersion)
-  ) {
-    throw badRequest('version numbers must be between 1 and current_version');
-  }
   return {
     versions: Object.fromEntries(
       await mapInTurns(numbers, pace, (number) => [number, versionOf(versions[number])] as const),

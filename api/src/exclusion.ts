@@ -1,0 +1,15 @@
+/** The value of `-exclude`, for `operator import` and for the restore of a Vault snapshot. */
+
+export type Exclusion = {
+  /** With a trailing slash. It covers the item of that name, and all below it. */
+  readonly folder: string;
+  /** Whether `folder` counts from every namespace, and not only from the root. */
+  readonly isEverywhere: boolean;
+};
+
+const EVERY_NAMESPACE = /^\*\/(?=.)/;
+
+export function parseExclusion(given: string): Exclusion {
+  const folder = `${given.trim().replace(/^\/+|\/+$/g, '')}/`;
+  return { folder: folder.replace(EVERY_NAMESPACE, ''), isEverywhere: EVERY_NAMESPACE.test(folder) };
+}

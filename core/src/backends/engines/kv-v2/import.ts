@@ -1,0 +1,45 @@
+/** Stores a secret with the history that it had on another server. Afterwards, as ever, a version has a document unless it is destroyed. */
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { History, Version } from './history.ts';
+import { dropVersions, type Place, storeHistory, storeVersion } from './secrets.ts';
+
+/** `stored` is the secret's history here. A version for which `documentOf` gives nothing keeps the document that it has. */
+export async function importSecret(
+  place: Place & { readonly env: Env },
+  path: string,
+  history: History,
+  stored: History | undefined,
+  documentOf: (number: string) => Promise<Bytes | undefined>,
+): Promise<void> {
+  if (/(?:^|\/)\.{0,2}(?:\/|$)|\p{Cc}/u.test(path)) throw badRequest('this path cannot be requested');
+  checkNumbers(history);
+  const pace = paceOf(place.env);
+  const before = stored?.versions ?? {};
+  const versions: Record<string, Version> = {};
+  for (const [number, version] of Object.entries(history.versions)) {
+    const document = version.destroyed ? undefined : await documentOf(number);
+    if (document !== undefined) storeVersion(place, path, Number(number), document);
+    const isStored =
+      before[number]?.destroyed === false && before[number].createdTime === version.createdTime;
+    versions[number] = document !== undefined || isStored ? version : { ...version, destroyed: true };
+    await pace();
+  }
+  const ended = Object.keys(before).filter(
+    (number) => !before[number]?.destroyed && versions[number]?.destroyed !== false,
+  );
+  dropVersions(place, path, ended.map(Number));
+  storeHistory(place, path, { ...history, versions });
+}
+
+function checkNumbers({ versions, currentVersion, oldestVersion }: History): void {
+  if (
+    oldestVersion < 0 ||
+    oldestVersion > currentVersion ||
+    Object.keys(versions).some((number) => !/^[1-9]\d*$/.test(number) || Number(number) > currentVersion)
+  ) {
+    throw badRequest('version numbers must be between 1 and current_version');
+  }
+}

@@ -1,0 +1,179 @@
+/** KV version 1, whose keys are the paths, and version 2, which keeps everything below the mount's backend-aware UUID. */
+import { type Decoded, decode } from '@holdfast/api/protobuf';
+import { isObject } from '@holdfast/api/values';
+import { encodeDocument, readDocument } from '../../../backends/engines/document.ts';
+import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';
+import { type History, upgradedHistory, type Version } from '../../../backends/engines/kv-v2/history.ts';
+import { importSecret } from '../../../backends/engines/kv-v2/import.ts';
+import { type Bytes, text, toHex, utf8 } from '../../../base/bytes.ts';
+import { ENTRY_BYTES_MAX } from '../../../base/limits.ts';
+import { inTurns, paceOf } from '../../../base/pace.ts';
+import { backendOf } from '../../../model/mounts/table.ts';
+import type { Converter, Item, Section } from '../../contract/converter.ts';
+import { messageOf, msOf, PAIR, pairsOf, TIME, timeOf } from '../../source/protobuf.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { jsonOf } from '../../source/stored.ts';
+
+/** The fields from 400 on are OpenBao's. */
+const CONFIG = {
+  maxVersions: [1, 'int'],
+  casRequired: [2, 'bool'],
+  deleteVersionAfter: [3, () => TIME],
+  metadataCasRequired: [400, 'bool'],
+} as const;
+
+const VERSION = {
+  createdTime: [1, () => TIME],
+  deletionTime: [2, () => TIME],
+  destroyed: [3, 'bool'],
+  createdBy: [4, 'bytes'],
+  deletedBy: [5, 'ignored'],
+} as const;
+
+const NUMBERED_VERSION = { number: [1, 'int'], version: [2, () => VERSION] } as const;
+
+const PATH_ONLY = { path: [1, 'string'] } as const;
+
+const METADATA = {
+  ...PATH_ONLY,
+  versions: [2, () => NUMBERED_VERSION, 'repeated'],
+  currentVersion: [3, 'int'],
+  oldestVersion: [4, 'int'],
+  createdTime: [5, () => TIME],
+  updatedTime: [6, () => TIME],
+  maxVersions: [7, 'int'],
+  casRequired: [8, 'bool'],
+  deleteVersionAfter: [9, () => TIME],
+  customMetadata: [10, () => PAIR, 'repeated'],
+  lastUpdatedBy: [11, 'ignored'],
+  metadataCasRequired: [400, 'bool'],
+  currentMetadataVersion: [401, 'ignored'],
+} as const;
+
+/** The times that count are those in the metadata. */
+const DOCUMENT = { data: [1, 'bytes'], createdTime: [2, 'ignored'], deletionTime: [3, 'ignored'] } as const;
+
+const UPGRADE = { startedTime: [1, () => TIME], isDone: [2, 'bool'] } as const;
+
+const NO_METADATA_CAS =
+  'Holdfast does not support the setting metadata_cas_required, and the item would be less restricted without it; unset it on the source server';
+const NO_AUTHORS =
+  'Holdfast does not keep who wrote or deleted a version (created_by, deleted_by, last_updated_by)';
+const NO_DATA = 'the source has no data for a version of this secret, so that version arrives as destroyed';
+
+const VERSION_1: readonly Section[] = [
+  {
+    entries: '',
+    // With a leading slash it would count from the namespace.
+    path: (name) => name.replace(/^\//, '%2F'),
+    convert: async (item) => item.view.put(V1_PREFIX + item.name, await documentOf(item, item.value)),
+  },
+];
+
+export const kvConverter: Converter = {
+  sections: ({ entry, backendAwareUuid }) =>
+    backendOf(entry) === 'kv-v2' ? version2(`${backendAwareUuid}/`) : VERSION_1,
+  // A mount with `leased_passthrough` gives leases that revoke nothing.
+  lease: async () => undefined,
+};
+
+function version2(root: string): readonly Section[] {
+  return [
+    { entries: `${root}config`, path: () => 'config', convert: convertConfig },
+    { entries: `${root}metadata/`, convert: (item) => convertSecret(item, root) },
+    { entries: `${root}versions/`, skip: 'read with their metadata' },
+    { entries: `${root}salt`, skip: 'it names the versions' },
+    { entries: `${root}upgrading`, skip: 'read with the secrets that are not upgraded' },
+    { entries: `${root}policy/metadata`, skip: 'it encrypts the paths, which the metadata holds too' },
+    { entries: `${root}archive/metadata`, skip: 'a copy of that key' },
+    { entries: root, convert: () => Promise.reject(new Unconvertible('Holdfast does not know this entry')) },
+    { entries: '', convert: (item) => secretPart(item, item.name, () => finishUpgrade(item, root)) },
+  ];
+}
+
+async function convertConfig(item: Item): Promise<void> {
+  const config = messageOf(CONFIG, item.value);
+  if (config.metadataCasRequired) throw new Unconvertible(NO_METADATA_CAS);
+  await item.write('config', {
+    max_versions: config.maxVersions,
+    cas_required: config.casRequired,
+    delete_version_after: Math.ceil(msOf(config.deleteVersionAfter) / 1000),
+  });
+}
+
+/** The API import names a secret by its metadata. Operators also know it by its data. */
+async function secretPart(item: Item, path: string, work: () => Promise<void>): Promise<void> {
+  if (!item.isExcluded(`data/${path}`)) await item.part(`metadata/${path}`, work);
+}
+
+function convertSecret(item: Item, root: string): Promise<void> {
+  const path = cleaned(decode(PATH_ONLY, item.value).path);
+  return secretPart(item, path, async () => {
+    const metadata = messageOf(METADATA, item.value);
+    if (metadata.metadataCasRequired) throw new Unconvertible(NO_METADATA_CAS);
+    if (metadata.versions.some(({ version }) => version?.createdBy.length)) item.note('', NO_AUTHORS);
+    await importSecret(item, path, historyOf(metadata), undefined, async (number) => {
+      const stored =
+        (await versionAt(item, root, path, number)) ??
+        (path === metadata.path ? undefined : await versionAt(item, root, metadata.path, number));
+      if (stored === undefined) item.note(`metadata/${path}`, NO_DATA);
+      return stored && documentOf(item, messageOf(DOCUMENT, stored).data);
+    });
+  });
+}
+
+async function versionAt(
+  { source, env }: Item,
+  root: string,
+  path: string,
+  number: string,
+): Promise<Bytes | undefined> {
+  const salt = await source.get(`${root}salt`);
+  if (salt === undefined) throw new Unconvertible('the mount has no salt, so its versions cannot be found');
+  const name = toHex(env.crypto.sha256(utf8(`${text(salt)}${path}|${number}`)));
+  return source.get(`${root}versions/${name.slice(0, 3)}/${name.slice(3)}`);
+}
+
+/** The upgrade from version 1 has not reached this secret. The mount serves nothing meanwhile, so it has no other version. */
+async function finishUpgrade(item: Item, root: string): Promise<void> {
+  const stored = await item.source.get(`${root}upgrading`);
+  const upgrade = stored && messageOf(UPGRADE, stored);
+  if (upgrade?.isDone)
+    return item.note(item.name, 'left out: the source no longer serves this entry of KV version 1');
+  const history = upgradedHistory(timeOf(upgrade?.startedTime) ?? item.takenAt);
+  await importSecret(item, item.name, history, undefined, () => documentOf(item, item.value));
+}
+
+/** Vault files the metadata under the path without empty segments, and keeps in it the spelling of the first write. */
+function cleaned(path: string): string {
+  return path.replace(/\/{2,}/g, '/').replace(/^\/|\/$/g, '');
+}
+
+function historyOf(metadata: Decoded<typeof METADATA>): History {
+  const versions: Record<string, Version> = {};
+  for (const { number, version } of metadata.versions) {
+    const deletionTime = timeOf(version?.deletionTime);
+    const kept = { createdTime: timeOf(version?.createdTime) ?? 0, destroyed: version?.destroyed ?? false };
+    versions[number] = deletionTime === undefined ? kept : { ...kept, deletionTime };
+  }
+  return {
+    versions,
+    currentVersion: metadata.currentVersion,
+    oldestVersion: metadata.oldestVersion,
+    createdTime: timeOf(metadata.createdTime) ?? 0,
+    updatedTime: timeOf(metadata.updatedTime) ?? 0,
+    maxVersions: metadata.maxVersions,
+    casRequired: metadata.casRequired,
+    deleteVersionAfterMs: msOf(metadata.deleteVersionAfter),
+    customMetadata: metadata.customMetadata.length === 0 ? null : pairsOf(metadata.customMetadata),
+  };
+}
+
+/** Both store the client's JSON, so its bytes are kept, and with them its numbers. */
+async function documentOf({ env }: Item, json: Bytes): Promise<Bytes> {
+  const document = jsonOf(json);
+  if (document !== null && !isObject(document)) throw new Unconvertible('its data is not a JSON object');
+  if (json.length <= (env.entryBytesMax ?? ENTRY_BYTES_MAX)) return json;
+  // It may fit without Go's escapes.
+  return encodeDocument(env, await inTurns(readDocument(json), paceOf(env)));
+}

@@ -1,0 +1,46 @@
+/** The paths whose loss the operator has accepted. */
+import { parseExclusion } from '@holdfast/api/exclusion';
+import { foldersAbove } from '../../backends/engines/kv/listable.ts';
+import { toHex, utf8 } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
+
+const ALIAS_BYTES = 8;
+
+export class Exclusions {
+  /** Each gives the value of `-exclude` by its folder. */
+  readonly #fromRoot = new Map<string, string>();
+  readonly #everywhere = new Map<string, string>();
+
+  constructor(values: readonly string[]) {
+    for (const value of values) {
+      const { folder, isEverywhere } = parseExclusion(value);
+      (isEverywhere ? this.#everywhere : this.#fromRoot).set(folder, value);
+    }
+  }
+
+  /** The value that covers `path`, which counts from the root and begins with the path `namespace`. */
+  find(path: string, namespace = ''): string | undefined {
+    return covering(this.#fromRoot, path) ?? covering(this.#everywhere, path.slice(namespace.length));
+  }
+}
+
+/** The value of `-exclude` for `path`. A value loses the spaces at its end. */
+export function exclusionOf(path: string): string {
+  return path.trimEnd() === path ? path : `${path}/`;
+}
+
+/** Names an entry of the source that has no other API path. */
+export function rawPath(key: string): string {
+  return `sys/raw/${key}`;
+}
+
+/** Stands for a part of a storage key that may be confidential, such as the hash of a token. */
+export function aliasOf(crypto: Crypto, name: string): string {
+  return `entry-${toHex(crypto.sha256(utf8(name)).subarray(0, ALIAS_BYTES))}`;
+}
+
+function covering(values: ReadonlyMap<string, string>, path: string): string | undefined {
+  if (values.size === 0) return undefined;
+  const folder = foldersAbove(`${path}/`).find((above) => values.has(above));
+  return folder && values.get(folder);
+}

@@ -1,0 +1,162 @@
+/**
+ * One conversion of one item: its transaction, its inputs, its parts and its findings.
+ *
+ * Whatever a converter throws is a blocker, which the operator may exclude. A failure of a storage must never be excluded, so it ends
+ * the run, even when a converter has caught it.
+ */
+import { type Bytes, utf8 } from '../../../base/bytes.ts';
+import type { MacKey } from '../../../base/crypto.ts';
+import type { Entropy, Env, Log } from '../../../base/env.ts';
+import type { Pace } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { type SourceStorage, Unconvertible } from '../../source/storage.ts';
+import { jsonOf, Stored } from '../../source/stored.ts';
+import type { Exclusions } from '../exclusions.ts';
+import type { Inputs } from '../inputs.ts';
+import type { Output } from '../output/output.ts';
+import { type Findings, noFindings } from '../report.ts';
+import { ItemTx } from './item-tx.ts';
+
+export type AttemptDeps = {
+  readonly env: Env;
+  readonly log: Log;
+  readonly seed: MacKey;
+  readonly source: SourceStorage;
+  readonly output: Output;
+  readonly exclusions: Exclusions;
+  /** Throws when the run is aborted. */
+  readonly pace: Pace;
+};
+
+export class Attempt {
+  readonly env: Env;
+  readonly tx: ItemTx;
+  readonly inputs: Inputs | undefined;
+  readonly findings: Findings = noFindings();
+  readonly #deps: AttemptDeps;
+  #stored: Stored | undefined;
+  #partsLeftOut = 0;
+  #aborted: { readonly error: unknown } | undefined;
+
+  constructor(deps: AttemptDeps, rank: string, inputs: Inputs | undefined) {
+    const { env, output, seed } = deps;
+    this.#deps = deps;
+    this.inputs = inputs;
+    this.env = { ...env, entropy: entropyOf(seed, rank) };
+    this.tx = new ItemTx({ output, rank, inputs, entryBytesMax: env.entryBytesMax, abort: this.#abort });
+  }
+
+  /** Gives why `work` has failed, whose writes are then undone. */
+  async failureOf(work: () => Promise<void>): Promise<string | undefined> {
+    const { findings } = this;
+    const [outer, converted, leftOut, notes] = [
+      this.#stored,
+      findings.converted,
+      this.#partsLeftOut,
+      findings.notes.length,
+    ];
+    let failure: string | undefined;
+    try {
+      await this.tx.savepoint(async () => {
+        await work();
+        // The fields of a part that is left out stay untaken.
+        const isLeftOut = this.#partsLeftOut > leftOut && findings.converted === converted;
+        if (outer === undefined && !isLeftOut) this.#stored?.mustBeTaken();
+      });
+    } catch (error) {
+      findings.converted = converted;
+      findings.notes.length = notes;
+      failure = this.#reasonOf(error);
+    }
+    if (this.#aborted !== undefined) throw this.#aborted.error;
+    this.#stored = outer;
+    return failure;
+  }
+
+  /** Here and below, `path` counts from the root, and begins with the path `namespace`. */
+  async part(path: string, namespace: string, work: () => Promise<void>): Promise<boolean> {
+    if (this.findings.converted > 0) await this.#deps.pace().catch(this.#abort);
+    if (!this.isExcluded(path, namespace)) {
+      const failure = await this.failureOf(work);
+      if (failure === undefined) {
+        this.findings.converted += 1;
+        return true;
+      }
+      this.findings.blockers.push([path, failure]);
+    }
+    this.#partsLeftOut += 1;
+    return false;
+  }
+
+  isExcluded(path: string, namespace: string): boolean {
+    const value = this.#deps.exclusions.find(path, namespace);
+    if (value !== undefined) this.findings.excluded.push(value);
+    return value !== undefined;
+  }
+
+  stored(value: Bytes): Stored {
+    this.#stored ??= new Stored(jsonOf(value));
+    return this.#stored;
+  }
+
+  read(entry: { value(): Bytes }): Bytes {
+    try {
+      return entry.value();
+    } catch (error) {
+      return this.#unreadable(error);
+    }
+  }
+
+  sourceAt(prefix: string): SourceStorage {
+    return {
+      get: (key) => {
+        this.inputs?.add('source', prefix + key);
+        return this.#deps.source.get(prefix + key).catch(this.#unreadable);
+      },
+      list: (folder) => {
+        this.inputs?.add('source', prefix + folder);
+        return this.#deps.source.list(prefix + folder).catch(this.#unreadable);
+      },
+    };
+  }
+
+  readonly #abort = (error: unknown): never => {
+    this.#aborted ??= { error };
+    throw error;
+  };
+
+  readonly #unreadable = (error: unknown): never => {
+    if (!(error instanceof Unconvertible)) this.#abort(error);
+    // The shares of a sealed namespace make it readable, and change no entry.
+    this.inputs?.addUntracked();
+    throw error;
+  };
+
+  /** The messages of other errors may quote stored values. */
+  #reasonOf(error: unknown): string {
+    if (error instanceof Unconvertible || error instanceof Refusal) return error.message;
+    const { name, message, stack = '' } = error instanceof Error ? error : new Error();
+    const frames = stack.slice(stack.indexOf(message) + message.length).trim();
+    this.#deps.log.write('debug', 'an entry could not be converted', { error: name, frames });
+    return `its entry has an unexpected form (${name})`;
+  }
+}
+
+/**
+ * HMAC-SHA-256 in counter mode, under a secret of the new barrier. An item gets the same bytes in every run, so a salt or an ID that it
+ * generates is stable. They are not for nonces: the output is encrypted with the server's own entropy.
+ */
+function entropyOf(seed: MacKey, rank: string): Entropy {
+  let counter = 0;
+  return {
+    bytes(length) {
+      const bytes = new Uint8Array(length);
+      for (let at = 0; at < length; ) {
+        const block = seed.mac(utf8(`${counter++} ${rank}`));
+        bytes.set(block.subarray(0, length - at), at);
+        at += block.length;
+      }
+      return bytes;
+    },
+  };
+}

@@ -1,0 +1,109 @@
+/** An attempt as a converter sees it. All that it can learn here is recorded as an input. */
+
+import { foldersAbove } from '../../../backends/engines/kv/listable.ts';
+import type { Bytes } from '../../../base/bytes.ts';
+import { namespacePath } from '../../../base/namespace.ts';
+import { mountPrefix, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
+import type { Item, Reporter, SourceMount } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import type { ConvertedSource } from '../conversion.ts';
+import { LINKS } from '../output/output.ts';
+import type { TablesIndex } from '../tables-index.ts';
+import type { Attempt } from './attempt.ts';
+import type { Writer } from './writer.ts';
+
+export type ItemDeps = {
+  readonly source: ConvertedSource;
+  readonly config: Item['config'];
+  readonly takenAt: number;
+  readonly tables: TablesIndex;
+  readonly writer: Writer;
+};
+
+export function itemOf(
+  deps: ItemDeps,
+  attempt: Attempt,
+  mount: SourceMount,
+  name: string,
+  value: Bytes,
+): Item {
+  const { tables, writer, takenAt } = deps;
+  const { inputs } = attempt;
+  const { namespace } = mount.entry;
+  const namespacePrefix = tables.enter(mount, inputs);
+  const tx = inNamespace(attempt.tx, namespace);
+  const note: Item['note'] = (path, text) =>
+    void attempt.findings.notes.push([pathFromRoot(mount, path), text]);
+  return {
+    name,
+    value,
+    stored: () => attempt.stored(value),
+    source: attempt.sourceAt(mount.prefix),
+    namespaceSource: attempt.sourceAt(namespacePrefix),
+    rootSource: attempt.sourceAt(''),
+    product: deps.source.product,
+    hasPassed(time) {
+      inputs?.addTime(time, time <= takenAt);
+      return time <= takenAt;
+    },
+    termKeys() {
+      inputs?.addUntracked();
+      return deps.source.termKeys(namespacePrefix);
+    },
+    mountOf: (path) => tables.mountOf(namespace, path, inputs),
+    namespaceOf: (id) => tables.namespaceOf(id, inputs),
+    namespaces: () => tables.namespaces(inputs),
+    at: (other) => itemOf(deps, attempt, other, name, value),
+    isExcluded: (path) => attempt.isExcluded(pathFromRoot(mount, path), namespacePath(namespace)),
+    part: (path, work) => attempt.part(pathFromRoot(mount, path), namespacePath(namespace), work),
+    note,
+    mount: mount.entry,
+    tx,
+    view: viewOf(tx, mountPrefix(mount.entry)),
+    env: attempt.env,
+    config: deps.config,
+    links: viewOf(attempt.tx, LINKS),
+    useFeature: (feature) => writer.useFeature(attempt.tx, feature),
+    async write(path, body, offline) {
+      const whole = path.startsWith('/') ? path.slice(1) : pathInNamespace(mount.entry) + path;
+      const target = tables.mountOf(namespace, whole, inputs);
+      if (target?.converter === undefined)
+        throw new Unconvertible('it belongs to a mount that is not converted');
+      const rest = whole.slice(pathInNamespace(target.entry).length);
+      return writer.write(attempt, {
+        mount: target.entry,
+        path: rest,
+        given: body,
+        offline,
+        note: (text) => note(path, text),
+      });
+    },
+    get takenAt() {
+      inputs?.addUntracked();
+      return takenAt;
+    },
+  };
+}
+
+export function pathFromRoot({ entry }: SourceMount, path: string): string {
+  return path.startsWith('/')
+    ? namespacePath(entry.namespace) + path.slice(1)
+    : mountRequestPath(entry) + path;
+}
+
+/** For the item that converts the tables. Mounts never nest, so an earlier part above a path is its namespace. */
+export function tablesReporter(attempt: Attempt): Reporter {
+  const parts = new Set<string>();
+  const namespaceOf = (path: string) =>
+    foldersAbove(path.slice(0, -1)).findLast((above) => parts.has(above)) ?? '';
+  return {
+    isExcluded: (path) => attempt.isExcluded(path, namespaceOf(path)),
+    part(path, work) {
+      parts.add(path);
+      return attempt.part(path, namespaceOf(path), work);
+    },
+    note: (path, text) => void attempt.findings.notes.push([path, text]),
+  };
+}

@@ -1,0 +1,108 @@
+/** Adds up the findings of all items, in bounded memory. */
+import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
+import type { Product } from '../contract/converter.ts';
+import { exclusionOf } from './exclusions.ts';
+
+export type Finding = readonly [path: string, text: string];
+
+/** Of one item. */
+export type Findings = {
+  converted: number;
+  /** For each excluded path, the value of `-exclude` that covers it. */
+  readonly excluded: string[];
+  readonly notes: Finding[];
+  readonly blockers: Finding[];
+};
+
+export type ReportedMount = { readonly path: string; readonly type: string };
+
+const MOUNTS_MAX = 1000;
+const TEXT_CHARACTERS_MAX = 600;
+const BLOCKED_PATHS_MAX = 100;
+const NOTED_PATHS_MAX = 5;
+/** Of all blockers, and of all notes. */
+const LIST_CHARACTERS_MAX = 128 * 1024;
+
+export function noFindings(): Findings {
+  return { converted: 0, excluded: [], notes: [], blockers: [] };
+}
+
+export class Report {
+  readonly #mounts = new Map<
+    string,
+    ReportedMount & { converted: number; excluded: number; failed: number }
+  >();
+  readonly #exclusions: Map<string, number>;
+  readonly #blockers = new FindingList(BLOCKED_PATHS_MAX);
+  readonly #notes = new FindingList(NOTED_PATHS_MAX);
+  #converted = 0;
+
+  constructor(exclude: readonly string[]) {
+    this.#exclusions = new Map(exclude.map((value) => [value, 0]));
+  }
+
+  add(mount: ReportedMount, { converted, excluded, notes, blockers }: Findings): void {
+    const counts = this.#mounts.get(mount.path) ?? { ...mount, converted: 0, excluded: 0, failed: 0 };
+    this.#mounts.set(mount.path, counts);
+    this.#converted += converted;
+    counts.converted += converted;
+    counts.excluded += excluded.length;
+    counts.failed += blockers.length;
+    for (const value of excluded) this.#exclusions.set(value, (this.#exclusions.get(value) ?? 0) + 1);
+    for (const [path, text] of notes) this.#notes.add(mount, path, text);
+    for (const [path, text] of blockers) this.#blockers.add(mount, exclusionOf(path), text);
+  }
+
+  finish(product: Product): ConversionReport {
+    const mounts = [...this.#mounts.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
+    return {
+      product,
+      converted: this.#converted,
+      mounts: mounts.slice(0, MOUNTS_MAX),
+      blockers: this.#blockers.all(),
+      notes: this.#notes.all(),
+      exclusions: [...this.#exclusions].map(([path, count]) => ({ path, count })),
+      omitted: {
+        mounts: Math.max(0, mounts.length - MOUNTS_MAX),
+        blockers: this.#blockers.omitted,
+        notes: this.#notes.omitted,
+      },
+    };
+  }
+}
+
+class FindingList {
+  omitted = 0;
+  readonly #pathsMax: number;
+  readonly #merged = new Map<string, { readonly text: string; count: number; readonly paths: string[] }>();
+  #room = LIST_CHARACTERS_MAX;
+
+  constructor(pathsMax: number) {
+    this.#pathsMax = pathsMax;
+  }
+
+  add(mount: ReportedMount, path: string, whole: string): void {
+    const text = whole.slice(0, TEXT_CHARACTERS_MAX);
+    const name = `${mount.path}\n${text}`;
+    const known = this.#merged.get(name);
+    if (known === undefined) {
+      if (this.#takeRoom(text.length + path.length))
+        this.#merged.set(name, { text, count: 1, paths: [path] });
+      else this.omitted += 1;
+    } else if (!known.paths.includes(path)) {
+      known.count += 1;
+      if (known.paths.length < this.#pathsMax && this.#takeRoom(path.length)) known.paths.push(path);
+    }
+  }
+
+  all(): readonly ConversionFinding[] {
+    return [...this.#merged.values()];
+  }
+
+  /** The first finding always has room. */
+  #takeRoom(characters: number): boolean {
+    if (this.#room <= 0) return false;
+    this.#room -= characters;
+    return true;
+  }
+}

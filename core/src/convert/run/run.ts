@@ -1,0 +1,271 @@
+/**
+ * One pass over a source: the defaults, the tables, then the items of each mount.
+ *
+ * Items come in the order of their ranks. A rank is made of the source's own names, so it is the same in every run, whatever is added
+ * or moved. An item depends only on lower ranks, so one pass brings all up to date.
+ */
+import type { ConversionReport } from '@holdfast/api/conversion-report';
+import type { Bytes } from '../../base/bytes.ts';
+import { namespacePath } from '../../base/namespace.ts';
+import { inTurns, paceOf } from '../../base/pace.ts';
+import { RecentlyUsed } from '../../base/recently-used.ts';
+import { mountRequestPath } from '../../model/mounts/mount.ts';
+import { createDefaultPolicies } from '../../model/policy/policies.ts';
+import { ensureTokenSalt } from '../../model/tokens/token-text.ts';
+import { compareKeys } from '../../storage/engine/key-order.ts';
+import type { Section, SourceMount } from '../contract/converter.ts';
+import type { converterOf } from '../converters/converters.ts';
+import { convertTables, type Tables } from '../converters/system/tables.ts';
+import { Claims, type SourceEntry } from './claims.ts';
+import type { ConversionInput } from './conversion.ts';
+import { aliasOf, Exclusions, rawPath } from './exclusions.ts';
+import { Inputs } from './inputs.ts';
+import { Attempt, type AttemptDeps } from './item/attempt.ts';
+import { type ItemDeps, itemOf, pathFromRoot, tablesReporter } from './item/item.ts';
+import { type JournalDeps, JournalWalk } from './journal.ts';
+import { noFindings, Report, type ReportedMount } from './report.ts';
+import { TablesIndex } from './tables-index.ts';
+
+export type RunDeps = JournalDeps &
+  Pick<AttemptDeps, 'env' | 'log' | 'seed'> &
+  Pick<ItemDeps, 'writer' | 'config'> & {
+    readonly converterOf: typeof converterOf;
+    readonly isIncremental: boolean;
+  };
+
+type Converting = Extract<Section, { readonly convert: unknown }>;
+
+const DEFAULTS_RANK = '0';
+const TABLES_RANK = '1';
+const MOUNTS_RANK = '2';
+/** By the type of mount. Secrets engines and auth methods are in the second. */
+const PHASES = ['system', 'others', 'identity', 'token', 'cubbyhole'];
+const RANK_DIGITS = 4;
+
+const SYSTEM: ReportedMount = { path: 'sys/', type: 'system' };
+/** In a namespace, each has one folder for each UUID. */
+const OWNED_FOLDERS = ['logical/', 'auth/', 'namespaces/'];
+/** Other names may be hashes or IDs of credentials. */
+const PLAIN_NAME = /^(?!.*[0-9A-Za-z]{24})(?!.*[0-9a-f]{12})[\w.-]{1,64}\/?$/;
+/** For the few source entries that many items read, such as salts. */
+const CACHED_BYTES_MAX = 64 * 1024;
+const CACHED_ENTRY_BYTES = 512;
+
+const ORPHANED = 'left out: this data belongs to a mount or namespace that no longer exists';
+
+export class Run {
+  readonly #deps: RunDeps & AttemptDeps;
+  readonly #input: ConversionInput;
+  readonly #report: Report;
+  readonly #journal: JournalWalk | undefined;
+  readonly #cached = new RecentlyUsed<Bytes>(CACHED_BYTES_MAX);
+  #entriesDone = 0;
+
+  constructor(deps: RunDeps, input: ConversionInput) {
+    const turn = paceOf(deps.env);
+    const pace = () => (input.signal.aborted ? Promise.reject(input.signal.reason) : turn());
+    const source = {
+      get: (key: string) => this.#get(key),
+      list: (folder: string) => input.source.list(folder),
+    };
+    this.#deps = { ...deps, pace, source, exclusions: new Exclusions(input.exclude) };
+    this.#input = input;
+    this.#report = new Report(input.exclude);
+    this.#journal = deps.isIncremental ? new JournalWalk(deps, pace) : undefined;
+  }
+
+  async convert(): Promise<ConversionReport> {
+    const { changes, isIncremental } = this.#deps;
+    await this.#item(DEFAULTS_RANK, SYSTEM, async ({ tx, env }) => {
+      await createDefaultPolicies(tx);
+      await ensureTokenSalt(tx, env.entropy);
+    });
+    const tables = await this.#tables();
+    if (tables !== undefined) {
+      await this.#mounts(tables);
+      await this.#journal?.advance();
+      if (isIncremental) changes.clear();
+    }
+    return this.#report.finish(this.#input.source.product);
+  }
+
+  async #tables(): Promise<Tables | undefined> {
+    const { writer, converterOf } = this.#deps;
+    let tables: Tables | undefined;
+    await this.#item(TABLES_RANK, SYSTEM, async (attempt) => {
+      const { tx, env, inputs, findings } = attempt;
+      inputs?.addUntracked();
+      const failure = await attempt.failureOf(async () => {
+        tables = await convertTables({
+          ...tablesReporter(attempt),
+          source: attempt.sourceAt(''),
+          tx,
+          env,
+          useFeature: (feature) => writer.useFeature(tx, feature),
+          converterOf,
+        });
+      });
+      if (failure !== undefined)
+        findings.blockers.push([
+          'sys/mounts',
+          `the mount tables cannot be read, and cannot be excluded: ${failure}`,
+        ]);
+    });
+    return tables;
+  }
+
+  async #mounts({ namespaces, leftOut }: Tables): Promise<void> {
+    const { env, config, writer, changes, pace, isIncremental } = this.#deps;
+    const { source, takenAt } = this.#input;
+    const tables = new TablesIndex(namespaces);
+    if (isIncremental) changes.setTables(await inTurns(tables.fingerprints(env.crypto), pace));
+    const byPrefix = Map.groupBy(
+      namespaces.flatMap(({ mounts }) => mounts),
+      ({ prefix }) => prefix,
+    );
+    const borders = new Set([...byPrefix.keys(), ...leftOut]);
+    const claimsOf = ({ prefix }: SourceMount) =>
+      new Claims(source, prefix, (byPrefix.get(prefix) ?? []).flatMap(sectionsOf), borders);
+    const deps = { source, config, takenAt, tables, writer };
+    const mounts = [...byPrefix.values()].flat().filter(({ converter }) => converter !== undefined);
+    for (const { rank, mount, section } of inRankOrder(mounts)) {
+      await pace();
+      if ('skip' in section) continue;
+      const reported = reportedMount(mount);
+      for (const entry of claimsOf(mount).entriesOf(section)) {
+        const name = entry.key.slice(mount.prefix.length + section.entries.length);
+        await this.#item(rank + name, reported, (attempt) =>
+          convertEntry(deps, attempt, { mount, section, entry, name }),
+        );
+      }
+    }
+    for (const mount of mounts) {
+      await pace();
+      this.#report.add(reportedMount(mount), noFindings());
+      // The token store has the prefix of the system mount.
+      if (mount.entry.type !== 'token')
+        await this.#reportUnclaimed(mount, reportedMount(mount), claimsOf(mount));
+    }
+  }
+
+  /** Runs `work`, unless its recorded result still holds. */
+  async #item(rank: string, mount: ReportedMount, work: (attempt: Attempt) => Promise<void>): Promise<void> {
+    const { output, changes, pace } = this.#deps;
+    const { takenAt, progress, source } = this.#input;
+    await pace();
+    progress?.(Math.min(++this.#entriesDone, source.entries));
+    const journal = this.#journal;
+    const before = journal && (await journal.advance(rank));
+    if (before?.findings.blockers.length === 0 && !changes.affect(before.inputs, takenAt))
+      return this.#report.add(mount, before.findings);
+    const attempt = new Attempt(this.#deps, rank, journal && new Inputs());
+    await work(attempt);
+    const { inputs, findings, tx } = attempt;
+    this.#report.add(mount, findings);
+    if (journal === undefined || inputs === undefined) await output.overwrite(tx.writes);
+    else
+      await journal.replace(
+        rank,
+        before,
+        { inputs: inputs.recorded(), written: [...tx.writes.keys()], findings },
+        tx.writes,
+      );
+  }
+
+  async #reportUnclaimed(
+    { entry, prefix }: SourceMount,
+    mount: ReportedMount,
+    claims: Claims,
+  ): Promise<void> {
+    const { env, exclusions, pace } = this.#deps;
+    const owned = entry.type === 'system' ? OWNED_FOLDERS.map((folder) => prefix + folder) : [];
+    for (const [folder, name] of claims.unclaimed(owned)) {
+      const findings = noFindings();
+      const path = rawPath(folder + (PLAIN_NAME.test(name) ? name : aliasOf(env.crypto, name)));
+      const exclusion = exclusions.find(path) ?? exclusions.find(mount.path, namespacePath(entry.namespace));
+      if (owned.includes(folder) && name.endsWith('/'))
+        findings.notes.push([rawPath(folder + name), ORPHANED]);
+      else if (exclusion !== undefined) findings.excluded.push(exclusion);
+      else
+        findings.blockers.push([
+          path,
+          `Holdfast does not know this stored data of ${mount.path}, which could be a restriction`,
+        ]);
+      this.#report.add(mount, findings);
+      await pace();
+    }
+  }
+
+  async #get(key: string): Promise<Bytes | undefined> {
+    const cached = this.#cached.get(key);
+    if (cached !== undefined) return cached;
+    const value = await this.#input.source.get(key);
+    if (value === undefined) return undefined;
+    this.#entriesDone += 1;
+    this.#cached.set(key, value, CACHED_ENTRY_BYTES + value.length);
+    return value;
+  }
+}
+
+async function convertEntry(
+  deps: ItemDeps,
+  attempt: Attempt,
+  {
+    mount,
+    section,
+    entry,
+    name,
+  }: { mount: SourceMount; section: Converting; entry: SourceEntry; name: string },
+): Promise<void> {
+  const namespace = namespacePath(mount.entry.namespace);
+  attempt.inputs?.add('source', entry.key);
+  deps.tables.enter(mount, attempt.inputs);
+  const convert = () => section.convert(itemOf(deps, attempt, mount, name, attempt.read(entry)));
+  const failure = await attempt.failureOf(async () => {
+    await (section.path
+      ? attempt.part(pathFromRoot(mount, section.path(name)), namespace, convert)
+      : convert());
+  });
+  if (failure === undefined) return;
+  const path = rawPath(mount.prefix + section.entries + (name && aliasOf(attempt.env.crypto, entry.key)));
+  const mountPath = mountRequestPath(mount.entry);
+  if (!attempt.isExcluded(path, '') && !attempt.isExcluded(mountPath, namespace))
+    attempt.findings.blockers.push([path, `an item of ${mountPath} cannot be converted: ${failure}`]);
+}
+
+/** By phase, then by section, with parent namespaces first. `rank` is the start of the ranks of the section's items. */
+function* inRankOrder(
+  mounts: readonly SourceMount[],
+): Generator<{ rank: string; mount: SourceMount; section: Section }> {
+  const placed = mounts
+    .map((mount) => {
+      const depth = namespacePath(mount.entry.namespace).split('/').length;
+      return { mount, place: `${digits(depth)}${mount.prefix}\n` };
+    })
+    .sort((a, b) => compareKeys(a.place, b.place));
+  const byPhase = Map.groupBy(placed, ({ mount: { entry } }) =>
+    PHASES.includes(entry.type) ? entry.type : 'others',
+  );
+  for (const [phase, type] of PHASES.entries()) {
+    const left = new Set(byPhase.get(type));
+    for (let number = 0; left.size > 0; number++) {
+      for (const one of left) {
+        const section = sectionsOf(one.mount)[number];
+        if (section === undefined) left.delete(one);
+        else yield { rank: MOUNTS_RANK + phase + digits(number) + one.place, mount: one.mount, section };
+      }
+    }
+  }
+}
+
+function reportedMount({ entry }: SourceMount): ReportedMount {
+  return { path: mountRequestPath(entry), type: entry.type };
+}
+
+function sectionsOf(mount: SourceMount): readonly Section[] {
+  return mount.converter?.sections(mount) ?? [];
+}
+
+function digits(number: number): string {
+  return String(number).padStart(RANK_DIGITS, '0');
+}

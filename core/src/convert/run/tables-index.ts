@@ -1,0 +1,93 @@
+/**
+ * The namespaces and mounts of the source, as items look them up. Each answer is a named input, so that a change of one mount converts
+ * again only the items that have asked for it.
+ */
+import { foldersAbove } from '../../backends/engines/kv/listable.ts';
+import { assert } from '../../base/assert.ts';
+import { toBase64, utf8 } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
+import { type Namespace, namespaceId } from '../../base/namespace.ts';
+import type { Steps } from '../../base/pace.ts';
+import { pathInNamespace } from '../../model/mounts/mount.ts';
+import type { SourceMount, SourceNamespace } from '../contract/converter.ts';
+import type { Inputs } from './inputs.ts';
+
+const NAMESPACES = 'namespaces/';
+
+export class TablesIndex {
+  readonly #namespaces = new Map<string, SourceNamespace>();
+  readonly #mounts = new Map<string, SourceMount>();
+
+  constructor(namespaces: readonly SourceNamespace[]) {
+    for (const one of namespaces) {
+      this.#namespaces.set(namespaceId(one.namespace), one);
+      for (const mount of one.mounts) this.#mounts.set(nameOf(mount), mount);
+    }
+  }
+
+  /** By the name of each input. */
+  *fingerprints(crypto: Crypto): Steps<ReadonlyMap<string, string>> {
+    const all = new Map<string, string>();
+    for (const [id, { namespace, prefix }] of this.#namespaces)
+      all.set(NAMESPACES + id, JSON.stringify([namespace, prefix]));
+    for (const [name, mount] of this.#mounts) {
+      const facts = JSON.stringify({ ...mount, converter: mount.converter !== undefined });
+      all.set(name, toBase64(crypto.sha256(utf8(facts))));
+      yield;
+    }
+    return all;
+  }
+
+  /** Makes `mount` an input, and gives the source prefix of its namespace. */
+  enter(mount: SourceMount, inputs: Inputs | undefined): string {
+    inputs?.add('tables', nameOf(mount));
+    const id = namespaceId(mount.entry.namespace);
+    inputs?.add('tables', NAMESPACES + id);
+    const home = this.#namespaces.get(id);
+    assert(home !== undefined, 'a mount is in a converted namespace');
+    return home.prefix;
+  }
+
+  mountOf(
+    namespace: Namespace | undefined,
+    path: string,
+    inputs: Inputs | undefined,
+  ): SourceMount | undefined {
+    for (const folder of foldersAbove(`${path}/`).slice(1)) {
+      const name = mountsOf(namespace) + folder.slice(0, -1);
+      inputs?.add('tables', name);
+      if (this.#mounts.has(name)) return this.#mounts.get(name);
+    }
+    return undefined;
+  }
+
+  namespaceOf(id: string, inputs: Inputs | undefined): SourceNamespace | undefined {
+    inputs?.add('tables', NAMESPACES + id);
+    const found = this.#namespaces.get(id);
+    return found && watched(found, inputs);
+  }
+
+  namespaces(inputs: Inputs | undefined): readonly SourceNamespace[] {
+    inputs?.add('tables', NAMESPACES);
+    return [...this.#namespaces.values()].map((one) => watched(one, inputs));
+  }
+}
+
+function watched(one: SourceNamespace, inputs: Inputs | undefined): SourceNamespace {
+  if (inputs === undefined) return one;
+  return {
+    ...one,
+    get mounts() {
+      inputs.add('tables', mountsOf(one.namespace));
+      return one.mounts;
+    },
+  };
+}
+
+function mountsOf(namespace: Namespace | undefined): string {
+  return `mounts/${namespaceId(namespace)}/`;
+}
+
+function nameOf({ entry }: SourceMount): string {
+  return mountsOf(entry.namespace) + pathInNamespace(entry).slice(0, -1);
+}
