@@ -23,6 +23,7 @@ import type { ServingScope } from '../requests/serving/serving-scope.ts';
 import { StandbyReads } from '../requests/serving/standby-reads.ts';
 import type { WriteAccess } from '../storage/seal/control.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
+import type { Conversions } from './conversions.ts';
 import type { HaMode } from './ha-mode.ts';
 import { type ActiveRole, type RoleDeps, startRole, stopRole } from './role.ts';
 import { assertTransition, type State } from './state.ts';
@@ -32,6 +33,7 @@ export type NodeDeps = RoleDeps & {
   readonly ha: HaMode;
   readonly handlers: HandlerTable;
   readonly replication: ReplicationLifecycle;
+  readonly conversions: Conversions | undefined;
   readonly workers?: RequestWorkers | undefined;
 };
 
@@ -44,7 +46,7 @@ export type Takeover = {
 
 /** Enabling a cluster as a DR secondary replaces its data and its keys. */
 const UNDER_OTHER_KEYS =
-  'the data of this cluster is under the keys of another primary now; unseal this node with the unseal keys of that primary';
+  'the data of this cluster is under the keys of another primary now; unseal this node with the unseal keys of that primary, or of the restored snapshot';
 
 export class Node {
   readonly #deps: NodeDeps;
@@ -184,7 +186,9 @@ export class Node {
   /** Waits for the requests in flight and for a role change in progress, then stops everything. */
   async sealing(next: 'sealed' | 'retired'): Promise<void> {
     const stopped = stopwatch(this.#core.env, 'vault.core.pre_seal');
+    const stopping = this.#deps.conversions?.stop();
     try {
+      if (stopping !== undefined) await stopping;
       await this.#deps.gate.exclusively(async () => {
         const state = this.#state;
         assert('cluster' in state, `a node that is ${state.kind} has nothing to stop`);
@@ -220,8 +224,9 @@ export class Node {
   }
 
   async #start(continues: boolean): Promise<void> {
-    const { gate, replication } = this.#deps;
+    const { gate, replication, conversions } = this.#deps;
     const started = stopwatch(this.#core.env, 'vault.core.post_unseal');
+    if (conversions !== undefined) await conversions.pending.takeOver();
     const cluster = await this.#storeClusterInfo();
     this.#become({ kind: 'starting', cluster });
     try {
@@ -278,7 +283,8 @@ export class Node {
   async refresh(): Promise<void> {
     const { barrier } = this.#core;
     if (this.#state.kind === 'uninitialized' && (await barrier.initialized())) this.#noteInitialized();
-    await (this.standbyReads()?.refresh(() => this.#reload()) ?? this.#reload());
+    const reload = () => this.standbyReads()?.refresh(() => this.#reload()) ?? this.#reload();
+    await (this.#deps.conversions?.pending.follow(reload) ?? reload());
   }
 
   async #reload(): Promise<void> {

@@ -24,7 +24,7 @@ export type ActiveRole = {
 
 export type Role =
   | ActiveRole
-  /** A DR secondary or a fenced primary. Replication runs its own tasks; the node runs only autopilot. */
+  /** A DR secondary, a fenced primary, or a cluster with a pending restore. Replication runs its own tasks; the node runs only autopilot. */
   | { readonly kind: 'passive' };
 
 export type RoleDeps = {
@@ -40,7 +40,7 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
   const { core } = deps;
   const { roles } = core.replication.performance;
   core.autopilot?.start();
-  if (roleState(core.replication) !== 'active') {
+  if (roleState(core.replication) !== 'active' || core.conversions?.isPending()) {
     await roles.load();
     return { kind: 'passive' };
   }

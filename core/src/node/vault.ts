@@ -33,10 +33,14 @@ import { sealStatusRoute } from '../requests/system/seal-status.ts';
 import { createBarrier } from '../storage/barrier/aes-gcm-barrier.ts';
 import { createCeremonies } from '../storage/seal/ceremonies/token-ceremonies.ts';
 import { KeyProofs } from '../storage/seal/key-proofs.ts';
+import { readMarker } from '../storage/seal/restore-marker.ts';
 import { Seal } from '../storage/seal/seal.ts';
+import { SealMemory } from '../storage/seal/seal-memory.ts';
+import { Conversions } from './conversions.ts';
 import { NO_LOGGERS, type VaultDeps } from './deps.ts';
 import { singleNodeMode } from './ha-mode.ts';
 import { Node } from './node.ts';
+import { PendingRestore } from './pending-restore.ts';
 import { performanceHooks } from './performance-hooks.ts';
 import { sealHooks } from './seal-hooks.ts';
 import { standInState } from './state.ts';
@@ -146,11 +150,25 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const backups: Backups = new Backups(backupDeps);
   const drills = new Drills(backupDeps);
 
+  const { backupEdge: edge, sealMemory = new SealMemory() } = deps;
+  const conversions: Conversions | undefined =
+    edge &&
+    new Conversions(
+      new PendingRestore({ env, barrier, seal, config, ha, sealMemory }, await readMarker(ledger)),
+      () => ({
+        core,
+        edge,
+        seals: deps.seals?.(),
+        otherNodes: () => ha.otherNodes?.() ?? [],
+        changeRole: (reason, commit) => node.changeRole(reason, commit),
+      }),
+    );
+
   const ceremonies = createCeremonies({
     env,
     ledger,
     seal,
-    sealed: () => barrier.sealed(),
+    sealed: () => barrier.sealed() || conversions?.isPending() === true,
     rekeyGuard: replication.rekeyGuard,
     makeRootToken: (text) => barrier.transact((tx) => createRootToken(tx, tokenDeps(core), text)),
     storeOperationToken: (token) => replication.storeOperationToken(token),
@@ -166,6 +184,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     replication,
     backups,
     drills,
+    conversions,
     audit,
     ha,
     ...(raft && { raft }),
@@ -190,7 +209,8 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       return node.mounts();
     },
     epochs: () => node.epochs(),
-    nodeState: () => standInState(deps.standIn?.()) ?? node.reportedState(),
+    nodeState: () =>
+      standInState(deps.standIn?.()) ?? (conversions?.isPending() ? 'sealed' : node.reportedState()),
     servesReads: () => node.servesReads(),
     activeSince: () => node.activeSince(),
     sealedFor: () => deps.standIn?.()?.reason() ?? deps.joinProblem?.() ?? node.sealReason(),
@@ -199,7 +219,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
 
   const runsBackups = deps.backupEdge !== undefined;
   const node: Node = new Node(
-    { core, gate, ha, handlers, replication, rateLimits, outside, runsBackups, workers },
+    { core, gate, ha, handlers, replication, rateLimits, outside, runsBackups, conversions, workers },
     initialized,
   );
 

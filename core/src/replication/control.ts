@@ -10,7 +10,7 @@ import type { AccessQuestion } from '../model/policy/acl.ts';
 import type { Tx } from '../storage/barrier/store.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
-import type { RestoreOptions } from './dr/commands/restore.ts';
+import type { ConvertedOptions, RestoreOptions } from './dr/commands/restore.ts';
 import type { Forwarding } from './dr/forwarding.ts';
 import type { KeyGuard } from './dr/keys/key-guard.ts';
 import type { LostRekeyControl } from './dr/keys/settle-rekey.ts';
@@ -102,6 +102,7 @@ export interface ReplicationControl {
   ownEntries(): Promise<readonly Entry[]>;
   /** Brings this cluster to the state in a snapshot. Until the file was read and checked whole, nothing changes. */
   restore(options: RestoreOptions): Promise<Response>;
+  restoreConverted(options: ConvertedOptions): Promise<void>;
 
   /**
    * Authorises a DR operation: the stored operation token, or a batch token whose policies grant the operation on

@@ -135,6 +135,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     merkleCheck: () => operations.merkle.check(),
     ownEntries: () => ownEntries(dr),
     restore: (options) => restorer.restore(options),
+    restoreConverted: (options) => restorer.restoreConverted(options),
     authorizeDrOperation: (token, path, body, asked) =>
       authorizeDrRequest(dr, { token, path, body, ...asked }, () => follows(dr)),
     strandedSets: () => barrier.read(listStranded),

@@ -55,7 +55,8 @@ export async function runRequest(options: {
         }
         return redirect(place.to.apiAddress, options.url);
       }
-      const isCurrent = async () => isSame(await handler.elsewhere?.({ ...head, declined: true }), place);
+      const isCurrent = async () =>
+        isSame(await handler.elsewhere?.({ ...head, declined: true, sentTo: place }), place);
       const relayed = await forwarder.send(place, await options.outgoing(isCurrent));
       if (relayed !== undefined) return { relayed, isLast: relayed.headers.connection === 'close' };
       refused = true;

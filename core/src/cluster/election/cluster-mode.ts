@@ -93,7 +93,9 @@ export class ClusterMode implements HaMode {
     return state.kind === 'standby' ? this.#election.runInit(state.instance.vault.node, work) : work();
   }
 
-  async unsealed(next: { standBy(): Promise<void> }): Promise<void> {
+  async unsealed(next: Parameters<HaMode['unsealed']>[0]): Promise<void> {
+    // The active node has replaced its data, and kept the lease.
+    if (this.#state()?.kind === 'active' && !this.isSteppingDown()) return next.start();
     await next.standBy();
     this.#parts.timer.wake();
   }

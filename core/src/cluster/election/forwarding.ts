@@ -1,4 +1,5 @@
 /** Finds where a request goes that this node may not serve. While no node is active, the request waits a bounded time. */
+import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
 import { ELSEWHERE_MS_MAX, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
@@ -8,6 +9,8 @@ import type { ClusterParts } from './election.ts';
 import type { Instance } from './state.ts';
 
 const NO_ACTIVE_NODE = 'local node not active but active cluster node not found';
+/** The active node may replace the root key before it answers these, which seals this node. */
+const REPLACES_KEYS = /^sys\/(?:unseal|storage\/raft\/snapshot-(?:force|convert))$/;
 
 /** Undefined when this node answers. `current` is called on every attempt, because a step-down replaces the instance. */
 export async function findDestination(
@@ -16,15 +19,24 @@ export async function findDestination(
   head: RequestHead,
 ): Promise<Elsewhere | undefined> {
   const { env, database, exclusiveUse, membership } = parts;
-  const { path, noForwarding, refused } = head;
+  const { path, noForwarding, refused, sentTo } = head;
+  if (
+    sentTo !== undefined &&
+    REPLACES_KEYS.test(path) &&
+    membership.otherLeader()?.clusterAddress === sentTo.to.clusterAddress
+  )
+    return sentTo;
   const deadline = env.clock.monotonic() + ELSEWHERE_MS_MAX * (parts.consensus?.multiplier ?? 1);
   for (;;) {
     const instance = current();
-    const state = instance.vault.core.nodeState();
+    const { core } = instance.vault;
+    const isForRestore =
+      core.conversions?.isPendingElsewhere() && (head.declined || path === CONVERSION_PATH);
+    const state = isForRestore ? 'standby' : core.nodeState();
     if (state === 'sealed' || state === 'uninitialized') return undefined;
     // Load balancers must skip a node that will never serve.
     if (state === 'standby' && path === 'sys/health') exclusiveUse?.refuseIfShared();
-    if (instance.vault.routeHead(head) !== 'active-node') return undefined;
+    if (!isForRestore && instance.vault.routeHead(head) !== 'active-node') return undefined;
     if (state === 'standby') {
       exclusiveUse?.refuseIfShared();
       const found = activeNode(parts, instance, noForwarding);

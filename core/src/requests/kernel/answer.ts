@@ -52,6 +52,8 @@ export type RequestHead = {
   readonly refused?: boolean;
   /** This node has answered `misdirected`, so a performance standby does not try the request again. */
   readonly declined?: boolean;
+  /** It was forwarded there, and waits for its answer. */
+  readonly sentTo?: Extract<Elsewhere, { kind: 'forward' }>;
 };
 
 export interface RequestHandler {

@@ -26,6 +26,7 @@ import type { Store } from '../../storage/barrier/store.ts';
 import type { Ceremonies } from '../../storage/seal/ceremonies.ts';
 import type { SealControl } from '../../storage/seal/control.ts';
 import type { InFlight, WorkerRequests } from './bulkheads/in-flight.ts';
+import type { ConversionControl } from './conversions.ts';
 import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
 /** What the tenants of one thread share. */
@@ -109,6 +110,8 @@ export interface Core {
   readonly replication: ReplicationControl;
   readonly backups: Backups;
   readonly drills: Drills;
+  /** Absent where there is no scratch storage, as in a drill's own copy. */
+  readonly conversions?: ConversionControl | undefined;
   readonly audit: AuditBroker;
   readonly loggers: Loggers;
   /** Every type of engine and auth method. */

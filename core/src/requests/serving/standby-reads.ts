@@ -151,7 +151,8 @@ export class StandbyReads implements ReadSource {
   }
 
   #obstacle(): string | undefined {
-    const { replication, ha } = this.#deps.core;
+    const { replication, ha, conversions } = this.#deps.core;
+    if (conversions?.isPending()) return 'a snapshot is being restored';
     if (this.#loaded === undefined || ha.database.isUnreachable())
       return 'it cannot catch up with the storage';
     if (this.#state.kind !== 'serving' || roleState(replication) !== 'active')

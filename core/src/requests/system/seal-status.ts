@@ -17,6 +17,20 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
     ...(core.raftLifecycle && { removed_from_cluster: core.raftLifecycle.isRemoved() }),
     ...(reason !== undefined && { seal_reason: reason }),
     ...storageFields(core),
+    ...restoreFields(core),
+  };
+}
+
+/** Of the restore of a Vault or OpenBao snapshot. Vault's command line prints `warnings`. */
+function restoreFields({ conversions }: Core): Json {
+  const marker = conversions?.marker();
+  if (marker === undefined) return {};
+  const { id, state, message, percent, keys } = marker;
+  const { threshold: t, shares: n, progress } = keys;
+  return {
+    ...(conversions?.isPending() && { t, n, progress, nonce: progress > 0 ? id : '' }),
+    restore: { state, message, percent },
+    warnings: [message],
   };
 }
 
@@ -77,7 +91,8 @@ const read: SystemHandler<typeof sysSealStatus> = async ({ core, request }) => (
 });
 
 /** While a database is away a node tells what it knows of its seal. */
-async function statusOf({ ha, seal }: Core): Promise<SealStatus> {
+async function statusOf({ ha, seal, conversions }: Core): Promise<SealStatus> {
+  if (conversions?.marker() !== undefined) await conversions.catchUp();
   try {
     return await ha.database.orUnreachable(seal.status());
   } catch (failure) {

@@ -1,22 +1,35 @@
 import { sysUnseal } from '@holdfast/api/endpoints/sys-seal';
-import { wipe } from '../../base/bytes.ts';
+import { type Bytes, wipe } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
+import type { Response } from '../../model/logical/request.ts';
+import type { SealStatus } from '../../storage/seal/control.ts';
 import { decodeShare } from '../../storage/seal/share-text.ts';
-import { type SystemHandler, systemRoute } from '../kernel/core.ts';
+import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import { sealStatusJson } from './seal-status.ts';
 
 const update: SystemHandler<typeof sysUnseal> = async ({ core, fields }) => {
-  if (fields.reset) return { bare: sealStatusJson(core, await core.seal.resetUnseal()) };
+  if (fields.reset) return submit(core, 'reset', () => core.seal.resetUnseal());
   if (fields.key === '') {
     throw badRequest("'key' must be specified in request body as JSON, or 'reset' set to true");
   }
   const share = decodeShare(fields.key);
   try {
     const { reject_wrong_key: rejectsWrong, migrate, recover } = fields;
-    return { bare: sealStatusJson(core, await core.seal.unseal(share, { rejectsWrong, migrate, recover })) };
+    return await submit(core, share, () => core.seal.unseal(share, { rejectsWrong, migrate, recover }));
   } finally {
     wipe(share);
   }
 };
 
 export const unsealRoute = systemRoute(sysUnseal, { update });
+
+/** A pending restore takes the shares in place of the seal. */
+async function submit(
+  core: Core,
+  share: Bytes | 'reset',
+  toSeal: () => Promise<SealStatus>,
+): Promise<Response> {
+  const warnings = core.conversions && (await core.conversions.unseal(share));
+  const status = await (warnings === undefined ? toSeal() : core.seal.status());
+  return { bare: { ...sealStatusJson(core, status), ...(warnings?.length && { warnings }) } };
+}

@@ -140,6 +140,8 @@ export const SET_KEYRING_KEY = 'shared/core/set-keyring';
 export const WRAPPED_ROOT_KEY = 'own/core/wrapped-root-key';
 /** Names and addresses of the other clusters of the set, in clear and not replicated: a sealed node points to them. */
 export const PEERS_KEY = 'own/replication/dr/peers';
+/** Of a pending or failed restore (`seal/restore-marker.ts`), in clear and not replicated. */
+export const RESTORE_MARKER_KEY = 'own/core/restore-marker';
 /** Read through `Tx` as they are, without encryption. */
 export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([
   SEAL_CONFIG_KEY,
@@ -149,4 +151,5 @@ export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([
   'shared/core/epochs',
   WRAPPED_ROOT_KEY,
   PEERS_KEY,
+  RESTORE_MARKER_KEY,
 ]);

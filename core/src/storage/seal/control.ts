@@ -79,6 +79,9 @@ export type NewShares = {
   install(extra: (tx: Tx) => void, verified?: boolean): Promise<void>;
 };
 
+/** Of data that replaces the current data. `proved` is the nonce of its shares, if a quorum has submitted them. */
+export type NewKeys = { readonly rootKey: Bytes; readonly proved: string | undefined };
+
 export interface SealControl {
   status(): Promise<SealStatus>;
   /** The status from memory, for when the storage is unreachable. Undefined if it was never read. */
@@ -93,6 +96,11 @@ export interface SealControl {
    * at all if the node was already sealed. An auto seal unseals the node again at its next retry.
    */
   seal(whileSealed?: () => Promise<void>): Promise<void>;
+  /**
+   * Seals, runs `swap`, and unseals with the new root key, or with the former one if `swap` fails. An active node keeps the leader
+   * lease meanwhile. Refusal 503 if the node is sealed.
+   */
+  replaceData(keys: NewKeys, swap: () => Promise<void>): Promise<void>;
   /** Seals until key holders unseal, or the process restarts. */
   sealByOperator(): Promise<void>;
   /**

@@ -18,6 +18,8 @@ export class SealMemory {
   sealedByOperator = false;
   /** Recovery keys decrypted the root key, and no seal has done so since. */
   recovered = false;
+  /** Submitted to this standby node during a restore. They unseal it once the data is replaced. */
+  readonly restoreShares: Bytes[] = [];
   approval: Approval | undefined;
   /** When this process committed a migration, ms since 1970. */
   migratedAt: number | undefined;

@@ -6,7 +6,7 @@ import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Env, Log, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
+import { badRequest, Refusal, sealedRefusal } from '../../base/refusal.ts';
 import { createScope, ScopeEnded } from '../../base/scope.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
 import {
@@ -23,6 +23,7 @@ import { AutoSeal } from './auto-seal.ts';
 import type {
   InitOptions,
   InitResult,
+  NewKeys,
   NewShares,
   SealControl,
   SealHooks,
@@ -189,21 +190,36 @@ export class Seal implements SealControl {
     try {
       await this.#mutex.run(async () => {
         if (this.#isAtRest()) return;
-        try {
-          await this.#hooks.sealing('sealed');
-        } finally {
-          // The keys must leave memory even if something failed to stop.
-          this.#close();
-          this.#memory.recovered = false;
-          this.#memory.approval = undefined;
-          this.#auto.noteSealed();
-          this.#env.metrics.gauge('vault.core.unsealed', 0);
-          this.#log.write('info', 'vault is sealed');
-        }
+        await this.#stopNode();
         await whileSealed?.();
       });
     } finally {
       await this.#hooks.sealed?.();
+    }
+  }
+
+  async replaceData({ rootKey, proved }: NewKeys, swap: () => Promise<void>): Promise<void> {
+    try {
+      await this.#mutex.run(async () => {
+        if (this.#barrier.sealed()) throw sealedRefusal();
+        const former = this.#barrier.rootKey();
+        try {
+          await this.#stopNode();
+          await swap();
+        } catch (error) {
+          await this.#open(former).catch((failure: unknown) =>
+            this.#log.write('error', 'failed to unseal the former data', { reason: messageOf(failure) }),
+          );
+          throw error;
+        } finally {
+          wipe(former);
+        }
+        if (proved !== undefined) this.#hooks.proved?.(proved);
+        await this.#readEntries();
+        await this.#open(rootKey);
+      });
+    } finally {
+      if (this.#isAtRest() && !this.#scope.signal.aborted) await this.#hooks.sealed?.();
     }
   }
 
@@ -375,6 +391,20 @@ export class Seal implements SealControl {
       this.#barrier.seal();
       this.#log.write('warn', 'post-unseal setup failed; this node is sealed again');
       throw error;
+    }
+  }
+
+  async #stopNode(): Promise<void> {
+    try {
+      await this.#hooks.sealing('sealed');
+    } finally {
+      // The keys must leave memory even if something failed to stop.
+      this.#close();
+      this.#memory.recovered = false;
+      this.#memory.approval = undefined;
+      this.#auto.noteSealed();
+      this.#env.metrics.gauge('vault.core.unsealed', 0);
+      this.#log.write('info', 'vault is sealed');
     }
   }
 

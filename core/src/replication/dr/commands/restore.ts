@@ -53,6 +53,11 @@ export type RestoreOptions = {
   readonly seal: (behind: () => Promise<void>) => Promise<void>;
 };
 
+/** The data of a Vault or OpenBao snapshot. `fill` makes the staged ledger complete, with its seal entries. */
+export type ConvertedOptions = Pick<RestoreOptions, 'seal'> & {
+  readonly fill: (staged: Ledger) => Promise<void>;
+};
+
 type Restore = RestoreOptions & { readonly hooks: RestoreHooks };
 
 /** A snapshot that was read and verified completely, beside the current data. */
@@ -92,12 +97,29 @@ export class Restorer {
     this.#hooks = hooks;
   }
 
-  async restore(options: RestoreOptions): Promise<Response> {
+  restore(options: RestoreOptions): Promise<Response> {
+    return this.#alone(() => restore(this.#dr, { ...options, hooks: this.#hooks }));
+  }
+
+  /** Converted data has no replication role, so this cluster leaves its set. Its secondaries keep the former data. */
+  restoreConverted({ fill, seal }: ConvertedOptions): Promise<void> {
+    const dr = this.#dr;
+    return this.#alone(() =>
+      withStaged(dr, async (ledger, adopt) => {
+        await fill(ledger);
+        await putOwn(ledger, [restoreNote(ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
+        mustAllow(dr.state.role(), 'restore');
+        await seal(adopt);
+      }),
+    );
+  }
+
+  async #alone<T>(work: () => Promise<T>): Promise<T> {
     mustAllow(this.#dr.state.role(), 'restore');
     if (this.#isBusy) throw badRequest('another snapshot is being restored');
     this.#isBusy = true;
     try {
-      return await restore(this.#dr, { ...options, hooks: this.#hooks });
+      return await work();
     } finally {
       this.#isBusy = false;
     }
@@ -105,7 +127,24 @@ export class Restorer {
 }
 
 async function restore(dr: Dr, options: Restore): Promise<Response> {
-  const { barrier, env } = dr.deps;
+  await withStaged(dr, async (ledger, adopt) => {
+    const sha256 = (message: Bytes) => dr.deps.env.crypto.sha256(message);
+    const { file } = options;
+    const { taken, ...seals } = await (typeof file === 'function'
+      ? file(ledger)
+      : file.read((state) => readState(ledger, sha256, state)));
+    await install(dr, { ledger, read: taken, adopt, ...seals }, options);
+  });
+  const lacking = await dr.keys.sharesLackedBy();
+  return lacking?.length ? { warnings: [KEY_TEXT.restoredShares(lacking)] } : NO_CONTENT;
+}
+
+/** Discards the staged ledger unless `work` adopts it. */
+async function withStaged(
+  dr: Dr,
+  work: (ledger: Ledger, adopt: Staged['adopt']) => Promise<void>,
+): Promise<void> {
+  const { barrier } = dr.deps;
   const ledger = await barrier.ledger.stage();
   // Once the swap is attempted it may be this cluster's data, and must not be discarded. A refusal changes nothing.
   let isAdopted = false;
@@ -117,18 +156,11 @@ async function restore(dr: Dr, options: Restore): Promise<Response> {
     });
   };
   try {
-    const sha256 = (message: Bytes) => env.crypto.sha256(message);
-    const { file } = options;
-    const { taken, ...seals } = await (typeof file === 'function'
-      ? file(ledger)
-      : file.read((state) => readState(ledger, sha256, state)));
-    await install(dr, { ledger, read: taken, adopt, ...seals }, options);
+    await work(ledger, adopt);
   } finally {
     if (!isAdopted) await barrier.ledger.discard(ledger);
   }
   if (!isAdopted) throw sealedRefusal();
-  const lacking = await dr.keys.sharesLackedBy();
-  return lacking?.length ? { warnings: [KEY_TEXT.restoredShares(lacking)] } : NO_CONTENT;
 }
 
 async function install(dr: Dr, staged: Staged, options: Restore): Promise<void> {

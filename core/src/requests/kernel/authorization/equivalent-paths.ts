@@ -61,6 +61,7 @@ export const PERFORMED: ReadonlyMap<string, readonly string[]> = new Map([
   [`${DR}/secondary/recover`, ['sys/replication/recover']],
   [`${DR}/secondary/merkle-check`, ['sys/replication/merkle-check']],
   [`${DR}/backup/restore`, ['sys/storage/raft/snapshot-force']],
+  ['sys/storage/raft/snapshot-convert', ['sys/storage/raft/snapshot-force']],
   ['sys/leases/renew', ['sys/leases/renew/{lease_id}']],
   ['sys/leases/revoke', ['sys/leases/revoke/{lease_id}']],
   ['identity/entity', ['identity/entity/name/{name}', 'identity/entity/id/{id}']],

@@ -30,7 +30,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
       ),
       ...below(
         'storage/raft',
-        'autopilot/configuration autopilot/state bootstrap/answer bootstrap/challenge configuration demote join promote remove-peer snapshot snapshot-force',
+        'autopilot/configuration autopilot/state bootstrap/answer bootstrap/challenge configuration demote join promote remove-peer snapshot snapshot-force snapshot-convert snapshot-dry-run conversion',
       ),
     ],
   'It stores nothing: it computes an answer, keeps its state in memory, or always refuses.': [

@@ -1,9 +1,54 @@
 /** Takes a snapshot that came as the body of a request. */
+import type { ConversionStatus } from '@holdfast/api/conversion-status';
 import { badRequest } from '../../../../base/refusal.ts';
-import type { Request, Response } from '../../../../model/logical/request.ts';
+import { NO_CONTENT, type Request, type Response } from '../../../../model/logical/request.ts';
+import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
+import type { ConversionControl } from '../../../kernel/conversions.ts';
 import type { Core } from '../../../kernel/core.ts';
 
-export async function restoreFrom(core: Core, { upload }: Request, force: boolean): Promise<Response> {
+const NEEDS_FORCE =
+  'the snapshot is of Vault or OpenBao, and replaces all data and keys of this cluster: restore it with -force (sys/storage/raft/snapshot-force). -dry-run reports what would arrive';
+const NOT_FOREIGN =
+  'only a snapshot of Vault or OpenBao has a dry run and exclusions, and this file is not one. Nothing was restored';
+
+export async function restoreFrom(core: Core, request: Request, force: boolean): Promise<Response> {
+  refuseParameter(request, /^(?:dry.?run|exclude)/i);
+  const file = uploadOf(request);
+  if ((await file.foreign?.()) === undefined)
+    return core.replication.restore({ file, force, seal: (behind) => core.seal.seal(behind) });
+  if (!force) throw badRequest(NEEDS_FORCE);
+  await conversionsOf(core).start({ file, exclude: [], isDryRun: false });
+  return NO_CONTENT;
+}
+
+export async function convertFrom(
+  core: Core,
+  request: Request,
+  isDryRun: boolean,
+): Promise<ConversionStatus> {
+  refuseParameter(request, /^(?!exclude$)/);
+  const file = uploadOf(request);
+  if ((await file.foreign?.()) === undefined) throw badRequest(NOT_FOREIGN);
+  // The validated field would split a path at its commas.
+  return conversionsOf(core).start({ file, exclude: request.query['exclude'] ?? [], isDryRun });
+}
+
+export function conversionsOf({ conversions }: Core): ConversionControl {
+  if (conversions === undefined)
+    throw badRequest('this server is an isolated copy: it converts no snapshots');
+  return conversions;
+}
+
+function uploadOf({ upload }: Request): ArchiveFile {
   if (upload === undefined) throw badRequest('the body of the request must be a snapshot');
-  return core.replication.restore({ file: upload, force, seal: (behind) => core.seal.seal(behind) });
+  return upload;
+}
+
+/** Ignoring it would restore what the caller meant to try, or to leave out. */
+function refuseParameter({ query }: Request, refused: RegExp): void {
+  const name = Object.keys(query).find((one) => refused.test(one));
+  if (name === undefined) return;
+  throw badRequest(
+    `this path has no parameter "${name}": use sys/storage/raft/snapshot-dry-run for a dry run, and sys/storage/raft/snapshot-convert with "exclude". Nothing was restored`,
+  );
 }

@@ -5,6 +5,7 @@ import { storageRaftAutopilotStateRoute } from './autopilot/state.ts';
 import { storageRaftBootstrapAnswerRoute } from './bootstrap/answer.ts';
 import { storageRaftBootstrapChallengeRoute } from './bootstrap/challenge.ts';
 import { storageRaftConfigurationRoute } from './configuration.ts';
+import { storageRaftConversionRoute } from './conversion.ts';
 import { storageRaftDemoteRoute } from './demote.ts';
 import { storageRaftJoinRoute } from './join.ts';
 import { storageRaftPromoteRoute } from './promote.ts';
@@ -12,6 +13,8 @@ import { storageRaftRemovePeerRoute } from './remove-peer.ts';
 import { storageRaftSnapshotRoute } from './snapshot.ts';
 import { snapshotAutoConfigRoute, snapshotAutoConfigsRoute } from './snapshot-auto/config.ts';
 import { snapshotAutoStatusRoute } from './snapshot-auto/status.ts';
+import { storageRaftSnapshotConvertRoute } from './snapshot-convert.ts';
+import { storageRaftSnapshotDryRunRoute } from './snapshot-dry-run.ts';
 import { storageRaftSnapshotForceRoute } from './snapshot-force.ts';
 
 export const storageRaftRoutes: readonly Route[] = [
@@ -29,4 +32,7 @@ export const storageRaftRoutes: readonly Route[] = [
   storageRaftRemovePeerRoute,
   storageRaftSnapshotRoute,
   storageRaftSnapshotForceRoute,
+  storageRaftSnapshotConvertRoute,
+  storageRaftSnapshotDryRunRoute,
+  storageRaftConversionRoute,
 ];

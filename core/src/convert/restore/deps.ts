@@ -1,0 +1,22 @@
+/** What a restore and a dry run take from their node. */
+import type { BackupEdge } from '../../backup/deps.ts';
+import type { Member } from '../../model/ha/nodes.ts';
+import type { Core } from '../../requests/kernel/core.ts';
+import type { SealSettings } from '../../storage/seal/key-wrapper.ts';
+import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
+
+export type JobDeps = {
+  readonly core: Core;
+  readonly edge: BackupEdge;
+  /** Undefined where the seal is always Shamir. */
+  readonly seals: SealSettings | undefined;
+  otherNodes(): readonly Member[];
+  changeRole(reason: string, commit: () => Promise<void>): Promise<void>;
+  /** A role that starts between `publish` and `end` serves nothing, and runs no jobs. */
+  readonly pending: {
+    publish(marker: RestoreMarker): Promise<void>;
+    awaitOthers(): Promise<void>;
+    end(notice: RestoreMarker): Promise<void>;
+    isPending(): boolean;
+  };
+};

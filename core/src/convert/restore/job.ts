@@ -1,0 +1,255 @@
+/**
+ * The state of one restore or dry run, between the requests that drive it and the task that does its work (`start.ts`). The task
+ * belongs to no request, so no client's timeout ends it.
+ *
+ *   receiving → (awaiting-keys →) converting → (installing →) completed, or failed from any state
+ */
+import type { ConversionReport } from '@holdfast/api/conversion-report';
+import type { ConversionState, ConversionStatus } from '@holdfast/api/conversion-status';
+import { messageOf } from '@holdfast/api/values';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Env, Log, Signal } from '../../base/env.ts';
+import { uuid } from '../../base/ids.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import { createScope, orAborted, withDeadline } from '../../base/scope.ts';
+import { NoRoom } from '../../storage/engine/engine.ts';
+import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
+import { checkShareLength } from '../../storage/seal/share-text.ts';
+import type { SourceKeys } from './source-keys.ts';
+import { blockerLines, TEXT } from './texts.ts';
+
+/** A cause of failure that names no path, so that anybody may read it. */
+export class Stopped extends Error {}
+
+/** The swap was attempted, and may have happened. */
+export class Uncertain extends Error {}
+
+export type Failure = {
+  readonly status: ConversionStatus;
+  readonly notice: RestoreMarker;
+  readonly refusal: Refusal;
+};
+
+type State =
+  | { readonly kind: 'receiving' | 'converting' | 'installing' | 'completed' }
+  | {
+      readonly kind: 'awaiting-keys';
+      readonly keys: SourceKeys;
+      readonly opened: PromiseWithResolvers<void>;
+      readonly changed: () => Promise<void>;
+    }
+  | ({ readonly kind: 'failed' } & Failure);
+
+/** How long a request waits for the conversion, ms. Vault's clients give up after 60 s, and others after 30 s. */
+const WAIT_MS_MAX = 25_000;
+/** How long key holders may take, ms. */
+const KEYS_MS_MAX = 24 * 3_600_000;
+/** Between two lines of the log. */
+const LOGGED_PERCENT = 10;
+
+export class Job {
+  readonly id: string;
+  readonly isDryRun: boolean;
+  readonly log: Log;
+  report: ConversionReport | undefined;
+  readonly #env: Env;
+  readonly #scope = createScope();
+  readonly #submissions = new Mutex();
+  readonly #begun = Promise.withResolvers<void>();
+  readonly #ended = Promise.withResolvers<void>();
+  #state: State = { kind: 'receiving' };
+  /** Of the source's own seal. Undefined until the snapshot is accepted. */
+  #seal: { readonly shares: number; readonly threshold: number } | undefined;
+  #percent = 0;
+  #stopped: Stopped | undefined;
+
+  constructor(env: Env, isDryRun: boolean) {
+    this.id = uuid(env.entropy);
+    this.isDryRun = isDryRun;
+    this.log = env.log.named(isDryRun ? 'restore.dry-run' : 'restore');
+    this.#env = env;
+  }
+
+  // For requests.
+
+  hasBegun(): boolean {
+    return this.#seal !== undefined;
+  }
+
+  status(): ConversionStatus {
+    const state = this.#state;
+    if (state.kind === 'failed') return state.status;
+    const keys = state.kind === 'awaiting-keys' ? state.keys.wanted() : undefined;
+    if (keys !== undefined) return { ...this.#statusIn('awaiting-keys', TEXT.awaiting(keys)), keys };
+    if (state.kind === 'completed') return this.completion();
+    if (state.kind === 'installing') return this.#statusIn('installing', TEXT.installing);
+    return this.#statusIn('converting', TEXT.converting(this.#percent));
+  }
+
+  /** The status without paths. */
+  marker(): RestoreMarker {
+    if (this.#state.kind === 'failed') return this.#state.notice;
+    const { id, state, message, percent, keys } = this.status();
+    const { shares = 0, threshold = 0, progress = 0 } = { ...this.#seal, ...keys };
+    const numbers = { shares, threshold, progress };
+    const text = keys === undefined ? message : TEXT.awaiting({ kind: keys.kind, ...numbers });
+    return { id, state, message: text, percent, time: this.#env.clock.now(), keys: numbers };
+  }
+
+  async started(): Promise<ConversionStatus> {
+    await Promise.race([this.#begun.promise, this.#ended.promise]);
+    await this.#awaitEnd();
+    return this.status();
+  }
+
+  /** Only the caller who completes a quorum hears of paths: in the warnings that this gives, or in its Refusal. */
+  async submit(share: Bytes | 'reset'): Promise<readonly string[]> {
+    if (share !== 'reset') checkShareLength(share, 'invalid key: ');
+    if (!(await this.#submissions.run(() => this.#count(share)))) return [];
+    await this.#awaitEnd();
+    const { keys, message } = this.status();
+    return keys === undefined ? [] : [message];
+  }
+
+  async cancel(): Promise<void> {
+    if (this.#state.kind === 'installing') throw badRequest(TEXT.tooLate);
+    await this.#stop(TEXT.cancelled);
+  }
+
+  abandon(): Promise<void> {
+    return this.#stop(TEXT.abandoned);
+  }
+
+  // For the task.
+
+  get signal(): Signal {
+    return this.#scope.signal;
+  }
+
+  isAbandoned(): boolean {
+    return this.#stopped?.message === TEXT.abandoned;
+  }
+
+  /** `task` has cleaned up when it settles. */
+  async run(task: () => Promise<void>): Promise<void> {
+    try {
+      await task();
+      this.#state = { kind: 'completed' };
+    } catch (error) {
+      this.#state = { kind: 'failed', ...this.failureOf(error) };
+    }
+    this.log.write(this.#state.kind === 'failed' ? 'warn' : 'info', this.status().message);
+    this.#ended.resolve();
+  }
+
+  /** Resolves when `keys` has opened everything. `begin` runs before any share counts, and `changed` after each. */
+  async collect(
+    seal: { readonly shares: number; readonly threshold: number },
+    keys: SourceKeys,
+    { begin, changed }: { begin(): Promise<void>; changed(): Promise<void> },
+  ): Promise<void> {
+    this.#mustGoOn();
+    const opened = Promise.withResolvers<void>();
+    this.#seal = seal;
+    this.#state = { kind: 'awaiting-keys', keys, opened, changed };
+    try {
+      await this.#submissions.run(begin);
+      this.log.write('info', this.status().message);
+      this.#begun.resolve();
+      if (keys.wanted() === undefined) return;
+      await withDeadline(this.#env.timers, KEYS_MS_MAX, TEXT.expired, () =>
+        orAborted(opened.promise, this.signal),
+      );
+    } finally {
+      // No submission may use the keys after the task has wiped them.
+      await this.#submissions.run(async () => {
+        this.#state = { kind: 'converting' };
+      });
+    }
+  }
+
+  advance(percent: number): void {
+    const before = this.#percent;
+    this.#percent = Math.max(before, Math.floor(percent));
+    if (Math.floor(this.#percent / LOGGED_PERCENT) > Math.floor(before / LOGGED_PERCENT))
+      this.log.write('info', TEXT.converting(this.#percent));
+  }
+
+  /** From here on it cannot be stopped. */
+  install(): void {
+    this.#mustGoOn();
+    this.#percent = 100;
+    this.#state = { kind: 'installing' };
+  }
+
+  completion(): ConversionStatus {
+    return { ...this.#statusIn('completed', this.isDryRun ? TEXT.dryRunDone : TEXT.restored), percent: 100 };
+  }
+
+  failureOf(thrown: unknown): Failure {
+    const error = this.#stopped ?? thrown;
+    const text =
+      error instanceof Uncertain ? TEXT.uncertain : this.isDryRun ? TEXT.dryRunFailed : TEXT.failed;
+    const message = text(messageOf(error).replace(/\.$/, ''));
+    const isPublic = error instanceof Stopped || error instanceof NoRoom;
+    const code = error instanceof Refusal ? error.status : error instanceof Stopped ? 400 : 500;
+    return {
+      status: this.#statusIn('failed', message),
+      notice: { ...this.marker(), state: 'failed', message: isPublic ? message : text(TEXT.hiddenCause) },
+      // Clients repeat a request after a 5xx, and would show the answer to the repetition.
+      refusal: new Refusal(this.hasBegun() ? 400 : code, [
+        message,
+        ...(this.report ? blockerLines(this.report) : []),
+      ]),
+    };
+  }
+
+  /** Whether the share has completed a quorum. */
+  async #count(share: Bytes | 'reset'): Promise<boolean> {
+    const state = this.#state;
+    const wanted = state.kind === 'awaiting-keys' ? state.keys.wanted() : undefined;
+    if (state.kind !== 'awaiting-keys' || wanted === undefined || this.signal.aborted) return false;
+    const { keys, opened, changed } = state;
+    let result: Awaited<ReturnType<SourceKeys['submit']>> = 'counted';
+    try {
+      if (share === 'reset') keys.reset();
+      else result = await keys.submit(share, wanted);
+    } catch (error) {
+      // The keys are right, and the snapshot is not.
+      this.#state = { kind: 'converting' };
+      opened.reject(error);
+      return true;
+    }
+    if (keys.wanted() === undefined) opened.resolve();
+    else await changed();
+    if (result === 'opened') this.log.write('info', this.status().message);
+    if (result !== 'wrong') return result === 'opened';
+    this.log.write('warn', 'at least one of the submitted key shares is wrong');
+    throw badRequest(TEXT.wrongKeys(wanted));
+  }
+
+  async #awaitEnd(): Promise<void> {
+    if (this.status().state === 'awaiting-keys') return;
+    const wait = createScope();
+    await Promise.race([this.#ended.promise, this.#env.timers.sleep(WAIT_MS_MAX, wait.signal)]);
+    await wait.end();
+    if (this.#state.kind === 'failed') throw this.#state.refusal;
+  }
+
+  /** An upload ends at its next piece, and nobody waits for a slow client. */
+  async #stop(cause: string): Promise<void> {
+    this.#stopped ??= new Stopped(cause);
+    void this.#scope.end();
+    if (this.hasBegun()) await this.#ended.promise;
+  }
+
+  #mustGoOn(): void {
+    if (this.#stopped !== undefined) throw this.#stopped;
+  }
+
+  #statusIn(state: ConversionState, message: string): ConversionStatus {
+    const { id, isDryRun, report } = this;
+    return { id, dry_run: isDryRun, state, message, percent: this.#percent, ...(report && { report }) };
+  }
+}

@@ -1,0 +1,88 @@
+/** The steps that a restore and a dry run share: receive the snapshot, collect its keys, convert it into scratch storage. */
+import type { ConversionReport } from '@holdfast/api/conversion-report';
+import type { Log } from '../../base/env.ts';
+import type { ConversionRequest } from '../../requests/kernel/conversions.ts';
+import { Exclusions } from '../run/exclusions.ts';
+import { openConversion } from '../run/open.ts';
+import { receiveSnapshot } from '../source/snapshot.ts';
+import type { JobDeps } from './deps.ts';
+import { Job } from './job.ts';
+import { CONVERTED_PERCENT, Replacement } from './replacement.ts';
+import { SourceKeys } from './source-keys.ts';
+import { pathsOf, TEXT } from './texts.ts';
+
+const NOTHING = async () => undefined;
+
+export function startJob(deps: JobDeps, request: ConversionRequest): Job {
+  const job = new Job(deps.core.env, request.isDryRun);
+  void job.run(() => work(deps, job, request));
+  return job;
+}
+
+async function work(deps: JobDeps, job: Job, { file, exclude }: ConversionRequest): Promise<void> {
+  const { core, edge } = deps;
+  const { env, config } = core;
+  const { signal } = job;
+  const exclusions = new Exclusions(exclude);
+  await using cleanup = new AsyncDisposableStack();
+  const snapshot = cleanup.adopt(await receiveSnapshot({ env, edge }, file, { signal }), (it) =>
+    it.discard(),
+  );
+  const { entries, bytes, seal } = snapshot;
+  job.log.write('info', 'received a Vault or OpenBao snapshot', { entries, bytes, seal: seal.type });
+  const wrappers = deps.seals?.wrappers ?? [];
+  const keys = new SourceKeys({
+    env,
+    snapshot,
+    wrappers,
+    signal,
+    isExcluded: (path) => exclusions.covers(path),
+  });
+  cleanup.defer(() => keys.close());
+  await keys.tryAutoSeal();
+
+  const convert = async (percentMax: number) => {
+    const scratch = cleanup.adopt(await edge.scratch(bytes), (it) => it.discard());
+    const conversion = await openConversion({ env, config, scratch: scratch.engine, isIncremental: false });
+    cleanup.defer(() => conversion.close());
+    const source = keys.source();
+    const progress = (done: number) => job.advance(percentMax * Math.min(1, done / entries));
+    const report = await conversion.convert({ source, takenAt: source.takenAt, exclude, signal, progress });
+    job.report = withReplicationNote(deps, report);
+    logReport(job.log, job.report);
+    return conversion;
+  };
+
+  if (job.isDryRun) {
+    await job.collect(seal, keys, { begin: NOTHING, changed: NOTHING });
+    await convert(100);
+    return;
+  }
+  await new Replacement(deps, job).run({
+    snapshot,
+    keys,
+    convert: () => convert(CONVERTED_PERCENT),
+    discard: () => cleanup.disposeAsync(),
+  });
+}
+
+function withReplicationNote({ core: { replication } }: JobDeps, report: ConversionReport): ConversionReport {
+  if (replication.drMode() === 'disabled' && replication.performance.mode() === 'disabled') return report;
+  return {
+    ...report,
+    notes: [{ text: TEXT.leavesSet, count: 1, paths: ['sys/replication/'] }, ...report.notes],
+  };
+}
+
+function logReport(
+  log: Log,
+  { product, converted, mounts, blockers, notes, exclusions }: ConversionReport,
+): void {
+  log.write('info', 'read the snapshot', { product, converted, blockers: blockers.length });
+  for (const mount of mounts) log.write('info', 'read a mount', mount);
+  for (const exclusion of exclusions) log.write('info', 'excluded', exclusion);
+  for (const note of notes)
+    log.write('info', 'differs from the source', { paths: pathsOf(note), reason: note.text });
+  for (const one of blockers)
+    log.write('warn', 'cannot be converted', { paths: pathsOf(one), reason: one.text });
+}

@@ -1,0 +1,51 @@
+/** What a restore and a dry run tell the operator. */
+import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
+import type { WantedKeys } from '@holdfast/api/conversion-status';
+
+/** Of the blockers in an error, and of the paths of each. The report has more. */
+const LISTED_MAX = 20;
+
+const RESTORE = 'the restore of a Vault or OpenBao snapshot';
+const COMMAND = 'operator raft snapshot restore';
+
+export const TEXT = {
+  awaiting: (keys: WantedKeys) => `${RESTORE} needs ${keys.threshold} of ${keysName(keys)}`,
+  converting: (percent: number) => `converting the snapshot: ${percent}%`,
+  installing: 'installing the converted data',
+  restored: 'the snapshot is restored: the keys and tokens of its source apply',
+  dryRunDone: 'the dry run has completed, and changed nothing',
+  failed: (cause: string) =>
+    `${RESTORE} failed: ${cause}. The former data is unchanged, and its keys and tokens apply`,
+  dryRunFailed: (cause: string) => `the dry run failed: ${cause}`,
+  uncertain: (cause: string) =>
+    `${RESTORE} was interrupted at its last step: ${cause}. Either the former or the converted data is complete; the seal status reports a failed restore if it is the former`,
+  hiddenCause: `"${COMMAND} -status" and the server log have the cause`,
+  blocked: `some of its data cannot be converted. "${COMMAND} -status" lists it; remove it from the source, or accept its loss with -exclude`,
+  cancelled: 'an operator cancelled it',
+  abandoned: 'the active node stopped or changed',
+  expired: 'its key shares did not arrive in time',
+  tooLate: 'the converted data is being installed, so the restore can no longer be cancelled',
+  wrongKeys: (keys: WantedKeys) =>
+    `invalid key: at least one of the submitted keys is not among ${keysName({ kind: keys.kind })}. Submit ${keys.threshold} of them again`,
+  noRecoveryKeys:
+    'the source has no recovery keys, so nobody could generate a root token or promote a DR secondary: create them there, and take a new snapshot',
+  olderNode: (name: string) =>
+    `the node ${name} runs a version that cannot read converted data: upgrade it first`,
+  leavesSet:
+    'this cluster leaves its replication set, and its secondaries keep the former data. Enable replication again, and give each a new activation token',
+} as const;
+
+export function blockerLines({ blockers }: ConversionReport): readonly string[] {
+  const more = blockers.length > LISTED_MAX ? [`and ${blockers.length - LISTED_MAX} more`] : [];
+  return [...blockers.slice(0, LISTED_MAX).map((one) => `${pathsOf(one)}: ${one.text}`), ...more];
+}
+
+export function pathsOf({ paths, count }: ConversionFinding): string {
+  const listed = paths.slice(0, LISTED_MAX);
+  return listed.join(', ') + (count > listed.length ? ` and ${count - listed.length} more` : '');
+}
+
+function keysName({ kind, namespace }: Pick<WantedKeys, 'kind' | 'namespace'>): string {
+  if (kind !== 'namespace') return `the source's ${kind} keys`;
+  return `the unseal keys of ${namespace === undefined ? 'a sealed namespace' : `the sealed namespace ${namespace}`}`;
+}

@@ -1,0 +1,121 @@
+/** Runs one restore or dry run of a Vault or OpenBao snapshot at a time. The code of `convert/` is loaded by the first one. */
+import { type ConversionStatus, hasEnded } from '@holdfast/api/conversion-status';
+import type { Bytes } from '../base/bytes.ts';
+import { badRequest, notActive, sealedRefusal } from '../base/refusal.ts';
+import type { JobDeps } from '../convert/restore/deps.ts';
+import type { Job } from '../convert/restore/job.ts';
+import type { ConversionControl, ConversionRequest } from '../requests/kernel/conversions.ts';
+import type { RestoreMarker } from '../storage/seal/restore-marker.ts';
+import { fingerprint, knows, readSealConfig } from '../storage/seal/seal-config.ts';
+import { checkShareLength } from '../storage/seal/share-text.ts';
+import type { PendingRestore } from './pending-restore.ts';
+
+const BUSY =
+  'another Vault or OpenBao snapshot is being read: wait for it, or cancel it with "operator raft snapshot restore -cancel"';
+const NO_SUCH_RUN =
+  'no dry run or restore with this ID is in progress: it has ended, or the active node has changed';
+
+export class Conversions implements ConversionControl {
+  readonly pending: PendingRestore;
+  readonly #deps: () => Omit<JobDeps, 'pending'>;
+  /** The latest. */
+  #job: Job | undefined;
+
+  /** `deps` is a function, because the core is built later. */
+  constructor(pending: PendingRestore, deps: () => Omit<JobDeps, 'pending'>) {
+    this.pending = pending;
+    this.#deps = deps;
+  }
+
+  async start(request: ConversionRequest): Promise<ConversionStatus> {
+    const deps = { ...this.#deps(), pending: this.pending };
+    const { startJob } = await import('../convert/restore/start.ts');
+    const before = this.#job?.status();
+    // Whoever began it may have left at the prompt.
+    if (before?.dry_run && before.state === 'awaiting-keys') await this.#job?.cancel();
+    if (this.#running() !== undefined) throw badRequest(BUSY);
+    if (deps.core.nodeState() !== 'active') throw sealedRefusal();
+    this.#job = startJob(deps, request);
+    return this.#job.started();
+  }
+
+  async submit(id: string, share: Bytes): Promise<ConversionStatus> {
+    const job = this.#running();
+    if (job?.id !== id || !job.isDryRun) throw badRequest(NO_SUCH_RUN);
+    await job.submit(share);
+    return job.status();
+  }
+
+  async status(): Promise<ConversionStatus | undefined> {
+    if (this.pending.isElsewhere()) notActive();
+    if (this.#job?.hasBegun()) return this.#job.status();
+    const { readOutcome } = await import('../convert/restore/outcome.ts');
+    return readOutcome(this.#deps().core.store, this.pending.marker());
+  }
+
+  async cancel(id: string): Promise<void> {
+    if (this.pending.isElsewhere()) notActive();
+    const job = this.#running();
+    if (id !== '' && id !== job?.id) throw badRequest(NO_SUCH_RUN);
+    if (job !== undefined) await job.cancel();
+    else if (this.pending.marker() !== undefined) await this.pending.end(undefined);
+  }
+
+  /** The node is being sealed, or steps down. That is also a step of the restore's own swap. */
+  async stop(): Promise<void> {
+    if (this.#job?.status().state === 'installing') return;
+    await this.#job?.abandon();
+    this.#job = undefined;
+    this.pending.forget();
+  }
+
+  isPending(): boolean {
+    return this.pending.isPending();
+  }
+
+  isPendingElsewhere(): boolean {
+    return this.pending.isElsewhere();
+  }
+
+  marker(): RestoreMarker | undefined {
+    return this.#restore()?.marker() ?? this.pending.marker();
+  }
+
+  catchUp(): Promise<void> {
+    return this.pending.catchUp();
+  }
+
+  async unseal(share: Bytes | 'reset'): Promise<readonly string[] | undefined> {
+    if (this.marker() === undefined) return undefined;
+    if (share !== 'reset') checkShareLength(share, 'invalid key: ');
+    await this.pending.catchUp();
+    const job = this.#restore();
+    if (job !== undefined) return job.submit(share);
+    if (this.pending.isElsewhere()) {
+      this.pending.keep(share);
+      return this.pending.marker()?.state === 'awaiting-keys' ? notActive() : [];
+    }
+    if (share !== 'reset') await this.#refuseLateShare(share);
+    return undefined;
+  }
+
+  /** Its holder would take "unsealed" for the success of the restore. */
+  async #refuseLateShare(share: Bytes): Promise<void> {
+    const { env, barrier } = this.#deps().core;
+    const config = await readSealConfig(barrier.ledger);
+    const marker = this.pending.marker();
+    if (marker === undefined || config === undefined) return;
+    const mayUnseal = config.keyFingerprint !== undefined && barrier.sealed();
+    if (!mayUnseal && !knows(config, fingerprint(env.crypto, share)))
+      throw badRequest(`this is not a key of the stored data: ${marker.message}`);
+  }
+
+  #running(): Job | undefined {
+    return this.#job && !hasEnded(this.#job.status()) ? this.#job : undefined;
+  }
+
+  #restore(): Job | undefined {
+    const job = this.#running();
+    return job?.hasBegun() && !job.isDryRun ? job : undefined;
+  }
+}

@@ -1,0 +1,33 @@
+/** Restores and dry runs of Vault and OpenBao snapshots, as the handlers see them. `node/conversions.ts` implements it. */
+import type { ConversionStatus } from '@holdfast/api/conversion-status';
+import type { Bytes } from '../../base/bytes.ts';
+import type { ArchiveFile } from '../../storage/archive/archive.ts';
+import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
+
+export type ConversionRequest = {
+  readonly file: ArchiveFile;
+  readonly exclude: readonly string[];
+  readonly isDryRun: boolean;
+};
+
+export interface ConversionControl {
+  /** Resolves when key shares are needed, at the end, or after a bounded wait. Rejects if it has failed by then. */
+  start(request: ConversionRequest): Promise<ConversionStatus>;
+  /** Takes a share for the dry run `id`, and waits in the same way. */
+  submit(id: string, share: Bytes): Promise<ConversionStatus>;
+  /** Only for a caller with a token. */
+  status(): Promise<ConversionStatus | undefined>;
+  /** An empty `id` means whichever there is. */
+  cancel(id: string): Promise<void>;
+
+  /** Whether this node reports that it is sealed, and serves nothing, because its data is about to be replaced. */
+  isPending(): boolean;
+  /** Whether another node runs that restore. */
+  isPendingElsewhere(): boolean;
+  /** What anybody may know of a pending restore, or of one that has failed recently. */
+  marker(): RestoreMarker | undefined;
+  /** On a standby node with a pending restore: makes `marker` as new as that of the active node. Never rejects. */
+  catchUp(): Promise<void>;
+  /** For sys/unseal. Gives warnings for this caller alone, or undefined when the call is for the seal. */
+  unseal(share: Bytes | 'reset'): Promise<readonly string[] | undefined>;
+}

@@ -1,0 +1,11 @@
+import { sysStorageRaftSnapshotConvert } from '@holdfast/api/endpoints/sys-storage-raft';
+import { NO_CONTENT } from '../../../../model/logical/request.ts';
+import { systemRoute } from '../../../kernel/core.ts';
+import { convertFrom } from './restore-from.ts';
+
+export const storageRaftSnapshotConvertRoute = systemRoute(sysStorageRaftSnapshotConvert, {
+  async update({ core, request }) {
+    await convertFrom(core, request, false);
+    return NO_CONTENT;
+  },
+});

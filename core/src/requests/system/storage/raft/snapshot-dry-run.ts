@@ -1,0 +1,7 @@
+import { sysStorageRaftSnapshotDryRun } from '@holdfast/api/endpoints/sys-storage-raft';
+import { systemRoute } from '../../../kernel/core.ts';
+import { convertFrom } from './restore-from.ts';
+
+export const storageRaftSnapshotDryRunRoute = systemRoute(sysStorageRaftSnapshotDryRun, {
+  update: async ({ core, request }) => ({ data: await convertFrom(core, request, true) }),
+});

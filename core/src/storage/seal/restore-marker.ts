@@ -1,0 +1,33 @@
+/**
+ * The marker of a restore of a Vault or OpenBao snapshot, in the data that it is to replace (docs/formats/restore-marker.md). It
+ * is stored in clear, because a sealed node reports it, and so it names no path of the snapshot.
+ */
+import type { RestoreProgress } from '@holdfast/api/conversion-status';
+import { type Bytes, text, utf8 } from '../../base/bytes.ts';
+import { RESTORE_MARKER_KEY } from '../barrier/barrier.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import type { SealStatus } from './control.ts';
+
+export type RestoreMarker = RestoreProgress & {
+  readonly id: string;
+  /** ms since 1970. */
+  readonly time: number;
+  /** Of the source. */
+  readonly keys: Pick<SealStatus, 'shares' | 'threshold' | 'progress'>;
+};
+
+export function decodeMarker(stored: Bytes | undefined): RestoreMarker | undefined {
+  return stored && JSON.parse(text(stored));
+}
+
+export async function readMarker(ledger: Ledger): Promise<RestoreMarker | undefined> {
+  return decodeMarker(await ledger.begin().get(RESTORE_MARKER_KEY));
+}
+
+/** Undefined deletes it. */
+export async function writeMarker(ledger: Ledger, marker: RestoreMarker | undefined): Promise<void> {
+  const transaction = ledger.begin();
+  if (marker === undefined) transaction.delete(RESTORE_MARKER_KEY);
+  else transaction.put(RESTORE_MARKER_KEY, utf8(JSON.stringify(marker)));
+  await ledger.commit(transaction);
+}
