@@ -139,9 +139,10 @@ export class Client {
     method: 'GET' | 'POST',
     path: string,
     file?: { readonly length: number; open(): Readable },
+    query: Query = {},
   ): Promise<IncomingMessage> {
     const headers = file === undefined ? [] : [['Content-Length', String(file.length)] as const];
-    const prepared = this.prepare(method, path, { headers });
+    const prepared = this.prepare(method, path, { headers, query });
     if (this.settings.generate !== undefined) throw new Generated(this.generated(prepared, path, {}));
     const { transport, followRedirects } = this.settings;
     let response = await transfer(transport, prepared, file?.open());

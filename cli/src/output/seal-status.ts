@@ -11,7 +11,7 @@ import type { Terminal } from '../terminal.ts';
 import { goRfc3339, goValue } from './go-format.ts';
 import { printMapField, printTree } from './print.ts';
 import { table } from './table.ts';
-import { numberOf, type Struct, type Tree, type TreeMap, textOf, textsOf } from './tree.ts';
+import { mapOf, numberOf, type Struct, type Tree, type TreeMap, textOf, textsOf } from './tree.ts';
 
 /** Go's zero time, which Vault prints for "never". */
 const NEVER = '0001-01-01T00:00:00Z';
@@ -177,7 +177,9 @@ function counterRows(seal: TreeMap, leader: TreeMap): readonly (readonly [string
     const value = leader.get(field);
     if (numberOf(value) !== 0) all.push([title, goValue(value)]);
   }
-  const warnings = textsOf(seal.get('warnings'));
+  const restore = textOf(mapOf(seal.get('restore')).get('message'));
+  if (restore !== '') all.push(['Restore', restore]);
+  const warnings = textsOf(seal.get('warnings')).filter((warning) => warning !== restore);
   if (warnings.length > 0) all.push(['Warnings', goValue(warnings)]);
   return all;
 }
@@ -210,6 +212,7 @@ function sealStruct({ seal, leader }: SealStatus): Struct {
     recovery_strict: filled(seal, 'recovery_strict'),
     seal_state: filled(seal, 'seal_state'),
     seal_reason: filled(seal, 'seal_reason'),
+    restore: seal.get('restore'),
     unsealed_with_recovery_keys: filled(seal, 'unsealed_with_recovery_keys'),
     ha_enabled: leader.get('ha_enabled') ?? false,
     is_self: filled(leader, 'is_self'),

@@ -159,6 +159,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
         core,
         edge,
         seals: deps.seals?.(),
+        openAuditDevice: deps.openAuditDevice,
         otherNodes: () => ha.otherNodes?.() ?? [],
         changeRole: (reason, commit) => node.changeRole(reason, commit),
       }),

@@ -1,5 +1,6 @@
 /** What a restore and a dry run take from their node. */
 import type { BackupEdge } from '../../backup/deps.ts';
+import type { OpenDevice } from '../../model/audit/device.ts';
 import type { Member } from '../../model/ha/nodes.ts';
 import type { Core } from '../../requests/kernel/core.ts';
 import type { SealSettings } from '../../storage/seal/key-wrapper.ts';
@@ -10,6 +11,7 @@ export type JobDeps = {
   readonly edge: BackupEdge;
   /** Undefined where the seal is always Shamir. */
   readonly seals: SealSettings | undefined;
+  readonly openAuditDevice: OpenDevice;
   otherNodes(): readonly Member[];
   changeRole(reason: string, commit: () => Promise<void>): Promise<void>;
   /** A role that starts between `publish` and `end` serves nothing, and runs no jobs. */

@@ -20,9 +20,11 @@ import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { type AdoptedShares, adoptShares } from '../../storage/seal/adopted-shares.ts';
 import type { Conversion } from '../run/conversion.ts';
 import type { SourceSnapshot } from '../source/snapshot.ts';
+import { auditBlockers } from './audit-check.ts';
 import type { JobDeps } from './deps.ts';
 import { type Job, Stopped, Uncertain } from './job.ts';
 import { putOutcome } from './outcome.ts';
+import { logBlockers } from './report-log.ts';
 import type { SourceKeys } from './source-keys.ts';
 import { TEXT } from './texts.ts';
 
@@ -85,7 +87,8 @@ export class Replacement {
     });
     await this.#withProgress(async () => {
       const conversion = await convert();
-      if (job.report?.blockers.length !== 0) throw new Stopped(TEXT.blocked);
+      const { report } = job;
+      if (report?.blockers.length !== 0) throw new Stopped(TEXT.blocked);
       await conversion.fill(staged, {
         rootKey: this.#rootKey,
         signal: job.signal,
@@ -97,6 +100,10 @@ export class Replacement {
           putOutcome(tx, job.completion());
         },
       });
+      const blockers = await auditBlockers(this.#deps, staged, this.#rootKey);
+      job.report = { ...report, blockers };
+      logBlockers(job.log, blockers);
+      if (blockers.length > 0) throw new Stopped(TEXT.blocked);
     });
   }
 

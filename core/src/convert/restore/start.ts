@@ -1,6 +1,5 @@
 /** The steps that a restore and a dry run share: receive the snapshot, collect its keys, convert it into scratch storage. */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
-import type { Log } from '../../base/env.ts';
 import type { ConversionRequest } from '../../requests/kernel/conversions.ts';
 import { Exclusions } from '../run/exclusions.ts';
 import { openConversion } from '../run/open.ts';
@@ -8,8 +7,9 @@ import { receiveSnapshot } from '../source/snapshot.ts';
 import type { JobDeps } from './deps.ts';
 import { Job } from './job.ts';
 import { CONVERTED_PERCENT, Replacement } from './replacement.ts';
+import { logReport } from './report-log.ts';
 import { SourceKeys } from './source-keys.ts';
-import { pathsOf, TEXT } from './texts.ts';
+import { TEXT } from './texts.ts';
 
 const NOTHING = async () => undefined;
 
@@ -36,13 +36,13 @@ async function work(deps: JobDeps, job: Job, { file, exclude }: ConversionReques
     snapshot,
     wrappers,
     signal,
-    isExcluded: (path) => exclusions.covers(path),
+    isExcluded: (path) => exclusions.find(path.replace(/\/$/, '')) !== undefined,
   });
   cleanup.defer(() => keys.close());
   await keys.tryAutoSeal();
 
   const convert = async (percentMax: number) => {
-    const scratch = cleanup.adopt(await edge.scratch(bytes), (it) => it.discard());
+    const scratch = cleanup.adopt(await edge.scratch(bytes, 'rows'), (it) => it.discard());
     const conversion = await openConversion({ env, config, scratch: scratch.engine, isIncremental: false });
     cleanup.defer(() => conversion.close());
     const source = keys.source();
@@ -72,17 +72,4 @@ function withReplicationNote({ core: { replication } }: JobDeps, report: Convers
     ...report,
     notes: [{ text: TEXT.leavesSet, count: 1, paths: ['sys/replication/'] }, ...report.notes],
   };
-}
-
-function logReport(
-  log: Log,
-  { product, converted, mounts, blockers, notes, exclusions }: ConversionReport,
-): void {
-  log.write('info', 'read the snapshot', { product, converted, blockers: blockers.length });
-  for (const mount of mounts) log.write('info', 'read a mount', mount);
-  for (const exclusion of exclusions) log.write('info', 'excluded', exclusion);
-  for (const note of notes)
-    log.write('info', 'differs from the source', { paths: pathsOf(note), reason: note.text });
-  for (const one of blockers)
-    log.write('warn', 'cannot be converted', { paths: pathsOf(one), reason: one.text });
 }

@@ -20,7 +20,7 @@ export const TEXT = {
   uncertain: (cause: string) =>
     `${RESTORE} was interrupted at its last step: ${cause}. Either the former or the converted data is complete; the seal status reports a failed restore if it is the former`,
   hiddenCause: `"${COMMAND} -status" and the server log have the cause`,
-  blocked: `some of its data cannot be converted. "${COMMAND} -status" lists it; remove it from the source, or accept its loss with -exclude`,
+  blocked: `some of its data cannot be converted. "${COMMAND} -status" lists it; correct it, or accept its loss with -exclude`,
   cancelled: 'an operator cancelled it',
   abandoned: 'the active node stopped or changed',
   expired: 'its key shares did not arrive in time',
@@ -31,6 +31,8 @@ export const TEXT = {
     'the source has no recovery keys, so nobody could generate a root token or promote a DR secondary: create them there, and take a new snapshot',
   olderNode: (name: string) =>
     `the node ${name} runs a version that cannot read converted data: upgrade it first`,
+  auditFails: (reason: string) =>
+    `no audit device of the source opens on this host, so every request would fail. Create its directory, or start its collector: ${reason}`,
   leavesSet:
     'this cluster leaves its replication set, and its secondaries keep the former data. Enable replication again, and give each a new activation token',
 } as const;

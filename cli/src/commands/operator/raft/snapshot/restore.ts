@@ -1,13 +1,19 @@
 /** `operator raft snapshot restore FILE`: brings a server back to the state in a snapshot. */
 import { createReadStream } from 'node:fs';
+import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
 import type { Client } from '../../../../client/client.ts';
-import { command } from '../../../../command.ts';
-import { Failure, orFail } from '../../../../failure.ts';
+import { type Answer, answerOf } from '../../../../client/transport.ts';
+import { command, type ExitCode } from '../../../../command.ts';
+import { Failure, hinting, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
+import { compactJson } from '../../../../output/json.ts';
+import type { Terminal } from '../../../../terminal.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
+import { completeDryRun, followRestore, type Session, statusIn } from './conversion.ts';
+import { printConversion } from './conversion-report.ts';
 import { oneFile, progressOf } from './one-file.ts';
-import { sourceFile } from './source-file.ts';
+import { isForeign, type SourceFile, sourceFile } from './source-file.ts';
 
 export const snapshotRestore = command({
   name: 'operator raft snapshot restore',
@@ -33,40 +39,107 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   A server with an auto seal unseals itself if it has the key service of the
   snapshot. Otherwise submit the snapshot's recovery keys with
   "{program} operator unseal -recover".
+
+  A snapshot of Vault or OpenBao, or the directory of a stopped Vault's file
+  storage, is converted. Begin with a dry run. It prompts for the unseal keys
+  of the source, or reads them from stdin, and exits with 2 if something would
+  stop the restore:
+
+      $ {program} operator raft snapshot restore -dry-run vault.snap
+      $ {program} operator raft snapshot restore -force -exclude=nomad/ vault.snap
+
+  Then unseal with the keys of the source. If the source has an auto seal,
+  configure that seal on this server instead.
 `,
   flags: flags({
     force: {
       kind: 'bool',
       usage: 'Allow a snapshot whose unseal keys differ from those of the server.',
     },
+    'dry-run': {
+      kind: 'bool',
+      usage: 'Report what a Vault or OpenBao snapshot would restore, and change nothing.',
+    },
+    exclude: {
+      kind: 'list',
+      usage: 'Leave this namespace, mount or item of a Vault or OpenBao snapshot out. Can be repeated.',
+    },
+    status: { kind: 'bool', usage: 'Show the progress or report of the latest conversion. Takes no file.' },
+    cancel: {
+      kind: 'bool',
+      usage: 'Cancel the conversion in progress, and serve the former data. Takes no file.',
+    },
   }),
   output: ['format'],
   async run(call) {
+    const { force, exclude, status, cancel, 'dry-run': isDryRun } = call.flags;
+    const { host, terminal, program, nonInteractive } = call;
+    if (status || cancel) {
+      if ((status && cancel) || force || isDryRun || exclude.length + call.args.length > 0)
+        throw new Failure(1, '-status and -cancel take no file and no other option of the restore');
+      return (status ? showStatus : cancelConversion)(await call.connect(), terminal);
+    }
+    if (exclude.length > 0 && !force && !isDryRun)
+      throw new Failure(1, '-exclude requires -force or -dry-run');
     const named = oneFile(call.args, 'Snapshot file name is required');
     await using source = await sourceFile(named).catch((error: unknown) => {
+      if (error instanceof Failure) throw error;
       throw new Failure(2, `Error opening snapshot file: open ${named}: ${fileCause(error)}`);
     });
-    const { path, size } = source;
     const client = await call.connect();
-    const done = client.settings.generate === undefined ? await doneText(client, path, call.flags.force) : '';
-    const progress = progressOf(call.host, 'Restoring', size);
-    const open = () => createReadStream(path).on('data', (bytes) => progress.add(bytes.length));
-    const to = `sys/storage/raft/snapshot${call.flags.force ? '-force' : ''}`;
-    try {
-      const response = await orFail(
-        'Error installing the snapshot',
-        client.transfer('POST', to, { length: size, open }),
-      );
-      response.resume();
-    } finally {
-      progress.end();
+    const session = { client, host, program, nonInteractive };
+    if (isDryRun) {
+      const started = statusIn(await upload(session, source, 'snapshot-dry-run', exclude));
+      return printConversion(terminal, await completeDryRun(session, started));
     }
-    if (call.terminal.format !== 'table') return 0;
-    const advice = call.flags.force ? await autoSealAdvice(client, call.program) : undefined;
-    call.terminal.output(advice === undefined ? done : `Success! Restored the snapshot. ${advice}`);
+    const done = client.settings.generate === undefined ? await doneText(client, source.path, force) : '';
+    await upload(
+      session,
+      source,
+      exclude.length > 0 ? 'snapshot-convert' : `snapshot${force ? '-force' : ''}`,
+      exclude,
+    );
+    const converted = (await isForeign(source)) ? await followRestore(session) : undefined;
+    if (terminal.format !== 'table') return 0;
+    const advice = force && converted === undefined ? await autoSealAdvice(client, program) : undefined;
+    terminal.output(converted ?? (advice === undefined ? done : `Success! Restored the snapshot. ${advice}`));
     return 0;
   },
 });
+
+async function upload(
+  { client, host }: Session,
+  { path, size }: SourceFile,
+  endpoint: string,
+  exclude: readonly string[],
+): Promise<Answer> {
+  const isDryRun = endpoint === 'snapshot-dry-run';
+  const progress = progressOf(host, isDryRun ? 'Uploading' : 'Restoring', size);
+  const open = () => createReadStream(path).on('data', (bytes) => progress.add(bytes.length));
+  const sent = client.transfer('POST', `sys/storage/raft/${endpoint}`, { length: size, open }, { exclude });
+  return orFail(isDryRun ? 'Error in the dry run' : 'Error installing the snapshot', sent.then(answerOf))
+    .catch(
+      hinting(
+        /unsupported path|failed to parse JSON/,
+        '-dry-run and -exclude need a server of Holdfast 0.3 or later.',
+      ),
+    )
+    .finally(() => progress.end());
+}
+
+async function showStatus(client: Client, terminal: Terminal): Promise<ExitCode> {
+  const secret = await orFail('Error reading the status', client.read(CONVERSION_PATH));
+  if (secret?.data === undefined)
+    throw new Failure(2, 'This cluster has converted no Vault or OpenBao snapshot.');
+  return printConversion(terminal, JSON.parse(compactJson(secret.data)));
+}
+
+async function cancelConversion(client: Client, terminal: Terminal): Promise<ExitCode> {
+  await orFail('Error cancelling the restore', client.delete(CONVERSION_PATH));
+  if (terminal.format === 'table')
+    terminal.output('Success! Cancelled the conversion (if one was in progress).');
+  return 0;
+}
 
 /** What to say when it is done. Where the server stands is asked before: afterwards nobody knows. */
 async function doneText(client: Client, path: string, force: boolean): Promise<string> {

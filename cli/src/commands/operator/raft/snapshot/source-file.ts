@@ -3,20 +3,37 @@ import { createReadStream } from 'node:fs';
 import { mkdtempDisposable, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
+import { Failure } from '../../../../failure.ts';
 
 export type SourceFile = AsyncDisposable & { readonly path: string; readonly size: number };
 
-/** A pipe gives its bytes once, so they go into a private file first. Throws the error of the system. */
+/** A pipe gives its bytes once, so they go into a private file first. So does the directory of Vault's file storage. */
 export async function sourceFile(path: string): Promise<SourceFile> {
   const there = await stat(path);
   if (there.isFile()) return { path, size: there.size, [Symbol.asyncDispose]: async () => undefined };
   const folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-snapshot-'));
   try {
     const copy = join(folder.path, 'snapshot');
-    await writeFile(copy, createReadStream(path));
+    await (there.isDirectory() ? packInto(copy, path) : writeFile(copy, createReadStream(path)));
     return { path: copy, size: (await stat(copy)).size, [Symbol.asyncDispose]: () => folder.remove() };
   } catch (error) {
     await folder.remove();
     throw error;
   }
+}
+
+/** Whether it is of Vault or OpenBao. */
+export async function isForeign({ path }: SourceFile): Promise<boolean> {
+  const { readSnapshotMeta, SNAPSHOT_ID } = await import('@holdfast/server/snapshot/open');
+  const meta = await readSnapshotMeta(createReadStream(path));
+  return meta !== undefined && meta.ID !== SNAPSHOT_ID.own;
+}
+
+async function packInto(file: string, directory: string): Promise<void> {
+  const { packFileStorage } = await import('@holdfast/server/snapshot/file-storage');
+  const packed = await packFileStorage(directory).catch((error: unknown) => {
+    throw new Failure(2, `Error reading the storage: ${messageOf(error)}`);
+  });
+  await writeFile(file, packed.bytes).finally(() => packed.discard());
 }

@@ -1,0 +1,21 @@
+/** The report in the server log, where it outlasts a failure to store it. */
+import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
+import type { Log } from '../../base/env.ts';
+import { pathsOf } from './texts.ts';
+
+export function logReport(
+  log: Log,
+  { product, converted, mounts, blockers, notes, exclusions }: ConversionReport,
+): void {
+  log.write('info', 'read the snapshot', { product, converted, blockers: blockers.length });
+  for (const mount of mounts) log.write('info', 'read a mount', mount);
+  for (const exclusion of exclusions) log.write('info', 'excluded', exclusion);
+  for (const note of notes)
+    log.write('info', 'differs from the source', { paths: pathsOf(note), reason: note.text });
+  logBlockers(log, blockers);
+}
+
+export function logBlockers(log: Log, blockers: readonly ConversionFinding[]): void {
+  for (const one of blockers)
+    log.write('warn', 'cannot be converted', { paths: pathsOf(one), reason: one.text });
+}
