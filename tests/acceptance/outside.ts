@@ -32,7 +32,7 @@ export async function serveOutside<T extends Answering>(
       .catch(() => undefined);
     // A stand-in that plays dead says nothing.
     if (reply === undefined) return void request.socket.destroy();
-    response.writeHead(reply.status, { ...reply.headers, 'content-type': 'application/json' });
+    response.writeHead(reply.status, { 'content-type': 'application/json', ...reply.headers });
     response.end(reply.body);
   };
   const identity = { cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) };

@@ -2,6 +2,14 @@
 
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import type { Converter } from '../contract/converter.ts';
+import { approleConverter } from './auth/approle.ts';
+import { awsAuthConverter } from './auth/aws.ts';
+import { certConverter } from './auth/cert.ts';
+import { githubConverter } from './auth/github.ts';
+import { jwtConverter } from './auth/jwt.ts';
+import { kubernetesConverter } from './auth/kubernetes.ts';
+import { ldapAuthConverter } from './auth/ldap.ts';
+import { userpassConverter } from './auth/userpass.ts';
 import { awsEngineConverter } from './engines/aws.ts';
 import { databaseConverter } from './engines/database.ts';
 import { kvConverter } from './engines/kv.ts';
@@ -34,7 +42,17 @@ const ENGINES: Readonly<Record<string, Converter>> = {
   transit: transitConverter,
 };
 
-const AUTH_METHODS: Readonly<Record<string, Converter>> = {};
+const AUTH_METHODS: Readonly<Record<string, Converter>> = {
+  approle: approleConverter,
+  aws: awsAuthConverter,
+  cert: certConverter,
+  github: githubConverter,
+  jwt: jwtConverter,
+  kubernetes: kubernetesConverter,
+  ldap: ldapAuthConverter,
+  oidc: jwtConverter,
+  userpass: userpassConverter,
+};
 
 /** Undefined for a type that Holdfast does not support. */
 export function converterOf({ table, type }: Pick<MountEntry, 'table' | 'type'>): Converter | undefined {

@@ -58,6 +58,12 @@ export class Stored {
     return typeof value === 'string' ? value : this.#refuse(name, 'a string');
   }
 
+  /** The first choice stands for an empty string. */
+  choice<const T extends string>(name: string, choices: readonly [T, ...T[]]): T {
+    const value = this.text(name) || choices[0];
+    return choices.find((one) => one === value) ?? this.#refuse(name, `one of ${choices.join(', ')}`);
+  }
+
   number(name: string): number {
     const value = this.raw(name) ?? 0;
     return typeof value === 'number' && Number.isFinite(value) ? value : this.#refuse(name, 'a number');

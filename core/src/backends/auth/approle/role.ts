@@ -107,10 +107,15 @@ export function keyedHash(env: Env, key: string, text: string): string {
   return toHex(env.crypto.macKey(bytes).mac(utf8(text)));
 }
 
+/** In base64. It must not change while there are roles. */
+export function putSalt(view: Tx, salt: string): void {
+  putJson(view, SALT, salt);
+}
+
 async function ensureSalt(view: Tx, env: Env): Promise<string> {
   const stored = await getJson<string>(view, SALT);
   if (stored !== undefined) return stored;
   const salt = toBase64(env.entropy.bytes(KEY_BYTES));
-  putJson(view, SALT, salt);
+  putSalt(view, salt);
   return salt;
 }

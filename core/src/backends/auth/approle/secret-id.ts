@@ -48,7 +48,7 @@ const REMOVED_ROLES = 'removed-role/';
 /** The storage that the secret ids of `role` are in. */
 export function secretIdsOf(
   { tx, view, mount }: { readonly tx: Tx; readonly view: Tx; readonly mount: MountEntry },
-  role: Role,
+  role: Pick<Role, 'localSecretIds'>,
 ): Tx {
   return role.localSecretIds ? viewOf(tx, localPrefix(mount)) : view;
 }

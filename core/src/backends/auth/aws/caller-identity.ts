@@ -16,6 +16,8 @@ import { type Arn, parseArn } from './arn.ts';
 export type Principal = Arn & {
   /** As STS gave it. */
   readonly arn: string;
+  /** `arn` lacks the path: the tokens that Vault issued keep no more. */
+  readonly isCanonical?: boolean;
   /** Of the user, or of the role of a session. */
   readonly uniqueId: string;
 };

@@ -38,8 +38,13 @@ export async function checkPrincipal(
 }
 
 /** STS gives a user's ARN with its path, and a role's without. */
+function hasPath({ type, isCanonical }: Principal): boolean {
+  return type === 'user' && !isCanonical;
+}
+
 function knownPrefix(principal: Principal): string {
-  return principal.type === 'user' ? principal.arn : `${accountPrefix(principal)}role/`;
+  if (hasPath(principal)) return principal.arn;
+  return `${accountPrefix(principal)}${principal.type === 'user' ? 'user' : 'role'}/`;
 }
 
 function isNamed(
@@ -66,7 +71,7 @@ async function matchesAfterLookup(
   const known = knownPrefix(principal);
   const candidates = role.boundPrincipalArns
     .filter(isWildcard)
-    .filter((arn) => matchesArn([arn], known) || (principal.type !== 'user' && arn.startsWith(known)));
+    .filter((arn) => matchesArn([arn], known) || (!hasPath(principal) && arn.startsWith(known)));
   if (candidates.length === 0) return false;
   const isOfAccount = candidates.every((arn) => arn.startsWith(known));
   const arns = roleArnsOf(world.instance);

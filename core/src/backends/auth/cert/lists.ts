@@ -2,13 +2,15 @@
  * Revocation lists as they are stored, in the mount's own storage: `crl/<name>` says where a list is from, and
  * `serials/<group>/<name>` has its serial numbers of one group, each an INTEGER in DER.
  */
+
 import { hasDamagedBlock, isCertificate, pemBlocks, pemText, pkcs7Pem, rawBlocks } from '@holdfast/api/pem';
+import { BinaryWriter } from '../../../base/binary.ts';
 import { type Bytes, concat, fromBase64 } from '../../../base/bytes.ts';
 import { elementsIn, SEQUENCE } from '../../../base/der.ts';
 import { statusFault } from '../../../base/outage.ts';
 import { shownUrl } from '../../../base/outside.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
-import { Fault } from '../../../base/refusal.ts';
+import { badRequest, Fault } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
 import {
   eachSerial,
@@ -19,6 +21,7 @@ import {
   type Serials,
 } from '../../../base/x509/revocation-list.ts';
 import { wholeNumber } from '../../../base/x509/values.ts';
+import { writeInteger } from '../../../base/x509/write-values.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { type Asking, answerOf } from '../jose/answer.ts';
@@ -54,6 +57,19 @@ export async function serialsOf(view: ReadTx, name: string, max: number): Promis
     }
   }
   return found;
+}
+
+/** From serial numbers as `serialsOf` gives them. Some CAs have issued negative ones. Refusal 400 for other texts. */
+export async function groupedSerials(decimals: readonly string[], pace: Pace): Promise<Serials> {
+  const groups = new Map<string, BinaryWriter>();
+  for (const digits of decimals) {
+    if (!/^-?\d{1,128}$/.test(digits)) throw badRequest('a serial number has 1 to 128 decimal digits');
+    const serial = BigInt(digits);
+    const group = groupOf(serial);
+    groups.set(group, (groups.get(group) ?? new BinaryWriter()).raw(writeInteger(serial)));
+    await pace();
+  }
+  return new Map([...groups].map(([group, writer]) => [group, writer.finish()]));
 }
 
 /** Most bytes of serial numbers that one transaction stores: a larger one holds up all other requests. */

@@ -5,7 +5,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
-import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { reasonOf } from '../jose/answer.ts';
 import { baseUrl as withoutSlashes } from '../jose/base-url.ts';
 import { type OldTokenField, oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
@@ -14,7 +14,10 @@ import { getOrganization } from './rest-api.ts';
 
 export type Config = {
   readonly organization: string;
-  /** Logins check this: the name of a renamed or deleted organization is free for anybody. Never stored as 0. */
+  /**
+   * Logins check this: the name of a renamed or deleted organization is free for anybody. It is stored as 0 only from the snapshot
+   * of a Vault that had not looked it up, until the first login.
+   */
   readonly organizationId: number;
   /** With a slash at its end; empty for github.com. */
   readonly baseUrl: string;
@@ -36,6 +39,10 @@ const EMPTY: Config = {
 
 export function getConfig(view: ReadTx): Promise<Config | undefined> {
   return getJson<Config>(view, CONFIG);
+}
+
+export function putConfig(view: Tx, config: Config): void {
+  putJson(view, CONFIG, config);
 }
 
 export const configRoute = route(githubConfig, {
@@ -71,7 +78,7 @@ export const configRoute = route(githubConfig, {
 /** Terraform repeats the ID that it has read, also beside a new name. That is right only for a renamed organization. */
 async function store({ view, given }: Call, config: Config): Promise<Response> {
   const before = await getConfig(view);
-  putJson(view, CONFIG, config);
+  putConfig(view, config);
   const repeatsId = given.has('organization_id') && before?.organizationId === config.organizationId;
   if (!repeatsId || isSameOrganization(before, config)) return NO_CONTENT;
   const warning = `organization_id is still that of "${before.organization}", and logins check only the ID; write organization_id=0 to look it up again`;

@@ -1,9 +1,11 @@
 /** auth/<mount>/login. */
+
 import { githubLogin } from '@holdfast/api/endpoints/github';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { putConfig } from './config.ts';
 import { configFor, type Membership, membershipOf, rightsOf } from './membership.ts';
 import type { Credential } from './renewal.ts';
 
@@ -29,6 +31,7 @@ function tokenOf({ fields: { token = '' } }: Call): string {
 async function handle(call: Call, member: Membership): Promise<Response> {
   const { username, organization, organizationId, baseUrl, teams } = member;
   const { config, policies } = await rightsOf(call.view, call.request, member);
+  if (config.organizationId === 0) putConfig(call.view, { ...config, organizationId });
   const renamed = `the organization name has changed to "${organization}". It is recommended to verify and update the organization name in the config: organization_id=${organizationId}`;
   return {
     grant: {

@@ -35,7 +35,7 @@ export async function configFor(view: ReadTx, { remoteAddress }: Request): Promi
 /** Throws NoMember, or Refusal 500 when GitHub gives no usable answer. */
 export async function membershipOf(world: Asking, config: Config, token: string): Promise<Membership> {
   try {
-    return await askGitHub({ world, baseUrl: config.baseUrl, token }, config.organizationId);
+    return await askGitHub({ world, baseUrl: config.baseUrl, token }, config);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
@@ -48,7 +48,7 @@ export async function membershipOf(world: Asking, config: Config, token: string)
 /** What the member gets by the settings of this transaction. Refusal 503 when they name another organization by now. */
 export async function rightsOf(view: ReadTx, request: Request, member: Membership) {
   const config = await configFor(view, request);
-  if (config.baseUrl !== member.baseUrl || config.organizationId !== member.organizationId)
+  if (config.baseUrl !== member.baseUrl || !isConfigured(config, member.organizationId, member.organization))
     throw new Refusal(503, 'the configuration was changed during the request; try again');
   const policies = [
     ...config.token.policies,
@@ -58,10 +58,17 @@ export async function rightsOf(view: ReadTx, request: Request, member: Membershi
   return { config, policies };
 }
 
-async function askGitHub(client: Client, organizationId: number): Promise<Membership> {
+function isConfigured({ organizationId, organization }: Config, id: number, name: string): boolean {
+  return organizationId === 0 ? name.toLowerCase() === organization.toLowerCase() : id === organizationId;
+}
+
+async function askGitHub(client: Client, config: Config): Promise<Membership> {
   const user = await getUser(client);
-  const organization = (await listOrganizations(client)).find(({ id }) => id === organizationId);
+  const organization = (await listOrganizations(client)).find(({ id, login }) =>
+    isConfigured(config, id, login),
+  );
   if (organization === undefined) throw new NoMember('user is not part of required org');
+  const organizationId = organization.id;
   const teams = (await listTeams(client)).filter((team) => team.organizationId === organizationId);
   return {
     baseUrl: client.baseUrl,

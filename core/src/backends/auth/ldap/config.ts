@@ -1,16 +1,22 @@
 /** auth/<mount>/config and config/rotate-root. */
+
 import { ldapAuthConfig, ldapAuthRotateRoot } from '@holdfast/api/endpoints/ldap-auth';
+import { assert } from '../../../base/assert.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import { rotationWarnings } from '../../accounts/warnings.ts';
 import {
   bindPasswordAfter,
+  CONNECTIONS,
   type Connection,
   changedConnection,
   checkKeyPair,
   DEFAULT_SETTINGS,
+  DIRECTORY,
   getConnection,
   getRoot,
   ROOT,
@@ -26,12 +32,22 @@ import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-
 import { checkFilters } from './filters.ts';
 import { GROUPS, USERS } from './mappings.ts';
 
-export type Config = Connection & { readonly token: TokenParameters };
+export type Config = Connection & {
+  readonly token: TokenParameters;
+  /** From a snapshot whose entity aliases are the DN or UPN that each user binds as, instead of the value of userattr. */
+  readonly aliasIsBindName?: true;
+};
 
 type Call = Context<typeof ldapAuthConfig>;
 
 const ALIASES_MAY_COLLIDE =
   'userfilter configured does not consider userattr and may result in colliding entity aliases on logins';
+
+export async function nameAliasesByBind(view: Tx): Promise<void> {
+  const config = await getConnection<Config>(view);
+  assert(config !== undefined, 'the configuration is stored first');
+  putJson(view, CONNECTIONS + DIRECTORY, { ...config, aliasIsBindName: true } satisfies Config);
+}
 
 async function changed(call: Call): Promise<Config> {
   const { fields, env } = call;
@@ -53,6 +69,7 @@ async function changed(call: Call): Promise<Config> {
     ...connection,
     settings,
     rotationUrl,
+    ...(before?.aliasIsBindName && { aliasIsBindName: true }),
     token: { ...token, policies: fields.token_policies ?? token.policies },
   };
 }

@@ -17,7 +17,7 @@ import { checkBoundCidrs } from '../token-parameters.ts';
 import type { Config } from './config.ts';
 import { groupWarnings } from './groups.ts';
 import { rightsOf, storedName } from './mappings.ts';
-import { authenticate, type Credentials, type Denied, type Person } from './person.ts';
+import { authenticate, type Credentials, type Denied, type Person, userBindName } from './person.ts';
 
 type Call = Context<typeof ldapAuthLogin>;
 
@@ -63,7 +63,11 @@ export function urlsOf({ settings }: Config): readonly string[] {
 }
 
 export function aliasOf(config: Config, person: Person): string {
-  const alias = config.settings.username_as_alias ? person.name : person.attributeValue;
+  const { settings, aliasIsBindName } = config;
+  const ofEntry = aliasIsBindName
+    ? userBindName(settings, storedName(config, person.name))
+    : person.attributeValue;
+  const alias = settings.username_as_alias ? person.name : ofEntry;
   if (alias === undefined || !isUsableName(alias)) throw badRequest('missing entity alias attribute value');
   return alias;
 }

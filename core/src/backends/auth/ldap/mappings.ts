@@ -17,8 +17,8 @@ import { isUsableName, NAME_LENGTH_MAX } from '../../directory/names.ts';
 import type { Config } from './config.ts';
 import type { Person } from './person.ts';
 
-type Group = { readonly policies: readonly string[] };
-type User = Group & { readonly groups: readonly string[] };
+export type Group = { readonly policies: readonly string[] };
+export type User = Group & { readonly groups: readonly string[] };
 
 type Call = Context<typeof ldapAuthGroup | typeof ldapAuthUser>;
 

@@ -67,6 +67,12 @@ export async function authenticate(world: World, root: Root, given: Credentials)
   return inSession(world, settings, check, given.urls.join());
 }
 
+/** The DN or UPN that a user binds as when there is no search. */
+export function userBindName(settings: Settings, name: string): string {
+  const { upndomain, userdn } = settings;
+  return upndomain === '' ? `${userAttribute(settings)}=${inDn(name)},${userdn}` : `${name}@${upndomain}`;
+}
+
 async function searchAndBind(
   world: World,
   session: DirectorySession,
@@ -97,10 +103,8 @@ async function bindAndRead(
   { name, password }: Credentials,
 ): Promise<Entry | Denied> {
   const { upndomain, userdn } = settings;
-  const dn = `${userAttribute(settings)}=${inDn(name)},${userdn}`;
-  const principal = `${name}@${upndomain}`;
-  if ((await denialOf(session, upndomain === '' ? dn : principal, password)) !== undefined)
-    return { kind: 'denied', isKnown: false };
+  const principal = userBindName(settings, name);
+  if ((await denialOf(session, principal, password)) !== undefined) return { kind: 'denied', isKnown: false };
   // Vault skips userfilter when it does not search for the user. Here it restricts all the same.
   const isRestricted = !['', DEFAULT_SETTINGS.userfilter].includes(settings.userfilter);
   const ways = new Set(
@@ -110,7 +114,8 @@ async function bindAndRead(
   const attributes = namingAttributes(settings, isRestricted ? restriction : '');
   const byAccountName = settings.enable_samaccountname_login ? `(sAMAccountName=${inFilter(name)})` : '';
   const byName = `(|(userPrincipalName=${inFilter(principal)})${byAccountName})`;
-  const query = upndomain === '' ? { base: dn } : ({ base: userdn, scope: 'sub', filter: byName } as const);
+  const query =
+    upndomain === '' ? { base: principal } : ({ base: userdn, scope: 'sub', filter: byName } as const);
   // A reason shows that the password was right, so it is only for names whose wrong passwords the lockout counts together.
   const mayTell = upndomain !== '' && PLAIN_NAME.test(name);
   const entry = theOnly(

@@ -8,6 +8,9 @@ import { aliasOf, askDirectory, configFor, type Finding, rootForLogins, urlsOf }
 import { rightsOf } from './mappings.ts';
 import type { Credentials } from './person.ts';
 
+/** What a token keeps for its renewals. */
+export type LdapLogin = Credentials & { readonly alias: string };
+
 export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {
   const root = await rootForLogins(view);
   const login = loginOf(token);
@@ -35,8 +38,8 @@ export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, to
   return { ttlMs, maxTtlMs, periodMs, groupAliases: groups };
 };
 
-function loginOf({ internal }: TokenEntry): Credentials & { readonly alias: string } {
+function loginOf({ internal }: TokenEntry): LdapLogin {
   if (internal === undefined) throw badRequest('failed to renew entry: the token has no login to repeat');
   // The login of this auth method has stored it.
-  return internal as Credentials & { readonly alias: string };
+  return internal as LdapLogin;
 }

@@ -14,12 +14,9 @@ import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
-import { aroundPassword, getUser, userName } from './user.ts';
+import { aroundPassword, getUser, NOBODY, userName } from './user.ts';
 
 type Call = Context<typeof userpassLogin>;
-
-/** Of a random password that was thrown away; same cost as those that are stored. */
-const NOBODY = '$2b$10$UZravfAj4ZQ2ltWuelR43On9HlAUolXs1MXgvJXFqzSp7h6MlUvSe';
 
 type Question = { readonly password: string; readonly hash: string; readonly remoteAddress: string };
 /** Whether the password fits this very hash. */

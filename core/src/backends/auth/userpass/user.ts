@@ -19,6 +19,9 @@ export type User = {
 
 export const USERS = 'user/';
 
+/** The hash of a random password that was thrown away; same cost as those that are stored. */
+export const NOBODY = '$2b$10$UZravfAj4ZQ2ltWuelR43On9HlAUolXs1MXgvJXFqzSp7h6MlUvSe';
+
 /** The name in lower case. Refusal 400 for one that cannot be. */
 export function userName(given: string): string {
   const name = given.toLowerCase();

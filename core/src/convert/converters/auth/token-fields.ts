@@ -7,21 +7,25 @@ import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 
 /** The stored name of each deprecated field that the method has. It counts while its `token_` twin is empty. */
-export type Twins = { readonly [name in OldTokenField]?: string };
+type Twins<Old extends OldTokenField> = { readonly [name in Old]?: string };
 
-type TokenSettings = { readonly token: TokenParameters; readonly oldNames: readonly OldTokenField[] };
+type TokenSettings<Old> = { readonly token: TokenParameters; readonly oldNames: readonly Old[] };
 
 /** By their stored numbers. */
 const TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'] as const;
 
 /** As a backend stores them. `oldNames` are the deprecated fields that a read shows. */
-export function tokenSettings(stored: Stored, twins: Twins = {}): TokenSettings {
-  const oldNames: OldTokenField[] = [];
+export function tokenSettings<Old extends OldTokenField>(
+  stored: Stored,
+  twins: Twins<Old> = {},
+): TokenSettings<Old> {
+  const oldNames: Old[] = [];
+  const hasTwin = (name: OldTokenField): name is Old => name in twins;
   function either<T extends number | readonly string[]>(name: OldTokenField, read: (field: string) => T): T {
-    const twin = twins[name];
     const current = read(`token_${name}`);
-    const old = twin === undefined ? undefined : read(twin);
-    if (old === undefined || !isGiven(old)) return current;
+    if (!hasTwin(name)) return current;
+    const old = read(twins[name] ?? name);
+    if (!isGiven(old)) return current;
     oldNames.push(name);
     return isGiven(current) ? current : old;
   }
@@ -49,7 +53,7 @@ export function tokenSettings(stored: Stored, twins: Twins = {}): TokenSettings 
 }
 
 /** The same as the fields of a request, with durations in seconds. */
-export function tokenFields(stored: Stored, twins: Twins = {}): Json {
+export function tokenFields(stored: Stored, twins: Twins<OldTokenField> = {}): Json {
   const { token, oldNames } = tokenSettings(stored, twins);
   return { ...shownTokenFields(token), ...shownOldNames(oldNames, token) };
 }

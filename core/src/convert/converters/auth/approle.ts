@@ -1,0 +1,124 @@
+/**
+ * AppRole. Vault hashes secret IDs as Holdfast does, so a role keeps its key and each secret ID its hash.
+ *
+ * A secret ID's entry does not name its role: it is in a folder that is an HMAC of that name. So each role leaves a link from its
+ * folder, and a change of its other settings converts none of its secret IDs again.
+ */
+import { keyedHash, putRole, putSalt, type Role } from '../../../backends/auth/approle/role.ts';
+import { addSecretId, type SecretId, secretIdsOf } from '../../../backends/auth/approle/secret-id.ts';
+import { type Bytes, concat, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
+import { uuidText } from '../../../base/ids.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Converter, Item, Section } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { jsonOf, Stored } from '../../source/stored.ts';
+import { renewedByMetadata } from './renewal.ts';
+import { tokenSettings } from './token-fields.ts';
+
+type Link = Pick<Role, 'name' | 'uuid' | 'localSecretIds'>;
+type Folders = { readonly secretIds: string; readonly accessors: string };
+
+const SHARED: Folders = { secretIds: 'secret_id/', accessors: 'accessor/' };
+const LOCAL: Folders = { secretIds: 'secret_id_local/', accessors: 'accessor_local/' };
+
+export const approleConverter: Converter = {
+  sections: () => [
+    { entries: 'salt', convert: async ({ view, value }) => putSalt(view, toBase64(value)) },
+    { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
+    { entries: 'role_id/', skip: 'an index of the roles' },
+    ...[SHARED, LOCAL].flatMap((folders): readonly Section[] => [
+      { entries: folders.secretIds, convert: (item) => convertSecretId(item, folders) },
+      { entries: folders.accessors, skip: 'an index of the secret IDs' },
+    ]),
+  ],
+  login: renewedByMetadata('role_name'),
+};
+
+async function convertRole(item: Item): Promise<void> {
+  const { name, env } = item;
+  const stored = item.stored();
+  const [roleId, hmacKey] = [stored.text('role_id'), utf8(stored.text('hmac_key'))];
+  if (hmacKey.length === 0) throw new Unconvertible('it has no key for its secret IDs');
+  const prefix = stored.text('secret_id_prefix') || SHARED.secretIds;
+  if (prefix !== SHARED.secretIds && prefix !== LOCAL.secretIds)
+    throw new Unconvertible('its secret IDs are in an unknown place');
+  const key = toBase64(hmacKey);
+  const spelling = stored.flag('lower_case_role_name') ? name : await spellingOf(item, roleId);
+  const folder = `${prefix}${keyedHash(env, key, spelling)}`;
+  const link: Link = {
+    name,
+    uuid: uuidText(env.crypto.sha256(utf8(linkKey(item, folder))).subarray(0, 16)),
+    localSecretIds: prefix === LOCAL.secretIds,
+  };
+  const role: Role = {
+    ...link,
+    roleId,
+    key,
+    bindSecretId: stored.flag('bind_secret_id'),
+    secretIdBoundCidrs: loginCidrs(stored),
+    secretIdNumUses: stored.number('secret_id_num_uses'),
+    secretIdTtlMs: stored.ms('secret_id_ttl'),
+    ...tokenSettings(stored, { policies: 'policies', period: 'period' }),
+  };
+  await putRole(item.view, env, role, undefined);
+  putJson(item.links, linkKey(item, folder), link);
+}
+
+/** The oldest roles hash their name as it was typed, which only the index of role IDs has kept. */
+async function spellingOf(item: Item, roleId: string): Promise<string> {
+  const entry = await indexEntry(item, 'role_id/', roleId);
+  const spelling = entry === undefined ? item.name : new Stored(jsonOf(entry)).text('name');
+  if (spelling !== item.name)
+    item.note(`role/${item.name}`, 'new logins have the metadata role_name in lower case');
+  return spelling;
+}
+
+/** Here the deprecated fields win. */
+function loginCidrs(stored: Stored): readonly string[] {
+  const oldest = stored
+    .text('bound_cidr_list')
+    .split(',')
+    .flatMap((cidr) => cidr.trim() || []);
+  const lists = [stored.texts('bound_cidr_list_list'), oldest, stored.texts('secret_id_bound_cidrs')];
+  return lists.find((list) => list.length > 0) ?? [];
+}
+
+async function convertSecretId(item: Item, { secretIds, accessors }: Folders): Promise<void> {
+  const [folder = '', hash = ''] = item.name.split('/');
+  const role = await getJson<Link>(item.links, linkKey(item, secretIds + folder));
+  // Its role is deleted, excluded or reported.
+  if (role === undefined) return;
+  await item.part(`role/${role.name}/secret-id`, async () => {
+    const secretId = secretIdOf(item.stored());
+    const { numUses, expirationTime, accessor } = secretId;
+    if (numUses < 0 || (expirationTime !== undefined && item.hasPassed(expirationTime))) return;
+    // Vault deletes the accessor first, and refuses a secret ID without one.
+    if ((await indexEntry(item, accessors, accessor)) === undefined) return;
+    await addSecretId(secretIdsOf(item, role), item.env, role, { hash, secretId });
+  });
+}
+
+function secretIdOf(stored: Stored): SecretId {
+  const limits = [stored.number('secret_id_num_uses'), stored.number('SecretIDNumUses')].filter(Boolean);
+  const expirationTime = stored.time('expiration_time');
+  return {
+    accessor: stored.text('secret_id_accessor'),
+    numUses: limits.length === 0 ? 0 : Math.min(...limits),
+    ttlMs: stored.ms('secret_id_ttl'),
+    creationTime: stored.time('creation_time') ?? 0,
+    lastUpdatedTime: stored.time('last_updated_time') ?? 0,
+    ...(expirationTime !== undefined && { expirationTime }),
+    metadata: stored.pairs('metadata'),
+    cidrList: stored.texts('cidr_list'),
+    tokenBoundCidrs: stored.texts('token_cidr_list'),
+  };
+}
+
+function linkKey({ mount }: Item, folder: string): string {
+  return `approle/${mount.uuid}/${folder}`;
+}
+
+async function indexEntry({ source, env }: Item, index: string, id: string): Promise<Bytes | undefined> {
+  const salt = await source.get('salt');
+  return salt && source.get(index + toHex(env.crypto.sha256(concat(salt, utf8(id)))));
+}

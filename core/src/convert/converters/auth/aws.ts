@@ -1,0 +1,66 @@
+/** The aws auth method. Entries of its two lists count until a tidy removes them, so the expired ones arrive too. */
+import { tagIn } from '../../../backends/auth/aws/deny-list.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { pathInNamespace } from '../../../model/mounts/mount.ts';
+import type { Converter, Item, Section } from '../../contract/converter.ts';
+import type { Stored } from '../../source/stored.ts';
+import { awsLogin } from './aws-login.ts';
+import { convertRole } from './aws-role.ts';
+import { rotationFields } from './rotation-fields.ts';
+
+export const awsAuthConverter: Converter = {
+  sections: () => [
+    written('config/client', 'config/client', clientFields),
+    written('config/identity', 'config/identity', identityFields),
+    written('config/certificate/', 'config/certificate/'),
+    written('config/sts/', 'config/sts/'),
+    written('config/tidy/identity-whitelist', 'config/tidy/identity-accesslist'),
+    written('config/tidy/roletag-blacklist', 'config/tidy/roletag-denylist'),
+    { entries: 'config/version', skip: 'each role has its own version' },
+    { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
+    { entries: 'whitelist/identity/', path: (id) => `identity-accesslist/${id}`, convert: convertInstance },
+    { entries: 'blacklist/roletag/', path: (tag) => `roletag-denylist/${tag}`, convert: convertDeniedTag },
+  ],
+  login: awsLogin,
+};
+
+/** Entries that one write to `path`, followed by their name, brings. */
+function written(entries: string, path: string, fieldsOf = (stored: Stored) => stored.rest()): Section {
+  return {
+    entries,
+    path: (name) => path + name,
+    async convert(item) {
+      await item.write(path + item.name, fieldsOf(item.stored()));
+    },
+  };
+}
+
+function clientFields(stored: Stored): Json {
+  return {
+    max_retries: stored.number('max_retries'),
+    identity_token_ttl: stored.seconds('identity_token_ttl'),
+    ...rotationFields(stored),
+    ...stored.rest(),
+  };
+}
+
+function identityFields(stored: Stored): Json {
+  const fieldsOf = (type: 'iam' | 'ec2') => {
+    const chosen = stored.object(`${type}_auth_metadata_handler`);
+    return {
+      [`${type}_alias`]: stored.text(`${type}_alias`) || 'role_id',
+      [`${type}_metadata`]: chosen.has('auth_metadata') ? chosen.texts('auth_metadata') : ['default'],
+    };
+  };
+  return { ...fieldsOf('iam'), ...fieldsOf('ec2') };
+}
+
+async function convertInstance(item: Item): Promise<void> {
+  const place = { mount: pathInNamespace(item.mount), instance_id: item.name };
+  await item.write('/sys/import/aws-instance', { ...item.stored().rest(), ...place });
+}
+
+async function convertDeniedTag(item: Item): Promise<void> {
+  const place = { mount: pathInNamespace(item.mount), tag: tagIn(item.name) };
+  await item.write('/sys/import/aws-denied-tag', { ...item.stored().rest(), ...place });
+}

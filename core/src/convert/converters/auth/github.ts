@@ -1,0 +1,39 @@
+/** The github auth method. */
+import { getConfig } from '../../../backends/auth/github/config.ts';
+import { TEAMS, USERS } from '../../../backends/auth/github/mappings.ts';
+import type { Credential } from '../../../backends/auth/github/renewal.ts';
+import type { Converter, Item, Section } from '../../contract/converter.ts';
+import { tokenFields } from './token-fields.ts';
+
+export const githubConverter: Converter = {
+  sections: () => [
+    { entries: 'config', path: () => 'config', convert: convertConfig },
+    mappings(TEAMS),
+    mappings(USERS),
+  ],
+  async login({ view }, { internal }) {
+    const token = internal.text('token');
+    const config = await getConfig(view);
+    return config && token !== '' ? ({ token, baseUrl: config.baseUrl } satisfies Credential) : undefined;
+  },
+};
+
+async function convertConfig(item: Item): Promise<void> {
+  const stored = item.stored();
+  const body = { ...tokenFields(stored, { ttl: 'ttl', max_ttl: 'max_ttl' }), ...stored.rest() };
+  // Without an organization_id, the next login stores it, as in Vault.
+  await item.write('config', body, (config) => config);
+}
+
+function mappings(folder: string): Section {
+  return {
+    entries: `struct/${folder}`,
+    path: (name) => folder + name,
+    async convert(item) {
+      // Vault stores every field of a write, and uses only a `value` that is a string.
+      const { key, value } = item.stored().rest();
+      const written = typeof key === 'string' && key.toLowerCase() === item.name ? key : item.name;
+      await item.write(folder + written, typeof value === 'string' ? { value } : {});
+    },
+  };
+}

@@ -1,0 +1,85 @@
+/** The jwt and oidc auth methods. The issuer is first asked at a login. */
+import { jwtRole } from '@holdfast/api/endpoints/jwt';
+import { importedSettings, NO_CEL } from '@holdfast/api/import-rule';
+import { getRole, putRole } from '../../../backends/auth/jwt/role.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { Converter, Item } from '../../contract/converter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import type { Stored } from '../../source/stored.ts';
+import { tokenSettings } from './token-fields.ts';
+
+const TWINS = {
+  policies: 'policies',
+  num_uses: 'num_uses',
+  ttl: 'ttl',
+  max_ttl: 'max_ttl',
+  period: 'period',
+  bound_cidrs: 'bound_cidrs',
+};
+
+/** Settings of OpenBao's roles that Holdfast lacks. */
+const LACKING = ['callback_mode', 'oauth2_metadata', 'token_policies_template_claims'];
+
+export const jwtConverter: Converter = {
+  sections: () => [
+    { entries: 'config', path: () => 'config', convert: convertConfig },
+    { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
+    {
+      entries: 'cel/role/',
+      path: (name) => `cel/role/${name}`,
+      convert: () => Promise.reject(new Unconvertible(NO_CEL)),
+    },
+  ],
+  async login({ view }, { internal, metadata }) {
+    // Holdfast renews by the role in the metadata, which a CEL program or an old claim mapping chose freely.
+    const [name, type, shown] = [internal.text('role'), internal.text('role_type'), metadata['role'] ?? ''];
+    const isOwn = type !== 'cel' && shown.toLowerCase() === name.toLowerCase();
+    if (!isOwn && shown !== '' && (await getRole(view, shown.toLowerCase())) !== undefined)
+      throw new Unconvertible('its metadata names another role than the one that issued it');
+    return undefined;
+  },
+};
+
+async function convertConfig(item: Item): Promise<void> {
+  const stored = item.stored();
+  const body = { namespace_in_state: stored.flag('namespace_in_state'), ...stored.rest() };
+  await item.write('config', body, () => undefined);
+}
+
+/** Not by a write, whose checks depend on the mount's present TTL and are stricter than those of older versions. */
+async function convertRole(item: Item): Promise<void> {
+  // Both only apply to the callback modes that are refused.
+  const stored = item.stored().ignore('poll_interval', 'oidc_disable_confirmation');
+  const { refusal } = importedSettings(
+    jwtRole,
+    LACKING.map((name) => [name, stored.raw(name)] as const),
+  );
+  if (refusal !== undefined) throw new Unconvertible(refusal);
+  const list = (name: string) => (stored.has(name) ? stored.texts(name) : null);
+  putRole(item.view, item.name, {
+    type: stored.choice('role_type', ['jwt', 'oidc']),
+    userClaim: stored.text('user_claim'),
+    userClaimIsPointer: stored.flag('user_claim_json_pointer'),
+    groupsClaim: stored.text('groups_claim'),
+    boundAudiences: list('bound_audiences'),
+    boundSubject: stored.text('bound_subject'),
+    boundClaims: stored.has('bound_claims') ? claimsOf(stored.object('bound_claims')) : null,
+    boundClaimsType: stored.choice('bound_claims_type', ['string', 'glob']),
+    claimMappings: stored.has('claim_mappings') ? stored.pairs('claim_mappings') : null,
+    leeways: {
+      expirationMs: stored.ms('expiration_leeway'),
+      notBeforeMs: stored.ms('not_before_leeway'),
+      clockSkewMs: stored.ms('clock_skew_leeway'),
+    },
+    allowedRedirectUris: list('allowed_redirect_uris'),
+    oidcScopes: list('oidc_scopes'),
+    maxAgeMs: stored.ms('max_age'),
+    verboseLogging: stored.flag('verbose_oidc_logging'),
+    ...tokenSettings(stored, TWINS),
+  });
+}
+
+/** A claim that is bound to null admits nobody, so it stays. */
+function claimsOf(claims: Stored): Json {
+  return Object.fromEntries(claims.names().map((name) => [name, claims.raw(name) ?? null]));
+}

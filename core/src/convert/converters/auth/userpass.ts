@@ -1,0 +1,36 @@
+/** The userpass auth method. */
+import { givenPassword, NOBODY, putUser } from '../../../backends/auth/userpass/user.ts';
+import { text } from '../../../base/bytes.ts';
+import { PASSWORD_HASH_COST } from '../../../base/limits.ts';
+import type { Converter, Item } from '../../contract/converter.ts';
+import type { Stored } from '../../source/stored.ts';
+import { renewedByMetadata } from './renewal.ts';
+import { tokenSettings } from './token-fields.ts';
+
+const TWINS = { policies: 'Policies', ttl: 'TTL', max_ttl: 'MaxTTL', bound_cidrs: 'BoundCIDRs' };
+
+export const userpassConverter: Converter = {
+  sections: () => [{ entries: 'user/', path: (name) => `users/${name}`, convert: convertUser }],
+  login: renewedByMetadata(),
+};
+
+async function convertUser(item: Item): Promise<void> {
+  const stored = item.stored();
+  const { token, oldNames } = tokenSettings(stored, TWINS);
+  putUser(item.view, item.name, { passwordHash: await hashOf(item, stored), token, legacy: oldNames });
+}
+
+/** The first versions stored the password itself. Vault accepts it until the user has a hash, and OpenBao never does. */
+async function hashOf(item: Item, stored: Stored): Promise<string> {
+  const plain = stored.text('Password');
+  const given = givenPassword({
+    password: item.product === 'vault' && !stored.has('PasswordHash') ? plain : '',
+    password_hash: text(stored.bytes('PasswordHash')),
+  });
+  if (given === undefined) {
+    item.note(`users/${item.name}`, 'it has no valid password, and cannot log in until one is set');
+    return NOBODY;
+  }
+  if ('hash' in given) return given.hash;
+  return item.env.crypto.passwordHash(given.password, PASSWORD_HASH_COST, { turn: item.mount.uuid });
+}
