@@ -40,12 +40,12 @@ const FINDINGS_MAX = 5;
 /** More than any mutated input has. */
 const SHOWN_BYTES_MAX = 64 * 1024;
 
-function failureOf(
+async function failureOf(
   target: Target,
   input: Uint8Array,
-): { readonly refused: boolean; readonly crash?: string; readonly parsed?: unknown } {
+): Promise<{ readonly refused: boolean; readonly crash?: string; readonly parsed?: unknown }> {
   try {
-    return { refused: false, parsed: target.run(input) };
+    return { refused: false, parsed: await target.run(input) };
   } catch (failure) {
     if (target.refuses(failure)) return { refused: true };
     return {
@@ -59,11 +59,11 @@ function failureOf(
  * Time that this thread works on `input`, ms: what others do on the machine is no work of a parser. The clock of that may
  * tick slowly, so several runs are one measurement; the least of some counts, for neighbours slow a processor down too.
  */
-function workMs(target: Target, input: Uint8Array): number {
+async function workMs(target: Target, input: Uint8Array): Promise<number> {
   let least = Number.POSITIVE_INFINITY;
   for (let i = 0; i < MEASUREMENTS; i++) {
     const before = process.threadCpuUsage();
-    for (let run = 0; run < SLOW_RERUNS; run++) failureOf(target, input);
+    for (let run = 0; run < SLOW_RERUNS; run++) await failureOf(target, input);
     const { user, system } = process.threadCpuUsage(before);
     least = Math.min(least, (user + system) / 1000 / SLOW_RERUNS);
   }
@@ -82,13 +82,13 @@ function collector(): () => void {
 }
 
 /** Bytes that live as long as what was parsed does, least of several runs. */
-function liveBytes(target: Target, input: Uint8Array): number {
+async function liveBytes(target: Target, input: Uint8Array): Promise<number> {
   const collect = collector();
   let least = Number.POSITIVE_INFINITY;
   for (let i = 0; i < 3; i++) {
     collect();
     const before = process.memoryUsage();
-    const kept = [failureOf(target, input)];
+    const kept = [await failureOf(target, input)];
     collect();
     const after = process.memoryUsage();
     // Until here it must not be collected.
@@ -111,16 +111,20 @@ const msFor = (ms: number, input: Uint8Array): string => `${ms.toFixed(1)} ms fo
  *
  * @param blockMsMax how long an input may take, ms.
  */
-export function tryLarge(target: Target, blockMsMax: number = BLOCK_MS_MAX): readonly Finding[] {
-  return target.large.flatMap((input) => {
-    const { crash } = failureOf(target, input);
+export async function tryLarge(
+  target: Target,
+  blockMsMax: number = BLOCK_MS_MAX,
+): Promise<readonly Finding[]> {
+  const findings = await Array.fromAsync(target.large, async (input) => {
+    const { crash } = await failureOf(target, input);
     if (crash !== undefined) return [findingOf(target, 'crash', crash, input)];
-    const ms = workMs(target, input);
+    const ms = await workMs(target, input);
     if (ms > blockMsMax) return [findingOf(target, 'slow', msFor(ms, input), input)];
-    const bytes = liveBytes(target, input);
+    const bytes = await liveBytes(target, input);
     if (bytes <= MEMORY_FLOOR_BYTES + MEMORY_FACTOR_MAX * input.length) return [];
     return [findingOf(target, 'memory', `${bytes} bytes for ${input.length}`, input)];
   });
+  return findings.flat();
 }
 
 /** Runs `execs` inputs; the same seed gives the same ones as long as the code under test does not change. */
@@ -149,11 +153,11 @@ export async function fuzz(
           : mutate(parent, random, pool, words, target.inputBytesMax);
       batch.push(input);
       const began = performance.now();
-      const outcome = failureOf(target, input);
+      const outcome = await failureOf(target, input);
       if (outcome.refused) refused += 1;
       if (outcome.crash !== undefined) find('crash', outcome.crash, input);
       else if (performance.now() - began > BLOCK_MS_MAX) {
-        const ms = workMs(target, input);
+        const ms = await workMs(target, input);
         if (ms > BLOCK_MS_MAX) find('slow', msFor(ms, input), input);
       }
     }

@@ -16,17 +16,18 @@ const LARGE_MS_MAX = 200;
 
 // First of all: the engine's counters make the code under test slower.
 for (const target of TARGETS) {
-  test(`${target.name}: inputs as large as they come neither block nor are kept many times over`, () => {
+  test(`${target.name}: inputs as large as they come neither block nor are kept many times over`, async () => {
     assert.ok(target.large.some(({ length }) => length >= LARGE_BYTES_MIN));
-    assert.deepEqual(tryLarge(target, LARGE_MS_MAX), []);
+    assert.deepEqual(await tryLarge(target, LARGE_MS_MAX), []);
   });
 }
 
 for (const target of TARGETS) {
   test(`${target.name}: nothing but declared refusals, no block, no hoarding`, async () => {
-    const report = await fuzz(target, { seed: 20_261_124, execs: SMOKE_EXECS, watch: WATCHED });
+    const execs = Math.ceil(SMOKE_EXECS / (target.cost ?? 1));
+    const report = await fuzz(target, { seed: 20_261_124, execs, watch: WATCHED });
     assert.deepEqual(report.findings, []);
-    assert.equal(report.execs, SMOKE_EXECS);
+    assert.equal(report.execs, execs);
     assert.ok(report.refused < report.execs, 'every input was refused: the seeds are not valid');
   });
 }
@@ -73,12 +74,14 @@ test('the engine finds an input that blocks', async () => {
   assert.equal(report.findings[0]?.kind, 'slow');
 });
 
-test('the engine finds a large input that is kept many times over, and one that blocks', () => {
+test('the engine finds a large input that is kept many times over, and one that blocks', async () => {
   const large = [new Uint8Array(1024 * 1024)];
   const hoards = planted((input) => new Uint8Array(16 * input.length));
   const blocks = planted(() => work(30));
   assert.deepEqual(
-    [hoards, blocks].map((target) => tryLarge({ ...target, large }).map(({ kind }) => kind)),
+    await Array.fromAsync([hoards, blocks], async (target) =>
+      (await tryLarge({ ...target, large })).map(({ kind }) => kind),
+    ),
     [['memory'], ['slow']],
   );
 });

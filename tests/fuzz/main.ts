@@ -32,7 +32,9 @@ const seed = wholeNumber(COMMAND, 'seed', values.seed);
 const execs = wholeNumber(COMMAND, 'execs', values.execs, 1);
 const targets = TARGETS.filter((target) => values.target === undefined || target.name === values.target);
 if (targets.length === 0) wrongArgument(COMMAND, `unknown target ${values.target}; known: ${NAMES}`);
-const large = new Map(targets.map((target) => [target, tryLarge(target)]));
+const large = new Map(
+  await Array.fromAsync(targets, async (target) => [target, await tryLarge(target)] as const),
+);
 let findings = 0;
 for (const target of targets) {
   const report = await fuzz(target, { seed, execs, watch: WATCHED });

@@ -13,6 +13,8 @@ export type Target = {
   readonly inputBytesMax: number;
   /** Valid or not, as large as they may come: what mutations make is too small to show what size costs. */
   readonly large: readonly Uint8Array[];
+  /** Of one input, compared with other targets. The test divides its number of inputs by it. */
+  readonly cost?: number;
 };
 
 const encoder = new TextEncoder();

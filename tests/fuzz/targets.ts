@@ -27,6 +27,7 @@ import { canonicalPath, readQuery, readTarget } from '../../server/src/http/path
 import { readProxyHeader } from '../../server/src/http/proxy-header.ts';
 import { frameSeeds, largeFrames, largeRecords, recordSeeds } from './seeds.ts';
 import { latin1, repeated, seed, type Target, utf8Text } from './target.ts';
+import { VAULT_TARGETS } from './vault-storage.ts';
 
 const refusal = (failure: unknown): boolean => failure instanceof Refusal && failure.status < 500;
 
@@ -295,7 +296,14 @@ export const TARGETS: readonly Target[] = [
     inputBytesMax: 8 * KIBIBYTE,
     large: ['-list=a\0', '-meta=a=b\0', 'path\0'].map((piece) => repeated(piece, 64 * KIBIBYTE)),
   },
+  ...VAULT_TARGETS,
 ];
 
 /** Parts of URLs whose coverage counts. */
-export const WATCHED: readonly string[] = ['/core/src/', '/server/src/http/', '/cli/src/flags/'];
+export const WATCHED: readonly string[] = [
+  '/core/src/',
+  '/server/src/http/',
+  '/server/src/snapshot/',
+  '/api/src/protobuf',
+  '/cli/src/flags/',
+];

@@ -8,6 +8,8 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needMoto } from '../../../tools/need.ts';
+import { opensWithSeal } from '../convert/opened.ts';
+import { programOf, startSource } from '../convert/source.ts';
 import { runDuring, scratchFolder, sealedServer } from './sealed-server.ts';
 
 const REGION = 'eu-west-1';
@@ -58,6 +60,15 @@ test('awskms against moto', async (t) => {
     await seal(first, { ...role('123456789012'), web_identity_token_file: token }).opens(wrapped);
     // The role is really assumed: in another account the key does not exist.
     await failsAs(seal(first, { ...KEYS, ...role('999999999999') }).wrap(), 'key-unusable', /NotFound/);
+  });
+
+  await t.test("it opens Vault's snapshot", async (t) => {
+    const text = stanza('awskms', { endpoint, region: REGION, kms_key_id: first, ...KEYS });
+    const launch = {
+      program: programOf('vault-2.0.1'),
+      env: { AWS_EC2_METADATA_DISABLED: 'true', CHECKPOINT_DISABLE: '1' },
+    };
+    await opensWithSeal(t, await startSource(t, 'vault-2.0.1', { seal: text, launch }), text);
   });
 
   await t.test('failures say what is wrong', async () => {

@@ -58,6 +58,18 @@ test('azurekeyvault against a stand-in', async (t) => {
     assert.equal(lastAudience(), 'https://vault.azure.net');
   });
 
+  await t.test("it unwraps Vault's data key, raw or in base64url", async () => {
+    const [one, keyId] = [seal(), vault.rotate('a').id];
+    const { ciphertext } = await one.wrap();
+    await one.opensForeign({ keyId, ciphertext });
+    await one.opensForeign({ keyId, ciphertext: Buffer.from(Buffer.from(ciphertext).toString('base64url')) });
+    await failsAs(
+      one.opensForeign({ keyId: '../../secrets/a', ciphertext }),
+      'wrong-key',
+      /not wrapped by Azure/,
+    );
+  });
+
   await t.test('failures say what is wrong, and a revoked token is replaced', async () => {
     await failsAs(seal({ client_secret: 'wrong' }).wrap(), 'denied', /AADSTS7000215/);
     const closed = `https://127.0.0.1:${await freePort()}`;

@@ -40,6 +40,8 @@ test('gcpckms against a stand-in', async (t) => {
     kms.keys.set(`${RING}/a`, 2);
     assert.equal((await one.wrap()).keyId, `${RING}/a/cryptoKeyVersions/2`);
     await one.opens(wrapped);
+    await one.opensForeign(wrapped);
+    await one.opensForeign({ ...wrapped, keyId: '' });
     assert.equal(kms.tokens.size, 1);
     await seal({ crypto_key: 'b' }).opens(wrapped);
     await failsAs(

@@ -64,6 +64,16 @@ test('pkcs11 against SoftHSM', async (t) => {
     }
   });
 
+  await t.test("it decrypts OpenBao's values, with the nonce apart or in front", async () => {
+    for (const key_label of ['gcm', 'rsa']) {
+      const one = seal({ key_label, rsa_oaep_hash: 'sha1' });
+      const envelope = JSON.parse(new TextDecoder().decode((await one.wrap()).ciphertext));
+      const [iv, data] = [Buffer.from(envelope.iv, 'base64'), Buffer.from(envelope.data, 'base64')];
+      await one.opensForeign({ keyId: `${key_label}:`, ciphertext: data }, iv);
+      await one.opensForeign({ keyId: `:${envelope.key.id}`, ciphertext: Buffer.concat([iv, data]) });
+    }
+  });
+
   await t.test('failures say what is wrong, and a wrong PIN is tried once', async () => {
     await failsAs(
       seal({ key_label: 'none', generate_key: 'false' }).wrap(),

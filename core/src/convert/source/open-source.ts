@@ -23,7 +23,7 @@ type Keys = {
 const STEP_ENTRIES = 64;
 const OPENBAO_ONLY: readonly string[] = ['core/root-key', 'core/mounts/'];
 /** Early releases of OpenBao have neither. They recorded a version 2 before Vault had one. */
-const VAULT_2_YEAR = 2026;
+const EARLY_BUILD_DATE = /^202[45]-/;
 
 export class OpenSource implements SourceStorage {
   readonly product: 'vault' | 'openbao';
@@ -163,6 +163,6 @@ function isOpenBao(spool: Spool, keyring: Keyring): boolean {
   if (OPENBAO_ONLY.some((prefix) => spool.firstKey(prefix) !== undefined)) return true;
   return [...spool.scan('core/versions/2.')].some(({ name, value }) => {
     const built = textAt(jsonIn(name, keyring.decrypt(name, value)), 'BuildDate');
-    return Number.parseInt(built, 10) < VAULT_2_YEAR;
+    return EARLY_BUILD_DATE.test(built);
   });
 }

@@ -25,6 +25,7 @@ const KEYS: ReadonlySet<string> = new Set([
   RECOVERY_KEY,
   WRAPPED_ROOT_KEY,
   KEYRING,
+  'core/canary-keyring',
   'core/master',
   'core/root-key',
   'core/shamir-kek',

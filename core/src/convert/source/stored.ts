@@ -8,6 +8,7 @@ import { ZERO_TIME } from '../../base/time.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { Unconvertible } from './storage.ts';
 
+const DEPTH_MAX = 32;
 const NS_PER_MS = 1e6;
 const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/;
 
@@ -159,7 +160,8 @@ function isText(value: unknown): value is string {
   return typeof value === 'string';
 }
 
-function isZero(value: unknown): boolean {
+function isZero(value: unknown, depth = 0): boolean {
   if (Array.isArray(value)) return value.length === 0;
-  return isObject(value) ? Object.values(value).every(isZero) : !value || value === ZERO_TIME;
+  if (!isObject(value)) return !value || value === ZERO_TIME;
+  return depth < DEPTH_MAX && Object.values(value).every((inner) => isZero(inner, depth + 1));
 }

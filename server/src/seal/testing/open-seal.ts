@@ -25,6 +25,8 @@ export type TestSeal = {
   wrap(): Promise<WrappedKey>;
   /** Fails the test unless `wrapped` holds the key that `wrap` wraps. */
   opens(wrapped: WrappedKey, scope?: KeyScope): Promise<void>;
+  /** The same for the form in which Vault or OpenBao stores it. */
+  opensForeign(wrapped: WrappedKey, iv?: Uint8Array): Promise<void>;
   /** The regular check of a node that has stored `wrapped`. */
   check(wrapped: WrappedKey): Promise<SealOutcome>;
 };
@@ -52,6 +54,8 @@ export function openSeal(t: TestContext, text: string, environment: Environment 
     logged,
     wrap: () => wrapper.wrap(ROOT_KEY, NEVER),
     opens: async (wrapped, scope) => assert.deepEqual(await wrapper.unwrap(wrapped, NEVER, scope), ROOT_KEY),
+    opensForeign: async (wrapped, iv = new Uint8Array(0)) =>
+      assert.deepEqual(await wrapper.unwrapForeign({ ...wrapped, iv }, NEVER), ROOT_KEY),
     check(wrapped) {
       const copy = { type: wrapper.type, name: wrapper.name, ...wrapped };
       return checkSeal(testEnv(), { wrapper, copy }, async () => true, NEVER);
