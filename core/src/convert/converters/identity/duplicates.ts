@@ -45,11 +45,13 @@ export async function admitAlias(
   const path = `${kind}-alias/id/${id}`;
   const rival = await getJson<string>(item.tx, KINDS[kind].factorKey(mountAccessor, name));
   if (rival !== undefined && !hasMount) return false;
-  if (item.isExcluded(path))
+  if (item.isExcluded(path)) {
     item.note(
       `${kind}-alias`,
       `a login under an excluded alias is no longer restricted by its ${kind}, nor by login MFA for it`,
     );
+    return false;
+  }
   return item.part(path, async () => {
     if (rival === undefined) return;
     throw new Unconvertible(

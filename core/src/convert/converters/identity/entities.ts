@@ -2,7 +2,6 @@
 import type { Decoded } from '@holdfast/api/protobuf';
 import type { Bytes } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
-import { paceOf } from '../../../base/pace.ts';
 import type { Alias } from '../../../model/identity/alias.ts';
 import { type Entity, saveEntity } from '../../../model/identity/entity.ts';
 import { mountByAccessor } from '../../../model/mounts/table.ts';
@@ -25,13 +24,11 @@ const EXCLUDED =
   'the user of an excluded entity gets a new one at the next login: it is not disabled, and has no policies, internal groups or MFA secrets';
 
 async function convertBucket(item: Item): Promise<void> {
-  const pace = paceOf(item.env);
   const local = await unpack(item.env, await item.source.get(LOCAL_BUCKETS + item.name));
   for (const [id, message] of await unpack(item.env, item.value)) {
     const path = `entity/id/${id}`;
     if (item.isExcluded(path)) item.note('entity', EXCLUDED);
-    await item.part(path, () => convertEntity(item, messageOf(ENTITY, message), local.get(id)));
-    await pace();
+    else await item.part(path, () => convertEntity(item, messageOf(ENTITY, message), local.get(id)));
   }
 }
 

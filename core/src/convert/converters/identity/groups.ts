@@ -38,7 +38,7 @@ async function convertBucket(item: Item): Promise<void> {
   for (const [id, message] of await unpack(item.env, item.value)) {
     const path = `group/id/${id}`;
     if (item.isExcluded(path)) item.note('group', EXCLUDED);
-    await item.part(path, () => convertGroup(item, messageOf(GROUP, message)));
+    else await item.part(path, () => convertGroup(item, messageOf(GROUP, message)));
   }
 }
 

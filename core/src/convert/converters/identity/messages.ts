@@ -9,7 +9,7 @@ import { messageOf, PAIR, pairsOf, TIME, timeOf } from '../../source/protobuf.ts
 
 const ANY = { type: [1, 'ignored'], bytes: [2, 'bytes'] } as const;
 const PACKED = { id: [1, 'string'], message: [2, () => ANY] } as const;
-const BUCKET = { key: [1, 'ignored'], items: [2, () => PACKED, 'repeated'] } as const;
+export const BUCKET = { key: [1, 'ignored'], items: [2, () => PACKED, 'repeated'] } as const;
 
 const TOTP = {
   issuer: [1, 'string'],

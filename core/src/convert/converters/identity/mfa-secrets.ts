@@ -16,7 +16,10 @@ export async function convertSecrets(item: Item, { id, secrets }: Decoded<typeof
     const [method, totp] = [await usableMethod(item.tx, methodId), secret?.totp];
     if (method === undefined || totp === undefined) continue;
     const path = `mfa/secret/${id}/${methodId}`;
-    if (method.selfEnrollment && item.isExcluded(path)) item.note(path, ENROLLS);
+    if (method.selfEnrollment && item.isExcluded(path)) {
+      item.note(path, ENROLLS);
+      continue;
+    }
     await item.part(path, async () => {
       const key = await keyAt(item, `${TOTP_KEYS}${methodId}/${id}`);
       if (key === '' && method.selfEnrollment) throw new Unconvertible(`${LOST}, and without it ${ENROLLS}`);

@@ -28,7 +28,7 @@ async function convert(item: Item): Promise<void> {
   const seconds = jsonOf(item.value);
   if (typeof seconds !== 'number') throw new Unconvertible('its entry is not a time');
   const since = seconds * 1000;
-  const until = since + lockoutSettings(mount).durationMs;
+  const until = since + lockoutSettings(mount, item.config.userLockout).durationMs;
   if (item.hasPassed(until)) return;
   // Older versions of Vault count each spelling of a user name apart.
   const folded = backendAt(BACKENDS, mount)?.userOf?.({ username: user }) ?? user;

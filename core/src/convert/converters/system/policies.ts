@@ -29,7 +29,7 @@ async function convertAcl(item: Item): Promise<void> {
   if (item.isExcluded(path)) {
     const effect =
       name === 'default' ? "Holdfast's default policy applies instead" : 'tokens keep their other policies';
-    item.note(path, `its deny rules and parameter constraints no longer apply; ${effect}`);
+    return item.note(path, `its deny rules and parameter constraints no longer apply; ${effect}`);
   }
   await item.part(path, () => writeAcl(item, path));
 }

@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { test } from 'node:test';
+import type { Schema } from '@holdfast/api/protobuf';
+import { type Encodable, encode } from '../../../../../server/src/storage/etcd/protobuf.ts';
+import { constraintsOf } from '../../../backends/engines/identity/mfa/constraints.ts';
+import { converted } from '../../run/testing/converted.ts';
+import { type TestMount, TestSource } from '../../run/testing/source.ts';
+import { BUCKET, ENFORCEMENT, ENTITY, GROUP, MFA_METHOD } from './messages.ts';
+
+type Named<S extends Schema> = Encodable<S> & { readonly id: string };
+
+const METHOD = 'c0000000-0000-4000-8000-000000000000';
+const TOTP = { issuer: 'example', period: 30, digits: 6, keyBytes: 20 };
+
+/** Each in a bucket of its own, in this order. The name is the ID by default. */
+function pack<S extends Schema>(mount: TestMount, folder: string, schema: S, all: readonly Named<S>[]): void {
+  for (const [at, one] of all.entries()) {
+    const message = { bytes: encode<S>(schema, { name: one.id, ...one }) };
+    mount.put(folder + at, encode(BUCKET, { items: [{ id: one.id, message }] }));
+  }
+}
+
+function putEntities(mount: TestMount, ...all: Named<typeof ENTITY>[]): void {
+  pack(mount, 'packer/buckets/', ENTITY, all);
+}
+
+function putGroups(mount: TestMount, ...all: Named<typeof GROUP>[]): void {
+  pack(mount, 'packer/group/buckets/', GROUP, all);
+}
+
+test('a duplicate name gets its ID appended, unless a policy may deny by that name', async (t) => {
+  const source = new TestSource();
+  putEntities(source.identity, { id: 'one', name: 'ann' }, { id: 'two', name: 'Ann' });
+  const { call } = await converted(t, source);
+  assert.equal((await call('read', 'identity/entity/id/two')).json.data.name, 'Ann-two');
+  source.put('sys/policy/own', { Raw: 'path "review/{{identity.entity.name}}" { capabilities = ["deny"] }' });
+  assert.match((await converted(t, source)).blockers.join(), /^identity\/entity\/id\/two: .*policy own/);
+});
+
+test('the operator chooses between duplicate aliases, unless their mount is gone', async (t) => {
+  const source = new TestSource();
+  const { accessor } = source.mount('auth/users/', 'userpass');
+  const entity = (id: string, name: string) => ({
+    id,
+    aliases: [
+      { id: `${id}-live`, name, mountAccessor: accessor },
+      { id: `${id}-gone`, name, mountAccessor: 'auth_ldap_00000000' },
+    ],
+  });
+  putEntities(source.identity, entity('one', 'ann'), entity('two', 'Ann'));
+  assert.deepEqual(
+    (await converted(t, source)).report.blockers.flatMap(({ paths }) => paths),
+    ['identity/entity-alias/id/two-live'],
+  );
+  const { call } = await converted(t, source, { exclude: ['identity/entity-alias/id/one-live'] });
+  const found = await call('update', 'identity/lookup/entity', {
+    alias_name: 'ann',
+    alias_mount_accessor: accessor,
+  });
+  assert.equal(found.json.data.id, 'two');
+});
+
+test('groups nest in any order of the buckets, and lose only members and parents that are gone', async (t) => {
+  const source = new TestSource();
+  putEntities(source.identity, { id: 'ann' });
+  putGroups(
+    source.identity,
+    { id: 'top', modifyIndex: 7 },
+    { id: 'ldap', type: 'external', entityIds: ['ann', 'deleted'], parentIds: ['middle', 'deleted'] },
+    { id: 'middle', parentIds: ['top'] },
+    { id: 'other', parentIds: ['top'] },
+  );
+  const { call } = await converted(t, source);
+  const read = async (path: string) => (await call('read', `identity/${path}`)).json.data;
+  assert.deepEqual((await read('entity/id/ann')).group_ids.sort(), ['ldap', 'middle', 'top']);
+  assert.deepEqual((await read('group/id/ldap')).member_entity_ids, ['ann']);
+  const top = await read('group/id/top');
+  assert.deepEqual([top.member_group_ids, top.modify_index], [['middle', 'other'], 7]);
+});
+
+test('groups keep members from other namespaces, unless login MFA would no longer cover those', async (t) => {
+  const source = new TestSource();
+  const team = source.namespace('team/', 'team00');
+  putEntities(source.identity, { id: 'ann' });
+  putEntities(team.identity, { id: 'bob.team00', namespace: 'team00' });
+  putGroups(source.identity, { id: 'all', entityIds: ['bob.team00'], parentIds: ['ops.team00'] });
+  putGroups(team.identity, { id: 'ops.team00', namespace: 'team00', entityIds: ['ann'] });
+  const { call } = await converted(t, source);
+  const { data } = (await call('read', 'team/identity/group/id/ops.team00')).json;
+  assert.deepEqual([data.member_entity_ids, data.member_group_ids], [['ann'], ['all']]);
+  source.put('sys/login-mfa/enforcement/a', encode(ENFORCEMENT, { name: 'a', groupIds: ['all'] }));
+  source.put('sys/login-mfa/enforcement/b', encode(ENFORCEMENT, { name: 'b', entityIds: ['bob.team00'] }));
+  assert.deepEqual((await converted(t, source)).report.blockers.flatMap(({ paths }) => paths).sort(), [
+    'identity/group/id/all',
+    'identity/mfa/login-enforcement/b',
+  ]);
+});
+
+test('an enforcement outlasts its excluded method, and follows a renamed type', async (t) => {
+  const source = new TestSource();
+  source.put(`sys/login-mfa/method/${METHOD}`, encode(MFA_METHOD, { id: METHOD, type: 'duo' }));
+  source.put(
+    'sys/login-mfa/enforcement/a',
+    encode(ENFORCEMENT, { id: 'a', name: 'all', methodIds: [METHOD], types: ['aws-ec2'] }),
+  );
+  assert.match((await converted(t, source)).blockers.join(), /^identity\/mfa\/method\/duo\/.*method\/totp/);
+  const { site, notes } = await converted(t, source, { exclude: ['identity/mfa/method/duo'] });
+  assert.match(notes.join(), /cannot log in/);
+  const login = { mount: { accessor: 'auth_aws-ec2_00000000', type: 'aws' }, entityId: '' };
+  assert.deepEqual(await site.vault.core.store.read((tx) => constraintsOf(tx, login)), [
+    { id: 'a', name: 'all', factors: [] },
+  ]);
+});
+
+test('a lost TOTP key stops the restore only where a password could then enroll', async (t) => {
+  const source = new TestSource();
+  putEntities(source.identity, { id: 'ann', secrets: [{ methodId: METHOD, secret: { totp: TOTP } }] });
+  for (const selfEnrollment of [false, true]) {
+    source.put(
+      `sys/login-mfa/method/${METHOD}`,
+      encode(MFA_METHOD, { id: METHOD, type: 'totp', totp: { ...TOTP, selfEnrollment } }),
+    );
+    const { blockers, notes } = await converted(t, source);
+    assert.match((selfEnrollment ? blockers : notes).join(), /^identity\/mfa\/secret\/ann\/.*lost the key/);
+  }
+});
+
+test('an old named key gets a next key, and publishes no retired key that has expired', async (t) => {
+  const source = new TestSource();
+  const jwk = (kid: string) => ({
+    ...generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' }),
+    kid,
+    alg: 'EdDSA',
+  });
+  const ends = { current: undefined, retired: '2999-01-01T00:00:00Z', expired: '1999-01-01T00:00:00Z' };
+  for (const kid of Object.keys(ends))
+    source.identity.put(`oidc_tokens/public_keys/${kid}`, { ...jwk(kid), d: undefined });
+  source.identity.put('oidc_tokens/named_keys/old', {
+    signing_algorithm: 'EdDSA',
+    signing_key: jwk('current'),
+    rotation_period: 1e18,
+    next_rotation: '2040-01-01T00:00:00Z',
+    key_ring: Object.entries(ends).map(([key_id, expire_at]) => ({ key_id, expire_at })),
+  });
+  source.identity.put('oidc_tokens/roles/web', { key: 'old' });
+  const { call } = await converted(t, source);
+  const { keys } = (await call('read', 'identity/oidc/.well-known/keys')).json;
+  assert.match(keys.map(({ kid }: { kid: string }) => kid).join(), /^current,[\w-]{36},retired$/);
+});
+
+test('the open defaults of the OIDC provider never replace what is excluded', async (t) => {
+  const source = new TestSource();
+  source.identity.put('oidc_provider/provider/default', { allowed_client_ids: ['a'] });
+  source.identity.put('oidc_provider/client/app', { client_id: 'b', type: 1, key: 'default' });
+  const { call } = await converted(t, source, { exclude: ['identity/oidc/provider/default'] });
+  assert.deepEqual((await call('read', 'identity/oidc/provider/default')).json.data.allowed_client_ids, []);
+  const { blockers } = await converted(t, source, { exclude: ['identity/oidc/key/default'] });
+  assert.match(blockers.join(), /^identity\/oidc\/client\/app: its key/);
+});

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { builtinUuid } from '../../../base/namespace.ts';
+import { converted } from '../../run/testing/converted.ts';
+import { TestSource } from '../../run/testing/source.ts';
+
+test('old type names arrive as the current ones, and mounts that hold nothing are left out', async (t) => {
+  const source = new TestSource();
+  source.mount('generic/', 'generic').put('a', { b: 'c' });
+  source.mount('plugin/', 'plugin', { config: { plugin_name: 'kv' }, plugin_version: 'v0.13.0+builtin' });
+  source.mount('agent-registry/', 'agent_registry');
+  source.mount('leaving/', 'kv', { tainted: true, mount_state: 'unmounting' }).put('a', {});
+  const { call, notes } = await converted(t, source);
+  const { data } = (await call('read', 'sys/mounts')).json;
+  assert.deepEqual(Object.keys(data), ['cubbyhole/', 'generic/', 'identity/', 'plugin/', 'sys/']);
+  assert.equal(data['plugin/'].type, 'kv');
+  assert.deepEqual(data['identity/'].config.passthrough_request_headers, ['Authorization']);
+  assert.deepEqual((await call('read', 'generic/a')).json.data, { b: 'c' });
+  assert.deepEqual(notes, ['leaving/: the mount was being disabled, and is not restored']);
+});
+
+test('a mount that cannot arrive whole stops the restore until it is excluded', async (t) => {
+  const source = new TestSource();
+  const { accessor } = source.mount('good/', 'kv');
+  source.put('core/plugin-catalog/secret/totp', {});
+  const cases = [
+    ['ad/', 'ad', {}, /use the ldap engine/],
+    ['auth/okta/', 'okta', {}, /use oidc/],
+    ['agent-registry/', 'agent_registry', {}, /does not support/],
+    ['overridden/', 'totp', {}, /external plugin/],
+    ['versioned/', 'kv', { plugin_version: 'v1.0.0' }, /external plugin/],
+    ['moving/', 'kv', { tainted: true }, /disabled or moved/],
+    ['newer/', 'kv', { config: { read_only: true } }, /config\.read_only/],
+    ['twin/', 'kv', { accessor }, /conflicts with the mount "good\/"/],
+    ['derived/', 'kv', { uuid: builtinUuid('system', 'abcdef') }, /UUID/],
+  ] as const;
+  for (const [path, type, fields] of cases) source.mount(path, type, fields).put('a', {});
+  const { blockers } = await converted(t, source);
+  assert.equal(blockers.length, cases.length);
+  for (const [path, , , reason] of cases)
+    assert.match(blockers.find((line) => line.startsWith(path)) ?? path, reason);
+  const { call } = await converted(t, source, { exclude: cases.map(([path]) => path) });
+  assert.deepEqual(Object.keys((await call('read', 'sys/mounts')).json.data), [
+    'cubbyhole/',
+    'good/',
+    'identity/',
+    'sys/',
+  ]);
+});
+
+test('a half-deleted or excluded namespace takes its descendants with it, and a sealed one arrives locked', async (t) => {
+  const source = new TestSource();
+  source.namespace('dead/', 'dead00', { tainted: true }).namespace('dead/in/', 'dead01').mount('ad/', 'ad');
+  source.namespace('out/', 'out000').namespace('out/in/', 'out001').mount('ad/', 'ad');
+  source.namespace('sealed/', 'sealed', { manually_sealed: true });
+  const { call, notes } = await converted(t, source, { exclude: ['out/'] });
+  assert.deepEqual(notes.map((line) => line.split(':')[0]).sort(), ['dead/', 'sealed/']);
+  assert.deepEqual((await call('list', 'sys/namespaces/')).json.data.keys, ['sealed/']);
+  assert.equal((await call('read', 'sealed/sys/mounts')).status, 503);
+  assert.deepEqual(Object.keys((await call('read', 'sys/features')).json.data.in_use), [
+    'long-namespace-ids',
+    'namespaces',
+  ]);
+});
+
+test('no namespace takes the ID or the place of another', async (t) => {
+  const source = new TestSource();
+  source.mount('mounted/kv/', 'kv');
+  source.mount('lost/', 'kv', { namespace_id: 'nobody' });
+  source.namespace('a/', 'aaaaaa').namespace('beside/', 'bbbbbb');
+  source.namespace('same-id/', 'aaaaaa');
+  source.namespace('root-id/', 'root');
+  source.namespace('mounted/', 'cccccc');
+  const { blockers } = await converted(t, source);
+  assert.deepEqual(blockers.map((line) => line.split(':')[0]).sort(), [
+    'beside/',
+    'mounted/',
+    'root-id/',
+    'same-id/',
+    'sys/namespaces/nobody',
+  ]);
+});
+
+test('namespaces whose IDs differ only by a sixth letter stay apart', async (t) => {
+  const source = new TestSource();
+  const ids = ['abcde', 'abcdef', 'fabcde'];
+  for (const id of ids) {
+    const namespace = source.namespace(`${id}/`, id);
+    namespace.put('sys/policy/all', { Raw: `path "*" { capabilities = ["read"] } # ${id}` });
+  }
+  const { call } = await converted(t, source);
+  for (const id of ids) {
+    const { auth } = (await call('update', `${id}/auth/token/create`, { policies: ['all'] })).json;
+    for (const other of ids) {
+      const { json } = await call('read', `${other}/sys/policies/acl/all`, {}, auth.client_token);
+      assert.equal(json.data?.policy.split('# ')[1], other === id ? id : undefined);
+    }
+    assert.deepEqual((await call('list', `${id}/auth/token/accessors/`)).json.data.keys, [auth.accessor]);
+  }
+});
