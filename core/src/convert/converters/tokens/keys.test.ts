@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { BATCH_KEYS_CHECK_MS } from '../../../model/tokens/imported/batch-keys.ts';
+import { IMPORTED_BATCH_KEY, IMPORTED_HMAC_KEY } from '../../../model/tokens/keys.ts';
+import { DR, type Site, Sites } from '../../../testing/sites.ts';
+import { converted } from '../../run/testing/converted.ts';
+import { accepted, HOUR_MS, HOUR_NS, TokenSource } from './testing/token-source.ts';
+
+const WINDOW = 'sys/import/batch-tokens';
+
+function entry(site: Site, key: string) {
+  return site.vault.core.store.read((tx) => tx.get(key));
+}
+
+test('only tokens that the source could have issued are accepted', async (t) => {
+  const s = new TokenSource();
+  s.mount('auth/okta/', 'okta');
+  const inner = s.token();
+  const now = s.env.clock.now() / 1000;
+  const genuine = { inner, long: s.long(inner), batch: s.batch(), old: s.batch().slice('hv'.length) };
+  const { site } = await converted(t, s, { exclude: ['auth/okta'] });
+  const others = {
+    foreignLong: s.long(inner, 'another key'),
+    nested: s.long(genuine.long),
+    foreignBatch: s.batch({}, new Uint8Array(32)),
+    root: s.batch({ policies: ['default', ' Root'] }),
+    service: s.batch({ type: 1 }),
+    unknownField: s.batch({ unknown: 'a restriction' }),
+    inline: s.batch({ inlinePolicy: 'path "*" { capabilities = ["deny"] }' }),
+    expired: s.batch({ creationSeconds: now - 3600 }),
+    later: s.batch({ creationSeconds: now + 3600 }),
+    excluded: s.batch({ path: 'auth/okta/login' }),
+  };
+  assert.deepEqual(await accepted(site, { ...genuine, ...others }), Object.keys(genuine));
+  const cut = [genuine.long, genuine.batch].flatMap((text) =>
+    [...text].map((_, at) => text.slice(0, at || 1)),
+  );
+  assert.deepEqual(await accepted(site, Object.fromEntries(cut.entries())), []);
+});
+
+test('the keys of batch tokens last for the longest TTL, and are then deleted', async (t) => {
+  const s = new TokenSource();
+  s.mount('auth/apps/', 'approle', { config: { max_lease_ttl: 1000 * HOUR_NS } });
+  const tokens = { batch: s.batch({ ttlNs: 2000 * HOUR_NS }) };
+  const { site, call, env } = await converted(t, s);
+  await env.clock.advance(0);
+  assert.equal((await call('read', WINDOW)).at('data.expire_time'), s.inHours(1000));
+  await site.write(WINDOW, { ttl: '2h' });
+  assert.equal((await call('read', 'auth/token/lookup-self', {}, tokens.batch)).at('data.ttl'), 7200);
+  env.clock.setNow(env.clock.now() + 2 * HOUR_MS);
+  assert.deepEqual(await accepted(site, tokens), []);
+  assert.equal((await call('update', WINDOW, { ttl: '2h' })).status, 400);
+  await env.clock.advance(BATCH_KEYS_CHECK_MS);
+  assert.equal(await entry(site, IMPORTED_BATCH_KEY), undefined);
+});
+
+test('an imported batch token promotes a DR secondary, which accepts it until the keys are deleted', async (t) => {
+  const s = new TokenSource();
+  const { site } = await converted(t, s);
+  const { sites, a, b } = await Sites.pair();
+  for (const key of [IMPORTED_BATCH_KEY, IMPORTED_HMAC_KEY]) {
+    const value = (await entry(site, key)) ?? assert.fail(key);
+    await a.vault.core.store.transact(async (tx) => tx.put(key, value));
+  }
+  await a.write('sys/policy/promote', {
+    policy: `path "${DR}/secondary/promote" { capabilities = ["update"] }`,
+  });
+  const tokens = {
+    long: s.long(a.keys.root),
+    batch: s.batch({ policies: ['default', 'promote'] }).slice('hv'.length),
+  };
+  await sites.inSync(a, b);
+  const promote = (dr_operation_token: string) =>
+    b.send('update', `${DR}/secondary/promote`, { dr_operation_token });
+  assert.equal((await promote(s.batch())).status, 403);
+  assert.equal((await sites.settle(promote(tokens.batch))).status, 200);
+  assert.deepEqual(await accepted(b, tokens), ['long', 'batch']);
+  await b.send('delete', WINDOW, {}, tokens.long);
+  assert.deepEqual(await accepted(b, tokens), ['long']);
+});

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { converted } from '../../run/testing/converted.ts';
+import { HOUR_NS, TokenSource } from './testing/token-source.ts';
+
+test('the engine revokes the secrets of expired leases and dead tokens, and no others', async (t) => {
+  const s = new TokenSource();
+  s.mount('ssh/', 'ssh');
+  s.mount('auth/okta/', 'okta');
+  const [alive, dead] = [s.token(), s.token({ num_uses: -1 })];
+  const holders = {
+    alive,
+    batch: s.batch({ parent: alive }),
+    orphanBatch: s.batch({ ttlNs: 2 * HOUR_NS }),
+    dead,
+    deadBatch: s.batch({ parent: dead }),
+    excludedBatch: s.batch({ path: 'auth/okta/login' }),
+    child: s.token({ parent: dead }),
+    deleted: 'hvs.deleted',
+  };
+  for (const [name, token] of Object.entries(holders)) s.lease(`ssh/creds/ops/${name}`, token);
+  s.lease('ssh/creds/ops/expired', alive, { expire_time: s.inHours(-0.1) });
+  s.lease('ssh/creds/ops/irrevocable', alive, { revokeErr: 'out of retries' });
+  const { call, env } = await converted(t, s, { exclude: ['auth/okta'] });
+  const left = async () => {
+    for (let step = 0; step < 5; step++) await env.clock.advance(1000);
+    return (await call('list', 'sys/leases/lookup/ssh/creds/ops/')).at('data.keys');
+  };
+  assert.deepEqual(await left(), ['alive', 'batch', 'orphanBatch']);
+  assert.equal(env.metrics.value('vault.expire.lease_expiration'), 7);
+  await call('update', 'auth/token/revoke', { token: alive });
+  assert.deepEqual(await left(), ['orphanBatch']);
+  const renewed = await call('update', 'sys/leases/renew', {
+    lease_id: 'ssh/creds/ops/orphanBatch',
+    increment: '9h',
+  });
+  assert.equal(renewed.at('lease_duration'), 7190);
+});
+
+test('leases that do not arrive are reported', async (t) => {
+  const s = new TokenSource();
+  s.mount('consul/', 'consul');
+  s.mount('kv/', 'kv');
+  s.mount('totp/', 'totp');
+  for (const mount of ['consul', 'gone', 'kv', 'totp']) s.lease(`${mount}/creds/one`, s.token());
+  const { notes, blockers } = await converted(t, s, { exclude: ['consul'] });
+  for (const line of [
+    /^consul\/?: .*revoke them on the source/m,
+    /^gone\/creds: .*mount is gone/m,
+    /^kv\/?: .*does not revoke/m,
+  ])
+    assert.match(notes.join('\n'), line);
+  assert.deepEqual(blockers, ['totp/creds/one: Holdfast cannot revoke the secret of this lease']);
+});
