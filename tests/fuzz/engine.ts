@@ -3,6 +3,7 @@
  * block for 20 ms, and none may cost more than 8 times its size in live memory. Inputs that reach new code join the
  * pool.
  */
+import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { watchCoverage } from './coverage.ts';
@@ -84,8 +85,9 @@ function collector(): () => void {
 /** Bytes that live as long as what was parsed does, least of several runs. */
 async function liveBytes(target: Target, input: Uint8Array): Promise<number> {
   const collect = collector();
-  let least = Number.POSITIVE_INFINITY;
-  for (let i = 0; i < 3; i++) {
+  // A call for each run: a suspended function may keep the result of its last `await` alive.
+  const measure = async () => {
+    await setImmediate();
     collect();
     const before = process.memoryUsage();
     const kept = [await failureOf(target, input)];
@@ -93,9 +95,9 @@ async function liveBytes(target: Target, input: Uint8Array): Promise<number> {
     const after = process.memoryUsage();
     // Until here it must not be collected.
     kept.pop();
-    least = Math.min(least, after.heapUsed + after.arrayBuffers - before.heapUsed - before.arrayBuffers);
-  }
-  return least;
+    return after.heapUsed + after.arrayBuffers - before.heapUsed - before.arrayBuffers;
+  };
+  return Math.min(await measure(), await measure(), await measure());
 }
 
 function findingOf(target: Target, kind: Finding['kind'], detail: string, input: Uint8Array): Finding {

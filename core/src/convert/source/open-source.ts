@@ -2,12 +2,11 @@
 import { type Bytes, sameValue, utf8, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
-import { textAt } from '../../base/parsed.ts';
 import { Fault } from '../../base/refusal.ts';
 import { prefixEnd } from '../../storage/engine/engine.ts';
 import type { Keyring } from './keyring.ts';
 import { type ClosedNamespace, NamespaceKeyrings } from './namespace-keyrings.ts';
-import { isBelowBarrier, jsonIn, KEYRING, namespacePrefixOf } from './seal-entries.ts';
+import { isBelowBarrier, KEYRING, namespacePrefixOf } from './seal-entries.ts';
 import type { SourceSnapshot } from './snapshot.ts';
 import type { Spool } from './spool.ts';
 import { type SourceStorage, Unconvertible } from './storage.ts';
@@ -22,8 +21,6 @@ type Keys = {
 
 const STEP_ENTRIES = 64;
 const OPENBAO_ONLY: readonly string[] = ['core/root-key', 'core/mounts/'];
-/** Early releases of OpenBao have neither. They recorded a version 2 before Vault had one. */
-const EARLY_BUILD_DATE = /^202[45]-/;
 
 export class OpenSource implements SourceStorage {
   readonly product: 'vault' | 'openbao';
@@ -39,7 +36,7 @@ export class OpenSource implements SourceStorage {
   #isClosed = false;
 
   constructor(env: Env, { kind, spool, takenAt, entries, bytes }: SourceSnapshot, keys: Keys) {
-    this.product = isOpenBao(spool, keys.keyring) ? 'openbao' : 'vault';
+    this.product = OPENBAO_ONLY.some((prefix) => !spool.scan(prefix).next().done) ? 'openbao' : 'vault';
     this.takenAt = takenAt;
     this.entries = entries;
     this.bytes = bytes;
@@ -157,12 +154,4 @@ function fileNameOf(key: string): string {
 function* keysOfFile(name: string): Generator<string> {
   yield name;
   for (const { index } of name.matchAll(/\/|$/g)) yield `${name.slice(0, index)}/${name.slice(index)}`;
-}
-
-function isOpenBao(spool: Spool, keyring: Keyring): boolean {
-  if (OPENBAO_ONLY.some((prefix) => spool.firstKey(prefix) !== undefined)) return true;
-  return [...spool.scan('core/versions/2.')].some(({ name, value }) => {
-    const built = textAt(jsonIn(name, keyring.decrypt(name, value)), 'BuildDate');
-    return EARLY_BUILD_DATE.test(built);
-  });
 }

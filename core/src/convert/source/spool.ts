@@ -80,10 +80,6 @@ export class Spool {
     }
   }
 
-  firstKey(prefix: string): string | undefined {
-    return this.scan(prefix).next().value?.name;
-  }
-
   /** Each key of either spool, in order. */
   *comparedWith(other: Spool): Generator<{ readonly key: string; readonly differs: boolean }> {
     const theirs = other.scan('');
