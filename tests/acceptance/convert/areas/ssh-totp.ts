@@ -1,6 +1,7 @@
 /** The SSH and TOTP secrets engines. */
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
+import type { Site } from '../../site.ts';
 import type { Area } from '../area.ts';
 import { mountEngine, revoke } from '../engine.ts';
 
@@ -56,6 +57,31 @@ const sshAndTotp: Area = async (source, { name }) => {
   const password = () => source.must('POST', 'ssh/creds/otp', { ip: '10.1.2.3', username: 'dev' });
   const [unused, spent, leased] = [await password(), await password(), await password()];
   await ssh.write(source, 'verify', { otp: spent.data.key });
+  await source.must('POST', 'sys/policies/acl/ssh', {
+    policy: 'path "ssh/issue/*" { capabilities = ["update"] }',
+  });
+  await source.must('POST', 'auth/token/roles/ssh', {
+    allowed_entity_aliases: 'ssh',
+    allowed_policies: 'ssh',
+  });
+  const { auth } = await source.must('POST', 'auth/token/create/ssh', { entity_alias: 'ssh' });
+  await source.must('POST', `identity/entity/id/${auth.entity_id}`, { metadata: { logins: 'ops,dev' } });
+  await ssh.write(source, 'roles/listed', {
+    key_type: 'ca',
+    allow_user_certificates: true,
+    allowed_users_template: true,
+    allowed_users: '{{identity.entity.metadata.logins}}',
+  });
+  const signsFromList = async (site: Site) =>
+    (
+      await site.call(
+        'POST',
+        'ssh/issue/listed',
+        { key_type: 'ed25519', valid_principals: 'dev' },
+        { token: auth.client_token },
+      )
+    ).status === 200;
+  const signedFromList = await signsFromList(source);
   const totpPaths = await totp.fill({
     'keys/plain': { generate: true, issuer: 'example', account_name: 'ann', qr_size: 0 },
     'keys/strict': { key: 'mfrgg', algorithm: 'SHA256', skew: 0 },
@@ -72,6 +98,9 @@ const sshAndTotp: Area = async (source, { name }) => {
         valid_principals: 'ops',
       });
       assert.ok(atob(signed_key.trim().split(' ')[1]).includes(atob(public_key.trim().split(' ')[1])));
+    },
+    async 'a template may stand for a list where the source allowed that'(target) {
+      assert.equal(await signsFromList(target), signedFromList);
     },
     async 'a one-time password works once, and ends with its lease'(target) {
       assert.deepEqual(await ssh.write(target, 'verify', { otp: unused.data.key }), {

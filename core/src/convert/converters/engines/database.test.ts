@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import { test } from 'node:test';
+import type { Databases } from '../../../base/databases.ts';
+import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
+import { engineSource, HOUR } from './testing/engine.ts';
+
+/** With the connection `cache`, and the static role `app`, which was rotated an hour ago. */
+function cacheSource(t: TestContext) {
+  const engine = engineSource(t, 'database');
+  const { plugin_name, allowed_roles, ...connection_details } = CONNECTION;
+  const connect = (details: object = {}) =>
+    engine.put('config/cache', {
+      plugin_name,
+      allowed_roles: [allowed_roles],
+      connection_details: { ...connection_details, ...details },
+    });
+  const account = (fields: object = {}) =>
+    engine.put('static-role/app', {
+      db_name: 'cache',
+      static_account: {
+        username: 'app',
+        password: 'own',
+        rotation_period: 3 * HOUR,
+        last_vault_rotation: engine.at(-1),
+        ...fields,
+      },
+    });
+  connect();
+  account();
+  return { ...engine, connect, account, databases: new AclServer() };
+}
+
+for (const kind of ['period', 'skipped first rotation', 'schedule that was set later'] as const) {
+  test(`a static role with a ${kind} rotates when the source would have`, async (t) => {
+    const { account, at, convert, reach, databases } = cacheSource(t);
+    const next = new Date(at(2));
+    const rotation_schedule = `CRON_TZ=UTC ${next.getUTCMinutes()} ${next.getUTCHours()} * * *`;
+    if (kind === 'skipped first rotation')
+      account({ password: '', last_vault_rotation: null, next_vault_rotation: next });
+    else if (kind !== 'period')
+      account({
+        rotation_period: 0,
+        rotation_schedule,
+        last_vault_rotation: at(-100),
+        next_vault_rotation: next,
+      });
+    await convert({ databases });
+    for (const hours of [0, 1.9, 2]) {
+      await reach(hours);
+      assert.equal(databases.letsIn({ username: 'app', password: 'own' }), hours < 2, `after ${hours} hours`);
+    }
+  });
+}
+
+test('the password of the newest unfinished rotation is not lost', async (t) => {
+  const { account, at, intent, convert, databases } = cacheSource(t);
+  account({ password: 'former' });
+  const rotation = { role_name: 'app', last_vault_rotation: at(-1) };
+  intent('a', 'staticRotationKey', { ...rotation, new_password: 'own' });
+  intent('b', 'staticRotationKey', { ...rotation, new_password: 'older' }, -0.5);
+  intent('c', 'staticRotationKey', { ...rotation, new_password: 'outdated', last_vault_rotation: at(-4) });
+  const { site } = await convert({ databases });
+  assert.equal((await site.read('database/static-creds/app')).at('data.password'), 'own');
+});
+
+test('a root user with a static role gets whichever password the database has', async (t) => {
+  for (const [ofRole, ofConnection] of [
+    ['first', 'stale'],
+    ['stale', 'first'],
+  ]) {
+    const { connect, account, convert, databases } = cacheSource(t);
+    connect({ password: ofConnection });
+    account({ username: 'engine', password: ofRole });
+    assert.equal(
+      (await (await convert({ databases })).site.read('database/static-creds/app')).at('data.password'),
+      'first',
+    );
+  }
+});
+
+test('a user lives until the end of a renewal that came after the snapshot', async (t) => {
+  const { put, at, lease, convert, reach } = engineSource(t, 'database');
+  put('config/pg', {
+    plugin_name: 'postgresql-database-plugin',
+    connection_details: { connection_url: 'postgresql://db.test' },
+  });
+  put('role/web', {
+    db_name: 'pg',
+    statments: { creation_statments: 'CREATE ROLE {{name}}', revocation_statements: 'DROP ROLE {{name}}' },
+  });
+  lease('creds/web', { username: 'ann', role: 'web' });
+  const sent: string[] = [];
+  const session: Databases['session'] = (_lane, _target, _signal, work) =>
+    work(async (statement) => {
+      sent.push(statement);
+      return [['ann', String(Date.parse(at(3)) / 1000)]];
+    });
+  await convert({ databases: { session } });
+  for (const hours of [2, 3]) {
+    await reach(hours);
+    assert.equal(sent.includes('DROP ROLE ann'), hours === 3);
+  }
+});
+
+test('the exclusion of an unsupported connection covers its roles and leases, and says so', async (t) => {
+  const { put, lease, convert } = cacheSource(t);
+  put('config/cache', { plugin_name: 'mongodb-database-plugin' });
+  lease('creds/web', { username: 'ann', role: 'web', db_name: 'cache' });
+  assert.deepEqual((await convert()).blockers, [
+    'database/config/cache: Holdfast does not support the plugin mongodb-database-plugin',
+  ]);
+  const { site, notes } = await convert({}, 'database/config/cache');
+  assert.equal((await site.read('database/static-roles/app')).status, 404);
+  assert.match(notes.join(), /delete their users manually/);
+});
