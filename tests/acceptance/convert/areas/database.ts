@@ -89,7 +89,8 @@ const database: Area = async (source, { name, t }) => {
     revocation_statements: `ALTER ROLE "{{name}}" NOLOGIN`,
   });
   await write(source, 'rotate-root/full');
-  await refuses(source, 'rotate-root/cut', {}, /division by zero/);
+  // OpenBao rolls its intent back with the request, and loses that password itself.
+  if (name !== 'openbao') await refuses(source, 'rotate-root/cut', {}, /division by zero/);
   const lease = (role: string) => source.must('GET', `database/creds/${role}`);
   const [web, gone, cache] = [await lease('web'), await lease('gone'), await lease('cache')];
   await source.must('DELETE', 'database/roles/gone');

@@ -111,6 +111,9 @@ const SETTINGS = {
   },
 };
 
+/** Holdfast does not show these. The first is Vault's, the others are OpenBao's. */
+const NOT_SHOWN = ['authority_key_id', 'page_size', 'revoked_safety_buffer', 'not_before_bound'];
+
 const pki: Area = async (source, { name }) => {
   const { write, read, fill, sameReads, refuses } = await mountEngine(source, 'pki', 'pki');
   const plain = await mountEngine(source, 'pki-plain', 'pki');
@@ -186,14 +189,17 @@ const pki: Area = async (source, { name }) => {
   assert.equal((await client.send(source, 'new-order', order)).status, 201);
 
   return {
-    'default settings read the same': await plain.sameReads([...plainPaths, 'issuer/default']),
-    'settings, issuers and certificates read the same': await sameReads([
-      ...paths,
-      'issuer/root',
-      'key/root',
-      ...['issuers', 'keys', 'certs', 'certs/revoked', 'eab'].map((path) => `${path}?list=true`),
-      ...[good.data, bad.data, signed].map(({ serial_number }) => `cert/${serial_number}`),
-    ]),
+    'default settings read the same': await plain.sameReads([...plainPaths, 'issuer/default'], NOT_SHOWN),
+    'settings, issuers and certificates read the same': await sameReads(
+      [
+        ...paths,
+        'issuer/root',
+        'key/root',
+        ...['issuers', 'keys', 'certs', 'certs/revoked', 'eab'].map((path) => `${path}?list=true`),
+        ...[good.data, bad.data, signed].map(({ serial_number }) => `cert/${serial_number}`),
+      ],
+      NOT_SHOWN,
+    ),
     async 'the root signs, and a revoked issuer does not'(target) {
       assert.ok(
         new X509Certificate((await issue(target)).data.certificate).verify(

@@ -40,8 +40,12 @@ const sshAndTotp: Area = async (source, { name }) => {
   const { public_key } = await ssh.write(source, 'config/ca', { key_type: 'ed25519' });
   const issuerPaths = name === 'openbao' ? ['issuer/second', 'config/issuers', 'issuers?list=true'] : [];
   if (name === 'openbao') await ssh.write(source, 'issuers/import/second', { key_type: 'ec' });
+  await ssh.write(source, 'roles/plain', {
+    key_type: 'ca',
+    allow_user_certificates: true,
+    allowed_users: 'ops',
+  });
   const sshPaths = await ssh.fill({
-    'roles/plain': { key_type: 'ca', allow_user_certificates: true, allowed_users: 'ops' },
     'roles/full': { ...CA_ROLE, issuer_ref: 'second' },
     'roles/anywhere': { key_type: 'otp', default_user: 'ops' },
     'roles/otp': {
@@ -90,6 +94,8 @@ const sshAndTotp: Area = async (source, { name }) => {
 
   return {
     'SSH roles and CAs read the same': await ssh.sameReads([...sshPaths, ...issuerPaths]),
+    // Holdfast does not show an issuer_ref of "default".
+    'an SSH role with defaults reads the same': await ssh.sameReads(['roles/plain'], ['issuer_ref']),
     'TOTP keys read the same': await totp.sameReads(totpPaths),
     async 'the same CA signs'(target) {
       assert.equal((await ssh.read(target, 'config/ca')).public_key, public_key);

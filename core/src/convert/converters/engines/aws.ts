@@ -3,7 +3,7 @@
 import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
 import { getLeaseTimes, lifeOf } from '../../../backends/engines/aws/lease-config.ts';
-import { SEARCH, UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
+import { UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
 import { getRole, mfaMistakeOf, putRole, type Role } from '../../../backends/engines/aws/role.ts';
 import {
   STATIC_KEYS,
@@ -15,13 +15,12 @@ import { assert } from '../../../base/assert.ts';
 import { text } from '../../../base/bytes.ts';
 import { registerOrphanLease } from '../../../model/leases/register.ts';
 import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
-import type { TtlLimits } from '../../../model/tokens/ttl.ts';
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { rotationFields } from '../auth/rotation-fields.ts';
 import { type Intent, intentSection } from './accounts/intents.ts';
-import { adoptUser, leaveUser } from './accounts/users.ts';
+import { adoptUser, leaseLimitsOf, leaveUser } from './accounts/users.ts';
 import { storedAt, written } from './entries.ts';
 
 export const awsEngineConverter: Converter = {
@@ -135,15 +134,13 @@ async function convertUserIntent(item: Item, { data, time }: Intent): Promise<vo
     createTime: time,
   });
   if (user === undefined) return;
-  const limits = await getJson<TtlLimits>(item.view, SEARCH);
   const origin = {
     path: `${mount.path}creds/${user.role}`,
     mountPath: mountRequestPath(mount),
     mountType: mount.type,
     storage: mountPrefix(mount),
   };
-  // A mount without limits has no role left that creates users.
-  const end = limits ? lifeOf(await getLeaseTimes(item.view), limits, time).expireTime : time;
+  const end = lifeOf(await getLeaseTimes(item.view), leaseLimitsOf(item), time).expireTime;
   registerOrphanLease(item.tx, item.env, { ...origin, internal: user }, end);
 }
 

@@ -1,4 +1,5 @@
 /** The database secrets engine. Statements arrive unchecked: one that Holdfast cannot fill fails when it runs. */
+
 import type { Field } from '@holdfast/api';
 import { CONNECTION_DETAILS } from '@holdfast/api/endpoints/database';
 import type { Task } from '../../../backends/accounts/agenda.ts';
@@ -33,7 +34,7 @@ import { jsonOf, Stored } from '../../source/stored.ts';
 import { rotationFields } from '../auth/rotation-fields.ts';
 import { type Intent, intentSection } from './accounts/intents.ts';
 import { convertStaticIntent, keepPending, rotationOf } from './accounts/passwords.ts';
-import { adoptUser, leaveUser } from './accounts/users.ts';
+import { adoptUser, leaseLimitsOf, leaveUser } from './accounts/users.ts';
 
 const DETAILS: Readonly<Record<string, Field>> = CONNECTION_DETAILS;
 
@@ -201,7 +202,7 @@ async function convertLease(
     name,
     role: roleName,
     revocation: internal.has('db_name') ? revocation : (role?.revocation ?? []),
-    maxTime: Math.max(expireTime, issueTime + (connection?.limits.maxTtlMs ?? 0)),
+    maxTime: Math.max(expireTime, issueTime + leaseLimitsOf(item).maxTtlMs),
     ...(hosts && { hosts }),
     ...(connection && { target: targetDigest(item.env, connection) }),
   };

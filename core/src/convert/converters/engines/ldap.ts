@@ -1,8 +1,7 @@
 /** The LDAP secrets engine, also under its former name `openldap`. */
 
 import { putPassword } from '../../../backends/accounts/password.ts';
-import { DIRECTORY, getConnection, ROOT } from '../../../backends/directory/connection.ts';
-import type { Config } from '../../../backends/engines/ldap/config.ts';
+import { DIRECTORY, ROOT } from '../../../backends/directory/connection.ts';
 import type { User } from '../../../backends/engines/ldap/dynamic/user.ts';
 import {
   getAccount,
@@ -22,7 +21,7 @@ import { directoryFields } from '../auth/directory-fields.ts';
 import { rotationFields } from '../auth/rotation-fields.ts';
 import { intentSection } from './accounts/intents.ts';
 import { convertStaticIntent, rotationOf } from './accounts/passwords.ts';
-import { adoptUser } from './accounts/users.ts';
+import { adoptUser, leaseLimitsOf } from './accounts/users.ts';
 import { sha256Hex, storedAt, written } from './entries.ts';
 
 /** By their stored numbers; 0 is older than the setting. */
@@ -116,7 +115,7 @@ async function convertSet(item: Item): Promise<void> {
     isCheckInOpen: stored.flag('disable_check_in_enforcement'),
   };
   await storeSet(item, set.name, set, { kind: 'imported', epoch: '' });
-  const limitMs = (await getConnection<Config>(view))?.limits.maxTtlMs ?? set.maxTtlMs;
+  const limitMs = leaseLimitsOf(item).maxTtlMs;
   const maxTtlMs = Math.min(set.maxTtlMs || limitMs, limitMs);
   for (const name of set.accounts) {
     const checkOut = await storedAt(item, `checkout/${name}`);

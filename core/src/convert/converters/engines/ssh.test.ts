@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
+import { readPrivateKey } from '../../../backends/engines/ssh/openssh/private-key.ts';
 import { publicKeyLine } from '../../../backends/engines/ssh/openssh/public-key.ts';
 import { engineSource, sha256Hex } from './testing/engine.ts';
 
@@ -23,10 +24,10 @@ test('an old role keeps its key lengths and its signature algorithm', async (t) 
 });
 
 test('a CA that OpenBao has migrated and then deleted stays deleted', async (t) => {
-  const { put, convert } = engineSource(t, 'ssh');
+  const { env, put, convert } = engineSource(t, 'ssh');
   const pair = generateKeyPairSync('ed25519');
-  const line = publicKeyLine(new Uint8Array(pair.publicKey.export({ type: 'spki', format: 'der' })));
   const secret = String(pair.privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  const line = publicKeyLine(readPrivateKey(env.crypto.keys, secret).publicKey);
   put('public_key', line);
   put('config/ca_bundle', secret);
   assert.equal((await (await convert()).site.read('ssh/config/ca')).at('data.public_key'), line);

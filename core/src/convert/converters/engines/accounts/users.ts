@@ -1,6 +1,8 @@
 /** The dynamic users of a source. Their names carry no mark, so an engine deletes one only while its entry exists. */
 
+import { limitsOf } from '../../../../backends/accounts/life.ts';
 import { setUserState, type UserId } from '../../../../backends/accounts/serials.ts';
+import type { TtlLimits } from '../../../../model/tokens/ttl.ts';
 import type { Item } from '../../../contract/converter.ts';
 import { sha256Hex } from '../entries.ts';
 
@@ -17,4 +19,8 @@ export function adoptUser(item: Item, connection: string, id: string): UserId & 
 /** For the lease of a user that nothing could revoke. */
 export function leaveUser(item: Item, path: string): undefined {
   item.note(path, 'it is not converted, and neither are its leases; delete their users manually');
+}
+
+export function leaseLimitsOf({ mount, config }: Item): TtlLimits {
+  return limitsOf(mount, { defaultTtlMs: config.defaultLeaseTtlMs, maxTtlMs: config.maxLeaseTtlMs });
 }
