@@ -5,7 +5,7 @@
 import type { EpochStart } from '../../../model/logical/context.ts';
 
 /** Where a clock was behind that of the previous event, the numbers still jump by this many lists. */
-const JUMP_MIN = 1_000_000;
+export const JUMP_MIN = 1_000_000;
 
 /** The lowest number of a list that is signed or served now. 1 for a cluster that was never promoted or restored. */
 export function lowestListNumber(epochs: readonly EpochStart[]): number {

@@ -6,6 +6,7 @@ import {
   getCatalog,
   issuerCertificate,
 } from '../../../../backends/engines/pki/catalog.ts';
+import { JUMP_MIN } from '../../../../backends/engines/pki/crl-number.ts';
 import { continueLists } from '../../../../backends/engines/pki/crl-store.ts';
 import { parseSerial } from '../../../../backends/engines/pki/encoding.ts';
 import {
@@ -84,11 +85,11 @@ async function convertRevocation(item: Item): Promise<void> {
   );
 }
 
-/** Vault stores the number of each next CRL. The other fields describe its own lists. */
+/** The numbers jump, because clients may have CRLs from after the snapshot. The other fields describe the lists of the source. */
 async function convertListNumbers({ view, value }: Item): Promise<void> {
   const stored = new Stored(jsonOf(value));
   for (const issuer of (await getCatalog(view)).issuers) {
     const list = stored.object('issuer_id_crl_map').text(issuer.id);
-    await continueLists(view, issuer, stored.object('crl_number_map').number(list) - 1);
+    await continueLists(view, issuer, stored.object('crl_number_map').number(list) + JUMP_MIN);
   }
 }
