@@ -9,6 +9,7 @@ import type { Vault } from '@holdfast/core/node/vault';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/link/network';
 import { gaugeState } from '@holdfast/core/requests/system/state-gauges';
 import { thisNode } from '@holdfast/core/requests/system/storage/raft/this-node';
+import { clearScratch } from './backup/scratch-storage.ts';
 import { commitVersions, VersionClient } from './cluster/commit-versions.ts';
 import type { Service } from './cluster/port.ts';
 import { type OpenVault, openVault } from './compose.ts';
@@ -202,6 +203,7 @@ export async function startServer(options: {
       },
       clustering: { port: clusterPort, forStandbys, askVersion: versions.ask },
     });
+    await clearScratch(config.storage, env.log.named('backup'));
     if (config.storage.kind === 'embedded')
       stopMeasuring = reportDisk(registry, config.storage.path, () => handler?.core.raft !== undefined);
     if (config.unobeyed !== undefined && open.vault.core.nodeState() === 'uninitialized') {

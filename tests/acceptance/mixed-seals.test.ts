@@ -6,21 +6,19 @@ import { test } from 'node:test';
 import type { Check } from '@holdfast/api/failover';
 import { until } from '../../tools/cluster/node.ts';
 import { ROOT } from '../../tools/layers.ts';
-import { follow, get, inSync, operationToken, put, type Site, startSite, staticSeal } from './site.ts';
+import {
+  follow,
+  get,
+  inSync,
+  operationToken,
+  put,
+  type Site,
+  startSite,
+  staticSeal,
+  transitSeal,
+} from './site.ts';
 
 const DR = 'sys/replication/dr';
-
-async function transitSeal(service: Site): Promise<string> {
-  await service.must('POST', 'sys/mounts/transit', { type: 'transit' });
-  await service.must('POST', 'transit/keys/unseal', {});
-  return `seal "transit" {
-  address     = "${service.node.address}"
-  token       = "${service.rootToken}"
-  tls_ca_cert = "${service.node.tls.caFile}"
-  mount_path  = "transit/"
-  key_name    = "unseal"
-}`;
-}
 
 /** Nobody submits a key. */
 async function restartUnattended(site: Site): Promise<void> {

@@ -94,6 +94,19 @@ export function staticSeal(keyId = 'one'): string {
   return `seal "static" {\n  current_key_id = "${keyId}"\n  current_key    = "${randomBytes(32).toString('hex')}"\n}`;
 }
 
+/** A `transit` seal with a new key on `service`. */
+export async function transitSeal(service: Site): Promise<string> {
+  await service.must('POST', 'sys/mounts/transit', { type: 'transit' });
+  await service.must('POST', 'transit/keys/unseal', {});
+  return `seal "transit" {
+  address     = "${service.node.address}"
+  token       = "${service.rootToken}"
+  tls_ca_cert = "${service.node.tls.caFile}"
+  mount_path  = "transit/"
+  key_name    = "unseal"
+}`;
+}
+
 /** A started, initialised, unsealed site. */
 export async function startSite(t: Cleanup, name: string, options: SiteOptions = {}): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));

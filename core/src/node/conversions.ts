@@ -1,10 +1,11 @@
 /** Runs one restore or dry run of a Vault or OpenBao snapshot at a time. The code of `convert/` is loaded by the first one. */
 import { type ConversionStatus, hasEnded } from '@holdfast/api/conversion-status';
 import type { Bytes } from '../base/bytes.ts';
-import { badRequest, notActive, sealedRefusal } from '../base/refusal.ts';
+import { badRequest, sealedRefusal } from '../base/refusal.ts';
 import type { JobDeps } from '../convert/restore/deps.ts';
 import type { Job } from '../convert/restore/job.ts';
 import type { ConversionControl, ConversionRequest } from '../requests/kernel/conversions.ts';
+import { ForActiveNode } from '../requests/kernel/response/leadership-loss.ts';
 import type { RestoreMarker } from '../storage/seal/restore-marker.ts';
 import { fingerprint, knows, readSealConfig } from '../storage/seal/seal-config.ts';
 import { checkShareLength } from '../storage/seal/share-text.ts';
@@ -47,14 +48,14 @@ export class Conversions implements ConversionControl {
   }
 
   async status(): Promise<ConversionStatus | undefined> {
-    if (this.pending.isElsewhere()) notActive();
+    if (this.pending.isElsewhere()) throw new ForActiveNode();
     if (this.#job?.hasBegun()) return this.#job.status();
     const { readOutcome } = await import('../convert/restore/outcome.ts');
     return readOutcome(this.#deps().core.store, this.pending.marker());
   }
 
   async cancel(id: string): Promise<void> {
-    if (this.pending.isElsewhere()) notActive();
+    if (this.pending.isElsewhere()) throw new ForActiveNode();
     const job = this.#running();
     if (id !== '' && id !== job?.id) throw badRequest(NO_SUCH_RUN);
     if (job !== undefined) await job.cancel();
@@ -93,7 +94,8 @@ export class Conversions implements ConversionControl {
     if (job !== undefined) return job.submit(share);
     if (this.pending.isElsewhere()) {
       this.pending.keep(share);
-      return this.pending.marker()?.state === 'awaiting-keys' ? notActive() : [];
+      if (this.pending.marker()?.state === 'awaiting-keys') throw new ForActiveNode();
+      return [];
     }
     if (share !== 'reset') await this.#refuseLateShare(share);
     return undefined;

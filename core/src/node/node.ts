@@ -186,9 +186,9 @@ export class Node {
   /** Waits for the requests in flight and for a role change in progress, then stops everything. */
   async sealing(next: 'sealed' | 'retired'): Promise<void> {
     const stopped = stopwatch(this.#core.env, 'vault.core.pre_seal');
-    const stopping = this.#deps.conversions?.stop();
+    const { conversions } = this.#deps;
     try {
-      if (stopping !== undefined) await stopping;
+      if (conversions !== undefined) await conversions.stop();
       await this.#deps.gate.exclusively(async () => {
         const state = this.#state;
         assert('cluster' in state, `a node that is ${state.kind} has nothing to stop`);

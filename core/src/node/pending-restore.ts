@@ -96,7 +96,7 @@ export class PendingRestore {
     }
   }
 
-  /** This node is sealed, and has given its restore up. */
+  /** The restore of this node is over. If it has left its marker, the next takeover ends that. */
   forget(): void {
     if (this.#runs === 'here') this.#runs = undefined;
   }

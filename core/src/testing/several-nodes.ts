@@ -5,6 +5,7 @@
 
 import { strict as assert } from 'node:assert';
 import type { OperationName } from '@holdfast/api';
+import type { BackupEdge } from '../backup/deps.ts';
 import { text } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
@@ -42,7 +43,7 @@ export type Answered = {
   readonly by: string;
 };
 
-type Extra = Partial<Pick<Request, 'headers' | 'query' | 'wrapTtlMs'>>;
+type Extra = Partial<Pick<Request, 'headers' | 'query' | 'wrapTtlMs' | 'upload'>>;
 
 const NOBODY: ReplicationNetwork = {
   connect: () => Promise.reject(new Fault('nobody is there')),
@@ -118,6 +119,7 @@ export class SeveralNodes {
   token = '';
   /** For the nodes that start from now on. */
   workers: WorkersOptions | undefined;
+  backupEdge: BackupEdge | undefined;
   readonly #prefix: string;
   readonly #network: (address: string) => ReplicationNetwork;
   readonly #unwrapAtPrimary: UnwrapAtPrimary;
@@ -218,6 +220,7 @@ export class SeveralNodes {
       askVersion: node.through(({ clusterAddress }) => this.#askVersion(node, clusterAddress)),
       vault: {
         handlers: HANDLERS,
+        ...(this.backupEdge && { backupEdge: this.backupEdge }),
         workers: node.workers?.pool,
         seals: seals && (() => seals(name)),
         config,

@@ -1,7 +1,7 @@
 /** The storage of a scratch server: beside the server's own data, or among the temporary files where it has a database. */
 
-import { mkdtemp, rm, statfs } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdtemp, readdir, rm, statfs } from 'node:fs/promises';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import type { Log } from '@holdfast/core/base/env';
@@ -17,37 +17,27 @@ export const SCRATCH_FOLDER = 'scratch-servers';
 /** The WAL, the index and compaction take room besides the data, and the server's own writes must still find some. */
 const ROOM_FACTOR = 3;
 
+/** Servers share the temporary files, so a folder names its process. In a container, each start has the same process ID. */
+const OF_HOST = `holdfast-scratch-${hostname()}+`;
+const OF_PROCESS = `${OF_HOST}${process.pid}-${Math.floor(performance.timeOrigin)}-`;
+
 const remove = (path: string) => rm(path, { recursive: true, force: true });
 
 export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['scratch'] {
-  let clearing: Promise<void> | undefined;
-
-  async function parentFolder(): Promise<string> {
-    if (storage.kind !== 'embedded') return tmpdir();
-    const parent = join(storage.path, SCRATCH_FOLDER);
-    // A crash may have left a copy behind.
-    clearing ??= remove(parent).catch((error: unknown) => {
-      clearing = undefined;
-      throw error;
-    });
-    await clearing;
-    await makeFolder(parent, 0o700);
-    return parent;
-  }
-
   return async (bytes, content = 'ledger') => {
     if (storage.kind === 'memory') {
       const engine = memoryEngine();
       return { engine, discard: () => engine.close() };
     }
-    const parent = await parentFolder();
+    const parent = parentOf(storage);
+    if (storage.kind === 'embedded') await makeFolder(parent, 0o700);
     const { bavail, bsize } = await statfs(parent);
     if (bavail * bsize < ROOM_FACTOR * bytes) {
       throw new Fault(
         `the scratch server needs ${Math.ceil((ROOM_FACTOR * bytes) / 1e6)} MB of free disk in ${parent}`,
       );
     }
-    const folder = await mkdtemp(join(parent, 'holdfast-scratch-'));
+    const folder = await mkdtemp(join(parent, OF_PROCESS));
     try {
       const open = content === 'ledger' ? openEmbeddedStore : openScratchEngine;
       const engine = await open(folder, { type: 'file', log: log.named('backup') });
@@ -57,4 +47,34 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
       throw error;
     }
   };
+}
+
+/** Removes what a crash has left. The storage is open, so no other server uses its folder. */
+export async function clearScratch(storage: StorageConfig, log: Log): Promise<void> {
+  if (storage.kind === 'memory') return;
+  const parent = parentOf(storage);
+  for (const name of await readdir(parent).catch(() => [])) {
+    if (name.startsWith(OF_PROCESS) || (storage.kind !== 'embedded' && !isOfEndedProcess(name))) continue;
+    await remove(join(parent, name)).catch((error: unknown) =>
+      log.write('warn', 'could not remove a scratch folder; the next start retries', {
+        reason: String(error),
+      }),
+    );
+  }
+}
+
+function parentOf(storage: StorageConfig): string {
+  return storage.kind === 'embedded' ? join(storage.path, SCRATCH_FOLDER) : tmpdir();
+}
+
+function isOfEndedProcess(name: string): boolean {
+  if (!name.startsWith(OF_HOST)) return false;
+  const pid = Number.parseInt(name.slice(OF_HOST.length), 10);
+  try {
+    // Signal 0 only tests whether it exists.
+    process.kill(pid, 0);
+    return pid === process.pid;
+  } catch (error) {
+    return error instanceof Error && 'code' in error && error.code === 'ESRCH';
+  }
 }

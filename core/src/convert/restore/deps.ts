@@ -19,6 +19,7 @@ export type JobDeps = {
     publish(marker: RestoreMarker): Promise<void>;
     awaitOthers(): Promise<void>;
     end(notice: RestoreMarker): Promise<void>;
+    forget(): void;
     isPending(): boolean;
   };
 };

@@ -67,7 +67,10 @@ export class Replacement {
         seal: (adopt) => this.#swap(adopt),
       });
     } catch (error) {
-      if (this.#maySwap) throw new Uncertain(messageOf(error));
+      if (this.#maySwap) {
+        this.#deps.pending.forget();
+        throw new Uncertain(messageOf(error));
+      }
       await this.#serveAgain(error);
       throw error;
     } finally {

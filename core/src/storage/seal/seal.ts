@@ -3,7 +3,7 @@
  * service while it holds that mutex, so a service that hangs delays neither the status, nor a seal, nor a shutdown.
  */
 import { messageOf } from '@holdfast/api/values';
-import { type Bytes, wipe } from '../../base/bytes.ts';
+import { type Bytes, EMPTY, wipe } from '../../base/bytes.ts';
 import type { Env, Log, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../base/refusal.ts';
@@ -71,7 +71,7 @@ export class Seal implements SealControl {
   readonly #scope = createScope();
   /** The entries at their last read. Undefined before the first. */
   #stored: { readonly entries: SealEntries | undefined } | undefined;
-  /** The root key between an init under an auto seal and the unseal that follows it. */
+  /** The root key between an init under an auto seal, or a swap of the data, and the unseal that follows it. */
   #initialKey: Bytes | undefined;
 
   constructor(barrier: BarrierControl, env: Env, hooks: SealHooks, deps: SealDeps = {}) {
@@ -202,24 +202,26 @@ export class Seal implements SealControl {
     try {
       await this.#mutex.run(async () => {
         if (this.#barrier.sealed()) throw sealedRefusal();
-        const former = this.#barrier.rootKey();
+        const key = this.#barrier.rootKey();
+        this.#initialKey = key;
         try {
           await this.#stopNode();
           await swap();
         } catch (error) {
-          await this.#open(former).catch((failure: unknown) =>
+          await this.#open(key).catch((failure: unknown) =>
             this.#log.write('error', 'failed to unseal the former data', { reason: messageOf(failure) }),
           );
           throw error;
-        } finally {
-          wipe(former);
         }
+        key.set(rootKey);
         if (proved !== undefined) this.#hooks.proved?.(proved);
         await this.#readEntries();
-        await this.#open(rootKey);
+        await this.#open(key);
       });
     } finally {
+      // A cluster node that could not unseal steps down, and `retire` hands the key to its next vault.
       if (this.#isAtRest() && !this.#scope.signal.aborted) await this.#hooks.sealed?.();
+      await this.#mutex.run(async () => wipe(this.#takeInitialKey() ?? EMPTY));
     }
   }
 

@@ -9,9 +9,12 @@ const LOST_WRITING =
 /** The text of a standby node that forwarded the read: to the client the two cases are the same. */
 const LOST_READING = 'the active node went away before it responded: try again';
 
+/** From a handler outside of a transaction that leaves its request to the active node. */
+export class ForActiveNode extends NotActive {}
+
 /** NotActive makes the edge forward the request, which is wrong once it may have had an effect. The client decides then. */
 export function outcomeUnknown(request: Request, failure: unknown): unknown {
-  if (!(failure instanceof NotActive)) return failure;
+  if (!(failure instanceof NotActive) || failure instanceof ForActiveNode) return failure;
   return isRead(request) ? new Refusal(503, LOST_READING) : new Refusal(502, LOST_WRITING);
 }
 
