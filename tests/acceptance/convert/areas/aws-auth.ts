@@ -37,7 +37,9 @@ function awsAccount(url: string) {
   const instance = {
     instanceId: INSTANCE_ID,
     imageId: 'ami-1',
-    vpcId: 'vpc-1', privateDnsName: 'web.internal',
+    vpcId: 'vpc-1',
+    privateDnsName: 'web.internal',
+    launchTime: DOCUMENT.pendingTime,
     subnetId: 'subnet-1',
     instanceState: { name: 'running' },
     iamInstanceProfile: { arn: PROFILE },

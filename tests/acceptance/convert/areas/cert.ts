@@ -47,7 +47,7 @@ const cert: Area = async (source, { t }) => {
       allowed_organizational_units: ['ops', 'Sales, East'],
       required_extensions: '1.2.3.4:bl*',
       allowed_metadata_extensions: '1.2.3.4',
-      
+
       ocsp_ca_certificates: root.pem,
       ocsp_servers_override: ocsp.url,
       ocsp_fail_open: true,

@@ -82,9 +82,7 @@ const jwt: Area = async (source, { t, name }) => {
     groups: 'dev,ops',
   };
   const logins = [await found.login({ role: 'full', jwt: await issuer.sign(claims) })];
-  const reads = [
-    await oidc.sameReads([], NOT_SHOWN), await found.sameReads([], NOT_SHOWN),
-  ];
+  const reads = [await oidc.sameReads([], NOT_SHOWN), await found.sameReads([], NOT_SHOWN)];
   const configs = {
     static: { jwt_validation_pubkeys: key.pem },
     published,

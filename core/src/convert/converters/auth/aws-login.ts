@@ -2,8 +2,8 @@
 import { parseArn } from '../../../backends/auth/aws/arn.ts';
 import type { Ec2Login } from '../../../backends/auth/aws/ec2-login.ts';
 import type { IamLogin } from '../../../backends/auth/aws/iam-login.ts';
-import { effectiveMaxTtlMs } from '../../../model/mounts/config.ts';
 import { parseDuration, ZERO_TIME } from '../../../base/time.ts';
+import { effectiveMaxTtlMs } from '../../../model/mounts/config.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 
 type Facts = Readonly<Record<string, string>>;
