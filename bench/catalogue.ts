@@ -32,6 +32,7 @@ import { start } from './measurements/start.ts';
 import { storedCertificates } from './measurements/stored-certificates.ts';
 import { syncs } from './measurements/syncs.ts';
 import { tokens } from './measurements/tokens.ts';
+import { vaultSnapshot } from './measurements/vault-snapshot.ts';
 import { workers } from './measurements/workers.ts';
 import { x509 } from './measurements/x509.ts';
 
@@ -67,6 +68,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
   scale: {
     'stored-certs': storedCertificates,
     'large-raft': largeRaft,
+    'vault-snapshot': vaultSnapshot,
     tokens,
     policies,
     namespaces,

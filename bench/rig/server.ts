@@ -75,7 +75,9 @@ export class Server implements AsyncDisposable {
     const flags = [...nodeFlags, ...(profiled ? profile : [])];
     const node = await ClusterNode.create({
       ...{ name, folder, ui: false, ...storage },
-      ...(peer?.name.startsWith('OpenBao') && { extraConfig: 'unsafe_allow_api_audit_creation = true' }),
+      ...(peer?.name.startsWith('OpenBao') && {
+        extraConfig: `unsafe_allow_api_audit_creation = true\n${options.extraConfig ?? ''}`,
+      }),
       launch: {
         prefix: [
           ...prefix,

@@ -132,7 +132,11 @@ export class TestVault {
     for (const [name, value] of bulk) {
       let taken = '';
       while (own.length > 0 && compareKeys(own.at(-1)?.[0] ?? '', name) <= 0) taken = takeOwn();
-      if (taken !== name) piece.push({ name, value: this.#encrypt(name, value, 1, 2, new Uint8Array(12)) });
+      if (taken !== name)
+        piece.push({
+          name,
+          value: this.#encrypt(name, value, 1, 2, this.#env.crypto.sha256(utf8(name)).subarray(0, 12)),
+        });
       if (piece.length >= PIECE_ENTRIES) yield encodeMessages(piece.splice(0));
     }
     while (own.length > 0) takeOwn();
@@ -148,10 +152,14 @@ export class TestVault {
     const { crypto, entropy } = this.#env;
     const { wrapper } = this.#options;
     const [rootKey, nonce] = [entropy.bytes(32), entropy.bytes(12)];
-    const Keys = this.#terms.map(({ bytes }, at) => ({ Term: at + 1, Value: toBase64(bytes) }));
+    const Keys = this.#terms.map(({ bytes }, at) => ({ Term: at + 1, Version: 1, Value: toBase64(bytes) }));
     const keyring = crypto
       .aeadKey(rootKey)
-      .seal(nonce, bytesOf({ Keys, RotationConfig: this.rotationConfig }), utf8(`${prefix}core/keyring`));
+      .seal(
+        nonce,
+        bytesOf({ MasterKey: toBase64(rootKey), Keys, RotationConfig: this.rotationConfig }),
+        utf8(`${prefix}core/keyring`),
+      );
     const entries = {
       'core/keyring': concat(Uint8Array.of(0, 0, 0, 1, 2), nonce, keyring),
       'core/hsm/barrier-unseal-keys': seal(bytesOf([toBase64(rootKey)])),
