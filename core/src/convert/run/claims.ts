@@ -1,6 +1,7 @@
 /** Which entries of the source belong to a section of a mount, and which to none. */
-import { foldersAbove } from '../../backends/engines/kv/listable.ts';
+
 import type { Bytes } from '../../base/bytes.ts';
+import { foldersAbove } from '../../base/folders.ts';
 import { keyAfter, prefixEnd } from '../../storage/engine/engine.ts';
 import type { Section } from '../contract/converter.ts';
 import type { ConvertedSource } from './conversion.ts';

@@ -1,8 +1,8 @@
 /** The paths whose loss the operator has accepted. */
 import { parseExclusion } from '@holdfast/api/exclusion';
-import { foldersAbove } from '../../backends/engines/kv/listable.ts';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
+import { foldersAbove } from '../../base/folders.ts';
 
 const ALIAS_BYTES = 8;
 

@@ -147,13 +147,16 @@ for (let seed = 0; seed < SEEDS; seed++) {
 }
 
 test('only the items whose input has changed are converted again', async () => {
-  const { source, converted, open, input } = world();
+  const { env, source, converted, open, input } = world();
+  source.namespace('team/', 'abc123');
+  source.put('sys/token/salt', 'salt');
   const mount = source.mount('m0/', 'kv');
   mount.put('a/plain', [['mount', 0]]);
   mount.put('a/reader', [['source', 1]]);
   mount.put('a/expiring', [['time', 5]]);
   const conversion = await open();
   const cycle = async (takenAt: number) => {
+    await env.clock.advance(1000);
     await conversion.convert({ ...input(), takenAt });
     const { size } = await applied(conversion.differences(signal));
     await conversion.markApplied();

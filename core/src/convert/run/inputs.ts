@@ -2,7 +2,7 @@
  * What an item has read, and what has changed since. An input is known only by a short hash, so any number of changes fits into one
  * bit set. A collision converts an item needlessly, and never hides a change.
  */
-import { foldersAbove } from '../../backends/engines/kv/listable.ts';
+import { foldersAbove } from '../../base/folders.ts';
 
 /** A name is a key, or a folder that was listed. Those of `tables` are in tables-index.ts. */
 export type Origin = 'source' | 'output' | 'tables';

@@ -91,6 +91,17 @@ test('each blocker names its exclusion, and shows neither a value nor the hash o
   assert.equal((await accepted.call('read', 'kv/half')).status, 404);
 });
 
+test('an excluded part excuses unknown fields only when nothing else of its item arrives', async (t) => {
+  const { source, mount, converters } = sourceWith('kv/', 'kv', async (item) => {
+    if (item.stored().flag('arrives')) item.view.put(item.name, item.value);
+    await item.part('detail', async () => undefined);
+  });
+  mount.put('item/a', { bound_a: true });
+  mount.put('item/b', { bound_b: true, arrives: true });
+  const { blockers } = await converted(t, source, { converters, exclude: ['kv/detail'] });
+  assert.deepEqual(blockers.join().match(/bound_\w/g), ['bound_b']);
+});
+
 test('an exclusion counts from the root, or with a star from every namespace', async (t) => {
   const source = new TestSource();
   for (const namespace of [source, source.namespace('team/', 'abc123')]) {

@@ -2,10 +2,11 @@
  * The namespaces and mounts of the source, as items look them up. Each answer is a named input, so that a change of one mount converts
  * again only the items that have asked for it.
  */
-import { foldersAbove } from '../../backends/engines/kv/listable.ts';
+
 import { assert } from '../../base/assert.ts';
 import { toBase64, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
+import { foldersAbove } from '../../base/folders.ts';
 import { type Namespace, namespaceId } from '../../base/namespace.ts';
 import type { Steps } from '../../base/pace.ts';
 import { pathInNamespace } from '../../model/mounts/mount.ts';

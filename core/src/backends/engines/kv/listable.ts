@@ -2,17 +2,13 @@
  * The folders of a kv mount whose names a caller could learn with LIST alone. Listing a folder takes the capability and the
  * folder's name. A caller knows the name from the list above it, from its own policies, or because it typed it.
  */
+import { foldersAbove } from '../../../base/folders.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 
 /** `passage`: it cannot be listed, and a folder below it may be. */
 export type FolderAccess = 'listable' | 'passage' | 'closed';
-
-/** Every folder on the way to `path`, from the top: '', `a/`, `a/b/`. */
-export function foldersAbove(path: string): readonly string[] {
-  return ['', ...[...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1))];
-}
 
 /** The paths that the caller's rules spell out, and all above them. */
 export function namedBy(acl: Acl): ReadonlySet<string> {

@@ -60,7 +60,8 @@ export class Attempt {
       await this.tx.savepoint(async () => {
         await work();
         // The fields of a part that is left out stay untaken.
-        const isLeftOut = this.#partsLeftOut > leftOut && findings.converted === converted;
+        const isLeftOut =
+          this.#partsLeftOut > leftOut && findings.converted === converted && !this.tx.hasWritten();
         if (outer === undefined && !isLeftOut) this.#stored?.mustBeTaken();
       });
     } catch (error) {

@@ -86,6 +86,13 @@ export class ItemTx implements Tx {
     }
   }
 
+  /** Whether the innermost savepoint has changed an entry of the ledger. */
+  hasWritten(): boolean {
+    return [...(this.#savepoints.at(-1) ?? [])].some(
+      ([key, before]) => !key.startsWith(LINKS) && this.writes.has(key) && this.writes.get(key) !== before,
+    );
+  }
+
   #write(key: string, value: Bytes | undefined): void {
     assert(
       (REPLICATED.test(key) || key.startsWith(LINKS)) && !UNENCRYPTED_KEYS.has(key),

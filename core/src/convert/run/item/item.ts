@@ -1,7 +1,7 @@
 /** An attempt as a converter sees it. All that it can learn here is recorded as an input. */
 
-import { foldersAbove } from '../../../backends/engines/kv/listable.ts';
 import type { Bytes } from '../../../base/bytes.ts';
+import { foldersAbove } from '../../../base/folders.ts';
 import { namespacePath } from '../../../base/namespace.ts';
 import { mountPrefix, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';

@@ -46,13 +46,15 @@ type Replication = Core['replication'];
 const CALLS_OUTSIDE = 'writing it would call an external system, which a conversion never does';
 
 export class Writer {
-  readonly #env: Env;
+  /** Its clock stands still, so the entry of a feature does not change when its first user is converted again. */
+  readonly #featureEnv: Env;
   readonly #routes: readonly Route[] = [...systemRoutes, ...BACKENDS.flatMap(({ routes }) => routes)];
   readonly #router: Router = createRouter(this.#routes);
   readonly #core: Core;
 
   constructor(env: Env, config: CoreConfig) {
-    this.#env = env;
+    const now = env.clock.now();
+    this.#featureEnv = { ...env, clock: { now: () => now, monotonic: () => env.clock.monotonic() } };
     this.#core = only<Core>({
       // The source has accepted these documents.
       config: { ...config, strictParsing: false },
@@ -71,7 +73,7 @@ export class Writer {
 
   /** Whoever adopts the output passes the version gate. */
   useFeature(tx: Tx, feature: Feature): Promise<void> {
-    return storeFirstUse({ env: this.#env, config: this.#core.config }, tx, feature);
+    return storeFirstUse({ env: this.#featureEnv, config: this.#core.config }, tx, feature);
   }
 
   async write(attempt: Attempt, { mount, path, given, offline, note }: Write): Promise<Json> {
