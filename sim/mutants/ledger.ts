@@ -69,7 +69,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'frozen-ledger-writes',
     file: 'storage/ledger/commit/committer.ts',
-    find: 'if (this.#frozen !== undefined && epoch === undefined) throw this.#frozen;',
+    find: 'if (this.#frozen !== undefined && !passesFreeze) throw this.#frozen;',
     replace: '',
     breaks: 'a fenced or demoted cluster appends WAL entries',
     profile: 'caught-in-the-act',

@@ -12,6 +12,8 @@ export type RaftOptions = {
   /** Each node gets a folder below it. */
   readonly folder: string;
   readonly count: number;
+  /** The CA of their certificates; a new one by default. */
+  readonly authority?: NodeOptions['authority'];
   /** Whether every node names all nodes in `retry_join`; true by default. */
   readonly retryJoin?: boolean;
   /** Options of the node with this number. Its `storageConfig` is added to the `retry_join` blocks. */
@@ -22,7 +24,10 @@ export type RaftOptions = {
 export async function createRaftNodes(options: RaftOptions): Promise<readonly ClusterNode[]> {
   const { cluster, folder, count, retryJoin = true } = options;
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const { authority, caFile } = await writeTlsFiles(folder);
+  const { authority, caFile } = await writeTlsFiles(
+    folder,
+    options.authority && { authority: options.authority },
+  );
   const planned: NodeOptions[] = [];
   for (let at = 0; at < count; at++) {
     const name = `${cluster}-${at}`;

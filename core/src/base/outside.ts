@@ -25,6 +25,15 @@ export type HttpQuestion = {
   readonly replyBytesMax?: number;
 };
 
+export type StreamQuestion = Pick<HttpQuestion, 'method' | 'url' | 'headers' | 'body'> & {
+  /** PEM, except for the name that the server's certificate must have. */
+  readonly tls: { readonly [name in 'ca' | 'cert' | 'key' | 'serverName']: string | undefined } & {
+    readonly skipVerify: boolean;
+  };
+};
+
+export type StreamReply = Omit<HttpReply, 'body'> & { readonly body: AsyncIterable<Bytes> };
+
 export type HttpReply = {
   readonly status: number;
   /** In lower case. */
@@ -76,6 +85,11 @@ export interface Outside {
    * bodies, when there is no answer, when it is too long, or when the signal is aborted. A Fault other than an Outage is final.
    */
   http(question: HttpQuestion, signal: Signal): Promise<HttpReply>;
+  /**
+   * One request whose answer may have any size. It follows no redirect. The connection lasts until the body is read, or the signal
+   * is aborted. Throws Fault with a reason that may be shown, as does the body. Absent in a world without a network.
+   */
+  stream?(question: StreamQuestion, signal: Signal): Promise<StreamReply>;
 }
 
 /** No key set, discovery document or token review comes near it. */

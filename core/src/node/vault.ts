@@ -2,7 +2,7 @@
 
 import { createLockout } from '../backends/auth/lockout/lockout.ts';
 import { Backups } from '../backup/backups.ts';
-import type { BackupDeps } from '../backup/deps.ts';
+import type { BackupDeps, BackupEdge } from '../backup/deps.ts';
 import { Drills } from '../backup/drill/drills.ts';
 import type { Bytes } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
@@ -103,6 +103,11 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       stepDown: () => node.stepDown(),
     });
 
+  const loadSourceReader = async (edge: BackupEdge, stream: NonNullable<typeof outside.stream>) => {
+    const { createSourceReader } = await import('../convert/standby/reader.ts');
+    return createSourceReader({ env, config, barrier, seal, keyProofs, edge, stream, seals: deps.seals });
+  };
+  const [{ backupEdge }, { stream }] = [deps, outside];
   const replication = createReplication({
     env,
     barrier,
@@ -114,6 +119,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     network: deps.network,
     unwrapAtPrimary: deps.unwrapAtPrimary,
     prober: deps.prober,
+    loadSourceReader: backupEdge && stream && (() => loadSourceReader(backupEdge, stream)),
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),
     relay: createRelay({ env, audit }, (request) => handleUnlimited(request)),

@@ -3,6 +3,8 @@
 import type { DrStatus } from '@holdfast/api/dr-status';
 import type { Readiness, Sighting, WhoServes } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
+import type { SourceDetails, SourceKeyProgress } from '@holdfast/api/warm-standby';
+import type { Bytes } from '../base/bytes.ts';
 import type { Memory } from '../base/memory.ts';
 import type { Caller } from '../model/logical/context.ts';
 import type { Response } from '../model/logical/request.ts';
@@ -16,6 +18,7 @@ import type { KeyGuard } from './dr/keys/key-guard.ts';
 import type { LostRekeyControl } from './dr/keys/settle-rekey.ts';
 import type { Mode } from './dr/role.ts';
 import type { WriteGuard } from './dr/safety/write-guard.ts';
+import type { SourceOptions } from './dr/source/settings.ts';
 import type { ConnectOptions } from './link/enroll/unwrap.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
 import type { ClusterHistory } from './operations/history/history.ts';
@@ -47,6 +50,14 @@ export interface ReplicationControl {
   readonly keys: KeyGuard;
   readonly rekeyGuard: RekeyGuard;
   readonly lostRekey: LostRekeyControl;
+  /** The warm standby of a Vault or OpenBao cluster. */
+  readonly source: {
+    enable(options: SourceOptions): Promise<Response>;
+    configure(options: SourceOptions): Promise<void>;
+    details(): SourceDetails;
+    /** Undefined discards the shares so far. */
+    submitKey(share: Bytes | undefined): Promise<SourceKeyProgress>;
+  };
   drMode(): DrMode;
   /** Learned of a higher or forked epoch of its own set and stopped acknowledging (R8). */
   fenced(): boolean;

@@ -10,6 +10,7 @@ import { recover } from './dr/commands/repair.ts';
 import { Restorer } from './dr/commands/restore.ts';
 import { revokeSecondary } from './dr/commands/revoke-secondary.ts';
 import { secondaryToken } from './dr/commands/secondary-token.ts';
+import { accessOf, configureSource, enableSource, submitSourceKey } from './dr/commands/source.ts';
 import { updatePrimary } from './dr/commands/update-primary.ts';
 import type { ReplicationDeps as DrDeps } from './dr/deps.ts';
 import { createDr } from './dr/dr.ts';
@@ -25,6 +26,7 @@ import { ownEntries } from './dr/snapshot.ts';
 import type { OperationsDeps } from './operations/deps.ts';
 import { doctor } from './operations/doctor/doctor.ts';
 import { snapshotOf } from './operations/facts/snapshot.ts';
+import { sourceDetails } from './operations/facts/source.ts';
 import { createOperations } from './operations/operations.ts';
 import { drSecondariesOf } from './operations/status/topology.ts';
 import { surveyStranded } from './operations/stranded-survey.ts';
@@ -83,6 +85,12 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     },
     keys: dr.keys,
     lostRekey: createLostRekey(dr),
+    source: {
+      enable: (options) => enablingDr(performance.roles, 'secondary', () => enableSource(dr, options)),
+      configure: (options) => configureSource(dr, options),
+      details: () => sourceDetails(accessOf(dr), dr.source.view().source),
+      submitKey: (share) => submitSourceKey(dr, share),
+    },
     rekeyGuard: guardRekey(performance.roles, createRekeyGuard(dr)),
     async observe() {
       await dr.store.load();

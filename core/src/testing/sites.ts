@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../backends/backends.ts';
 import { accountServer, accountsBackend } from '../backends/engines/testing/accounts.ts';
+import type { BackupEdge } from '../backup/deps.ts';
 import { text } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
@@ -56,6 +57,7 @@ export class Sites extends World {
   /** For the sites that start from now on. */
   prober: Prober | undefined;
   raft: RaftCluster | undefined;
+  backupEdge: BackupEdge | undefined;
   /** For the sites that are added from now on. */
   workers: WorkersOptions | undefined;
   /** Sites take these in turn, in the order in which they are added. */
@@ -117,6 +119,7 @@ export class Sites extends World {
       outside: this.outside,
       ...(this.prober && { prober: this.prober }),
       ...(this.raft && { raft: this.raft }),
+      ...(this.backupEdge && { backupEdge: this.backupEdge }),
       handlers: handlersOf([...BACKENDS, accountsBackend]),
       network: this.network.at(`${name}.test:8201`),
       unwrapAtPrimary: async ({ apiAddress, token }) => {

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
-import type { HttpReply } from '@holdfast/core/base/outside';
+import type { HttpReply, StreamReply } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { release } from '../release.ts';
 import { checkedAddresses, hostOf } from './addresses.ts';
@@ -41,14 +41,9 @@ export function userAgent(): string {
 
 /** One attempt, which follows no redirect. Throws Fault, whose cause is the error of the connection. */
 export async function exchange(question: Exchange, signal?: Signal): Promise<HttpReply> {
-  const { method, url, body, tls, socketPath, msMax } = question;
+  const { url, msMax } = question;
   // A proxy resolves names itself, but an address can be checked here.
   if (!question.isConfigured) hostOf(url);
-  const headers = {
-    'user-agent': userAgent(),
-    ...question.headers,
-    ...(body !== undefined && { 'content-length': String(Buffer.byteLength(body)) }),
-  };
   const ending = new AbortController();
   const end = () => ending.abort();
   if (signal?.aborted) end();
@@ -56,15 +51,7 @@ export async function exchange(question: Exchange, signal?: Signal): Promise<Htt
   const deadline = msMax === undefined ? undefined : setTimeout(end, msMax);
   let response: IncomingMessage | undefined;
   try {
-    const proxy = question.isDirect ? undefined : proxyFor(url, process.env);
-    const resolve = question.isConfigured ? undefined : checkedAddresses;
-    const route = { url, tls, proxy, verifiesProxy: true, socketPath, resolve };
-    response = await new Promise<IncomingMessage>((answered, reject) =>
-      openRequest(route, { method, headers, signal: ending.signal })
-        .on('response', answered)
-        .on('error', reject)
-        .end(body),
-    );
+    response = await send(question, ending.signal);
     return await replyOf(response, question.replyBytesMax);
   } catch (error) {
     if (msMax !== undefined && ending.signal.aborted && !signal?.aborted) {
@@ -85,6 +72,65 @@ export async function exchange(question: Exchange, signal?: Signal): Promise<Htt
   }
 }
 
+/** As `exchange`, for an answer that is read as it arrives. It fails when the server is silent for `msMax`. */
+export async function streamed(
+  question: Omit<Exchange, 'replyBytesMax'>,
+  signal: Signal,
+): Promise<StreamReply> {
+  const { url, msMax } = question;
+  if (!question.isConfigured) hostOf(url);
+  const ending = new AbortController();
+  const end = () => {
+    clearTimeout(silence);
+    signal.removeEventListener('abort', end);
+    ending.abort();
+  };
+  const silence = msMax === undefined ? undefined : setTimeout(end, msMax);
+  signal.addEventListener('abort', end, { once: true });
+  if (signal.aborted) end();
+  const fail = (what: string, error: unknown): never => {
+    const reason = ending.signal.aborted && !signal.aborted ? 'timed out' : messageOf(error);
+    end();
+    throw new Fault(`${what}: ${reason}`, error);
+  };
+  const response = await send(question, ending.signal).catch((error) =>
+    fail(`${url.host} is not responding`, error),
+  );
+  async function* body(): AsyncGenerator<Bytes> {
+    try {
+      for await (const chunk of response) {
+        silence?.refresh();
+        yield chunk;
+      }
+    } catch (error) {
+      fail(`the response from ${url.host} was truncated`, error);
+    } finally {
+      end();
+    }
+  }
+  return { ...headOf(response), body: body() };
+}
+
+function send(question: Omit<Exchange, 'replyBytesMax'>, signal: AbortSignal): Promise<IncomingMessage> {
+  const { method, url, body, tls, socketPath } = question;
+  const headers = {
+    'user-agent': userAgent(),
+    ...question.headers,
+    ...(body !== undefined && { 'content-length': String(Buffer.byteLength(body)) }),
+  };
+  return new Promise((answered, reject) => {
+    const proxy = question.isDirect ? undefined : proxyFor(url, process.env);
+    const resolve = question.isConfigured ? undefined : checkedAddresses;
+    const route = { url, tls, proxy, verifiesProxy: true, socketPath, resolve };
+    openRequest(route, { method, headers, signal }).on('response', answered).on('error', reject).end(body);
+  });
+}
+
+function headOf({ statusCode = 0, headers }: IncomingMessage): Omit<HttpReply, 'body'> {
+  const texts = Object.entries(headers).map(([name, value]) => [name, String(value)]);
+  return { status: statusCode, headers: Object.fromEntries(texts) };
+}
+
 async function replyOf(response: IncomingMessage, bytesMax: number): Promise<HttpReply> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -95,10 +141,7 @@ async function replyOf(response: IncomingMessage, bytesMax: number): Promise<Htt
   }
   const body = Buffer.concat(chunks, bytes);
   return {
-    status: response.statusCode ?? 0,
-    headers: Object.fromEntries(
-      Object.entries(response.headers).map(([name, value]) => [name, String(value)]),
-    ),
+    ...headOf(response),
     // The same memory: an answer may be large.
     body: new Uint8Array(body.buffer, body.byteOffset, body.length),
   };

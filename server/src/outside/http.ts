@@ -11,12 +11,14 @@ import {
   type Outside,
 } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
-import { exchange } from './exchange.ts';
+import { exchange, streamed } from './exchange.ts';
 import { readPodFiles } from './pod-files.ts';
 import { basicAuthOf } from './proxy.ts';
 import { connectionFault } from './retries.ts';
 import { validation } from './validation.ts';
 
+/** Vault reads all its data once before the first byte of a snapshot, within a request limit of 90 s by default. */
+const STREAM_SILENT_MS_MAX = 120_000;
 const REDIRECTS_MAX = 10;
 const REDIRECTS_AS_GET: ReadonlySet<number> = new Set([301, 302, 303]);
 const REDIRECTS_WITH_BODY: ReadonlySet<number> = new Set([307, 308]);
@@ -27,6 +29,8 @@ const AMBIGUOUS = /^\s*https?:\/\/[^/?#@]*(?::\d*[?#][^/]*@|@[^/?#]*[/?#].*@)/is
 export const httpOutside: Outside = {
   validation,
   podFiles: () => readPodFiles(),
+  stream: async ({ url, headers = {}, ...question }, signal) =>
+    streamed({ ...question, url: parseUrl(url), headers, msMax: STREAM_SILENT_MS_MAX }, signal),
   async http(first, signal) {
     let question = first;
     let url = parseUrl(question.url);

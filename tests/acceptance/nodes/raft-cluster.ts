@@ -16,7 +16,7 @@ export type RaftSites = {
   active(): Promise<Site>;
 };
 
-export type RaftSiteOptions = Pick<RaftOptions, 'retryJoin' | 'node'> & {
+export type RaftSiteOptions = Pick<RaftOptions, 'retryJoin' | 'authority' | 'node'> & {
   /** The etcd that the nodes run; Debian's by default. */
   readonly etcd?: string;
   /** Told of each node before any is started. */

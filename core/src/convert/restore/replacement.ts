@@ -3,21 +3,19 @@
  *
  * Invariant: until the one commit of the swap, the former data gets nothing but the marker and the outcome.
  */
+
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
-import { storeFirstUse } from '../../replication/link/first-use.ts';
-import { hasAutoSeal, isStrict, sealRowsFor } from '../../replication/skeleton/own-seal.ts';
-import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
-import { putJson } from '../../storage/barrier/json-entry.ts';
+import { sealRowsFor } from '../../replication/skeleton/own-seal.ts';
 import { KEY_BYTES } from '../../storage/barrier/keyring.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import { type Entry, NoRoom } from '../../storage/engine/engine.ts';
 import { FEATURES, unsupported } from '../../storage/ledger/features.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
-import { type AdoptedShares, adoptShares } from '../../storage/seal/adopted-shares.ts';
+import type { AdoptedShares } from '../../storage/seal/adopted-shares.ts';
 import type { Conversion } from '../run/conversion.ts';
 import type { SourceSnapshot } from '../source/snapshot.ts';
 import { auditBlockers } from './audit-check.ts';
@@ -25,6 +23,7 @@ import type { JobDeps } from './deps.ts';
 import { type Job, Stopped, Uncertain } from './job.ts';
 import { putOutcome } from './outcome.ts';
 import { logBlockers } from './report-log.ts';
+import { sealEntriesFor } from './seal-entries.ts';
 import type { SourceKeys } from './source-keys.ts';
 import { TEXT } from './texts.ts';
 
@@ -98,7 +97,7 @@ export class Replacement {
         progress: (done) =>
           job.advance(CONVERTED_PERCENT + (99 - CONVERTED_PERCENT) * Math.min(1, done / snapshot.entries)),
         extra: async (tx) => {
-          await this.#putShares(tx, keys.shares());
+          this.#putShares(tx, keys.shares());
           for (const { key, value } of sealRows) tx.put(key, value);
           putOutcome(tx, job.completion());
         },
@@ -110,16 +109,11 @@ export class Replacement {
     });
   }
 
-  async #putShares(tx: Tx, shares: AdoptedShares): Promise<void> {
+  #putShares(tx: Tx, shares: AdoptedShares): void {
     const { core, seals } = this.#deps;
-    // Vault's recovery keys cannot decrypt, and a move must not give their holders that power.
-    const strict =
-      hasAutoSeal(core.seal) && ('key' in shares || isStrict(core.seal) || seals?.strictRecovery);
-    const { config, sealedRootKey } = adoptShares(core.env, shares, strict ? undefined : this.#rootKey);
-    putJson(tx, SEAL_CONFIG_KEY, config);
-    tx.put(SEALED_ROOT_KEY, sealedRootKey);
-    if (config.keyFingerprint !== undefined) await storeFirstUse(core, tx, 'adopted-recovery-keys');
-    if ('quorum' in shares) this.#proved = config.nonce;
+    const { nonce, entries } = sealEntriesFor(core, seals, shares, this.#rootKey);
+    for (const { key, value } of entries) tx.put(key, value);
+    if ('quorum' in shares) this.#proved = nonce;
   }
 
   async #swap(adopt: () => Promise<void>): Promise<void> {

@@ -7,6 +7,7 @@ import type { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
 import type { Follower } from '../sync/retention.ts';
 import type { SafetySettings } from './safety/settings.ts';
+import type { SourceReader } from './source/follower.ts';
 
 /** A write that came over the cluster port, `from` a `host:port`. */
 export type Relayed = {
@@ -30,6 +31,8 @@ export type ReplicationDeps = SkeletonDeps & {
   /** For their declarations of key material. Absent where replication runs without a kernel. */
   readonly backends?: () => readonly Backend[];
   readonly keyProofs?: KeyProofs | undefined;
+  /** For a warm standby. Absent in an isolated copy. */
+  readonly loadSourceReader?: (() => Promise<SourceReader>) | undefined;
   /** Cluster addresses of the other nodes of this cluster. */
   readonly otherAddresses?: () => readonly string[];
   /** Their last heartbeats. */

@@ -13,6 +13,7 @@ import { LeaseGrantor } from './safety/lease-grantor.ts';
 import { SAFETY_DEFAULTS } from './safety/settings.ts';
 import { WriteGuard } from './safety/write-guard.ts';
 import { UnverifiedCopy } from './secondary/unverified-copy.ts';
+import { SourceLink } from './source/link.ts';
 import { StrandedTally } from './stranded/tally.ts';
 
 export type Dr = DrParts & { readonly roles: DrRoleMachine; readonly observer: ObserverSlot };
@@ -49,6 +50,7 @@ export function createDr(deps: ReplicationDeps): Dr {
     pause: new PauseDetector(env.clock),
     stranded: new StrandedTally(barrier),
     copy: new UnverifiedCopy(barrier),
+    source: new SourceLink(deps, store, observer),
   };
   const roles: DrRoleMachine = new DrRoleMachine(parts);
   return { ...parts, state: roles, roles };

@@ -8,6 +8,7 @@ import type { RoleStore } from './role-store.ts';
 import type { LeaseGrantor } from './safety/lease-grantor.ts';
 import type { WriteGuard } from './safety/write-guard.ts';
 import type { UnverifiedCopy } from './secondary/unverified-copy.ts';
+import type { SourceLink } from './source/link.ts';
 import type { StrandedTally } from './stranded/tally.ts';
 
 export type DrParts = DrContext & {
@@ -19,4 +20,5 @@ export type DrParts = DrContext & {
   readonly pause: PauseDetector;
   readonly stranded: StrandedTally;
   readonly copy: UnverifiedCopy;
+  readonly source: SourceLink;
 };

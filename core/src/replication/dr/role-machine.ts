@@ -26,13 +26,22 @@ import { DrPrimaryRole, type StartCause } from './primary/primary-role.ts';
 import type { SessionView } from './primary/session-view.ts';
 import { COPY_NOTE } from './restores.ts';
 import { mustAllow, type Role } from './role.ts';
-import type { RoleRow } from './rows.ts';
+import { type RoleRow, sourceIn } from './rows.ts';
 import { DrBootstrap } from './secondary/bootstrap.ts';
 import { loadStoredKeyring } from './secondary/keyring-reloader.ts';
 import { DrSecondaryRole } from './secondary/secondary-role.ts';
 import { carriedView, type LastView, loadView, type SecondaryView } from './secondary/view.ts';
+import { SourceBootstrap } from './source/bootstrap.ts';
+import { forgetSource } from './source/rows.ts';
+import { WarmStandbyRole } from './source/standby-role.ts';
 
-type RunningRole = DisabledRole | DrPrimaryRole | DrSecondaryRole | DrBootstrap;
+type RunningRole =
+  | DisabledRole
+  | DrPrimaryRole
+  | DrSecondaryRole
+  | DrBootstrap
+  | WarmStandbyRole
+  | SourceBootstrap;
 
 export class DrRoleMachine implements DrState {
   readonly #parts: DrParts;
@@ -74,6 +83,8 @@ export class DrRoleMachine implements DrState {
       // A secondary acknowledges WAL entries until it has stopped.
       await deps.barrier.ledger.inbox?.drain();
       if (this.row().mode === 'secondary' && !plan.stopsAfterCommit) await loadStoredKeyring(deps.barrier);
+      if (this.role() === 'warm-standby')
+        await step('settle', () => this.#parts.source.settle(this.signal()));
       if (plan.prepare) await step('prepare', plan.prepare);
       result = await step('commit', () => this.#commit(plan));
     } catch (error) {
@@ -87,6 +98,7 @@ export class DrRoleMachine implements DrState {
       if (plan.stopsAfterCommit) await step('stop', () => this.#runner.stop());
       if (plan.reopen) await step('reopen', plan.reopen);
       await step('start', () => this.#startRole(plan.transition, plan.rootKey));
+      if (this.#parts.source.follower && !sourceIn(this.row())) await this.#parts.source.close();
     } catch (error) {
       // The change is durable, so the command has succeeded. `recover` or the next unseal starts the role.
       log.write('error', `${plan.transition}: could not start the new role`, { error: String(error) });
@@ -99,6 +111,7 @@ export class DrRoleMachine implements DrState {
     return plan.commit((tx, row) => {
       assert(plan.reason !== undefined || row.mode === store.row().mode, 'the mode changes behind the gate');
       store.change(tx, plan.transition, row);
+      if (sourceIn(store.row()) && !sourceIn(row)) forgetSource(tx);
       // A copy that follows a primary is an ordinary secondary.
       if (row.mode === 'secondary' && row.link !== undefined) tx.delete(COPY_NOTE.key);
     });
@@ -124,8 +137,10 @@ export class DrRoleMachine implements DrState {
       case 'primary':
         return new DrPrimaryRole(this.#parts, row, cause, () => this.#endJobsOfPrimary());
       case 'secondary':
+        if (row.source !== undefined) return new WarmStandbyRole(this.#parts);
         return new DrSecondaryRole(this.#parts, row, this.view());
       case 'bootstrapping':
+        if (row.source !== undefined) return new SourceBootstrap(this.#parts, (work) => this.command(work));
         return new DrBootstrap(this.#parts, row, rootKey, (work) => this.command(work));
     }
   }
@@ -172,7 +187,7 @@ export class DrRoleMachine implements DrState {
 
   /** Stops the role because the node is being sealed. */
   async stop(): Promise<void> {
-    const { store, keys, observer } = this.#parts;
+    const { store, keys, observer, source } = this.#parts;
     // The node may be stopping because it has lost its storage.
     await this.secondary()
       ?.saveContact()
@@ -187,6 +202,7 @@ export class DrRoleMachine implements DrState {
         keys.forget();
         store.unload();
         this.#runner.remember(undefined);
+        if (source.follower) await source.close();
       }
     });
   }
@@ -209,8 +225,9 @@ export class DrRoleMachine implements DrState {
   }
 
   view(): Readonly<SecondaryView> {
+    if (sourceIn(this.row()) !== undefined) return this.#parts.source.view();
     const { role, last } = this.#runner.state;
-    if (role?.kind === 'secondary' || role?.kind === 'bootstrapping') return role.view();
+    if (role?.kind === 'secondary' || role instanceof DrBootstrap) return role.view();
     return carriedView(last, this.row());
   }
 

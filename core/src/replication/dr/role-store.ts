@@ -10,8 +10,9 @@
  */
 
 import { assert } from '../../base/assert.ts';
+import type { Bytes } from '../../base/bytes.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
-import { getJson, putJson, renamed } from '../../storage/barrier/json-entry.ts';
+import { getJson, jsonEntry, renamed } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import { isPast } from './fencing/threat.ts';
 import { isLegal, type Mode, type Role, type Transition } from './role.ts';
@@ -23,6 +24,7 @@ import {
   type RoleRow,
   type Succession,
   type Successor,
+  sourceIn,
 } from './rows.ts';
 
 type RowOf<M extends Mode> = Extract<RoleRow, { readonly mode: M }>;
@@ -59,6 +61,7 @@ export class RoleStore {
       case 'primary':
         return row.fence === undefined ? 'primary' : 'fenced';
       case 'secondary':
+        if (row.source !== undefined) return 'warm-standby';
         if (ledger.repairing()) return 'syncing';
         if (row.succession !== undefined && !isPast(ledger.epochs(), row.succession.epoch)) return 'replaced';
         if (row.link !== undefined) return 'secondary';
@@ -157,14 +160,14 @@ export async function readRole(tx: ReadTx): Promise<RoleRow> {
   return stored === undefined ? DISABLED : (renamed(stored, FIELD_NAMES) as RoleRow);
 }
 
-/** The JSON value of a row, on disk and in snapshots. */
-export function storedForm(row: RoleRow): object {
-  return renamed(row, STORED_NAMES);
+/** A row on disk and in snapshots. An earlier release would promote a warm standby without settling its journal. */
+export function storedForm(row: RoleRow): Bytes {
+  return jsonEntry(renamed(row, STORED_NAMES), sourceIn(row) === undefined ? 2 : 4);
 }
 
 function writeRole(tx: Tx, row: RoleRow): void {
   if (row.mode === 'disabled') tx.delete(ROLE_KEY);
-  else putJson(tx, ROLE_KEY, storedForm(row));
+  else tx.put(ROLE_KEY, storedForm(row));
 }
 
 function hasMode<M extends Mode>(row: RoleRow, mode: M): row is RowOf<M> {

@@ -12,26 +12,47 @@ const ROLES: readonly Role[] = [
   'idle',
   'replaced',
   'bootstrapping',
+  'warm-standby',
 ];
 
 /** The role afterwards, or the status of the refusal; by column as in ROLES. */
 const EXPECTED: { readonly [command in Command]: readonly (Role | number)[] } = {
-  //                           disabled         primary     fenced      secondary    syncing    idle         replaced     bootstrapping
-  'enable-primary': ['primary', 400, 400, 400, 400, 400, 400, 400],
-  'secondary-token': [400, 'primary', 400, 400, 400, 400, 400, 400],
-  'revoke-secondary': [400, 'primary', 400, 400, 400, 400, 400, 400],
-  demote: [400, 'idle', 'idle', 400, 400, 400, 400, 400],
-  'disable-primary': [400, 'disabled', 400, 400, 400, 400, 400, 'disabled'],
-  'generate-public-key': ['disabled', 400, 400, 'secondary', 'syncing', 'idle', 'replaced', 400],
-  'enable-secondary': ['bootstrapping', 400, 400, 400, 400, 400, 400, 400],
-  promote: [400, 400, 400, 'primary', 503, 'primary', 400, 503],
-  'update-primary': [400, 400, 400, 'secondary', 'syncing', 'secondary', 'secondary', 400],
-  'disable-secondary': [400, 400, 400, 'disabled', 503, 'disabled', 400, 'disabled'],
-  recover: [400, 'primary', 400, 'secondary', 'syncing', 'idle', 'replaced', 'bootstrapping'],
-  reindex: ['disabled', 'primary', 'fenced', 'secondary', 400, 'idle', 'replaced', 400],
-  'merkle-check': ['disabled', 'primary', 'fenced', 'secondary', 'syncing', 'idle', 'replaced', 400],
-  'generate-operation-token': [400, 400, 'fenced', 'secondary', 'syncing', 'idle', 'replaced', 400],
-  restore: ['disabled', 'primary', 400, 400, 400, 400, 400, 400],
+  //                           disabled         primary     fenced      secondary    syncing    idle         replaced     bootstrapping  warm-standby
+  'enable-primary': ['primary', 400, 400, 400, 400, 400, 400, 400, 400],
+  'secondary-token': [400, 'primary', 400, 400, 400, 400, 400, 400, 400],
+  'revoke-secondary': [400, 'primary', 400, 400, 400, 400, 400, 400, 400],
+  demote: [400, 'idle', 'idle', 400, 400, 400, 400, 400, 400],
+  'disable-primary': [400, 'disabled', 400, 400, 400, 400, 400, 'disabled', 400],
+  'generate-public-key': ['disabled', 400, 400, 'secondary', 'syncing', 'idle', 'replaced', 400, 400],
+  'enable-secondary': ['bootstrapping', 400, 400, 400, 400, 400, 400, 400, 400],
+  promote: [400, 400, 400, 'primary', 503, 'primary', 400, 503, 'primary'],
+  'update-primary': [400, 400, 400, 'secondary', 'syncing', 'secondary', 'secondary', 400, 400],
+  'disable-secondary': [400, 400, 400, 'disabled', 503, 'disabled', 400, 'disabled', 'disabled'],
+  recover: [400, 'primary', 400, 'secondary', 'syncing', 'idle', 'replaced', 'bootstrapping', 'warm-standby'],
+  reindex: ['disabled', 'primary', 'fenced', 'secondary', 400, 'idle', 'replaced', 400, 'warm-standby'],
+  'merkle-check': [
+    'disabled',
+    'primary',
+    'fenced',
+    'secondary',
+    'syncing',
+    'idle',
+    'replaced',
+    400,
+    'warm-standby',
+  ],
+  'generate-operation-token': [
+    400,
+    400,
+    'fenced',
+    'secondary',
+    'syncing',
+    'idle',
+    'replaced',
+    400,
+    'warm-standby',
+  ],
+  restore: ['disabled', 'primary', 400, 400, 400, 400, 400, 400, 400],
 };
 
 test('every pair of role and command is decided as the table says', () => {
@@ -66,10 +87,12 @@ test('every new writer opens a new epoch', () => {
       'promote while syncing',
       'promote while idle',
       'promote while replaced',
+      'promote while warm-standby',
       'disable-secondary while secondary',
       'disable-secondary while syncing',
       'disable-secondary while idle',
       'disable-secondary while replaced',
+      'disable-secondary while warm-standby',
     ],
   );
 });

@@ -8,12 +8,15 @@
  *   syncing  a secondary whose data is a partial sync until a running Merkle sync ends
  *   idle     a secondary without a primary (demoted, or update-primary with an empty token)
  *   replaced an idle one that knows of the cluster that was promoted in its place
+ *   warm-standby  a secondary that converts the snapshots of a Vault or OpenBao cluster; the API shows it as a secondary
  */
+
 import type { DrMode, DrRole } from '@holdfast/api/dr-status';
 import { Refusal } from '../../base/refusal.ts';
+import { SOURCE_TEXT } from './source/texts.ts';
 import { TEXT } from './texts.ts';
 
-export type Role = DrRole;
+export type Role = DrRole | 'warm-standby';
 
 /** What the role row stores. */
 export type Mode = DrMode;
@@ -59,6 +62,7 @@ const NOT_PRIMARY = no(TEXT.notPrimary);
 const CLOSED = no(TEXT.pathDisabled);
 const NOT_SECONDARY = no(TEXT.notSecondary);
 const FENCED = no(TEXT.fenced);
+const ONE_WAY = no(SOURCE_TEXT.oneWay);
 const BOOTSTRAPPING = no(TEXT.bootstrapping);
 const RESTORE_ELSEWHERE = no(
   'this cluster is a DR secondary and holds the data of its primary: restore the snapshot there, or promote this cluster first',
@@ -79,6 +83,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: no(TEXT.usePromote),
     replaced: no(TEXT.usePromote),
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': no(TEXT.usePromote),
   },
   'secondary-token': {
     disabled: NOT_PRIMARY,
@@ -89,6 +94,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: CLOSED,
     replaced: CLOSED,
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': CLOSED,
   },
   'revoke-secondary': {
     disabled: NOT_PRIMARY,
@@ -99,6 +105,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: CLOSED,
     replaced: CLOSED,
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': CLOSED,
   },
   demote: {
     disabled: NOT_PRIMARY,
@@ -109,6 +116,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: CLOSED,
     replaced: CLOSED,
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': CLOSED,
   },
   'disable-primary': {
     disabled: NOT_PRIMARY,
@@ -119,6 +127,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: CLOSED,
     replaced: CLOSED,
     bootstrapping: ok('disabled', 'keep', 'none'),
+    'warm-standby': CLOSED,
   },
   'generate-public-key': {
     disabled: ok('disabled'),
@@ -129,6 +138,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: ok('idle'),
     replaced: ok('replaced'),
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': ONE_WAY,
   },
   'enable-secondary': {
     disabled: ok('bootstrapping', 'replace', 'adopt'),
@@ -139,6 +149,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: CLOSED,
     replaced: CLOSED,
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': CLOSED,
   },
   promote: {
     disabled: NOT_SECONDARY,
@@ -149,6 +160,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: PROMOTED,
     replaced: { ...no(TEXT.replaced), forcible: PROMOTED },
     bootstrapping: no(TEXT.catchingUp, 503),
+    'warm-standby': PROMOTED,
   },
   'update-primary': {
     disabled: NOT_SECONDARY,
@@ -159,6 +171,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: ok('secondary'),
     replaced: ok('secondary'),
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': ONE_WAY,
   },
   'disable-secondary': {
     disabled: NOT_SECONDARY,
@@ -169,6 +182,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: LEFT,
     replaced: LEFT_BY_FORCE,
     bootstrapping: ok('disabled', 'keep', 'none'),
+    'warm-standby': LEFT,
   },
   recover: {
     disabled: no(TEXT.notEnabled),
@@ -179,6 +193,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: ok('idle'),
     replaced: ok('replaced'),
     bootstrapping: ok('bootstrapping'),
+    'warm-standby': ok('warm-standby'),
   },
   reindex: {
     disabled: ok('disabled'),
@@ -189,6 +204,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: ok('idle'),
     replaced: ok('replaced'),
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': ok('warm-standby'),
   },
   'merkle-check': {
     disabled: ok('disabled'),
@@ -199,6 +215,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: ok('idle'),
     replaced: ok('replaced'),
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': ok('warm-standby'),
   },
   'generate-operation-token': {
     disabled: NOT_SECONDARY,
@@ -210,6 +227,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: ok('idle'),
     replaced: ok('replaced'),
     bootstrapping: no(TEXT.bootstrapping),
+    'warm-standby': ok('warm-standby'),
   },
   restore: {
     disabled: ok('disabled', 'replace'),
@@ -220,6 +238,7 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     idle: RESTORE_ELSEWHERE,
     replaced: RESTORE_ELSEWHERE,
     bootstrapping: BOOTSTRAPPING,
+    'warm-standby': RESTORE_ELSEWHERE,
   },
 };
 
@@ -232,6 +251,7 @@ const MODES: { readonly [role in Role]: Mode } = {
   idle: 'secondary',
   replaced: 'secondary',
   bootstrapping: 'bootstrapping',
+  'warm-standby': 'secondary',
 };
 
 /** The role changes around a bootstrap that are no command of their own. */

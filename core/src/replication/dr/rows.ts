@@ -2,10 +2,12 @@
  * The rows that DR replication stores. All are under `own/`, so they are in no WAL entry and never leave this cluster.
  * Only role-store.ts writes the role row.
  */
+
 import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
+import type { Source, SourceEnd } from './source/rows.ts';
 
 export const ROLE_KEY = 'own/replication/dr/role';
 export const PUBLIC_KEY_KEY = 'own/replication/dr/public-key';
@@ -126,12 +128,29 @@ export type RoleRow =
       /** Another secondary of its primary was promoted, which this one does not follow yet. */
       readonly succession?: Succession | undefined;
       readonly handedOver?: HandedOver | undefined;
+      /** Of a warm standby, which has no link. */
+      readonly source?: Source | undefined;
     }
-  | { readonly mode: 'bootstrapping'; readonly setId: string; readonly link: Link };
+  | {
+      readonly mode: 'bootstrapping';
+      readonly setId: string;
+      readonly link: Link;
+      readonly source?: undefined;
+    }
+  | {
+      readonly mode: 'bootstrapping';
+      readonly setId: string;
+      readonly link: undefined;
+      readonly source: Source;
+    };
 
 export type SecondaryRow = Extract<RoleRow, { mode: 'secondary' }>;
-export type BootstrapRow = Extract<RoleRow, { mode: 'bootstrapping' }>;
+export type BootstrapRow = Extract<RoleRow, { mode: 'bootstrapping'; link: Link }>;
 export type PrimaryRow = Extract<RoleRow, { mode: 'primary' }>;
+
+export function sourceIn(row: RoleRow): Source | undefined {
+  return 'source' in row ? row.source : undefined;
+}
 
 export function fenceIn(row: RoleRow): FencedState | undefined {
   return row.mode === 'primary' ? row.fence : undefined;
@@ -198,6 +217,8 @@ export type Promotion = {
   readonly strandedRecords?: number | undefined;
   /** How many of them it keeps still: none when its stranded sets were dropped. */
   readonly strandedKept?: number | undefined;
+  /** This cluster was a warm standby. */
+  readonly source?: SourceEnd;
 };
 
 /** How many announced WAL entries a promotion lost. Undefined when that is unknown. */

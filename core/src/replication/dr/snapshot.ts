@@ -29,7 +29,7 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
   const row = dr.state.row();
   const role = (kept: RoleRow): Entry => ({
     key: ROLE_KEY,
-    value: barrier.ownEntry(ROLE_KEY, utf8(JSON.stringify(storedForm(kept)))),
+    value: barrier.ownEntry(ROLE_KEY, storedForm(kept)),
   });
   switch (row.mode) {
     case 'disabled':

@@ -9,20 +9,21 @@ import { buildOf } from './program.ts';
 /** The entry of a feature. `time` is Unix time in ms. */
 export type FirstUse = { readonly time: number; readonly software: string };
 
+type Program = { readonly env: Env; readonly config: Parameters<typeof buildOf>[0] };
+
+export function firstUseOf({ env, config }: Program): FirstUse {
+  return { time: env.clock.now(), software: buildOf(config) };
+}
+
 /**
  * Does nothing for a feature that is in use. Without the version gate, this is only for a restriction that cannot wait: older nodes
  * and secondaries then stop.
  */
-export async function storeFirstUse(
-  { env, config }: { readonly env: Env; readonly config: Parameters<typeof buildOf>[0] },
-  tx: Tx,
-  feature: Feature,
-): Promise<void> {
+export async function storeFirstUse(program: Program, tx: Tx, feature: Feature): Promise<void> {
   if ((await tx.get(featureKey(feature))) !== undefined) return;
-  const firstUse: FirstUse = { time: env.clock.now(), software: buildOf(config) };
-  putJson(tx, featureKey(feature), firstUse);
+  putJson(tx, featureKey(feature), firstUseOf(program));
   tx.afterCommit(() =>
-    env.log
+    program.env.log
       .named('core')
       .write('info', 'a feature is now in use; older versions refuse this data', { feature }),
   );

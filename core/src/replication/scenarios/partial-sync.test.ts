@@ -122,7 +122,7 @@ test('an initial sync waits while another process of the same cluster is connect
   const { world, a } = await pairInSync();
   const c = await joiningAlone(world, a);
   const row = await c.barrier.read(readRole);
-  assert.ok(row.mode === 'bootstrapping');
+  assert.ok(row.mode === 'bootstrapping' && row.link !== undefined);
   const { link, setId } = row;
   const material = { identity: loadCertificate(link.identity), authority: loadBytes(link.authority) };
   const options = { material, alpn: ALPN_DR, timeoutMs: 1000 };

@@ -374,9 +374,14 @@ class AesGcmBarrier implements BarrierControl {
     return new AesGcmBarrier(ledger, this.#env);
   }
 
+  transactFrozen<T>(work: (tx: Tx) => Promise<T>): Promise<T> {
+    return this.transact(work, undefined, true);
+  }
+
   transact<T>(
     work: (tx: Tx) => Promise<T>,
     beforeEffect?: (writes: boolean) => Promise<void> | undefined,
+    passesFreeze = false,
   ): Promise<T> {
     return this.#retry(async (pass) => {
       const pace = paceOf(this.#env);
@@ -390,7 +395,12 @@ class AesGcmBarrier implements BarrierControl {
         }
         const ahead = isLarge(attempt.tx) ? await this.#sealAhead(attempt, pace) : undefined;
         await pass();
-        await this.#commit(attempt, this.#open(), () => this.ledger.commit(attempt.ledgerTx), ahead);
+        await this.#commit(
+          attempt,
+          this.#open(),
+          () => this.ledger.commit(attempt.ledgerTx, passesFreeze),
+          ahead,
+        );
         return attempt.result;
       } finally {
         attempt.ended?.();

@@ -48,6 +48,8 @@ export interface BarrierControl extends Store {
     above?: number,
     lossless?: boolean,
   ): Promise<{ readonly epoch: Epoch; readonly result: T }>;
+  /** A transaction that passes a frozen ledger. Only for a warm standby, which writes the WAL of its converted data itself. */
+  transactFrozen<T>(work: (tx: Tx) => Promise<T>): Promise<T>;
   /** Opens the keyring; Refusal 400 when the key is not the right one. Copies the key. */
   unseal(rootKey: Bytes): Promise<void>;
   /** Forgets all keys. */

@@ -27,7 +27,11 @@ export function getFrozenJson<T>(tx: ReadTx, key: string): Promise<T | undefined
 
 /** Stores `document` at `key`. Give a newer format only while the document uses something that the older ones would ignore. */
 export function putJson(tx: Tx, key: string, document: unknown, format: DocumentFormat = 2): void {
-  tx.put(key, utf8((format === 2 ? '' : `format ${format}\n`) + JSON.stringify(document)));
+  tx.put(key, jsonEntry(document, format));
+}
+
+export function jsonEntry(document: unknown, format: DocumentFormat = 2): Bytes {
+  return utf8((format === 2 ? '' : `format ${format}\n`) + JSON.stringify(document));
 }
 
 /** The document in the bytes of an entry that `putJson` wrote. Refusal 500 for a format newer than this program. */

@@ -226,7 +226,7 @@ export interface Committing {
    * Validates what `transaction` read, then appends. Throws Conflict (nothing written), Refusal 413 when the
    * record is over a limit, FencedError or Fault as the engine does.
    */
-  commit(transaction: LedgerTransaction): Promise<CommitResult>;
+  commit(transaction: LedgerTransaction, passesFreeze?: boolean): Promise<CommitResult>;
   /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
   idleSequence(): number | undefined;
   writerAccess(): WriterAccess;

@@ -13,6 +13,7 @@ import { COPY_NOTE } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { CONTACT_KEY, DISABLED, OPERATION_TOKEN_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY } from '../rows.ts';
 import { TEXT } from '../texts.ts';
+import { mustHaveStoppedSource } from './source.ts';
 
 export function disable(dr: Dr, options: { readonly force: boolean } = { force: false }): Promise<Response> {
   const { barrier } = dr.deps;
@@ -21,6 +22,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     const { mode } = dr.state.row();
     const command = mode === 'primary' || mode === 'disabled' ? 'disable-primary' : 'disable-secondary';
     const decision = mustAllow(role, command, options.force, detailOf(dr, command));
+    if (role === 'warm-standby' && !options.force) await mustHaveStoppedSource(dr);
     const beside = role === 'fenced' || role === 'replaced' ? servingOf(servingFacts(dr)) : undefined;
     await change({
       transition: command,

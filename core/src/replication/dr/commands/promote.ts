@@ -38,9 +38,12 @@ import {
   untoldBy,
 } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
+import { sourceEndOf } from '../source/end.ts';
+import { SOURCE_TEXT } from '../source/texts.ts';
 import { AGREEMENT_KEY, loadAgreement } from '../switchover-agreement.ts';
 import { TEXT } from '../texts.ts';
 import { primaryRow } from './enable-primary.ts';
+import { mustHaveStoppedSource } from './source.ts';
 
 export type Preflight = {
   /** For the response. */
@@ -75,6 +78,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     mustAllow(state.role(), 'promote', options.force, detailOf(dr, 'promote'));
     checkClusterAddr(options.primaryClusterAddr);
     const { warnings, record } = await options.preflight();
+    if (state.role() === 'warm-standby' && !options.force) await mustHaveStoppedSource(dr);
     const { hash, root } = ledger.head();
     if (lastHead && (hash !== lastHead.hash || root !== lastHead.root))
       throw badRequest(TEXT.lacksLastRecords);
@@ -119,6 +123,8 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       isDamaged ? TEXT.promotedDamaged : undefined,
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
       replaces,
+      promotion.source?.summary,
+      promotion.source && SOURCE_TEXT.keepStopped,
       isSuspended ? SAFETY_TEXT.suspendedByPromotion : undefined,
       ...warnings,
     );
@@ -133,7 +139,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   const was = dr.state.row();
   assert(was.mode === 'secondary' && barrier.ledger.frozen(), 'a secondary is frozen until it is promoted');
   const head = barrier.ledger.head();
-  const heard = dr.state.view().contact;
+  const { contact: heard, source } = dr.state.view();
   // `lastHead` says what the primary's `sealed` frame says. A crash may have lost that frame.
   const contact = lastHead ? { ...heard, time: env.clock.now(), head: lastHead, sealed: true } : heard;
   const planned = isPlanned(head, contact);
@@ -151,6 +157,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     const promotion: Promotion = {
       ...describe(epoch, head, contact, prepared.isPartialSync, env.clock.now()),
       ...((former?.wasFenced || highestKnown > head.epoch.counter) && { wasOutdated: true }),
+      ...(source && { announcedIndex: undefined, source: sourceEndOf(source, env.clock.now()) }),
     };
     setRole(tx, row);
     await deleteAll(tx, SECONDARIES_PREFIX);
@@ -160,8 +167,8 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     putJson(tx, PROMOTION_KEY, promotion);
     for (const key of [OPERATION_TOKEN_KEY, CONTACT_KEY, AGREEMENT_KEY]) tx.delete(key);
     if (!planned && contact !== undefined) {
-      // After a restart the stored contact may be older than the last WAL entry.
-      const since = Math.max(contact.complete ?? 0, head.time);
+      // After a restart the stored contact may be older than the last WAL entry. A snapshot is older than its entry.
+      const since = promotion.source?.requested ?? Math.max(contact.complete ?? 0, head.time);
       await beginGrace(
         tx,
         since,

@@ -27,6 +27,13 @@ export async function replacedData(dr: DrContext, theirs: History): Promise<stri
       ? TEXT.replacesBranch(head.index - relation.limit, written)
       : undefined;
   }
+  return allReplacedData(dr);
+}
+
+/** For data without a common history. Undefined when this cluster has no mounts of its own. */
+export async function allReplacedData(dr: DrContext): Promise<string | undefined> {
+  const { barrier } = dr.deps;
+  const written = rfc3339(barrier.ledger.head().time);
   const names: string[] = [];
   for (const table of MOUNT_TABLES) {
     for await (const mount of eachMountInCluster(barrier, paceOf(dr.deps.env), table)) {

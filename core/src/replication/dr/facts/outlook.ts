@@ -1,10 +1,11 @@
 /** What a promotion of this cluster would do now: which cluster it fences, and what would be missing. Pure. */
 
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
-import type { Ledger } from '../../../storage/ledger/ledger.ts';
+import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { durationText, utc, walEntries } from '../../skeleton/words.ts';
 import { decide, isAllowed, type Refused, type Role } from '../role.ts';
 import type { SecondaryView } from '../secondary/view.ts';
+import { SOURCE_TEXT } from '../source/texts.ts';
 import { hearsPrimary, labelOf, type Serving } from './serving.ts';
 
 export type Outlook = {
@@ -22,6 +23,8 @@ export type Outlook = {
   readonly tookOver: number | undefined;
   /** The primary was demoted, and everything it wrote is here. */
   readonly losesNothing: boolean;
+  /** The data comes from the snapshots of a source, which no promotion stops. */
+  readonly isWarmStandby?: true;
 };
 
 export type OutlookFacts = {
@@ -39,10 +42,12 @@ export function outlookOf(facts: OutlookFacts): Outlook {
   const { role, serving } = facts;
   const decision = decide(role, 'promote');
   const refused = isAllowed(decision) ? undefined : decision;
-  const reason = refused?.text ?? facts.blocked;
+  const { source } = facts.view;
+  const blocked = source?.serves && serving ? SOURCE_TEXT.serves(serving.apiAddress) : facts.blocked;
+  const reason = refused?.text ?? blocked;
   const since = lagUnknownSince(facts);
   return {
-    possible: possibilityOf(refused, facts.blocked),
+    possible: possibilityOf(refused, blocked),
     reason,
     stops: serving,
     missingRecords: missingRecords(facts),
@@ -50,6 +55,7 @@ export function outlookOf(facts: OutlookFacts): Outlook {
     missingMs: missingMs(facts),
     tookOver: role === 'replaced' ? serving?.since : undefined,
     losesNothing: losesNothing(facts),
+    ...(source && { stops: undefined, isWarmStandby: true }),
   };
 }
 
@@ -61,8 +67,13 @@ function possibilityOf(refused: Refused | undefined, blocked: string | undefined
 /** Undefined during a partial or initial sync, and on a replaced cluster: the WAL index then says nothing about what is missing. */
 export function missingRecords({ role, ledger, view }: Pick<OutlookFacts, 'role' | 'ledger' | 'view'>) {
   if (role === 'syncing' || role === 'bootstrapping' || role === 'replaced') return undefined;
-  const announced = view.contact?.head.index;
+  const announced = announcedHead(view)?.index;
   return announced === undefined ? undefined : Math.max(0, announced - durableIndex(ledger));
+}
+
+/** The source of a warm standby announces none. */
+export function announcedHead({ contact, source }: SecondaryView): Head | undefined {
+  return source === undefined ? contact?.head : undefined;
 }
 
 type LagFacts = Pick<OutlookFacts, 'role' | 'ledger' | 'view' | 'now' | 'monotonic'>;
@@ -103,7 +114,7 @@ function losesNothing({ role, ledger, view }: OutlookFacts): boolean {
 
 /** For the operator who decides on a promotion. */
 export function summaryOf(outlook: Outlook): string {
-  return [stopsText(outlook.stops), lossText(outlook)].join(' ');
+  return [outlook.isWarmStandby ? SOURCE_TEXT.limits : stopsText(outlook.stops), lossText(outlook)].join(' ');
 }
 
 function stopsText(stops: Serving | undefined): string {
@@ -117,11 +128,13 @@ function stopsText(stops: Serving | undefined): string {
 }
 
 export function lossText(
-  { tookOver, missingRecords: records, missingMs: ms, losesNothing, unknownSince }: Outlook,
+  { tookOver, missingRecords: records, missingMs: ms, losesNothing, unknownSince, isWarmStandby }: Outlook,
   primary = 'the primary',
 ): string {
   if (losesNothing) return 'Nothing is lost: the primary was demoted, and everything it wrote is here.';
   if (tookOver !== undefined) return `Every write made there since ${utc(tookOver)} is missing here.`;
+  if (isWarmStandby && ms !== undefined)
+    return `Writes since the last snapshot, ${durationText(ms)} ago, are missing.`;
   if (records === undefined) return 'The number of missing writes is unknown.';
   const known =
     records === 0

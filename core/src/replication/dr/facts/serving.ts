@@ -9,6 +9,7 @@ import type { DrContext } from '../context.ts';
 import { isPast } from '../fencing/threat.ts';
 import type { Link, Peer, RoleRow, Successor } from '../rows.ts';
 import type { SecondaryView } from '../secondary/view.ts';
+import type { SourceView } from '../source/follower.ts';
 
 export type Serving = Peer & {
   readonly thisCluster: boolean;
@@ -51,6 +52,7 @@ export function servingFacts(dr: DrContext): ServingFacts {
 /** Undefined when there is no active primary, or this cluster knows of none. */
 export function servingOf(facts: ServingFacts): Serving | undefined {
   const { row, now } = facts;
+  if (facts.view.source !== undefined) return sourceOf(facts, facts.view.source);
   switch (row.mode) {
     case 'disabled':
       return undefined;
@@ -61,7 +63,7 @@ export function servingOf(facts: ServingFacts): Serving | undefined {
       return { ...facts.self, ...own, epoch: epoch?.counter, since: epoch?.time };
     }
     case 'bootstrapping':
-      return primaryOf(facts, row.link);
+      return row.link && primaryOf(facts, row.link);
     case 'secondary':
       if (row.succession !== undefined && !isPast(facts.ledger.epochs(), row.succession.epoch))
         return successor(row.succession.epoch, row.succession.peer, now);
@@ -82,6 +84,21 @@ function successor(epoch: Epoch | undefined, peer: Successor | undefined, now: n
     heard: peer?.heard,
     silentMs: peer === undefined ? undefined : Math.max(0, now - peer.heard),
     silent: peer === undefined || now - peer.heard > SUCCESSOR_SILENT_MS_MAX,
+  };
+}
+
+function sourceOf(facts: ServingFacts, { settings, heard, serves }: SourceView): Serving {
+  return {
+    thisCluster: false,
+    clusterId: settings.clusterId,
+    clusterName: settings.clusterName,
+    apiAddress: heard?.node.address ?? settings.addresses[0] ?? '',
+    clusterAddresses: [],
+    epoch: undefined,
+    since: undefined,
+    heard: facts.view.contact?.time,
+    silentMs: silentMs(facts),
+    silent: serves !== true,
   };
 }
 
@@ -113,7 +130,8 @@ export function silentMs(facts: Pick<ServingFacts, 'view' | 'now' | 'monotonic'>
 
 /** Whether the link is up and heartbeats arrive. A dead host leaves its connection open for a while. */
 export function hearsPrimary(facts: Pick<ServingFacts, 'view' | 'now' | 'monotonic'>): boolean {
-  const { connection, contact } = facts.view;
+  const { connection, contact, source } = facts.view;
+  if (source !== undefined) return source.serves === true;
   return connection === 'ready' && contact?.sealed === false && (silentMs(facts) ?? 0) <= SILENT_MS_MAX;
 }
 

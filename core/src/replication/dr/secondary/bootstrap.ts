@@ -4,6 +4,7 @@
  *
  * Invariant: this cluster's writes that the primary lacks are saved as a stranded set before the swap (R14).
  */
+
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
@@ -16,20 +17,17 @@ import { logStranded } from '../../skeleton/stranded/save.ts';
 import { FileCopyInterrupted, type FileCopyOptions, fetchCheckpoint } from '../../sync/by-files.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import type { DrParts } from '../parts.ts';
-import type { ChangeRole } from '../plan.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
 import { helloOf, NO_HEAD } from '../protocol/greeting.ts';
-import { type BootstrapRow, DISABLED, type Link } from '../rows.ts';
+import type { BootstrapRow, Link } from '../rows.ts';
 import { keepOwnWrites } from '../stranded/own-writes.ts';
 import { TEXT } from '../texts.ts';
+import { abandonBootstrap, finishBootstrap, type RunCommand } from './end-bootstrap.ts';
 import { fetchPackage } from './fetch-package.ts';
 import { type FrameHandler, PrimaryConnection } from './primary-connection.ts';
 import { SecondaryTracker } from './tracker.ts';
 import type { SecondaryView } from './view.ts';
-
-/** Runs `work` under the command lock. */
-type RunCommand = (work: (change: ChangeRole) => Promise<void>) => Promise<void>;
 
 /** A file copy cannot resume, but three are still faster than one copy by rows. */
 const FILE_COPIES_MAX = 3;
@@ -103,44 +101,11 @@ export class DrBootstrap extends Bootstrap {
   }
 
   protected override finish(swap: Swap): Promise<void> {
-    const { deps, store, stranded, copy } = this.#parts;
-    const row = { mode: 'secondary', setId: this.#identity.setId, link: this.#link } as const;
-    return this.#command(async (change) => {
-      if (!swap.claim()) return;
-      await change({
-        transition: 'finish-bootstrap',
-        reason: swap.reason,
-        stopsAfterCommit: true,
-        prepare: () =>
-          swap.prepare(async (staged) => {
-            if (this.#isUnverified) await copy.stage(staged, deps.env.clock.now());
-            await store.stage(staged, 'finish-bootstrap', row);
-          }),
-        commit: swap.commit,
-        reopen: async () => {
-          await swap.reopen();
-          await store.load();
-          await stranded.recount();
-          await copy.load();
-        },
-      });
-    });
+    return this.#command((change) => finishBootstrap(this.#parts, change, swap, this.#isUnverified));
   }
 
   protected override abandon(reason: string, isDue: () => boolean): Promise<void> {
-    const { deps, stranded } = this.#parts;
-    return this.#command(async (change) => {
-      if (!isDue()) return;
-      // An attempt may have stored a stranded set.
-      await stranded.recount();
-      await change({
-        transition: 'abandon-bootstrap',
-        reason,
-        // A restart after a failed commit would be refused again at once, in a loop.
-        stopsAfterCommit: true,
-        commit: (setRole) => deps.barrier.transact(async (tx) => setRole(tx, DISABLED)),
-      });
-    });
+    return this.#command((change) => abandonBootstrap(this.#parts, change, reason, isDue));
   }
 
   protected override failed(error: unknown): void {

@@ -7,6 +7,7 @@ import type { Abilities } from '../../link/program.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import { CONTACT_KEY, type Contact, isOtherPrimary, type RoleRow } from '../rows.ts';
+import type { SourceView } from '../source/follower.ts';
 
 /** Vault's state machine of a secondary. */
 export type SecondaryState = 'stream-wals' | 'merkle-diff' | 'merkle-sync' | 'idle';
@@ -43,6 +44,8 @@ export type SecondaryView = {
   readonly bytesReceived: number;
   /** Syncs started since this process started. A healthy pair needs at most one. */
   readonly syncs: number;
+  /** Only on a warm standby. Its source has no WAL, so the head of `contact` is empty. */
+  readonly source?: SourceView;
 };
 
 /** The view of a cluster that has not tried to connect to a primary. */

@@ -185,7 +185,7 @@ function versionOf(status: Json, own: number): Finding {
   if (status['epoch'] === undefined)
     return stop(
       'The primary is not a Holdfast server.',
-      'Holdfast follows only Holdfast. Move the data with "holdfast operator import".',
+      'For Vault or OpenBao, enable a warm standby at sys/replication/dr/source/enable, or move the data with "holdfast operator import".',
     );
   if (level === own) return go(`Both sides speak replication protocol ${own}.`);
   if (typeof level !== 'number' || level < own)
@@ -200,7 +200,7 @@ function versionOf(status: Json, own: number): Finding {
   );
 }
 
-function clockOf(aheadMs: number): Finding {
+export function clockOf(aheadMs: number): Finding {
   const skewMs = Math.abs(aheadMs);
   if (skewMs < SKEW_WARN_MS) return go('The clocks agree.');
   const reason = `The primary's clock is about ${goDuration(Math.round(skewMs / 1000) * 1000)} ${aheadMs > 0 ? 'ahead of' : 'behind'} this host's.`;

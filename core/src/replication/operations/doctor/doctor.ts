@@ -34,6 +34,7 @@ import {
 } from './hops.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
+import { visitSource } from './source.ts';
 
 export type DoctorOptions = ConnectOptions & { readonly primaryClusterAddr: string };
 
@@ -58,6 +59,16 @@ export async function doctor(
 ): Promise<Response> {
   const { dr, prober } = parts;
   const { env } = dr.deps;
+  const { source } = dr.state.view();
+  if (
+    source !== undefined &&
+    mode === 'dr' &&
+    !(options.token || options.primaryApiAddr || options.primaryClusterAddr)
+  ) {
+    const visits = source.settings.addresses.map(async (at) => rowsOf('api', at, await visitSource(dr, at)));
+    const rows = (await Promise.all(visits)).flat().filter(({ state }) => state !== 'skipped');
+    return { data: reportOf(rows, await sealChecks(parts, mode)) };
+  }
   const token = options.token && isJwt(options.token) ? options.token : undefined;
   const known = token === undefined ? await knownLink(parts, mode, options) : undefined;
   const apiAddress =

@@ -9,7 +9,8 @@ import type { Snapshot } from './snapshot.ts';
 export function lostWritesOf(snapshot: Snapshot, last: Promotion | undefined): LostWrites | null {
   const { row, ledger, sessions, stranded } = snapshot;
   if (row.mode !== 'primary' || row.fence !== undefined) return null;
-  const promotion = last?.epoch.id === ledger.head().epoch.id ? last : undefined;
+  // The source of a warm standby never rejoins, so its report is final.
+  const promotion = last?.epoch.id === ledger.head().epoch.id && last.source === undefined ? last : undefined;
   const former = row.formerly?.primaryClusterName || 'the former primary';
   const reported = promotion && reportedStranded(promotion, row, sessions);
   const stored = promotion && strandedKept(promotion);

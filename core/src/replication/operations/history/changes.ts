@@ -1,4 +1,5 @@
 /** The events between two observations. They are derived, so no command has to report a change of role or link. Pure. */
+import { sourceWords } from '../facts/source.ts';
 import type { Change } from './events.ts';
 import type { Observation } from './observation.ts';
 
@@ -9,7 +10,7 @@ export function atStart({ role }: Observation): readonly Change[] {
 export function changesBetween(before: Observation, now: Observation): readonly Change[] {
   const changes: Change[] = [];
   if (now.role !== before.role) changes.push(ofRole(before, now));
-  changes.push(...ofPrimary(before, now));
+  changes.push(...ofPrimary(before, now), ...ofSource(before, now));
   if (now.strandedSets > before.strandedSets) {
     changes.push(['stranded', 'warn', 'Writes that the primary lacks were saved as a stranded set.']);
   }
@@ -34,9 +35,18 @@ function ofRole(before: Observation, { role, epoch, serving = 'another cluster' 
       return ['copying', 'info', `Initial sync started from ${serving}.`];
     case 'syncing':
       return ['synchronizing', 'warn', `Merkle sync started from ${serving}.`];
+    case 'warm-standby':
+      return ['following', 'info', `This cluster is the warm standby of ${serving}.`];
     case 'secondary':
       return ['following', 'info', `This cluster follows ${serving}.`];
   }
+}
+
+function ofSource({ source: before }: Observation, { source }: Observation): readonly Change[] {
+  if (source === undefined || source.state === before?.state || source.state === 'starting') return [];
+  if (source.state !== 'following') return [['source-stopped', 'warn', sourceWords(source).summary]];
+  const hadStopped = before?.applied !== undefined && before.state !== 'starting';
+  return hadStopped ? [['source-resumed', 'info', 'Updates from the source have resumed.']] : [];
 }
 
 function ofPrimary(before: Observation, now: Observation): readonly Change[] {

@@ -5,6 +5,7 @@ import { lagRecords } from '../../dr/facts/outlook.ts';
 import { labelOf, servingOf, silentMs } from '../../dr/facts/serving.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import type { Role } from '../../dr/role.ts';
+import type { SourceView } from '../../dr/source/follower.ts';
 import { lagSeconds, shownSeconds } from '../facts/lag.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import type { Sample } from './history.ts';
@@ -18,6 +19,7 @@ export type Observation = Sample & {
   /** Undefined on a cluster that follows no primary. */
   readonly primary: 'connecting' | 'connected' | 'unreachable' | 'demoted' | undefined;
   readonly strandedSets: number;
+  readonly source?: SourceView | undefined;
 };
 
 export function observationOf(facts: Snapshot): Observation {
@@ -30,6 +32,7 @@ export function observationOf(facts: Snapshot): Observation {
     serving: serving && labelOf(serving),
     primary,
     strandedSets: facts.stranded.sets,
+    source: facts.view.source,
     secondaries: lags.filter(({ connected }) => connected).map(({ standby }) => standby),
     lags: primary === undefined ? lags : ownLag(facts, primary === 'connected'),
   };
@@ -37,6 +40,10 @@ export function observationOf(facts: Snapshot): Observation {
 
 function primaryOf(facts: Snapshot): Observation['primary'] {
   const { row, view } = facts;
+  if (view.source?.applied !== undefined) {
+    const { serves } = view.source;
+    return serves === undefined ? 'connecting' : serves ? 'connected' : 'unreachable';
+  }
   if (row.mode !== 'secondary' || row.link === undefined) return undefined;
   if (view.contact?.sealed === true) return 'demoted';
   if (view.connection !== 'ready' && view.heardMonotonic === undefined && view.error === undefined)

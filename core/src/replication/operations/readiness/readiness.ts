@@ -1,4 +1,5 @@
 /** Failover readiness: whether this cluster can take over, and up to when its data is complete. One failed check means no. Pure. */
+
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
@@ -6,11 +7,13 @@ import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { lagRecords, lagUnknownSince, missingRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
 import type { SealReport } from '../../dr/protocol/seal-report.ts';
 import type { Promotion } from '../../dr/rows.ts';
+import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import type { LastDrill } from '../facts/last-drill.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { type Protection, protectionOf, protectionText } from '../facts/protection.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
+import { sourceWords } from '../facts/source.ts';
 import { daysAgo, daysSince, nameOf } from '../facts/words.ts';
 import { DAMAGE_REMEDY, go, stop, warn, worstOf } from './check.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
@@ -94,7 +97,7 @@ function primarySummary({ snapshot, isOutOfService }: ReadinessFacts, checks: re
 
 function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks: readonly Check[]) {
   const { view, self, now } = snapshot;
-  const { contact } = view;
+  const { contact, source } = view;
   const wait =
     promotionWaitMs > 0
       ? ` A promotion waits ${durationText(promotionWaitMs)} for the end of the write lease.`
@@ -102,10 +105,12 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
   const failed = checks.find(({ state }) => state === 'stop');
   const behind = missingRecords(snapshot);
   const lastComplete = contact?.sealed && behind === 0 ? contact.time : contact?.complete;
-  const complete = behind === undefined ? undefined : lastComplete;
+  const complete = behind === undefined && source === undefined ? undefined : lastComplete;
   const since = lagUnknownSince(snapshot);
   const until = complete === undefined ? '' : `Complete until ${utc(complete, now)}`;
-  const yes = `yes. ${lagText(until, lagRecords(snapshot), since === undefined ? '' : utc(since, now))}`;
+  const yes = source
+    ? `yes. ${until}. ${sourceWords(source).summary} ${SOURCE_TEXT.limits}`
+    : `yes. ${lagText(until, lagRecords(snapshot), since === undefined ? '' : utc(since, now))}`;
   return {
     can_take_over: failed === undefined,
     summary: `${nameOf(self)} can take over: ${failed === undefined ? yes + wait : `no. ${failed.reason}`}`,

@@ -1,4 +1,5 @@
 /** The checks of a secondary's data and link: what it has, and how certain that is. Pure. */
+
 import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
 import { hearsPrimary, servingOf, silentMs } from '../../dr/facts/serving.ts';
@@ -6,6 +7,7 @@ import { durationText, utc, walEntries } from '../../skeleton/words.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import { nameAndAddressOf, nameOf } from '../facts/words.ts';
 import { go, stop, warn } from './check.ts';
+import { sourceChecks } from './source-checks.ts';
 
 const LAG_MS_MAX = 5000;
 /** Merkle roots are compared every second while the link is up. */
@@ -20,6 +22,7 @@ const LINK_REMEDIES = {
 };
 
 export function secondaryChecks(facts: Snapshot): readonly Check[] {
+  if (facts.view.source !== undefined) return sourceChecks(facts.view.source, facts.now);
   return [linkCheck(facts), epochCheck(facts), lagCheck(facts), equalityCheck(facts)];
 }
 

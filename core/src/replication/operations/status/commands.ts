@@ -2,19 +2,23 @@
 
 import type { CommandStatus } from '@holdfast/api/dr-status';
 import { COMMANDS, type Command, decide, explained, isAllowed, type Role } from '../../dr/role.ts';
+import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { TEXT } from '../../dr/texts.ts';
 
 /** The commands under sys/replication. A restore is under sys/storage. */
 const REPLICATION_COMMANDS = COMMANDS.filter((command) => command !== 'restore');
 
-/** `detail` says more about what can be forced, `fenced` why a fenced cluster is refused. */
+/** `detail` says more about what can be forced, `fenced` why a fenced cluster is refused. A warm standby's source serves at `sourceAt`. */
 export function commandViews(
   role: Role,
   detail: (command: Command) => string = () => '',
   fenced: string = TEXT.fenced,
+  sourceAt?: string,
 ): readonly CommandStatus[] {
   return REPLICATION_COMMANDS.map((command) => {
     const decision = decide(role, command);
+    if (sourceAt !== undefined && isAllowed(decision) && decision.epoch === 'next')
+      return { command, allowed: false, reason: SOURCE_TEXT.serves(sourceAt), forcible: true };
     if (isAllowed(decision)) return { command, allowed: true };
     const reason = decision.text === TEXT.fenced ? fenced : explained(decision, detail(command));
     const { forcible } = decision;

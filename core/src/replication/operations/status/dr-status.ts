@@ -27,6 +27,7 @@ import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { detailFor } from '../../dr/facts/detail.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 import {
+  announcedHead,
   lagRecords,
   lagUnknownSince,
   missingRecords,
@@ -63,6 +64,7 @@ import { lostWritesOf } from '../facts/lost-writes.ts';
 import { clusterView } from '../facts/peers.ts';
 import { protectionOf, protectionView } from '../facts/protection.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
+import { sourcePromotion, sourceStatus } from '../facts/source.ts';
 import { treeStatus } from '../facts/tree-status.ts';
 import { auditFailure, hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 import { commandViews } from './commands.ts';
@@ -117,7 +119,7 @@ function ownFields(facts: StatusFacts) {
     peers: facts.peers.map(clusterView),
     serving: servingView(servingOf(facts)),
     epoch: epochView(facts.ledger.epochs().at(-1)),
-    role: facts.role,
+    role: facts.role === 'warm-standby' ? 'secondary' : facts.role,
     last_promotion: promotionView(facts.promotion),
     stranded_sets: facts.stranded.sets,
     ...(facts.unverified && { initial_copy: initialCopyView(facts.unverified) }),
@@ -125,6 +127,7 @@ function ownFields(facts: StatusFacts) {
       facts.role,
       (command) => detailFor(facts, command),
       fencedText(fenceIn(facts.row)),
+      facts.view.source?.serves ? servingOf(facts)?.apiAddress : undefined,
     ),
     verdict: facts.readiness,
   };
@@ -150,6 +153,7 @@ function promotionView(promotion: Promotion | undefined): PromotionStatus | null
     known_lost_records: knownLost(promotion) ?? null,
     stranded_records: promotion.strandedRecords ?? null,
     stranded_records_kept: strandedKept(promotion) ?? null,
+    ...(promotion.source && { source: sourcePromotion(promotion.source) }),
   };
 }
 
@@ -226,7 +230,7 @@ function secondaryLink(facts: StatusFacts, session: SessionView): SecondaryLink 
 function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefined): SecondaryStatus {
   const { view, ledger } = facts;
   const head = ledger.head();
-  const announced = view.contact?.head.index;
+  const announced = announcedHead(view);
   return {
     mode: 'secondary',
     state: stateOf(view),
@@ -235,7 +239,7 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     ...(link !== undefined && { secondary_id: link.secondaryId }),
     known_primary_cluster_addrs: link === undefined ? [] : primaryAddresses(link).map(shownAddress),
     primary_cluster_addr: link === undefined ? '' : shownAddress(link.primaryAddress),
-    primaries: link === undefined ? [] : [primaryLink(facts, link)],
+    primaries: link === undefined && view.source === undefined ? [] : [primaryLink(facts, link)],
     last_remote_wal: lastRemoteWal(facts),
     last_wal: head.index,
     last_durable_wal: durableIndex(ledger),
@@ -245,8 +249,8 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     ...progressOf(facts),
     ...ownFields(facts),
     primary_build: view.contact?.software ?? null,
-    primary_announced_index: announced ?? null,
-    primary_merkle_root: view.contact === undefined ? null : shownRoot(view.contact.head.root),
+    primary_announced_index: announced?.index ?? null,
+    primary_merkle_root: announced === undefined ? null : shownRoot(announced.root),
     primary_sealed: view.contact?.sealed ?? false,
     lag_records: lagRecords(facts) ?? null,
     lag_unknown_since: timeOrNull(lagUnknownSince(facts)),
@@ -263,6 +267,7 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     bytes_received: view.bytesReceived,
     ...(view.error !== undefined && { last_error: view.error }),
     ...(facts.promotionWaitMs !== undefined && { promotion_wait_ms: facts.promotionWaitMs }),
+    ...(view.source && { source: sourceStatus(view.source) }),
   };
 }
 
@@ -284,13 +289,13 @@ function stateOf(view: SecondaryView): string {
   return view.progress.phase === 'sync' ? 'merkle-sync' : 'merkle-diff';
 }
 
-function primaryLink(facts: StatusFacts, link: Link): LinkStatus {
+function primaryLink(facts: StatusFacts, link: Link | undefined): LinkStatus {
   const { view } = facts;
   const contact = view.contact?.time;
   return {
-    api_address: link.primaryApiAddress,
+    api_address: link?.primaryApiAddress ?? servingOf(facts)?.apiAddress ?? '',
     // The node's own address comes after that of a load balancer.
-    cluster_address: shownOrEmpty(primaryAddresses(link).at(-1)),
+    cluster_address: shownOrEmpty(link && primaryAddresses(link).at(-1)),
     connection_status: view.connection === 'ready' ? 'connected' : 'disconnected',
     last_heartbeat: contact === undefined ? null : rfc3339(contact),
     clock_skew_ms: String(view.clockSkewMs),

@@ -112,6 +112,7 @@ async function ofSafety(guard: WriteGuard, isPrimary: boolean): Promise<GaugeVal
 
 function ofSecondary(snapshot: Snapshot, probe: ProbeResults | undefined) {
   const checks = hostChecks(snapshot, probe);
+  const { source } = snapshot.view;
   const count = (state: CheckState) => checks?.filter((check) => check.state === state).length;
   return {
     connected: Number(snapshot.view.connection === 'ready'),
@@ -122,6 +123,8 @@ function ofSecondary(snapshot: Snapshot, probe: ProbeResults | undefined) {
     unapplied_records: unappliedRecords(snapshot),
     checks_warn: count('warn'),
     checks_stop: count('stop'),
+    snapshot_interval_seconds: source && source.settings.intervalMs / 1000,
+    source_needs_keys: source && source.state === 'needs-keys',
   };
 }
 
@@ -134,6 +137,8 @@ const NOT_A_SECONDARY: { readonly [name in keyof ReturnType<typeof ofSecondary>]
   unapplied_records: undefined,
   checks_warn: undefined,
   checks_stop: undefined,
+  snapshot_interval_seconds: undefined,
+  source_needs_keys: undefined,
 };
 
 function ofPrimary(protection: Protection | undefined): GaugeValues {

@@ -7,14 +7,18 @@ import { text } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { sealedRefusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
+import type { Dr } from '../../dr/dr.ts';
 import { hearsPrimary, servingOf } from '../../dr/facts/serving.ts';
 import type { Peer } from '../../dr/rows.ts';
+import { isUnsealed } from '../../dr/source/follower.ts';
 import type { OperationsDeps } from '../deps.ts';
 import { type PeerRegistry, storedPeerList } from '../facts/peer-registry.ts';
 import { clusterView, selfOf } from '../facts/peers.ts';
 import { isSealed, type Snapshot, type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import type { StatusReader } from './reader.ts';
 import { topologyOf } from './topology.ts';
+
+type Source = SnapshotSource & Pick<Dr, 'source'>;
 
 /** One query of all peers. `expiresMonotonic` is infinite while it is in flight. */
 type Round = {
@@ -28,18 +32,13 @@ const RESPONSE_MS_MAX = 2000;
 const CACHED_MS = 1000;
 
 export class PrimaryLocator {
-  readonly #dr: SnapshotSource;
+  readonly #dr: Source;
   readonly #outside: OperationsDeps['outside'];
   readonly #peers: PeerRegistry;
   readonly #status: StatusReader;
   #round: Round | undefined;
 
-  constructor(
-    dr: SnapshotSource,
-    outside: OperationsDeps['outside'],
-    peers: PeerRegistry,
-    status: StatusReader,
-  ) {
+  constructor(dr: Source, outside: OperationsDeps['outside'], peers: PeerRegistry, status: StatusReader) {
     this.#outside = outside;
     this.#dr = dr;
     this.#peers = peers;
@@ -54,6 +53,8 @@ export class PrimaryLocator {
       const stored = await storedPeerList(dr.deps.barrier.ledger);
       return whoServes([self, ...(await this.#queryAll(stored?.peers ?? [], stored?.setId ?? ''))]);
     }
+    const source = dr.state.view().source && servingOf(snapshotOf(dr));
+    if (source !== undefined) return whoServes([self, await sightSource(dr, source)]);
     const row = dr.state.row();
     const others = await this.#queryAll(this.#peers.known(), row.mode === 'disabled' ? '' : row.setId);
     return whoServes([self, ...(isSealed(dr) ? others : withLinkedPrimary(others, snapshotOf(dr)))]);
@@ -105,6 +106,14 @@ export class PrimaryLocator {
     this.#round = round;
     return result;
   }
+}
+
+async function sightSource(dr: Source, source: Peer): Promise<Sighting> {
+  const seen = await dr.source.sharedSight(dr.state.signal());
+  const sighting = sightingOf(clusterView(source), seen.kind === 'sealed' ? 'sealed' : undefined);
+  return isUnsealed(seen)
+    ? { ...sighting, api_address: seen.address, state: 'serving', serves: true }
+    : sighting;
 }
 
 /** Many sites open only the cluster port to each other. A primary that responds there is running, even if it rejects this cluster. */

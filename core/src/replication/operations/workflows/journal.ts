@@ -22,13 +22,24 @@ const FIELD_NAMES = new Map([[STORED_WORKFLOW_FIELD, 'workflow']]);
 /** Years of monthly switchovers, in a row of some 100 KiB. */
 const RUNS_MAX = 64;
 
-export type StepName = 'enroll' | 'join' | 'catch-up' | 'check' | 'prepare' | 'hand-over' | 'promote';
+export type StepName =
+  | 'enroll'
+  | 'join'
+  | 'catch-up'
+  | 'check'
+  | 'prepare'
+  | 'hand-over'
+  | 'last-snapshot'
+  | 'source-stop'
+  | 'promote';
 
 export type Run = {
   readonly id: number;
   readonly workflow: Workflow;
   /** This failover was a direct call of Vault's `promote`. */
   readonly byPromote?: true;
+  /** It runs on a warm standby. */
+  readonly ofSource?: true | undefined;
   /** ms since 1970. */
   readonly started: number;
   readonly finished?: number;

@@ -9,6 +9,7 @@ import { SILENT_MS_MAX, servingOf } from '../../dr/facts/serving.ts';
 import { canCarryOver, presentConflict } from '../../dr/keys/lost-rekey.ts';
 import { lostRekeyText } from '../../dr/keys/texts.ts';
 import type { Peer } from '../../dr/rows.ts';
+import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { failoverWarning } from '../../performance/dr-commands.ts';
 import { loadRole } from '../../performance/rows.ts';
 import { durationText } from '../../skeleton/words.ts';
@@ -31,7 +32,7 @@ type Situation = Snapshot & {
   readonly there: string;
   /** This cluster follows the primary, or the primary has begun a switchover to it. */
   readonly linked: boolean;
-  /** The other clusters that report that they accept writes. Only a failover asks. */
+  /** The other clusters that report that they accept writes. Only a failover and a warm standby ask. */
   readonly writers: readonly Sighting[];
 };
 
@@ -47,7 +48,8 @@ const INTENTS: { readonly [workflow in Workflow]: (self: string, other: string) 
 
 export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: readonly Run[]): Promise<Plan> {
   const { dr } = parts;
-  const asksPeers = workflow === 'failover' && dr.state.row().mode === 'secondary';
+  const asksPeers =
+    dr.state.role() === 'warm-standby' || (workflow === 'failover' && dr.state.row().mode === 'secondary');
   const writers = asksPeers ? writersIn((await parts.locator.locate()).clusters) : [];
   const readiness = await parts.readiness.current();
   const midSwitchover = dr.deps.identity() !== undefined && (await isMidSwitchover(dr, workflow));
@@ -76,17 +78,20 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
   const refusal = refusalOf(situation);
   if (refusal !== undefined) return { ...idle, possible: 'no', summary: refusal, obstacles: [refusal] };
   const obstacles = midSwitchover ? [] : obstaclesOf(situation);
+  const ofSource = snapshot.view.source && true;
   const done = { ...(linked && { enroll: 0, join: 0 }), ...resumed?.done };
   return {
     ...plan,
     possible: obstacles.length === 0 ? 'yes' : 'force',
-    summary: INTENTS[workflow](here, there) + leaseWaitText(situation, dr.grantor.remainingMs()),
+    summary: ofSource
+      ? `${INTENTS.failover(here, there)} ${SOURCE_TEXT.limits}`
+      : INTENTS[workflow](here, there) + leaseWaitText(situation, dr.grantor.remainingMs()),
     obstacles,
     loss:
       lossOf(situation, rejoins) +
       (rejoins ? await lostRekeyWarning(dr) : await filterWarning(dr, situation)),
     needs: rejoins ? ['dr_operation_token', 'primary_token'] : ['dr_operation_token'],
-    steps: stepViews({ workflow, self, other: primary, done }, 'pending'),
+    steps: stepViews({ workflow, ofSource, self, other: primary, done }, 'pending'),
   };
 }
 
@@ -109,6 +114,7 @@ function refusalOf(situation: Situation): string | undefined {
   if (role === 'disabled') return `${here} belongs to no replication set.`;
   if (role === 'bootstrapping') return `${here} has not finished its initial sync.`;
   if (role === 'primary') return alreadyPrimary(situation);
+  if (role === 'warm-standby') return refusalOfWarmStandby(situation);
   if (STEPS_OF[workflow].includes('join')) return undefined;
   if (role === 'fenced' || (role === 'replaced' && workflow === 'switchover')) {
     const lost = role === 'fenced' ? 'demote this cluster and force a failover' : 'force a failover';
@@ -118,11 +124,32 @@ function refusalOf(situation: Situation): string | undefined {
   return `A switchover needs a link to ${there}, and ${here} has none. If that cluster is lost or demoted, run "failover".`;
 }
 
+function refusalOfWarmStandby({ workflow, here, there, writers, view }: Situation): string | undefined {
+  if (STEPS_OF[workflow].includes('join'))
+    return `${here} is the warm standby of ${there}, and can follow no other cluster. ${SOURCE_TEXT.limits}`;
+  if (workflow === 'failover' || writers.length > 0 || (view.source?.cutOver?.snapshots ?? 0) > 0)
+    return undefined;
+  return `A switchover takes a last snapshot of ${there}, which does not serve. If that cluster is lost, run "failover".`;
+}
+
 /** The refusals that `force` overrides. */
-function obstaclesOf({ workflow, readiness, linked, primary, there, writers }: Situation): readonly string[] {
+function obstaclesOf({
+  workflow,
+  readiness,
+  linked,
+  primary,
+  there,
+  writers,
+  role,
+}: Situation): readonly string[] {
   const { checks } = readiness;
   if (workflow === 'follow') return [];
   if (workflow !== 'failover') return failuresIn(checks.filter(({ name }) => !DATA_CHECKS.includes(name)));
+  if (role === 'warm-standby')
+    return [
+      ...writers.map(({ api_address }) => `serving: ${SOURCE_TEXT.serves(api_address)}.`),
+      ...failuresIn(checks),
+    ];
   const alive = `link: ${there} is alive and connected: it sent a heartbeat within the last ${durationText(SILENT_MS_MAX)}. Run "switchover", which loses nothing.`;
   const unlinked = writers.filter(({ cluster_id }) => !linked || cluster_id !== primary?.clusterId);
   return [...(linked ? [alive] : []), ...unlinked.map(splitBrainText), ...failuresIn(checks)];
@@ -151,6 +178,8 @@ async function filterWarning({ deps }: DrContext, { workflow, view }: Situation)
 
 function lossOf(situation: Situation, rejoins: boolean): string {
   if (rejoins) return `Writes that only ${situation.here} has are kept as a stranded set.`;
+  if (situation.role === 'warm-standby' && situation.workflow === 'switchover')
+    return 'Writes after the last snapshot are lost, so stop the clients first. The report tells whether there were any.';
   if (situation.workflow !== 'failover') return 'Nothing is lost.';
   return lossText(outlookOf({ ...situation, serving: servingOf(situation) }), situation.there);
 }

@@ -1,12 +1,15 @@
 /** Renders a run as a report: when it happened, which clusters took part, what is missing, and what to do next. Pure. */
+
 import type { Missing, Report, Step } from '@holdfast/api/failover';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Peer, Promotion } from '../../dr/rows.ts';
+import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import { clusterView } from '../facts/peers.ts';
+import { sourcePromotion } from '../facts/source.ts';
 import { nameAndAddressOf, nameOf } from '../facts/words.ts';
 import type { Run } from './journal.ts';
-import { STEPS, STEPS_OF } from './steps.ts';
+import { STEPS, stepsOf } from './steps.ts';
 
 export type CurrentState = {
   readonly state: Report['state'];
@@ -67,6 +70,7 @@ export function reportOf(run: Run, present: CurrentState): Report {
         : Math.max(0, Math.round(finished - servedUntil)),
     skipped: run.skipped,
     missing,
+    ...(run.promotion?.source && { source: sourcePromotion(run.promotion.source) }),
     steps: stepViews(run, CURRENT_STEP[state]),
     next: nextOf(run, present, missing),
   };
@@ -75,10 +79,10 @@ export function reportOf(run: Run, present: CurrentState): Report {
 
 /** `current` is the state of the first step that is not done. */
 export function stepViews(
-  run: Pick<Run, 'workflow' | 'byPromote' | 'self' | 'other' | 'done'>,
+  run: Pick<Run, 'workflow' | 'byPromote' | 'ofSource' | 'self' | 'other' | 'done'>,
   current: Step['state'],
 ): readonly Step[] {
-  const names = run.byPromote ? (['promote'] as const) : STEPS_OF[run.workflow];
+  const names = run.byPromote ? (['promote'] as const) : stepsOf(run);
   const first = names.find((name) => run.done[name] === undefined);
   return names.map((name) => {
     const ms = run.done[name] ?? null;
@@ -89,6 +93,7 @@ export function stepViews(
 
 function summaryOf(run: Run, { state, outdated, unreachableSince }: CurrentState): string {
   const [self, other] = [nameOf(run.self), nameOf(run.other)];
+  if (state === 'waiting' && run.ofSource) return `${self} waits for ${other}: ${run.waiting}.`;
   if (state === 'waiting')
     return `${self} was catching up with ${other} when the last request ended: ${run.waiting}.`;
   if (run.finished === undefined) return `The ${run.workflow} on ${self} is ${state}.`;
@@ -103,6 +108,16 @@ function summaryOf(run: Run, { state, outdated, unreachableSince }: CurrentState
 
 function missingOf(run: Run): Missing {
   const { promotion, stranded = [] } = run;
+  if (promotion?.source !== undefined) {
+    const { requested, writtenAfter, summary } = promotion.source;
+    return {
+      ...NOTHING,
+      exact: false,
+      records: writtenAfter === 'no' ? 0 : null,
+      complete_until: rfc3339(requested),
+      summary,
+    };
+  }
   // A demoted primary may have been promoted again without this cluster's knowledge.
   if (promotion !== undefined && (!promotion.planned || (run.formerEnd ?? 0) > promotion.lastIndex))
     return lossOf(run, promotion);
@@ -162,6 +177,7 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
     shares,
     run.workflow === 'failover' && shortfall,
     run.promotion && `Point clients at ${nameAndAddressOf(run.self)}.`,
+    run.promotion?.source && SOURCE_TEXT.keepStopped,
     unplanned &&
       `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,
     ...absent.map(

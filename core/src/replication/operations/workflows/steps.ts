@@ -15,12 +15,15 @@ import { missingRecords } from '../../dr/facts/outlook.ts';
 import { hearsPrimary, servingFacts } from '../../dr/facts/serving.ts';
 import { spendOperationToken } from '../../dr/operation-token.ts';
 import type { Link } from '../../dr/rows.ts';
+import { sourceEndOf } from '../../dr/source/end.ts';
+import type { SourceView } from '../../dr/source/follower.ts';
 import { loadAgreement, type SwitchoverAgreement } from '../../dr/switchover-agreement.ts';
 import { TEXT } from '../../dr/texts.ts';
 import { listStranded } from '../../skeleton/stranded/set.ts';
 import { walEntries } from '../../skeleton/words.ts';
 import { primaryIn } from '../facts/peers.ts';
 import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
+import { sourceWords } from '../facts/source.ts';
 import { counted } from '../facts/words.ts';
 import { failuresIn } from '../readiness/check.ts';
 import { enroll } from './join.ts';
@@ -62,6 +65,9 @@ export const STEPS_OF: { readonly [workflow in Workflow]: readonly StepName[] } 
   follow: ['enroll', 'join', 'catch-up'],
 };
 
+/** The switchover of a warm standby, which cannot demote its source. */
+const CUT_OVER = ['check', 'last-snapshot', 'source-stop', 'promote'] as const;
+
 export const STEPS: { readonly [name in StepName]: StepDefinition } = {
   enroll: { run: enrollStep, text: (self, other) => `Get an activation token for ${self} from ${other}.` },
   join: { run: joinStep, text: (self, other) => `Make ${self} a secondary of ${other}, without a wipe.` },
@@ -73,6 +79,11 @@ export const STEPS: { readonly [name in StepName]: StepDefinition } = {
     text: (self, other) =>
       `Demote ${other}: it stops writes, sends its last WAL entries and follows ${self}.`,
   },
+  'last-snapshot': { run: lastSnapshotStep, text: (_, other) => `Take a last snapshot of ${other}.` },
+  'source-stop': {
+    run: sourceStopStep,
+    text: (_, other) => `Watch ${other} for writes, until an operator has sealed or stopped all its nodes.`,
+  },
   promote: { run: promoteStep, text: (self) => `Promote ${self} in a new epoch.` },
 };
 
@@ -83,6 +94,12 @@ const RECONNECT_MS = 1500;
 /** A secondary that was complete this recently receives the rest while the primary drains. */
 const BEHIND_MS_MAX: number = 2 * HEARTBEAT_MS;
 const POLL_MS = 25;
+/** One failed health check does not show that a source has stopped. */
+const STOPPED_MS_MIN = 2000;
+
+export function stepsOf({ workflow, ofSource }: Pick<Run, 'workflow' | 'ofSource'>): readonly StepName[] {
+  return ofSource && workflow === 'switchover' ? CUT_OVER : STEPS_OF[workflow];
+}
 
 /** Whether this cluster is connected to a primary that has not been replaced. */
 export function follows(dr: DrContext): boolean {
@@ -175,6 +192,48 @@ async function prepareStep({ dr }: StepContext, { run }: Progress): StepResult {
 async function handOverStep({ dr, readiness, signal }: StepContext, { prepared }: Progress): StepResult {
   assert(prepared !== undefined, 'every attempt runs prepare before hand-over');
   return { lastHead: await readiness.host.holdingPort(() => demotePrimary(dr, prepared, signal)) };
+}
+
+async function lastSnapshotStep(context: StepContext, { run }: Progress): StepResult {
+  const { dr } = context;
+  dr.source.follower?.cutOver();
+  if (await pollSource(context, ({ cutOver }) => (cutOver?.snapshots ?? 0) > 0)) return {};
+  const { source } = dr.state.view();
+  if (source?.activity === 'waiting' && source.state !== 'following')
+    throw new Fault(`no last snapshot was applied. ${sourceWords(source).summary}`);
+  return { run: { ...run, waiting: 'the last snapshot is being converted' } };
+}
+
+async function sourceStopStep(context: StepContext, { run }: Progress): StepResult {
+  const { clock } = context.dr.deps.env;
+  const hasStopped = ({ cutOver, activity }: SourceView) =>
+    cutOver?.stoppedSince !== undefined &&
+    clock.now() - cutOver.stoppedSince >= STOPPED_MS_MIN &&
+    activity === 'waiting';
+  if (context.request.force) {
+    await pollSource(
+      context,
+      (source) => hasStopped(source) || sourceEndOf(source, clock.now()).writtenAfter !== 'unknown',
+    );
+    return {};
+  }
+  if (await pollSource(context, hasStopped)) return {};
+  const waiting = context.dr.state.view().source?.cutOver?.isBusy
+    ? 'its data is still changing. Stop the writes of its clients, then seal or stop all its nodes'
+    : 'the last snapshot is applied. Seal or stop all nodes of the source now';
+  return { run: { ...run, waiting } };
+}
+
+function pollSource(
+  { dr, signal }: StepContext,
+  condition: (source: SourceView) => boolean,
+): Promise<boolean> {
+  const holds = () => {
+    const { source } = dr.state.view();
+    if (source === undefined) throw badRequest(TEXT.notSecondary);
+    return condition(source);
+  };
+  return pollUntil(dr.deps.env.timers, CATCH_UP_MS_MAX, holds, signal);
 }
 
 /** The commit that opens the new epoch also finishes the run, so no crash can separate the two. */

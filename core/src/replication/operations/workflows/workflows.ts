@@ -25,7 +25,7 @@ import type { WorkflowParts } from './parts.ts';
 import { planOf } from './plan.ts';
 import { readReports } from './reports.ts';
 import type { WorkflowRequest } from './request.ts';
-import { awaitLink, type Progress, pollUntil, STEPS, STEPS_OF } from './steps.ts';
+import { awaitLink, type Progress, pollUntil, STEPS, stepsOf } from './steps.ts';
 
 /** How long the response to a switchover waits for the former primary to reconnect. Clients are served meanwhile. */
 const REJOIN_WAIT_MS_MAX = 3000;
@@ -111,7 +111,7 @@ export class Workflows {
     const context = { dr, peers, readiness, request, signal: dr.state.signal() };
     const { clock } = dr.deps.env;
     const { workflow } = request;
-    const steps = STEPS_OF[workflow];
+    const steps = stepsOf(admitted);
     let progress: Progress = { run: await this.#save(admitted) };
     if (Object.keys(admitted.done).length === 0)
       this.#announce(admitted, 'begun', `${TITLES[workflow]} started on ${nameOf(admitted.self)}.`);
@@ -169,6 +169,7 @@ function runFor(request: WorkflowRequest, plan: Plan, runs: readonly Run[], snap
     self: peerOf(snapshot.self),
     other: otherOf(snapshot),
     orderedBy: request.orderedBy,
+    ofSource: snapshot.view.source && true,
     primaryClusterAddr: request.primaryClusterAddr || before?.primaryClusterAddr,
     attempts: (before?.attempts ?? 0) + (before?.waiting === undefined ? 1 : 0),
     skipped: plan.obstacles.length > 0 ? plan.obstacles : (before?.skipped ?? []),

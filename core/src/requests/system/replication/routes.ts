@@ -16,6 +16,7 @@ import { replicationDrSafetySuspendRoute } from './dr/safety/suspend.ts';
 import { replicationDrSafetyRoute } from './dr/safety.ts';
 import { drSecondaryRoutes } from './dr/secondary.ts';
 import { replicationDrServingClusterRoute, replicationDrServingRoute } from './dr/serving.ts';
+import { sourceRoutes } from './dr/source.ts';
 import { replicationDrSwitchoverRoute } from './dr/switchover.ts';
 import { replicationDrTopologyRoute } from './dr/topology.ts';
 import { eventsRoutes } from './events.ts';
@@ -54,6 +55,7 @@ export const replicationRoutes: readonly Route[] = [
   ...drillRoutes,
   ...backupRoutes,
   ...lostRekeyRoutes,
+  ...sourceRoutes,
   ...performancePrimaryRoutes,
   ...performanceSecondaryRoutes,
   performanceRetainedRoute,

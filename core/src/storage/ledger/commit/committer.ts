@@ -28,6 +28,7 @@ type Waiting = {
   readonly transaction: Transaction;
   /** Opened by this transaction's record. */
   readonly epoch: Epoch | undefined;
+  readonly passesFreeze: boolean;
   readonly resolve: (result: CommitResult) => void;
   readonly reject: (error: unknown) => void;
 };
@@ -47,10 +48,14 @@ export class Committer {
     this.#gathering = machine.membership && new Gathering(machine.env);
   }
 
-  commit(transaction: Transaction, epoch?: Epoch): Promise<CommitResult> {
+  commit(
+    transaction: Transaction,
+    epoch?: Epoch,
+    passesFreeze: boolean = epoch !== undefined,
+  ): Promise<CommitResult> {
     assert(transaction.machine === this.#machine, 'commit: the transaction is of another ledger');
     return new Promise((resolve, reject) => {
-      this.#queue.push({ transaction, epoch, resolve, reject });
+      this.#queue.push({ transaction, epoch, passesFreeze, resolve, reject });
       this.#gathering?.arrived(this.#queue.length);
       if (!this.#draining) void this.#drain();
     });
@@ -129,7 +134,7 @@ export class Committer {
   }
 
   /** Puts one transaction into the draft. Throws before it changes anything there, save for DamagedPage. */
-  *#place({ transaction, epoch }: Waiting, draft: Draft): Steps<CommitResult> {
+  *#place({ transaction, epoch, passesFreeze }: Waiting, draft: Draft): Steps<CommitResult> {
     const machine = this.#machine;
     const writes = [...transaction.writes];
     const own: typeof writes = [];
@@ -145,7 +150,7 @@ export class Committer {
     if (transaction.conflicts()) throw new Conflict('something that was read has changed');
     assertSize(writes);
     if (replicated.length > 0 || epoch !== undefined) {
-      if (this.#frozen !== undefined && epoch === undefined) throw this.#frozen;
+      if (this.#frozen !== undefined && !passesFreeze) throw this.#frozen;
       if (machine.content.repairing) throw new Refusal(503, 'the data of this cluster is being synchronized');
       if (this.#inbox?.lastIndex !== undefined)
         throw new Refusal(503, 'this cluster has yet to apply WAL entries of its primary');

@@ -15,7 +15,8 @@ export type CommittingDeps = Pick<Committing, 'compact'> & {
 export function committing({ machine, upkeep, compact }: CommittingDeps): Committing {
   const committer = new Committer(machine, upkeep.inbox);
   return {
-    commit: (transaction) => committer.commit(Transaction.of(transaction)),
+    commit: (transaction, passesFreeze) =>
+      committer.commit(Transaction.of(transaction), undefined, passesFreeze),
     idleSequence: () => machine.idleSequence(),
     writerAccess: () => writerAccess(machine, committer),
     openEpoch: (epoch, transaction) => committer.commit(Transaction.of(transaction), epoch),

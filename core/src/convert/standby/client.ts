@@ -1,0 +1,187 @@
+/**
+ * The HTTP API of the source.
+ *
+ * Invariant: the credential goes only to a node whose sys/health has named the source's cluster, with the configured TLS trust, and
+ * never over a redirect from https to http.
+ */
+
+import { isObject, messageOf } from '@holdfast/api/values';
+import { type Bytes, concat, textIn } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { jsonIn } from '../../base/json.ts';
+import { HTTP_REPLY_BYTES_MAX, type Outside, type StreamReply } from '../../base/outside.ts';
+import { createScope, orAborted, withDeadline } from '../../base/scope.ts';
+import type { Json } from '../../model/logical/request.ts';
+import {
+  isUnsealed,
+  type NodeSighting,
+  type SourceAccess,
+  type SourceNode,
+} from '../../replication/dr/source/follower.ts';
+import { originOf } from '../../replication/dr/source/settings.ts';
+import { Stopped } from './stopped.ts';
+
+export type ClientDeps = { readonly env: Env; readonly stream: NonNullable<Outside['stream']> };
+
+/** With a body it is a POST. */
+export type Call = { readonly path: string; readonly token?: string; readonly body?: Json };
+
+export type Answer = { readonly status: number; readonly body: Json };
+
+/** A promotion waits this long for a source that does not answer. */
+const HEALTH_MS_MAX = 3000;
+const CALL_MS_MAX = 15_000;
+const REDIRECTS_MAX = 4;
+const BY_RELEVANCE: readonly NodeSighting['kind'][] = [
+  'active',
+  'standby',
+  'sealed',
+  'other-cluster',
+  'unreachable',
+];
+
+export class SourceClient {
+  readonly #deps: ClientDeps;
+  readonly #access: SourceAccess;
+
+  constructor(deps: ClientDeps, access: SourceAccess) {
+    this.#deps = deps;
+    this.#access = access;
+  }
+
+  /** The most relevant answer of all addresses. It waits for no other once the active node has answered. */
+  async sight(signal: Signal): Promise<NodeSighting> {
+    const round = createScope(signal);
+    const visits = this.#access.source.addresses.map(async (address) => {
+      const seen = await this.#health(address, round.signal);
+      if (seen.kind === 'active') void round.end();
+      return seen;
+    });
+    const all = await Promise.all(visits).finally(round.end);
+    if (signal.aborted) throw signal.reason;
+    return all.reduce((best, seen) =>
+      BY_RELEVANCE.indexOf(seen.kind) < BY_RELEVANCE.indexOf(best.kind) ? seen : best,
+    );
+  }
+
+  /** Every acknowledged write is at or below it. Undefined when the node does not tell. */
+  async appliedIndex(node: SourceNode, signal: Signal): Promise<number | undefined> {
+    const answer = await this.call(node, { path: 'sys/leader' }, signal).catch(() => undefined);
+    const index = answer?.body['raft_applied_index'];
+    return typeof index === 'number' ? index : undefined;
+  }
+
+  call(node: SourceNode, call: Call, signal: Signal): Promise<Answer> {
+    return this.#within(CALL_MS_MAX, node.address, signal, async (limited) =>
+      answerOf(await this.open(node, call, limited)),
+    );
+  }
+
+  /** Follows a standby node's redirect to the active one. Abort `signal` to close the connections. Throws Stopped. */
+  async open(node: SourceNode, call: Call, signal: Signal): Promise<StreamReply> {
+    let { address } = node;
+    for (let hop = 0; hop <= REDIRECTS_MAX; hop++) {
+      const reply = await this.#send(address, call, signal);
+      if (reply.status !== 307) return reply;
+      const next = originOf(reply.headers['location'] ?? '');
+      if (next === undefined) throw new Stopped('failed', `${address} redirects to an invalid address`);
+      if (address.startsWith('https:') && !next.startsWith('https:'))
+        throw new Stopped(
+          'failed',
+          `${address} redirects to plain HTTP, over which the credential is not sent`,
+        );
+      ({ address } = mustBeUnsealed(await this.#health(next, signal, node.clusterId)));
+    }
+    throw new Stopped('unreachable', `${address} redirects in a loop, and no active node answers`);
+  }
+
+  async #health(
+    address: string,
+    signal: Signal,
+    expected = this.#access.source.clusterId,
+  ): Promise<NodeSighting> {
+    const { clock } = this.#deps.env;
+    const asked = clock.now();
+    try {
+      // A source with an expired certificate must still stop a promotion. This call has no secret, and all others verify.
+      const { status, body } = await this.#within(HEALTH_MS_MAX, address, signal, async (limited) =>
+        answerOf(await this.#send(address, { path: 'sys/health' }, limited, 'unverified')),
+      );
+      const clusterId = wordOf(body['cluster_id']);
+      if (body['sealed'] === true) return { kind: 'sealed', reason: `${address} is sealed` };
+      if (body['sealed'] !== false || clusterId === '')
+        return {
+          kind: 'unreachable',
+          reason: `${address} answers sys/health with status ${status}, and not as Vault or OpenBao`,
+        };
+      if (expected !== '' && clusterId !== expected)
+        return { kind: 'other-cluster', reason: `${address} belongs to another cluster than the source` };
+      // Its clock has whole seconds, and was read at some moment of the call.
+      const time = Number(body['server_time_utc']) * 1000;
+      return {
+        kind: body['standby'] === true ? 'standby' : 'active',
+        address,
+        clusterId,
+        clusterName: wordOf(body['cluster_name']),
+        version: wordOf(body['version']),
+        clockSkewMs: Math.round(Math.max(0, time - clock.now()) + Math.min(0, time + 1000 - asked)) || 0,
+      };
+    } catch (error) {
+      return { kind: 'unreachable', reason: messageOf(error) };
+    }
+  }
+
+  #send(
+    address: string,
+    { path, token, body }: Call,
+    signal: Signal,
+    trust?: 'unverified',
+  ): Promise<StreamReply> {
+    const { source, credential } = this.#access;
+    const question = {
+      method: body === undefined ? 'GET' : 'POST',
+      url: `${address}/v1/${path}`,
+      headers: { 'x-vault-request': 'true', ...(token !== undefined && { 'x-vault-token': token }) },
+      ...(body !== undefined && { body: JSON.stringify(body) }),
+      tls: {
+        ca: source.caCert || undefined,
+        serverName: source.serverName || undefined,
+        cert: credential?.clientCert || undefined,
+        key: credential?.clientKey || undefined,
+        skipVerify: trust === 'unverified',
+      },
+    } as const;
+    return this.#deps.stream(question, signal).catch(asUnreachable);
+  }
+
+  #within<T>(ms: number, address: string, signal: Signal, work: (signal: Signal) => Promise<T>): Promise<T> {
+    const late = `${address} did not respond within ${ms / 1000} s`;
+    return withDeadline(this.#deps.env.timers, ms, late, (limited) => orAborted(work(limited), signal)).catch(
+      asUnreachable,
+    );
+  }
+}
+
+export function mustBeUnsealed(seen: NodeSighting): SourceNode {
+  if (isUnsealed(seen)) return seen;
+  throw new Stopped(seen.kind === 'sealed' ? 'unreachable' : seen.kind, seen.reason);
+}
+
+function asUnreachable(error: unknown): never {
+  throw error instanceof Stopped ? error : new Stopped('unreachable', messageOf(error));
+}
+
+async function answerOf({ status, body }: StreamReply): Promise<Answer> {
+  let bytes: Bytes = new Uint8Array();
+  for await (const chunk of body) {
+    if (bytes.length + chunk.length > HTTP_REPLY_BYTES_MAX) return { status, body: {} };
+    bytes = concat(bytes, chunk);
+  }
+  const parsed = jsonIn(textIn(bytes) ?? '');
+  return { status, body: isObject(parsed) ? parsed : {} };
+}
+
+/** Another server wrote it, and terminals show it. */
+function wordOf(value: unknown): string {
+  return typeof value === 'string' ? value.slice(0, 128).replace(/\p{C}/gu, '') : '';
+}

@@ -1,0 +1,250 @@
+/**
+ * The two loops of a warm standby. One pulls a snapshot at each interval, and has the mirror convert and apply it. The other sends
+ * heartbeats, renews the credential and, during a cut-over, watches the source's Raft index.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { SourceKeyProgress } from '@holdfast/api/warm-standby';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Signal } from '../../base/env.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { createScope } from '../../base/scope.ts';
+import {
+  type CutOver,
+  type FollowerHost,
+  type FollowerView,
+  isUnsealed,
+  type NodeSighting,
+  type SourceFollower,
+} from '../../replication/dr/source/follower.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { Alarm } from './alarm.ts';
+import { type ClientDeps, mustBeUnsealed } from './client.ts';
+import { Mirror, type MirrorDeps } from './mirror.ts';
+import { SourceSession } from './session.ts';
+import { Stopped } from './stopped.ts';
+
+export type FollowerDeps = ClientDeps & MirrorDeps;
+
+type Status = Pick<FollowerView, 'state' | 'error' | 'activity' | 'serves' | 'heard'>;
+
+const HEARTBEAT_MS = 2000;
+/** Bounds the time in which a last write could go unnoticed. */
+const CUT_OVER_HEARTBEAT_MS = 50;
+/** A cut-over that no request continues for this long was given up. */
+const CUT_OVER_MS_MAX = 15 * 60_000;
+/** Between two downloads, whatever asks for them. */
+const PAUSE_MS_MIN = 250;
+/** After a failure that may pass by itself. It doubles up to the interval. */
+const RETRY_MS_MIN = 1000;
+/** A key holder who comes before the first download has ended waits this long. */
+const KEY_WAIT_MS_MAX = 15_000;
+
+export class Follower implements SourceFollower {
+  readonly #deps: FollowerDeps;
+  readonly #host: FollowerHost;
+  readonly #mirror: Mirror;
+  readonly #pulls: Alarm;
+  readonly #heartbeats: Alarm;
+  #session: SourceSession;
+  #status: Status = { state: 'starting', activity: 'waiting' };
+  #cutOver: (CutOver & { readonly since: number; readonly until: number }) | undefined;
+  /** New keys or exclusions may let the snapshot at hand pass, even if the source is lost by now. */
+  #isRetryDue = false;
+  #isJustFilled = false;
+  /** The session's count of writes before the last download, and before the one before. */
+  #ownWrites: readonly [number, number] = [0, 0];
+
+  constructor(deps: FollowerDeps, host: FollowerHost) {
+    this.#deps = deps;
+    this.#host = host;
+    this.#mirror = new Mirror(deps, host);
+    this.#pulls = new Alarm(deps.env.timers);
+    this.#heartbeats = new Alarm(deps.env.timers);
+    this.#session = new SourceSession(deps, host.access());
+  }
+
+  view(): FollowerView {
+    return {
+      ...this.#status,
+      ...this.#mirror.view(),
+      credential: this.#session.life,
+      cutOver: this.#cutOver,
+    };
+  }
+
+  async watch(signal: Signal): Promise<void> {
+    for (;;) {
+      const session = this.#session;
+      const seen = await this.sight(signal);
+      if (this.#cutOver !== undefined) await this.#watchIndex(seen, signal);
+      if (isUnsealed(seen)) await session.renew(seen, signal);
+      await this.#heartbeats.sleep(this.#cutOver ? CUT_OVER_HEARTBEAT_MS : HEARTBEAT_MS, signal);
+    }
+  }
+
+  fill(stage: () => Promise<Ledger>, rootKey: Bytes, signal: Signal): Promise<Ledger> {
+    return this.#pullUntil(signal, async () => {
+      const staged = await stage();
+      await this.#mirror.fill(staged, rootKey, signal);
+      this.#isJustFilled = true;
+      return staged;
+    });
+  }
+
+  async follow(signal: Signal): Promise<void> {
+    for (;;) {
+      const changes = this.#isJustFilled
+        ? 0
+        : await this.#pullUntil(signal, () => this.#mirror.apply(signal));
+      this.#isJustFilled = false;
+      const { requested = 0 } = this.#host.applied() ?? {};
+      const { intervalMs } = this.#host.access().source;
+      this.#update({ state: 'following', error: undefined });
+      this.#countForCutOver(requested, changes);
+      await this.#pause(Math.min(intervalMs, requested + intervalMs - this.#deps.env.clock.now()), signal);
+    }
+  }
+
+  failed(error: unknown): void {
+    const {
+      state,
+      message,
+      cause = message,
+    } = error instanceof Stopped
+      ? error
+      : new Stopped('failed', 'a snapshot could not be read or applied', error);
+    if (state === 'failed' || state !== this.#status.state) {
+      const log = this.#deps.env.log.named('replication');
+      log.write('warn', 'the warm standby cannot update its data; retrying', {
+        state,
+        error: messageOf(cause),
+      });
+    }
+    this.#update({ state, error: message });
+  }
+
+  reconfigured(): void {
+    this.#session = new SourceSession(this.#deps, this.#host.access());
+    this.#retry();
+  }
+
+  async sight(signal: Signal): Promise<NodeSighting> {
+    const { clock } = this.#deps.env;
+    const seen = await this.#session.client.sight(signal);
+    // The state follows at once, and not only at the next interval.
+    if (this.#status.serves === !isUnsealed(seen)) this.#pulls.ring();
+    this.#update({ serves: isUnsealed(seen) });
+    if (isUnsealed(seen))
+      this.#update({ heard: { node: seen, time: clock.now(), monotonic: clock.monotonic() } });
+    return seen;
+  }
+
+  async submitKey(share: Bytes | undefined, signal: Signal): Promise<SourceKeyProgress> {
+    for (let waited = 0; this.#status.state === 'starting'; waited += PAUSE_MS_MIN) {
+      if (waited >= KEY_WAIT_MS_MAX)
+        throw new Refusal(503, 'a snapshot of the source is still being read: try again');
+      await this.#deps.env.timers.sleep(PAUSE_MS_MIN, signal);
+    }
+    const progress = await this.#mirror.submitKey(share);
+    if (progress.complete) {
+      this.#host.event('source-keys', 'info', "Key holders have opened the source's snapshot.");
+      this.#retry();
+    }
+    return progress;
+  }
+
+  cutOver(): void {
+    const now = this.#deps.env.clock.now();
+    if (this.#cutOver === undefined || this.#cutOver.snapshots === 0) this.#pulls.ring();
+    const begun = { since: now, snapshots: 0, isBusy: false, last: undefined, stoppedSince: undefined };
+    this.#cutOver = { ...(this.#cutOver ?? begun), until: now + CUT_OVER_MS_MAX };
+    this.#heartbeats.ring();
+  }
+
+  close(): Promise<void> {
+    return this.#mirror.close();
+  }
+
+  /** Pulls and converts until `use` has succeeded with a snapshot. */
+  async #pullUntil<T>(signal: Signal, use: () => Promise<T>): Promise<T> {
+    for (let retryMs = RETRY_MS_MIN; ; retryMs *= 2) {
+      try {
+        await this.#host.settle(signal);
+        const isRetry = this.#isRetryDue && this.#mirror.hasUnapplied();
+        this.#isRetryDue = false;
+        if (isRetry) this.#pulls.ring();
+        else await this.#download(signal);
+        this.#update({ activity: 'converting' });
+        await this.#mirror.convert(signal);
+        this.#update({ activity: 'applying' });
+        return await use();
+      } catch (error) {
+        if (signal.aborted) throw signal.reason;
+        // An operator has answered this failure meanwhile.
+        if (!this.#isRetryDue) this.failed(error);
+      } finally {
+        this.#update({ activity: 'waiting' });
+      }
+      const { intervalMs } = this.#host.access().source;
+      const mayPass = this.#status.state === 'unreachable' || this.#status.state === 'failed';
+      await this.#pause(mayPass ? Math.min(retryMs, intervalMs) : intervalMs, signal);
+    }
+  }
+
+  async #download(signal: Signal): Promise<void> {
+    const session = this.#session;
+    const node = mustBeUnsealed(await this.sight(signal));
+    const connection = createScope(signal);
+    this.#update({ activity: 'downloading' });
+    this.#ownWrites = [session.writes, this.#ownWrites[0]];
+    try {
+      await this.#mirror.receive(await session.download(node, connection.signal), signal);
+    } finally {
+      await connection.end();
+    }
+  }
+
+  async #pause(ms: number, signal: Signal): Promise<void> {
+    await this.#deps.env.timers.sleep(PAUSE_MS_MIN, signal);
+    await this.#pulls.sleep(Math.max(0, ms - PAUSE_MS_MIN), signal);
+  }
+
+  #retry(): void {
+    if (this.#status.state !== 'following') this.#update({ state: 'starting', error: undefined });
+    this.#isRetryDue = true;
+    this.#pulls.ring();
+  }
+
+  async #watchIndex(seen: NodeSighting, signal: Signal): Promise<void> {
+    const time = this.#deps.env.clock.now();
+    const index = isUnsealed(seen) ? await this.#session.client.appliedIndex(seen, signal) : undefined;
+    const before = this.#cutOver;
+    if (before === undefined || time > before.until) {
+      this.#cutOver = undefined;
+      return;
+    }
+    // A standby node may be behind what the active one has reported.
+    const last =
+      index === undefined ? before.last : { index: Math.max(index, before.last?.index ?? 0), time };
+    this.#cutOver = {
+      ...before,
+      last,
+      stoppedSince: isUnsealed(seen) ? undefined : (before.stoppedSince ?? time),
+    };
+    const { state, activity } = this.#status;
+    const hasMoved = (index ?? 0) > (this.#host.applied()?.raftIndex ?? 0);
+    if (state === 'following' && activity === 'waiting' && (hasMoved || before.isBusy)) this.#pulls.ring();
+  }
+
+  #countForCutOver(requested: number, changes: number): void {
+    const before = this.#cutOver;
+    if (before === undefined || requested < before.since) return;
+    const mayBeOwn = this.#session.writes !== this.#ownWrites[1];
+    const isBusy = before.snapshots > 0 && changes > 0 && (before.isBusy || !mayBeOwn);
+    this.#cutOver = { ...before, snapshots: before.snapshots + 1, isBusy };
+  }
+
+  #update(change: Partial<Status>): void {
+    this.#status = { ...this.#status, ...change };
+  }
+}

@@ -1,0 +1,35 @@
+/** What the node hands to DR replication for a warm standby. */
+import { createScope } from '../../base/scope.ts';
+import { isUnsealed, type SourceReader } from '../../replication/dr/source/follower.ts';
+import { Follower, type FollowerDeps } from './follower.ts';
+import { SourceSession } from './session.ts';
+import { Stopped } from './stopped.ts';
+
+const NOT_A_SOURCE =
+  'it sends no Raft snapshot of Vault or OpenBao. To follow a Holdfast cluster, use secondary/enable';
+
+export function createSourceReader(deps: FollowerDeps): SourceReader {
+  return {
+    createFollower: (host) => new Follower(deps, host),
+    async probe(access, signal) {
+      const session = new SourceSession(deps, access);
+      const seen = await session.client.sight(signal);
+      if (!isUnsealed(seen)) return { seen };
+      const connection = createScope(signal);
+      try {
+        const { bytes } = await session.download(seen, connection.signal);
+        // This reads only the beginning.
+        const archive = await deps.edge
+          .unpack(bytes)
+          .foreign?.()
+          .catch(() => undefined);
+        return archive?.kind === 'raft' ? { seen } : { seen, problem: NOT_A_SOURCE };
+      } catch (error) {
+        if (error instanceof Stopped) return { seen, problem: error.message };
+        throw error;
+      } finally {
+        await connection.end();
+      }
+    },
+  };
+}

@@ -1,0 +1,342 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { type Bytes, toHex } from '../../base/bytes.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { createRootToken } from '../../model/tokens/create.ts';
+import { graceAt } from '../../model/tokens/grace.ts';
+import { ROLE_KEY } from '../../replication/dr/rows.ts';
+import { SOURCE_PREFIX } from '../../replication/dr/source/rows.ts';
+import { formatOfEntry } from '../../storage/barrier/json-entry.ts';
+import { TestKeyService } from '../../storage/seal/testing/key-service.ts';
+import { SealedSites } from '../../testing/sealed-sites.ts';
+import { type Answer, DR } from '../../testing/sites.ts';
+import { TestVault } from '../source/testing/vault.ts';
+import { FIRST, SECOND, SourceCluster } from './testing/source-cluster.ts';
+
+const OPERATOR = 'hvs.the-operation-token';
+
+/** A cluster with an auto seal and a secret of its own, and a source with `kv/app`. */
+async function apart(t: TestContext, sourceSeal: 'shamir' | 'auto' = 'shamir') {
+  const sites = new SealedSites();
+  const { env } = sites;
+  const service = new TestKeyService(env);
+  const source = new SourceCluster(env, sourceSeal === 'auto' ? service.wrapper() : undefined);
+  source.kv.put('app', { value: 'one' });
+  sites.outside = { ...sites.outside, stream: source.stream };
+  sites.backupEdge = source.edge;
+  const site = await sites.site('b', 'auto', service);
+  t.after(() => sites.settle(site.vault.close()));
+  await site.write('sys/mounts/former', { type: 'kv' });
+  await site.write('former/app', { value: 'own' });
+  const post = (path: string, body: Json, token?: string) =>
+    sites.settle(site.send('update', `${DR}/${path}`, body, token));
+  const operate = async (path: string, body: Json = {}) => {
+    await site.vault.core.replication.storeOperationToken(OPERATOR);
+    return post(path, body, OPERATOR);
+  };
+  const stored = (prefix: string) => site.vault.core.barrier.read((tx) => tx.scan(prefix, 2000));
+  return {
+    sites,
+    site,
+    source,
+    env,
+    operate,
+    stored,
+    enable: (fields: Json = {}) =>
+      post('source/enable', { addresses: [FIRST], token: 'reader', interval: '2s', ...fields }),
+    reaches: (state: string) => sites.until(state, async () => (await site.status('source.state')) === state),
+    /** Until a snapshot that has all writes so far is applied. */
+    async pulls() {
+      const now = env.clock.now();
+      await sites.until(
+        'a pull',
+        async () => Date.parse(String(await site.status('source.snapshot.requested'))) > now,
+      );
+    },
+    async submit(shares: readonly Bytes[] = source.vault.shares.slice(0, 2)) {
+      let answer: Answer | undefined;
+      for (const share of shares) answer = await post('source/key', { key: toHex(share) }, '');
+      return answer ?? assert.fail();
+    },
+    isQuorum: (shares: readonly Bytes[]) => site.vault.core.seal.isQuorum(shares.slice(1)),
+    /** The source is lost, and the standby takes over. Gives `kv/app`. */
+    async failOver() {
+      source.nodes.clear();
+      const answer = await operate('failover');
+      assert.equal(answer.at('data.state'), 'done', answer.text('errors'));
+      const { barrier } = site.vault.core;
+      site.keys.root = await barrier.transact((tx) => createRootToken(tx, { env, cipher: barrier.cipher }));
+      return (await site.read('kv/app')).at('data.value');
+    },
+  };
+}
+
+async function following(t: TestContext, fields: Json = {}) {
+  const world = await apart(t);
+  assert.equal((await world.enable(fields)).status, 200);
+  await world.submit();
+  await world.reaches('following');
+  return world;
+}
+
+function refused(answer: Answer, text: RegExp, status = 400): void {
+  assert.match(answer.text('errors'), text);
+  assert.equal(answer.status, status);
+}
+
+test('an enable with bad settings, a refused credential or no source changes nothing', async (t) => {
+  const { site, enable } = await apart(t);
+  refused(await enable({ addresses: ['https://user:secret@one.test'] }), /must be 1 to 16 URLs/);
+  refused(await enable({ interval: 0 }), /between 1s and 24h/);
+  refused(await enable({ role_id: 'role' }), /either "token"/);
+  refused(await enable({ token: 'wrong' }), /denies the credential/);
+  refused(await enable({ addresses: [SECOND] }), /not responding/);
+  assert.equal((await site.read('former/app')).at('data.value'), 'own');
+});
+
+test('the former data stays until a conversion has succeeded', async (t) => {
+  const { sites, site, source, env, enable, reaches, submit, operate, stored } = await apart(t);
+  source.data.mount('consul/', 'consul');
+  assert.match((await enable()).text('warnings'), /NOT kept.*former\/.*cannot fence/);
+  refused(await submit(new TestVault(env).shares.slice(1)), /invalid key/);
+  assert.deepEqual(await site.status('source.keys_needed'), { shares: 3, threshold: 2, progress: 0 });
+  assert.equal((await submit()).at('data.complete'), true);
+  await sites.reopen(site);
+  await reaches('blocked');
+  assert.deepEqual((await site.read(`${DR}/source`)).rows('data.blockers', 'path'), ['consul/']);
+  refused(await operate('secondary/promote', { force: true }), /no usable data/, 503);
+  await sites.settle(site.write(`${DR}/secondary/disable`));
+  assert.equal((await site.read('former/app')).at('data.value'), 'own');
+  assert.deepEqual([await stored('own/core/source/'), source.scratches], [[], 0]);
+});
+
+test('a standby reports as a DR secondary, and becomes an ordinary primary', async (t) => {
+  const { sites, site, source, env, pulls, operate, stored, isQuorum, failOver } = await following(t);
+  source.kv.put('app', { value: 'two' });
+  await pulls();
+  assert.equal(await isQuorum(source.vault.shares), true);
+  assert.equal(
+    formatOfEntry((await site.vault.core.barrier.read((tx) => tx.get(ROLE_KEY))) ?? assert.fail()),
+    4,
+  );
+  assert.equal((await site.read('sys/health')).status, 472);
+  refused(await site.read('kv/app'), /path disabled/);
+  const fields =
+    'role connection_state lag_records primary_announced_index if_promoted.possible verdict.can_take_over';
+  assert.deepEqual(await Promise.all(fields.split(' ').map((field) => site.status(field))), [
+    'secondary',
+    'ready',
+    null,
+    null,
+    'force',
+    true,
+  ]);
+  assert.deepEqual((await site.read(`${DR}/topology`)).rows('data.clusters', 'state', 'connected'), [
+    'serving ',
+    'standby true',
+  ]);
+  assert.equal((await operate('doctor')).at('data.verdict'), 'go');
+  for (const path of ['failback', 'follow', 'secondary/update-primary', 'secondary/generate-public-key'])
+    refused(await operate(path), /cannot fence .* fail back/);
+
+  source.nodes.clear();
+  const requested = Date.parse(String(await site.status('source.snapshot.requested')));
+  await env.clock.advance(40_000);
+  await sites.reopen(site);
+  assert.equal(await site.status('lag_seconds'), (env.clock.now() - requested) / 1000);
+  assert.equal((await sites.checks(site, 'lag'))[0]?.state, 'warn');
+  assert.match((await site.read(`${DR}/events`)).rows('data.events', 'kind').join(), /primary-silent/);
+  refused(await operate('switchover'), /run "failover"/);
+  assert.equal(await failOver(), 'two');
+  assert.equal(await site.status('last_promotion.source.written_after'), 'unknown');
+  assert.equal((await site.vault.core.barrier.read((tx) => graceAt(tx, env.clock.now())))?.from, requested);
+  assert.deepEqual(
+    [await stored('own/core/source/'), await stored(SOURCE_PREFIX), source.scratches],
+    [[], [], 0],
+  );
+  await sites.enable(site, await sites.site('c', 'auto'));
+});
+
+test('only force promotes beside a source that serves, even if it refuses the credential', async (t) => {
+  const { source, reaches, operate } = await following(t);
+  source.token.id = 'another';
+  await reaches('denied');
+  source.nodes.set(FIRST, 'sealed');
+  await reaches('unreachable');
+  source.nodes.set(FIRST, 'standby');
+  for (const path of ['secondary/promote', 'failover', 'secondary/disable'])
+    refused(await operate(path), /source still serves/);
+  assert.match(
+    (await operate('secondary/promote', { force: true })).text('warnings'),
+    /cannot fence the source/,
+  );
+  assert.equal(source.scratches, 0);
+});
+
+test('the credential follows a redirect to the active node, but not to plain HTTP or another cluster', async (t) => {
+  const { source, pulls, reaches, operate } = await following(t);
+  source.nodes.set(FIRST, 'standby').set(SECOND, 'active');
+  await pulls();
+  source.authenticated.length = 0;
+  source.nodes.set(SECOND, 'stranger');
+  await reaches('other-cluster');
+  refused(await operate('source', { addresses: [SECOND] }), /need the credential/);
+  refused(await operate('source', { addresses: [SECOND], token: 'reader' }), /another cluster/);
+  source.nodes.set(SECOND, 'sealed').set('http://three.test', 'active');
+  await reaches('failed');
+  assert.deepEqual(
+    source.authenticated.filter((url) => !url.startsWith(FIRST)),
+    [],
+  );
+});
+
+test('it follows a rotation and a restore of the source, across its own restart', async (t) => {
+  const { sites, site, source, pulls, failOver } = await following(t);
+  const [older, index] = [new Map(source.vault.raw), source.vault.index];
+  source.vault.rotate();
+  source.kv.put('app', { value: 'two' });
+  source.kv.put('later', { value: 'two' });
+  await pulls();
+  source.vault.raw.clear();
+  for (const [key, value] of older) source.vault.raw.set(key, value);
+  source.vault.index = index;
+  await sites.reopen(site);
+  await pulls();
+  assert.match((await site.read(`${DR}/events`)).rows('data.events', 'kind').join(), /source-rewound/);
+  assert.equal(await failOver(), 'one');
+  assert.equal((await site.read('kv/later')).status, 404);
+});
+
+test('after a rekey the old shares stay valid until the holders give the new ones', async (t) => {
+  const { site, source, reaches, submit, isQuorum, failOver } = await following(t);
+  const old = source.vault.shares;
+  refused(await submit(), /needs no key shares/);
+  source.vault.rekey();
+  source.kv.put('app', { value: 'two' });
+  await reaches('needs-keys');
+  assert.match(
+    String(await site.status('verdict.summary')),
+    /take over: yes.*before the rekey are valid here/,
+  );
+  refused(await submit(old.slice(1)), /invalid key/);
+  assert.deepEqual([await isQuorum(old), await isQuorum(source.vault.shares)], [true, false]);
+  source.nodes.clear();
+  await submit();
+  await reaches('unreachable');
+  assert.deepEqual([await isQuorum(old), await isQuorum(source.vault.shares)], [false, true]);
+  assert.equal(await failOver(), 'two');
+});
+
+test("another cluster with the source's public IDs does not pass as a rekey", async (t) => {
+  const { source, env, reaches, submit, failOver } = await following(t);
+  const salt = source.vault.raw.get('sys/token/salt');
+  source.vault = new TestVault(env);
+  await reaches('other-cluster');
+  source.vault.raw.set('sys/token/salt', salt);
+  await reaches('needs-keys');
+  refused(await submit(), /another cluster/);
+  assert.equal(await failOver(), 'one');
+});
+
+test('an auto seal needs no holders, and a new recovery key follows', async (t) => {
+  const { sites, site, source, enable, pulls, isQuorum } = await apart(t, 'auto');
+  await enable();
+  await pulls();
+  const old = source.vault.shares;
+  assert.equal(await isQuorum(old), true);
+  source.vault.rekey();
+  await pulls();
+  await sites.reopen(site);
+  await pulls();
+  assert.deepEqual([await isQuorum(old), await isQuorum(source.vault.shares)], [false, true]);
+  assert.ok(site.vault.core.barrier.ledger.features().includes('adopted-recovery-keys'));
+});
+
+test('a blocker stops the updates until it is excluded, and the status does not name it', async (t) => {
+  const { site, source, env, reaches, operate, failOver } = await following(t);
+  source.data.mount('consul/', 'consul');
+  source.kv.put('app', { value: 'two' });
+  await reaches('blocked');
+  await env.clock.advance(6000);
+  const status = await site.read(`${DR}/status`);
+  assert.ok(Number(status.at('data.lag_seconds')) > 6);
+  assert.equal(status.at('data.connection_state'), 'transient_failure');
+  assert.doesNotMatch(JSON.stringify(status.json), /consul/);
+  await operate('source', { exclude: ['consul/'] });
+  await reaches('following');
+  assert.equal(await failOver(), 'two');
+});
+
+test('a token is renewed between snapshots, a fixed one is warned of, and AppRole logs in again', async (t) => {
+  const { sites, site, source, env, operate, pulls } = await following(t);
+  const check = async () =>
+    (await sites.checks(site, 'link')).find(({ subject }) => subject === 'credential');
+  source.token.ttl = 9;
+  await operate('source', { interval: '1h' });
+  await env.clock.advance(20_000);
+  assert.equal((await check())?.state, 'go');
+  source.token.renewable = false;
+  await env.clock.advance(6000);
+  assert.match(`${(await check())?.state} ${(await check())?.reason}`, /^warn .*cannot be renewed/);
+  const changed = await operate('source', { role_id: 'role', secret_id: 'hidden', interval: '1s' });
+  assert.doesNotMatch(JSON.stringify(changed.json), /hidden/);
+  await pulls();
+  source.token.id = 'forgotten';
+  await pulls();
+  assert.equal(source.token.id, 'forgotten+');
+});
+
+for (const [marker, value, secrets] of [
+  ['pages/', 'one', 1],
+  ['complete', 'two', 1101],
+] as const) {
+  test(`a promotion serves one whole snapshot after a crash at the journal's ${marker}`, async (t) => {
+    const { sites, site, source, pulls, failOver, stored } = await following(t);
+    let image: typeof site.volume | undefined;
+    site.vault.core.barrier.ledger.onChange((keys) => {
+      if (keys.some((key) => key.startsWith(SOURCE_PREFIX + marker))) image ??= site.volume.crashed();
+    });
+    source.kv.put('app', { value: 'two' });
+    for (let n = 0; n < 1100; n++) source.kv.put(`more-${n}`, { n });
+    await pulls();
+    // As in the copy of a drill, no follower settles the journal.
+    sites.backupEdge = undefined;
+    await sites.settle(site.restart(image));
+    await sites.untilServing(site);
+    assert.notDeepEqual(await stored(`${SOURCE_PREFIX}pages/`), []);
+    assert.equal(await failOver(), value);
+    assert.equal((await site.send('list', 'kv/')).at('data.keys.length'), secrets);
+    assert.deepEqual(await stored(SOURCE_PREFIX), []);
+  });
+}
+
+const ACTIVITIES: Record<string, (source: SourceCluster) => void> = {
+  no: () => undefined,
+  yes: ({ kv, vault }) => kv.put('counter', { value: vault.index }),
+  unknown: ({ vault }) => vault.put('core/lock', 'housekeeping'),
+};
+
+for (const [verdict, activity] of Object.entries(ACTIVITIES)) {
+  test(`a switchover waits for the source to stop, and tells of later writes: ${verdict}`, async (t) => {
+    const { site, source, env, operate, stored } = await following(t, { interval: '1h' });
+    source.kv.put('last', { value: 'two' });
+    assert.equal((await operate('switchover')).at('data.state'), 'waiting');
+    source.kv.put('late', { value: 'three' });
+    source.beforeRequest = () => activity(source);
+    await env.clock.advance(1125);
+    source.nodes.set(FIRST, 'sealed');
+    assert.equal((await operate('switchover')).at('data.source.written_after'), verdict);
+    assert.equal(await site.status('mode'), 'primary');
+    assert.match((await stored(`shared/${source.kv.prefix}`)).join(), /last.*late/);
+  });
+}
+
+test('a forced switchover takes its last snapshot, and does not wait', async (t) => {
+  const { source, operate, stored } = await following(t, { interval: '1h' });
+  source.kv.put('last', { value: 'two' });
+  assert.match(
+    (await operate('switchover', { force: true })).text('data.missing.summary'),
+    /Nothing was written.*still serves/,
+  );
+  assert.match((await stored(`shared/${source.kv.prefix}`)).join(), /last/);
+});

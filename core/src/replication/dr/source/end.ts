@@ -1,0 +1,57 @@
+/**
+ * Whether the source was written to after the last snapshot. Pure.
+ *
+ * A Raft index that stands still excludes writes. One that has moved does not show a client's write, because elections and the
+ * source's housekeeping move it too. Those change no converted data, so only that tells the two apart.
+ */
+import { assert } from '../../../base/assert.ts';
+import { durationText, utc } from '../../skeleton/words.ts';
+import type { CutOver, SourceView } from './follower.ts';
+import type { AppliedSnapshot, SourceEnd } from './rows.ts';
+
+/** A source that was out of sight for longer may have been cut off, and not stopped. */
+const UNSEEN_MS_MAX = 2000;
+/** Clients that were writing a moment ago count as stopped after this long without a write. */
+const QUIET_MS_MIN = 1000;
+
+export function sourceEndOf(
+  { applied, cutOver }: Pick<SourceView, 'applied' | 'cutOver'>,
+  now: number,
+): SourceEnd {
+  assert(applied !== undefined, 'a warm standby has a snapshot');
+  const { requested, raftIndex } = applied;
+  const [writtenAfter, text] = judge(applied, cutOver, now);
+  const summary = `The data is that of the snapshot of ${utc(requested)}, at Raft index ${raftIndex}. ${text}`;
+  return { requested, raftIndex, writtenAfter, summary };
+}
+
+function judge(
+  { requested, raftIndex }: AppliedSnapshot,
+  cutOver: CutOver | undefined,
+  now: number,
+): readonly [SourceEnd['writtenAfter'], string] {
+  const unknown = 'Whether the source was written to after it is unknown';
+  if (cutOver?.last === undefined || cutOver.last.time < requested)
+    return ['unknown', `${unknown}. Later writes, revocations and rotations are missing.`];
+  const { last, isBusy, stoppedSince } = cutOver;
+  if (last.index > raftIndex) {
+    const moved = `its Raft index reached ${last.index}`;
+    return isBusy
+      ? [
+          'yes',
+          `The source was written to after it: its data was still changing, and ${moved}. Those writes are missing.`,
+        ]
+      : ['unknown', `${unknown}: ${moved}, which its own housekeeping may have caused.`];
+  }
+  const unseenMs = (stoppedSince ?? now) - last.time;
+  if (unseenMs > UNSEEN_MS_MAX || (isBusy && last.time - requested < QUIET_MS_MIN))
+    return ['unknown', `${unknown}: its Raft index was last read at ${utc(last.time)}.`];
+  const until =
+    stoppedSince === undefined
+      ? 'the promotion. It still serves, and later writes do not arrive here'
+      : 'it was found stopped';
+  return [
+    'no',
+    `Nothing was written after it: the source's Raft index was unchanged ${durationText(unseenMs)} before ${until}.`,
+  ];
+}

@@ -1,0 +1,18 @@
+/** The messages of a warm standby that clients see. */
+
+export const SOURCE_TEXT = {
+  oneWay:
+    'this cluster is the warm standby of a Vault or OpenBao cluster: it cannot fence that source, fail back to it or follow another primary. Change its settings at sys/replication/dr/source',
+  noSource: 'this cluster is not the warm standby of a Vault or OpenBao cluster',
+  isolated: 'this server is an isolated copy: it reaches no source',
+  serves: (address: string) =>
+    `the source still serves: its node ${address} is unsealed. A warm standby cannot fence it, so both would accept writes, and revoke each other's credentials (split brain). Seal or stop every node of the source, or run "switchover" for a planned cut-over`,
+  orForce: 'The "force" argument overrides this',
+  unusable: (problem: string) => `no snapshot can be pulled from the source: ${problem}`,
+  enabled:
+    'This cluster is becoming a warm standby, and serves no clients until it is promoted. After the first conversion it has the data, tokens and key shares of the source instead of its own. Submit the shares of a source with a Shamir seal to sys/replication/dr/source/key.',
+  limits: 'A warm standby cannot fence its source or fail back to it.',
+  plainHttp: 'An address of the source is plain HTTP: the credential can be intercepted.',
+  keepStopped:
+    'This cluster cannot fence the source or fail back to it. Keep every node of the source stopped: it would accept writes, and revoke credentials that are in use.',
+} as const;

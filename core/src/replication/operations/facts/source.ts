@@ -1,0 +1,114 @@
+/** The state of a warm standby in words, and as the API shows it. Only `sourceDetails` names paths. Pure. */
+import type { ConversionFinding } from '@holdfast/api/conversion-report';
+import type { SourceDetails, SourceFinding, SourcePromotion, SourceStatus } from '@holdfast/api/warm-standby';
+import { rfc3339 } from '../../../base/time.ts';
+import type { SourceAccess, SourceView } from '../../dr/source/follower.ts';
+import type { SourceEnd } from '../../dr/source/rows.ts';
+import { durationText, timeOrNull } from '../../skeleton/words.ts';
+import { counted } from './words.ts';
+
+const SETTINGS = 'sys/replication/dr/source';
+
+type Words = Pick<SourceStatus, 'summary' | 'remedy'>;
+
+export function sourceWords(source: SourceView): Words {
+  const { state, error, applied, settings } = source;
+  const stopped = (why: string | undefined, remedy: string) => ({
+    summary: `${applied === undefined ? 'The initial sync waits' : 'Updates have stopped'}: ${why}.`,
+    remedy,
+  });
+  switch (state) {
+    case 'starting':
+      return { summary: 'This node is pulling and converting a snapshot of the source.', remedy: '' };
+    case 'following':
+      return {
+        summary: `This cluster pulls a snapshot of the source every ${durationText(settings.intervalMs)}.`,
+        remedy: '',
+      };
+    case 'needs-keys':
+      return stopped(whyKeysAreNeeded(source), `Have the key holders submit them to ${SETTINGS}/key.`);
+    case 'blocked':
+      return stopped(
+        `${counted(blockersOf(source), 'path')} of the source cannot be converted`,
+        `Read ${SETTINGS} for the paths. Remove them from the source, or add them to "exclude".`,
+      );
+    case 'denied':
+      return stopped(error, `Write a credential that may read sys/storage/raft/snapshot to ${SETTINGS}.`);
+    case 'unreachable':
+      return stopped(
+        error,
+        `Unseal the source, or repair the route to it.${applied ? ' If it is lost, run "holdfast operator dr failover".' : ''}`,
+      );
+    case 'other-cluster':
+      return stopped(error, `Write the addresses of the source to ${SETTINGS}.`);
+    case 'failed':
+      return stopped(error, 'It is retried. The server log has the details.');
+  }
+}
+
+export function sourceStatus(source: SourceView): SourceStatus {
+  const { settings, applied, keysNeeded: keys } = source;
+  return {
+    state: source.state,
+    ...sourceWords(source),
+    activity: source.activity,
+    addresses: settings.addresses,
+    cluster_name: settings.clusterName,
+    cluster_id: settings.clusterId,
+    version: source.heard?.node.version || null,
+    serves: source.serves === true,
+    interval_seconds: settings.intervalMs / 1000,
+    snapshot: applied
+      ? {
+          requested: rfc3339(applied.requested),
+          raft_index: applied.raftIndex,
+          bytes: applied.bytes,
+          duration_ms: applied.durationMs,
+        }
+      : null,
+    keys_needed: keys ? { shares: keys.shares, threshold: keys.threshold, progress: keys.progress } : null,
+    credential_expires: timeOrNull(source.credential?.expires),
+    blockers: blockersOf(source),
+  };
+}
+
+export function sourceDetails({ source, credential }: SourceAccess, view: SourceView): SourceDetails {
+  const path = view.keysNeeded?.namespace;
+  const sealed = path ? [{ path, text: 'the namespace is sealed, and needs its own key shares' }] : [];
+  return {
+    addresses: source.addresses,
+    auth: credential?.login.kind ?? 'none',
+    interval: source.intervalMs / 1000,
+    exclude: source.exclude,
+    ca_cert: source.caCert,
+    tls_server_name: source.serverName,
+    blockers: [...sealed, ...byPath(view.report?.blockers)],
+    notes: byPath(view.report?.notes),
+    status: sourceStatus(view),
+  };
+}
+
+export function sourcePromotion({ requested, raftIndex, writtenAfter, summary }: SourceEnd): SourcePromotion {
+  return {
+    snapshot_requested: rfc3339(requested),
+    raft_index: raftIndex,
+    written_after: writtenAfter,
+    summary,
+  };
+}
+
+function whyKeysAreNeeded({ keysNeeded, applied }: SourceView): string {
+  const quorum = `${keysNeeded?.threshold} of its ${keysNeeded?.shares}`;
+  if (keysNeeded?.namespace)
+    return `a sealed namespace of the source, which ${SETTINGS} names, needs ${quorum} key shares`;
+  if (applied === undefined) return `the source's snapshot needs ${quorum} key shares`;
+  return `the source was rekeyed, and its snapshots need ${quorum} new key shares. Until then the shares from before the rekey are valid here, so keep them`;
+}
+
+function blockersOf({ report }: SourceView): number {
+  return report?.blockers.reduce((sum, { count }) => sum + count, report.omitted.blockers) ?? 0;
+}
+
+function byPath(findings: readonly ConversionFinding[] = []): readonly SourceFinding[] {
+  return findings.flatMap(({ paths, text }) => paths.map((path) => ({ path, text })));
+}

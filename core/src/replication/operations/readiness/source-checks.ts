@@ -1,0 +1,57 @@
+/** The checks of a warm standby's data and link. Stopped updates only warn: the last snapshot stays promotable. Pure. */
+import type { Check } from '@holdfast/api/failover';
+import type { CredentialLife, SourceView } from '../../dr/source/follower.ts';
+import { durationText, utc } from '../../skeleton/words.ts';
+import { sourceWords } from '../facts/source.ts';
+import { go, stop, warn } from './check.ts';
+
+/** Beyond two intervals, as in the alert rule. */
+const LAG_MS_MAX = 30_000;
+const CREDENTIAL_MS_MIN = 7 * 86_400_000;
+
+export function sourceChecks(source: SourceView, now: number): readonly Check[] {
+  const { state, credential } = source;
+  const { summary, remedy } = sourceWords(source);
+  return [
+    state === 'following' ? go('link', '', summary) : warn('link', '', summary, remedy || 'Wait for it.'),
+    ...(credential === undefined || state === 'denied' ? [] : [credentialCheck(credential, now)]),
+    lagCheck(source, now),
+    ...(state === 'needs-keys'
+      ? [warn('keys', 'source', 'The key holders of the source are needed.', remedy)]
+      : []),
+  ];
+}
+
+function lagCheck({ applied, settings, state }: SourceView, now: number): Check {
+  if (applied === undefined)
+    return stop('lag', '', 'No snapshot has been converted yet.', 'See the check "link".');
+  const ageMs = Math.max(0, now - applied.requested);
+  const reason = `The data is that of the snapshot of ${utc(applied.requested, now)}. Writes of the last ${durationText(ageMs)} may be missing.`;
+  if (ageMs <= 2 * settings.intervalMs + LAG_MS_MAX) return go('lag', '', reason);
+  const slow =
+    'A snapshot takes longer than the interval. Check the bandwidth and this host, or raise the interval.';
+  return warn('lag', '', reason, state === 'following' ? slow : 'See the check "link".');
+}
+
+function credentialCheck(life: CredentialLife, now: number): Check {
+  const passed = (reason: string) => go('link', 'credential', reason);
+  const warned = (reason: string) =>
+    warn(
+      'link',
+      'credential',
+      reason,
+      'Write a periodic token with the default policy, or an AppRole, to sys/replication/dr/source.',
+    );
+  if (life.kind === 'approle') return passed('This cluster logs in to the source with AppRole.');
+  if (life.kind === 'everlasting') return passed('The token for the source does not expire.');
+  if (life.expires === undefined)
+    return warned('The token for the source may not look itself up, so its expiry is unknown.');
+  const at = utc(life.expires, now);
+  if (life.expires <= now) return warned(`The token for the source expired at ${at}.`);
+  if (life.kind === 'periodic') return passed('The token for the source is periodic, and is renewed.');
+  const renewal =
+    life.kind === 'fixed' ? 'It cannot be renewed' : 'It is renewed, but only up to its maximum TTL';
+  return (life.expires - now < CREDENTIAL_MS_MIN ? warned : passed)(
+    `The token for the source expires at ${at}. ${renewal}.`,
+  );
+}
