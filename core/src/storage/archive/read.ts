@@ -97,7 +97,9 @@ function beginOf({ name, value }: Message, expected: string): Begin {
     throw badRequest('the file is an incremental backup: restore it with "operator dr backup restore"');
   }
   if (name !== expected) {
-    throw badRequest('the snapshot was written by another program: Holdfast restores only its own snapshots');
+    throw badRequest(
+      'the snapshot was written by another program: restore one of Vault or OpenBao unchanged, with "operator raft snapshot restore -force"',
+    );
   }
   const { format, features = [], wrappedRootKey } = (parse(value) ?? {}) as Readonly<Record<string, unknown>>;
   if (format !== ARCHIVE_FORMAT && format !== STRICT_ARCHIVE_FORMAT && format !== FEATURES_ARCHIVE_FORMAT) {
