@@ -30,6 +30,8 @@ export class ItemTx implements Tx {
   readonly #deps: ItemTxDeps;
   /** For each open savepoint, what its keys had in `writes` before. */
   readonly #savepoints: Map<string, Bytes | undefined | 'unwritten'>[] = [];
+  /** Own writes that were parsed. The tables look up each of thousands of mounts in what they have just written. */
+  #parsed: Map<string, Omit<Version, 'rank'>> | undefined;
 
   constructor(deps: ItemTxDeps) {
     this.#deps = deps;
@@ -40,9 +42,7 @@ export class ItemTx implements Tx {
   }
 
   async parsed<T>(key: string, parse: Parse<T>): Promise<T | undefined> {
-    const version: Omit<Version, 'rank'> = this.writes.has(key)
-      ? { value: this.writes.get(key) }
-      : await this.#read(key);
+    const version: Omit<Version, 'rank'> = this.writes.has(key) ? this.#written(key) : await this.#read(key);
     if (version.value === undefined) return undefined;
     if (version.form?.parse !== parse) version.form = { parse, parsed: parse(version.value) };
     // This very function made it.
@@ -103,6 +103,14 @@ export class ItemTx implements Tx {
     for (const before of this.#savepoints)
       if (!before.has(key)) before.set(key, this.writes.has(key) ? this.writes.get(key) : 'unwritten');
     this.writes.set(key, value);
+  }
+
+  #written(key: string): Omit<Version, 'rank'> {
+    const [value, known] = [this.writes.get(key), this.#parsed?.get(key)];
+    if (known !== undefined && known.value === value) return known;
+    const version = { value };
+    this.#parsed = (this.#parsed ?? new Map()).set(key, version);
+    return version;
   }
 
   #read(key: string): Promise<Version> {
