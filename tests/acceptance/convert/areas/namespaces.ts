@@ -39,7 +39,8 @@ const area: Area = async (source, { name }) => {
     'namespaces keep their IDs, metadata and mounts': await sameReads(
       source,
       [...entries, quota, `${INNER}kv/a`, `${OUTER}kv/a`, `${INNER}sys/auth/token`, `${INNER}sys/mounts/kv`],
-      ['uuid', 'locked', 'running_plugin_version', 'deprecation_status'],
+      // The token type `default` acts as `default-service`.
+      ['uuid', 'locked', 'token_type', 'running_plugin_version', 'deprecation_status'],
     ),
     ...(await fillIdentity(source, INNER)),
     async 'a locked namespace opens only with its key'(target) {

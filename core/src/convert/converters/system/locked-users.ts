@@ -5,6 +5,7 @@ import { BACKENDS } from '../../../backends/backends.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { mountByAccessorInCluster } from '../../../model/mounts/table.ts';
 import type { Item, Section } from '../../contract/converter.ts';
+import { decompress } from '../../source/compression.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf } from '../../source/stored.ts';
 
@@ -25,7 +26,7 @@ async function convert(item: Item): Promise<void> {
   const { accessor, user } = parseName(item.name);
   const mount = await mountByAccessorInCluster(item.tx, accessor);
   if (mount === undefined) return;
-  const seconds = jsonOf(item.value);
+  const seconds = jsonOf(await decompress(item.env, item.value));
   if (typeof seconds !== 'number') throw new Unconvertible('its entry is not a time');
   const since = seconds * 1000;
   const until = since + lockoutSettings(mount, item.config.userLockout).durationMs;
