@@ -54,7 +54,7 @@ test('the keys of batch tokens last for the longest TTL, and are then deleted', 
   assert.equal(await entry(site, IMPORTED_BATCH_KEY), undefined);
 });
 
-test('an imported batch token promotes a DR secondary, which accepts it until the keys are deleted', async (t) => {
+test('an imported batch token promotes a DR secondary, where a lost deletion of the keys is put back', async (t) => {
   const s = new TokenSource();
   const { site } = await converted(t, s);
   const { sites, a, b } = await Sites.pair();
@@ -69,12 +69,18 @@ test('an imported batch token promotes a DR secondary, which accepts it until th
     long: s.long(a.keys.root),
     batch: s.batch({ policies: ['default', 'promote'] }).slice('hv'.length),
   };
-  await sites.inSync(a, b);
+  await sites.part(a, b);
+  await a.send('delete', WINDOW);
+  assert.deepEqual(await accepted(a, tokens), ['long']);
   const promote = (dr_operation_token: string) =>
     b.send('update', `${DR}/secondary/promote`, { dr_operation_token });
   assert.equal((await promote(s.batch())).status, 403);
   assert.equal((await sites.settle(promote(tokens.batch))).status, 200);
   assert.deepEqual(await accepted(b, tokens), ['long', 'batch']);
-  await b.send('delete', WINDOW, {}, tokens.long);
+  await sites.rejoin(b, a);
+  await sites.until('the deletion is listed', async () =>
+    JSON.stringify((await b.send('read', `${DR}/revived`)).json).includes(WINDOW),
+  );
+  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
   assert.deepEqual(await accepted(b, tokens), ['long']);
 });

@@ -106,10 +106,8 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     [...of('sys', 'mfa/validate'), ...of('identity', 'mfa/method/totp/generate mfa/method/totp/self-enroll')],
   'The promoted cluster finds the password by itself. It is put back too, and has a test of its own in directory/put-back.test.ts.':
     [...of('ldap', 'rotate-root'), ...of('ldap-auth', 'config/rotate-root')],
-  'It needs the data of a Vault. Its one entry is put back like other settings.': of(
-    'sys',
-    'import/batch-tokens',
-  ),
+  'It needs the data of a Vault. It is put back, and has a test of its own in converters/tokens/keys.test.ts.':
+    of('sys', 'import/batch-tokens'),
   'It needs a performance primary. It is put back, and has a test of its own in replication/performance/filters/filters.test.ts.':
     of('sys', 'replication/performance/primary/paths-filter/{id}'),
   'It writes the key of config/client, which has a step. The AWS engine has one for the rotation that both share.':
