@@ -4,6 +4,8 @@ import { putPassword } from '../../../backends/accounts/password.ts';
 import { DIRECTORY, ROOT } from '../../../backends/directory/connection.ts';
 import type { User } from '../../../backends/engines/ldap/dynamic/user.ts';
 import {
+  ACCOUNTS,
+  type Account,
   getAccount,
   type Loan,
   placeOf,
@@ -15,6 +17,7 @@ import { nameIn } from '../../../backends/engines/ldap/names.ts';
 import { storeStaticRole } from '../../../backends/engines/ldap/static/role.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item, SourceLease } from '../../contract/converter.ts';
 import { jsonOf } from '../../source/stored.ts';
 import { directoryFields } from '../auth/directory-fields.ts';
@@ -103,7 +106,7 @@ function convertUser(item: Item, { id, internal }: SourceLease): User {
   };
 }
 
-/** An available account keeps its password until its next check-out. */
+/** An available account keeps its password until its next check-out. The engine plans the end of each loan when it starts. */
 async function convertSet(item: Item): Promise<void> {
   const { view, env } = item;
   const stored = item.stored();
@@ -129,7 +132,7 @@ async function convertSet(item: Item): Promise<void> {
       maxTime: item.takenAt + maxTtlMs,
       maxTtlMs,
     };
-    await storeAccount(view, env, placeOf(env, set.name, name), { kind: 'lent', name, loan });
+    putJson(view, ACCOUNTS + placeOf(env, set.name, name), { kind: 'lent', name, loan } satisfies Account);
   }
 }
 
