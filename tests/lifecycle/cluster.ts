@@ -112,6 +112,22 @@ export class Cluster {
     return eventually(() => this.#tryUnseal(server));
   }
 
+  /** The standby nodes of a new secondary seal themselves, because its keys were replaced. */
+  async unsealStandbys(active: Server): Promise<void> {
+    for (const server of this.servers.filter((other) => other !== active)) {
+      if (this.seal === '') {
+        await eventually(async () =>
+          assert.ok(
+            (await server.must('GET', 'sys/seal-status')).sealed,
+            `${server.node.name} keeps its old keys`,
+          ),
+        );
+      }
+      await this.unseal(server);
+    }
+    await this.healthy();
+  }
+
   async stop(signal?: 'SIGKILL', servers = this.servers): Promise<void> {
     this.#hadOutage ||= 2 * servers.length >= this.servers.length;
     await Promise.all(servers.map((server) => server.stop(signal)));

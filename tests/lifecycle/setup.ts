@@ -1,5 +1,4 @@
 /** Builds the deployment of a shape. The seed chooses the seals, the settings, and when the further nodes join. */
-import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
 import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
@@ -15,8 +14,9 @@ import { Clients } from './clients.ts';
 import { Cluster } from './cluster.ts';
 import { Deployment } from './deployment.ts';
 import { followOverFlakyLink } from './flaky-link.ts';
+import { migrate } from './migration.ts';
 import { setUpRegionalLogin } from './regional-login.ts';
-import { eventually, Server } from './server.ts';
+import { Server } from './server.ts';
 import type { Shape } from './shapes.ts';
 
 const ADMIN = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
@@ -95,11 +95,13 @@ export async function setUp(deployment: Deployment): Promise<void> {
     while (cluster.servers.length < count) await cluster.join();
     await cluster.healthy();
   };
-  // 0.2.0 fails most reads after it has converted a node with data.
-  const joinsAfter = shape.release ? 'init' : world.random.pick(['init', 'data', 'replication']);
+  // 0.2.0 fails most reads after it has converted a node with data. A migration is hardest into a whole cluster.
+  const joinsAfter =
+    shape.release || shape.migration ? 'init' : world.random.pick(['init', 'data', 'replication']);
   await onAll((cluster) => cluster.initialize());
   if (joinsAfter === 'init') await onAll(grow);
-  await clients.populate(await primary.active());
+  if (shape.migration === undefined) await clients.populate(await primary.active());
+  else await migrate(deployment, shape.migration);
   if (joinsAfter === 'data') await onAll(grow);
   await setUpChroot(deployment);
   await replicate(deployment);
@@ -119,7 +121,7 @@ async function replicate(deployment: Deployment): Promise<void> {
     await joinPerformanceSet(server, door);
     const { auth } = await door.must('POST', 'auth/userpass/login/admin', login, { token: '' });
     performance.use(primary.keys, auth.client_token);
-    await unsealStandbys(performance, door);
+    await performance.unsealStandbys(door);
     await door.must('POST', 'sys/mounts/own', { type: 'kv', local: true });
     await door.must('POST', 'own/secret', { value: 'own' });
   }
@@ -130,23 +132,7 @@ async function replicate(deployment: Deployment): Promise<void> {
   await (deployment.shape.release ? follow : followOverFlakyLink)(server, door, other.name);
   other.use(primary.keys, primary.token);
   other.drToken = deployment.batchToken;
-  await unsealStandbys(other, door);
-}
-
-/** The standby nodes of a new secondary seal themselves, because its keys were replaced. */
-async function unsealStandbys(cluster: Cluster, active: Server): Promise<void> {
-  for (const server of cluster.servers.filter((other) => other !== active)) {
-    if (cluster.seal === '') {
-      await eventually(async () =>
-        assert.ok(
-          (await server.must('GET', 'sys/seal-status')).sealed,
-          `${server.node.name} keeps its old keys`,
-        ),
-      );
-    }
-    await cluster.unseal(server);
-  }
-  await cluster.healthy();
+  await other.unsealStandbys(door);
 }
 
 async function startStorage(

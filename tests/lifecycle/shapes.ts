@@ -1,4 +1,7 @@
 /** The deployments that a run can start from. Each has a primary and a DR secondary. */
+import type { SourceName } from '../acceptance/convert/source.ts';
+
+export type Migration = { readonly from: SourceName; readonly by: 'restore' | 'standby' };
 
 export type Shape = {
   readonly name: string;
@@ -13,6 +16,8 @@ export type Shape = {
   /** Nodes of the performance secondary, if there is one. */
   readonly performance?: number;
   readonly namespaces?: true;
+  /** Where the clients start, and how the primary gets that server's data. */
+  readonly migration?: Migration;
   /** The release that creates the clusters, and runs them until they are upgraded. */
   readonly release?: { readonly commit: string; readonly format: 1 | 2 | 3 };
 };
@@ -44,6 +49,22 @@ export const SHAPES: readonly Shape[] = [
   { name: 'format-2', about: 'one node of the second 0.1.0', storage: 'raft', nodes: GROWING, ...FORMAT_2 },
   { name: 'format-3', about: 'one node of 0.2.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_3 },
   { name: 'format-3-raft', about: 'three Raft nodes of 0.2.0', storage: 'raft', nodes: THREE, ...FORMAT_3 },
+  {
+    name: 'from-vault',
+    about: 'three Raft nodes, promoted as the warm standby of a Vault',
+    storage: 'raft',
+    nodes: THREE,
+    smallSecondary: true,
+    migration: { from: 'vault-2.0.1', by: 'standby' },
+  },
+  {
+    name: 'from-openbao',
+    about: 'one node, restored from a snapshot of OpenBao',
+    storage: 'raft',
+    nodes: GROWING,
+    ...FEATURES,
+    migration: { from: 'openbao', by: 'restore' },
+  },
 ];
 
 export function shapeNamed(name: string): Shape {

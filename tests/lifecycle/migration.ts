@@ -1,0 +1,67 @@
+/** A run whose clients start on a genuine Vault or OpenBao. The primary takes its data, its key shares and its root token. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { saveSnapshot, startSource } from '../acceptance/convert/source.ts';
+import { promote } from '../acceptance/site.ts';
+import { SHARES, THRESHOLD } from './cluster.ts';
+import { type Deployment, DR } from './deployment.ts';
+import { eventually, Server } from './server.ts';
+import type { Migration } from './shapes.ts';
+
+const ROUNDS_OF_WORK = 4;
+
+export async function migrate(deployment: Deployment, { from, by }: Migration): Promise<void> {
+  const { world, clients } = deployment;
+  const { node, keys, rootToken } = await startSource(world, from, { shares: SHARES, threshold: THRESHOLD });
+  const source = Object.assign(new Server(node), { keys, rootToken });
+  await clients.populate(source);
+  await work(deployment, source);
+  await (by === 'restore' ? restore : promoteStandby)(deployment, source);
+}
+
+async function work({ clients, world }: Deployment, source: Server): Promise<void> {
+  for (let round = 0; round < ROUNDS_OF_WORK; round++) await clients.work(source, world.random);
+  await source.must('POST', 'sys/rotate');
+}
+
+async function restore({ primary, world }: Deployment, source: Server): Promise<void> {
+  const file = await saveSnapshot(source);
+  await source.stop('SIGKILL');
+  const door = world.random.pick(primary.servers);
+  await door.command('operator', 'raft', 'snapshot', 'restore', '-force', file);
+  primary.use(source.keys, source.rootToken);
+  await door.unseal();
+  await eventually(async () => assert.equal((await door.must('GET', 'sys/seal-status')).restore, undefined));
+  for (const server of primary.servers) await primary.unseal(server);
+  await primary.healthy();
+}
+
+async function promoteStandby(deployment: Deployment, source: Server): Promise<void> {
+  const { primary } = deployment;
+  const door = await primary.active();
+  await door.must('POST', `${DR}/source/enable`, {
+    addresses: source.node.address,
+    ca_cert: readFileSync(source.node.tls.caFile, 'utf8'),
+    token: source.rootToken,
+    interval: '2s',
+  });
+  for (const key of source.keys.slice(0, THRESHOLD))
+    await door.must('POST', `${DR}/source/key`, { key }, { token: '' });
+  await caughtUp(door);
+  primary.use(source.keys, source.rootToken);
+  await primary.unsealStandbys(door);
+  await work(deployment, source);
+  await caughtUp(door);
+  await source.stop('SIGKILL');
+  await promote(await primary.active());
+}
+
+/** Waits until the RPO says that the standby has all that the source has now. */
+async function caughtUp(standby: Server): Promise<void> {
+  const since = performance.now();
+  await eventually(async () => {
+    const waitedSeconds = (performance.now() - since) / 1000;
+    const status = await standby.drStatus();
+    assert.ok((status.lag_seconds ?? Infinity) < waitedSeconds, JSON.stringify(status.source));
+  });
+}
