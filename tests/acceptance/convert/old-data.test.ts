@@ -13,6 +13,13 @@ const NOBODY = '127.0.0.1:1';
 const LOGIN = { policies: 'app', ttl: '2h', max_ttl: '5h' };
 const ENGINES = ['generic', 'transit', 'pki', 'ssh', 'totp', 'database', 'aws'];
 const METHODS = ['userpass', 'approle', 'cert', 'ldap', 'jwt', 'kubernetes', 'github', 'aws'];
+/** Vault shows an empty text for a setting that is newer than the entry, and Holdfast the default that it stands for. */
+const SHOWN_AS_DEFAULT = [
+  'serial_number_source',
+  'username_template',
+  'dereference_aliases',
+  'alias_name_source',
+];
 
 /** By path. Each can be read back. */
 function settingsOf(certificate: string): Readonly<Record<string, object>> {
@@ -173,7 +180,11 @@ test('data of Vault 1.1.3', async (t) => {
   await upgradeToRaft(vault);
   // First, because some reads store the upgraded entry.
   const snapshot = await saveSnapshot(vault);
-  const assertSameReads = await sameReads(vault, held.paths);
+  const assertSameReads = await sameReads(vault, held.paths, [
+    ...SHOWN_AS_DEFAULT,
+    'authority_key_id',
+    'modify_index',
+  ]);
   await vault.node.stop('SIGKILL');
 
   const sources = {
