@@ -33,7 +33,7 @@ test('a duplicate name gets its ID appended, unless a policy may deny by that na
   const source = new TestSource();
   putEntities(source.identity, { id: 'one', name: 'ann' }, { id: 'two', name: 'Ann' });
   const { call } = await converted(t, source);
-  assert.equal((await call('read', 'identity/entity/id/two')).json.data.name, 'Ann-two');
+  assert.equal((await call('read', 'identity/entity/id/two')).at('data.name'), 'Ann-two');
   source.put('sys/policy/own', { Raw: 'path "review/{{identity.entity.name}}" { capabilities = ["deny"] }' });
   assert.match((await converted(t, source)).blockers.join(), /^identity\/entity\/id\/two: .*policy own/);
 });
@@ -58,7 +58,7 @@ test('the operator chooses between duplicate aliases, unless their mount is gone
     alias_name: 'ann',
     alias_mount_accessor: accessor,
   });
-  assert.equal(found.json.data.id, 'two');
+  assert.equal(found.at('data.id'), 'two');
 });
 
 test('groups nest in any order of the buckets, and lose only members and parents that are gone', async (t) => {
@@ -72,11 +72,11 @@ test('groups nest in any order of the buckets, and lose only members and parents
     { id: 'other', parentIds: ['top'] },
   );
   const { call } = await converted(t, source);
-  const read = async (path: string) => (await call('read', `identity/${path}`)).json.data;
-  assert.deepEqual((await read('entity/id/ann')).group_ids.sort(), ['ldap', 'middle', 'top']);
-  assert.deepEqual((await read('group/id/ldap')).member_entity_ids, ['ann']);
+  const read = (path: string) => call('read', `identity/${path}`);
+  assert.deepEqual((await read('entity/id/ann')).at('data.group_ids'), ['ldap', 'middle', 'top']);
+  assert.deepEqual((await read('group/id/ldap')).at('data.member_entity_ids'), ['ann']);
   const top = await read('group/id/top');
-  assert.deepEqual([top.member_group_ids, top.modify_index], [['middle', 'other'], 7]);
+  assert.deepEqual([top.at('data.member_group_ids'), top.at('data.modify_index')], [['middle', 'other'], 7]);
 });
 
 test('groups keep members from other namespaces, unless login MFA would no longer cover those', async (t) => {
@@ -87,8 +87,8 @@ test('groups keep members from other namespaces, unless login MFA would no longe
   putGroups(source.identity, { id: 'all', entityIds: ['bob.team00'], parentIds: ['ops.team00'] });
   putGroups(team.identity, { id: 'ops.team00', namespace: 'team00', entityIds: ['ann'] });
   const { call } = await converted(t, source);
-  const { data } = (await call('read', 'team/identity/group/id/ops.team00')).json;
-  assert.deepEqual([data.member_entity_ids, data.member_group_ids], [['ann'], ['all']]);
+  const ops = await call('read', 'team/identity/group/id/ops.team00');
+  assert.deepEqual([ops.at('data.member_entity_ids'), ops.at('data.member_group_ids')], [['ann'], ['all']]);
   source.put('sys/login-mfa/enforcement/a', encode(ENFORCEMENT, { name: 'a', groupIds: ['all'] }));
   source.put('sys/login-mfa/enforcement/b', encode(ENFORCEMENT, { name: 'b', entityIds: ['bob.team00'] }));
   assert.deepEqual((await converted(t, source)).report.blockers.flatMap(({ paths }) => paths).sort(), [
@@ -145,8 +145,8 @@ test('an old named key gets a next key, and publishes no retired key that has ex
   });
   source.identity.put('oidc_tokens/roles/web', { key: 'old' });
   const { call } = await converted(t, source);
-  const { keys } = (await call('read', 'identity/oidc/.well-known/keys')).json;
-  assert.match(keys.map(({ kid }: { kid: string }) => kid).join(), /^current,[\w-]{36},retired$/);
+  const published = await call('read', 'identity/oidc/.well-known/keys');
+  assert.match(published.rows('keys', 'kid').join(), /^current,[\w-]{36},retired$/);
 });
 
 test('the open defaults of the OIDC provider never replace what is excluded', async (t) => {
@@ -154,7 +154,7 @@ test('the open defaults of the OIDC provider never replace what is excluded', as
   source.identity.put('oidc_provider/provider/default', { allowed_client_ids: ['a'] });
   source.identity.put('oidc_provider/client/app', { client_id: 'b', type: 1, key: 'default' });
   const { call } = await converted(t, source, { exclude: ['identity/oidc/provider/default'] });
-  assert.deepEqual((await call('read', 'identity/oidc/provider/default')).json.data.allowed_client_ids, []);
+  assert.deepEqual((await call('read', 'identity/oidc/provider/default')).at('data.allowed_client_ids'), []);
   const { blockers } = await converted(t, source, { exclude: ['identity/oidc/key/default'] });
   assert.match(blockers.join(), /^identity\/oidc\/client\/app: its key/);
 });

@@ -24,7 +24,7 @@ test('a policy that Holdfast cannot obey stops the restore, and one that the sou
     exclude,
   );
   const { call, notes } = await converted(t, source, { exclude });
-  assert.deepEqual((await call('list', 'sys/policies/acl/')).json.data.keys, ['default', 'twice', 'root']);
+  assert.deepEqual((await call('list', 'sys/policies/acl/')).at('data.keys'), ['default', 'twice', 'root']);
   assert.equal(notes.filter((line) => line.includes('its deny rules')).length, exclude.length);
 });
 
@@ -44,7 +44,7 @@ test('an audit device arrives without the options that Holdfast would read diffe
   });
   assert.match((await converted(t, source)).blockers.join(), /^sys\/audit\/web: .*type "http"/);
   const { call, notes } = await converted(t, source, { exclude: ['sys/audit/web'] });
-  assert.deepEqual((await call('read', 'sys/audit')).json.data['file/'].options, {
+  assert.deepEqual((await call('read', 'sys/audit')).at('data.file/.options'), {
     file_path: options.file_path,
   });
   assert.match(notes.join(), /every node must be able to write to \/var\/log\/audit/);
@@ -59,10 +59,12 @@ test('a quota goes with its mount, and the default exempt paths stay until an op
   source.put('sys/quotas/rate-limit/global', { namespace_path: 'root', rate: 100 });
   const { call, notes } = await converted(t, source, { exclude: ['ad/'] });
   assert.equal(notes.length, 2);
-  assert.deepEqual((await call('list', 'sys/quotas/rate-limit/')).json.data.keys, ['global']);
-  assert.equal((await call('read', 'sys/quotas/rate-limit/global')).json.data.inheritable, true);
+  assert.deepEqual((await call('list', 'sys/quotas/rate-limit/')).at('data.keys'), ['global']);
+  assert.equal((await call('read', 'sys/quotas/rate-limit/global')).at('data.inheritable'), true);
   assert.ok(
-    (await call('read', 'sys/quotas/config')).json.data.rate_limit_exempt_paths.includes('sys/health'),
+    String((await call('read', 'sys/quotas/config')).at('data.rate_limit_exempt_paths')).includes(
+      'sys/health',
+    ),
   );
 });
 
@@ -77,8 +79,8 @@ test('a lockout lasts as long as its mount says', async (t) => {
       String(Math.floor(env.clock.now() / 1000) - ago),
     );
   const { call } = await converted(t, source, { env });
-  const [{ mount_accessors }] = (await call('read', 'sys/locked-users')).json.data.by_namespace;
-  assert.deepEqual(mount_accessors[0].alias_identifiers, ['ann']);
+  const locked = await call('read', 'sys/locked-users');
+  assert.deepEqual(locked.at('data.by_namespace.0.mount_accessors.0.alias_identifiers'), ['ann']);
 });
 
 test('what a server writes as it runs needs no exclusion, and an unknown entry does', async (t) => {

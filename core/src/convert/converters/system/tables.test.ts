@@ -11,11 +11,17 @@ test('old type names arrive as the current ones, and mounts that hold nothing ar
   source.mount('agent-registry/', 'agent_registry');
   source.mount('leaving/', 'kv', { tainted: true, mount_state: 'unmounting' }).put('a', {});
   const { call, notes } = await converted(t, source);
-  const { data } = (await call('read', 'sys/mounts')).json;
-  assert.deepEqual(Object.keys(data), ['cubbyhole/', 'generic/', 'identity/', 'plugin/', 'sys/']);
-  assert.equal(data['plugin/'].type, 'kv');
-  assert.deepEqual(data['identity/'].config.passthrough_request_headers, ['Authorization']);
-  assert.deepEqual((await call('read', 'generic/a')).json.data, { b: 'c' });
+  const mounts = await call('read', 'sys/mounts');
+  assert.deepEqual(Object.keys(mounts.at('data') ?? {}), [
+    'cubbyhole/',
+    'generic/',
+    'identity/',
+    'plugin/',
+    'sys/',
+  ]);
+  assert.equal(mounts.at('data.plugin/.type'), 'kv');
+  assert.deepEqual(mounts.at('data.identity/.config.passthrough_request_headers'), ['Authorization']);
+  assert.deepEqual((await call('read', 'generic/a')).at('data'), { b: 'c' });
   assert.deepEqual(notes, ['leaving/: the mount was being disabled, and is not restored']);
 });
 
@@ -40,7 +46,7 @@ test('a mount that cannot arrive whole stops the restore until it is excluded', 
   for (const [path, , , reason] of cases)
     assert.match(blockers.find((line) => line.startsWith(path)) ?? path, reason);
   const { call } = await converted(t, source, { exclude: cases.map(([path]) => path) });
-  assert.deepEqual(Object.keys((await call('read', 'sys/mounts')).json.data), [
+  assert.deepEqual(Object.keys((await call('read', 'sys/mounts')).at('data') ?? {}), [
     'cubbyhole/',
     'good/',
     'identity/',
@@ -55,9 +61,9 @@ test('a half-deleted or excluded namespace takes its descendants with it, and a 
   source.namespace('sealed/', 'sealed', { manually_sealed: true });
   const { call, notes } = await converted(t, source, { exclude: ['out/'] });
   assert.deepEqual(notes.map((line) => line.split(':')[0]).sort(), ['dead/', 'sealed/']);
-  assert.deepEqual((await call('list', 'sys/namespaces/')).json.data.keys, ['sealed/']);
+  assert.deepEqual((await call('list', 'sys/namespaces/')).at('data.keys'), ['sealed/']);
   assert.equal((await call('read', 'sealed/sys/mounts')).status, 503);
-  assert.deepEqual(Object.keys((await call('read', 'sys/features')).json.data.in_use), [
+  assert.deepEqual(Object.keys((await call('read', 'sys/features')).at('data.in_use') ?? {}), [
     'long-namespace-ids',
     'namespaces',
   ]);
@@ -90,11 +96,14 @@ test('namespaces whose IDs differ only by a sixth letter stay apart', async (t) 
   }
   const { call } = await converted(t, source);
   for (const id of ids) {
-    const { auth } = (await call('update', `${id}/auth/token/create`, { policies: ['all'] })).json;
+    const token = await call('update', `${id}/auth/token/create`, { policies: ['all'] });
     for (const other of ids) {
-      const { json } = await call('read', `${other}/sys/policies/acl/all`, {}, auth.client_token);
-      assert.equal(json.data?.policy.split('# ')[1], other === id ? id : undefined);
+      const read = await call('read', `${other}/sys/policies/acl/all`, {}, token.text('auth.client_token'));
+      if (other === id) assert.ok(read.text('data.policy').endsWith(`# ${id}`));
+      else assert.equal(read.status, 403);
     }
-    assert.deepEqual((await call('list', `${id}/auth/token/accessors/`)).json.data.keys, [auth.accessor]);
+    assert.deepEqual((await call('list', `${id}/auth/token/accessors/`)).at('data.keys'), [
+      token.text('auth.accessor'),
+    ]);
   }
 });
