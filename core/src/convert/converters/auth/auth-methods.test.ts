@@ -1,4 +1,5 @@
 /** Old formats and refusals. The areas in tests/acceptance/convert have what current versions store. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ACME, ANNS_TOKEN, RIVAL, testGitHub } from '../../../backends/auth/github/testing/github.ts';
@@ -11,6 +12,7 @@ import {
 import type { Outside } from '../../../base/outside.ts';
 import { converted } from '../../run/testing/converted.ts';
 import { TestSource } from '../../run/testing/source.ts';
+import { HOUR_NS, TokenSource } from '../tokens/testing/token-source.ts';
 
 const NOBODY: Outside = { http: () => assert.fail('no server'), podFiles: () => assert.fail('no pod') };
 const PROFILE = 'arn:aws:iam::1:instance-profile/web';
@@ -53,8 +55,13 @@ const READS: readonly (readonly [string, string, object, object])[] = [
   [
     'ldap',
     'config',
-    CONFIG,
-    { case_sensitive_names: true, use_pre111_group_cn_behavior: true, request_timeout: 0 },
+    { ...CONFIG, upndomain: 'example.org' },
+    {
+      username_as_alias: true,
+      case_sensitive_names: true,
+      use_pre111_group_cn_behavior: true,
+      request_timeout: 0,
+    },
   ],
   ['cert', 'crls/odd', { serials: { '-5': {} } }, { serials: { '-5': {} } }],
   ['aws', 'config/client', { endpoint: 'https://ec2.test' }, { max_retries: 0 }],
@@ -150,8 +157,8 @@ test('the first login pins a GitHub organization that Vault knew only by name', 
 
 for (const [product, versions, alias, groupdn] of [
   ['openbao', [], `cn=ann,${PEOPLE}`, ''],
-  ['vault', ['1.14.1'], `cn=ann,${PEOPLE}`, ''],
-  ['vault', ['1.14.1', '1.19.0'], 'Ann', GROUPS],
+  ['vault', ['1.15.6'], `cn=ann,${PEOPLE}`, ''],
+  ['vault', ['1.15.6', '1.16.0'], 'Ann', GROUPS],
 ] as const) {
   test(`an LDAP login without a search has the alias and groups of ${product} ${versions}`, async (t) => {
     const directories = new MemoryDirectory();
@@ -172,3 +179,23 @@ for (const [product, versions, alias, groupdn] of [
     assert.equal((await site.read('auth/m/config')).at('data.groupdn'), groupdn);
   });
 }
+
+function tokenOf(source: TokenSource, metadata: object, internal_data: object): string {
+  const auth = { lease: 2 * HOUR_NS, renewable: true, metadata, internal_data };
+  return source.token({ path: 'auth/m/login', meta: metadata }, { auth });
+}
+
+test('an LDAP token from a login without a password is not renewed', async (t) => {
+  const source = new TokenSource();
+  source.mount('auth/m/', 'ldap').put('config', CONFIG);
+  const token = tokenOf(source, { username: 'ann' }, { password: '' });
+  const { call } = await converted(t, source, { env: source.env });
+  assert.match((await call('update', 'auth/token/renew', { token })).text('errors'), /no login to repeat/);
+});
+
+test('the token of a CEL role is never renewed by a regular role', async (t) => {
+  const source = new TokenSource();
+  source.mount('auth/m/', 'jwt').put('role/web', {});
+  tokenOf(source, { role: 'web' }, { role: 'web', role_type: 'cel' });
+  assert.match((await converted(t, source, { env: source.env })).blockers.join(), /another role/);
+});

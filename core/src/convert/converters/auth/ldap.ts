@@ -1,15 +1,20 @@
 /** The ldap auth method. */
+
 import { type Config, nameAliasesByBind } from '../../../backends/auth/ldap/config.ts';
 import { urlsOf } from '../../../backends/auth/ldap/login.ts';
 import { GROUPS, type Group, USERS, type User } from '../../../backends/auth/ldap/mappings.ts';
 import type { LdapLogin } from '../../../backends/auth/ldap/renewal.ts';
 import { getConnection } from '../../../backends/directory/connection.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import { Stored } from '../../source/stored.ts';
 import { directoryFields } from './directory-fields.ts';
 import { rotationFields } from './rotation-fields.ts';
 import { tokenFields } from './token-fields.ts';
+
+/** How the source reads a directory, by the version of Vault. Holdfast does as the current one. */
+type Client = 'before-1.9' | 'before-1.16' | 'current';
 
 export const ldapAuthConverter: Converter = {
   sections: () => [
@@ -29,30 +34,42 @@ export const ldapAuthConverter: Converter = {
 
 async function convertConfig(item: Item): Promise<void> {
   const stored = item.stored();
-  const body = {
-    ...directoryFields(stored),
-    ...rotationFields(stored),
-    ...tokenFields(stored),
-    ...stored.rest(),
-  };
-  const isOld = await hasOldClient(item);
-  const skipsGroups = isOld && stored.text('groupfilter') === '' && stored.text('groupdn') !== '';
+  const client = await clientOf(item);
+  const directory = directoryFields(stored);
+  const body = { ...directory, ...rotationFields(stored), ...tokenFields(stored), ...stored.rest() };
+  await item.write('config', { ...body, ...adjustments(item, stored, client) }, () => true);
+  const searches =
+    stored.flag('discoverdn') || (stored.text('binddn') !== '' && stored.text('bindpass') !== '');
+  if (client === 'before-1.16' && !searches && !stored.flag('username_as_alias'))
+    await nameAliasesByBind(item.view);
+  if (directory['case_sensitive_names'])
+    item.note(
+      'config',
+      'entries of users/ apply only if they are spelled as in the directory, however a login is typed',
+    );
+}
+
+/** Vault records its versions since 1.9. OpenBao descends from 1.14. */
+async function clientOf({ product, rootSource }: Item): Promise<Client> {
+  if (product === 'openbao') return 'before-1.16';
+  const versions = await rootSource.list('core/versions/');
+  if (versions.length === 0) return 'before-1.9';
+  return versions.every((version) => /^1\.(?:9|1[0-5])\./.test(version)) ? 'before-1.16' : 'current';
+}
+
+/** The settings with which a login gets the groups and the alias that an older client gave it. */
+function adjustments(item: Item, stored: Stored, client: Client): Json {
+  const skipsGroups =
+    client !== 'current' && stored.text('groupfilter') === '' && stored.text('groupdn') !== '';
   if (skipsGroups)
     item.note(
       'config',
       'groupdn is cleared, because the source searches no groups while groupfilter is empty',
     );
-  await item.write('config', { ...body, ...(skipsGroups && { groupdn: '' }) }, () => true);
-  const searches =
-    stored.flag('discoverdn') || (stored.text('binddn') !== '' && stored.text('bindpass') !== '');
-  if (isOld && !searches && !stored.flag('username_as_alias')) await nameAliasesByBind(item.view);
-}
-
-/** Holdfast reads a directory as Vault does since 1.15. OpenBao has kept the former client. */
-async function hasOldClient({ product, rootSource }: Item): Promise<boolean> {
-  if (product === 'openbao') return true;
-  const versions = await rootSource.list('core/versions/');
-  return versions.length > 0 && versions.every((version) => /^1\.(?:9|1[0-4])\./.test(version));
+  // Without an upndomain, the login name is the value of userattr anyway.
+  const isByLoginName = client === 'before-1.9' && stored.text('upndomain') !== '';
+  if (isByLoginName) item.note('config', 'username_as_alias is set, so that users keep their entities');
+  return { ...(skipsGroups && { groupdn: '' }), ...(isByLoginName && { username_as_alias: true }) };
 }
 
 /** Not by a write, which may lowercase the name: an entry that no login matches must not come into force. */
