@@ -75,6 +75,12 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr revived': () => import('./operator/dr/revived.ts').then((m) => m.drRevived),
   'operator dr safety': () => import('./operator/dr/safety.ts').then((m) => m.drSafety),
   'operator dr serving': () => import('./operator/dr/serving.ts').then((m) => m.drServing),
+  'operator dr source': () => import('./operator/dr/source.ts').then((m) => m.source),
+  'operator dr source configure': () =>
+    import('./operator/dr/source/configure.ts').then((m) => m.sourceConfigure),
+  'operator dr source enable': () => import('./operator/dr/source/enable.ts').then((m) => m.sourceEnable),
+  'operator dr source key': () => import('./operator/dr/source/key.ts').then((m) => m.sourceKey),
+  'operator dr source status': () => import('./operator/dr/source/status.ts').then((m) => m.sourceStatus),
   'operator dr status': () => import('./operator/dr/status.ts').then((m) => m.drStatus),
   'operator dr stranded': () => import('./operator/dr/stranded.ts').then((m) => m.drStranded),
   'operator dr stranded export': () =>

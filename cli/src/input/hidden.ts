@@ -7,11 +7,18 @@ export type Prompt = {
   readonly text: string;
   /** Where the prompt itself goes; Vault is not of one mind about it. */
   readonly to: 'stdout' | 'stderr';
-  /** "the unseal key" in the text of the failure. */
-  readonly what: string;
-  /** How the value can be given without a terminal. */
-  readonly instead: string;
-};
+} & (
+  | {
+      /** "the unseal key" in the text of the failure. */
+      readonly what: string;
+      /** How the value can be given without a terminal. */
+      readonly instead: string;
+    }
+  | {
+      /** The end of the input is an empty answer. */
+      readonly optional: true;
+    }
+);
 
 /** The trimmed answer. Throws Failure 1 when there is none, or when the person pressed Ctrl-C. */
 export function askHidden(host: Host, prompt: Prompt): Promise<string> {
@@ -31,6 +38,7 @@ async function ask(host: Host, prompt: Prompt, isShown: boolean): Promise<string
   } catch (error) {
     if (error instanceof PromptInterrupted) throw new Failure(1, 'user canceled');
     if (!(error instanceof NoInput)) throw error;
+    if ('optional' in prompt) return '';
     const advice = `An error occurred attempting to ask for ${prompt.what}. The raw error message is shown below, but usually this is because you attempted to pipe a value into the command or you are executing outside of a terminal (tty). ${prompt.instead} The raw error was: ${error.message}`;
     throw new Failure(1, wrap(advice));
   } finally {

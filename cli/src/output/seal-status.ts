@@ -127,7 +127,9 @@ function standbyRows(dr: ReportedStatus | undefined): readonly (readonly [string
   const silent = since && `, no contact since ${utcOf(since, Date.now())}`;
   return [
     ['DR Mode', `${mode}: this cluster serves no client requests until it is promoted`],
-    ['DR Primary', `${textOf(dr?.primary_cluster_addr) || 'none'}${silent}`],
+    dr?.source
+      ? ['DR Source', `${dr.source.addresses?.join(', ')} (${dr.source.state})`]
+      : ['DR Primary', `${textOf(dr?.primary_cluster_addr) || 'none'}${silent}`],
   ];
 }
 

@@ -32,5 +32,9 @@ Usage: {program} operator dr <subcommand> [options] [args]
 
       $ {program} operator dr revived
       $ {program} operator dr put-back
+
+  Make this cluster the warm standby of a Vault or OpenBao cluster:
+
+      $ {program} operator dr source enable -source-address=https://vault:8200
 `,
 });

@@ -1,37 +1,20 @@
 /** `operator import`: copies a running Vault or OpenBao into this server, by the API of both. */
-import { pastedText } from '@holdfast/api/text';
 import { parseAddress } from '../../client/address.ts';
 import type { Client } from '../../client/client.ts';
 import { namespacePath } from '../../client/namespace.ts';
-import { tlsFiles } from '../../client/tls-files.ts';
 import { type Call, command } from '../../command.ts';
-import { variable } from '../../environment.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
-import { fileCause } from '../../input/file-cause.ts';
-import { askHidden } from '../../input/hidden.ts';
-import { readTextFile } from '../../input/text-file.ts';
+import { SOURCE_SERVER_FLAGS, sourceTls, sourceToken } from './source-server.ts';
 
 const importFlags = flags({
   'source-address': { kind: 'string', env: 'SOURCE_ADDR', usage: 'Address of the source server.' },
-  'source-token-file': {
-    kind: 'string',
-    nonEmpty: true,
-    usage: 'File with the token for the source server, instead of VAULT_SOURCE_TOKEN.',
-  },
+  ...SOURCE_SERVER_FLAGS,
   'source-namespace': {
     kind: 'string',
     env: 'SOURCE_NAMESPACE',
     usage: 'Namespace of the source server to copy, with its descendants. -namespace names the destination.',
   },
-  'source-ca-cert': {
-    kind: 'string',
-    env: 'SOURCE_CACERT',
-    usage: 'File with the CA certificate of the source server.',
-  },
-  'source-client-cert': { kind: 'string', usage: 'File with a client certificate for the source server.' },
-  'source-client-key': { kind: 'string', usage: 'File with the key of that certificate.' },
-  'source-tls-server-name': { kind: 'string', usage: 'TLS server name of the source server.' },
   'source-tls-skip-verify': { kind: 'bool', usage: 'Do not verify the certificate of the source server.' },
   'source-raw': {
     kind: 'bool',
@@ -116,44 +99,13 @@ Usage: {program} operator import -source-address=ADDRESS [options]
 /** The old server gets no token, header or certificate that is meant for the new one. */
 async function sourceOf(call: ImportCall, target: Client): Promise<Client> {
   const given = call.flags;
-  const tls = tlsFiles({
-    caCert: given['source-ca-cert'],
-    caCertBytes: '',
-    caPath: '',
-    clientCert: given['source-client-cert'],
-    clientKey: given['source-client-key'],
-    serverName: given['source-tls-server-name'],
-    skipVerify: given['source-tls-skip-verify'],
-  });
+  const tls = sourceTls(call, given['source-tls-skip-verify']);
   return target
     .with({
       address: parseAddress(given['source-address'].trim()),
       transport: { ...target.settings.transport, tls },
       headers: [],
-      token: pastedText(await sourceToken(call)),
+      token: await sourceToken(call),
     })
     .inNamespace(namespacePath(given['source-namespace']));
-}
-
-async function sourceToken({
-  flags: { 'source-token-file': file },
-  host,
-  nonInteractive,
-}: ImportCall): Promise<string> {
-  try {
-    if (file !== '') return readTextFile(file);
-  } catch (error) {
-    throw new Failure(1, `Error reading ${file}: ${fileCause(error)}`);
-  }
-  const instead = 'Set VAULT_SOURCE_TOKEN, or use -source-token-file.';
-  const token = variable(host.env, 'SOURCE_TOKEN');
-  if (token) return token;
-  if (nonInteractive || !host.stdin.isTerminal)
-    throw new Failure(1, `A token for the source server is required. ${instead}`);
-  return askHidden(host, {
-    text: 'Token for the source server (will be hidden): ',
-    to: 'stderr',
-    what: 'the token',
-    instead,
-  });
 }

@@ -46,7 +46,8 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
       $ {program} operator dr doctor https://frankfurt:8200 ca_cert=@ca.pem
       $ {program} operator dr doctor primary_cluster_addr=frankfurt:8201
 
-  On a DR secondary, it checks the connection to the current primary:
+  On a DR secondary, it checks the connection to the current primary, and on
+  a warm standby to its source:
 
       $ {program} operator dr doctor -dr-token="$token"
 
@@ -96,6 +97,7 @@ function reportText(report: TreeMap): readonly string[] {
   const hops = rowsOf(report.get('hops')).filter((hop) => hop.get('reason') !== '');
   const port = (name: string, title: string) => {
     const own = hops.filter((hop) => hop.get('port') === name);
+    if (own.length === 0) return '';
     const heading = `${title} ${textOf(own[0]?.get('target'))}`.trim();
     return `${heading}\n${rowsTable(own, { hop: 'Hop', state: 'State', reason: 'Finding' })}`;
   };

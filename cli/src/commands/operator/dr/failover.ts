@@ -15,6 +15,9 @@ Usage: {program} operator dr failover [options]
       $ {program} operator dr failover -dry-run
       $ {program} operator dr failover
 
+  The warm standby of a Vault or OpenBao cannot fence its source: keep every
+  node of the source stopped.
+
   In a script, with a token created beforehand:
 
       $ {program} operator dr failover -cluster=dublin -dr-token=- < token.txt

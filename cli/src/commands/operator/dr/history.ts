@@ -98,7 +98,7 @@ Usage: {program} operator dr topology [options]
         rows: (data) =>
           mapsOf(data.get('clusters')).map((cluster) => [
             ...cells(cluster, 'cluster_name', 'state', 'connected'),
-            ...(cluster.get('connected') === false ? ['unknown'] : cells(cluster, 'lag_records')),
+            behindOf(cluster),
             timeOf(cluster, 'equality_proved'),
             mapsOf(cluster.get('nodes'))
               .map((node) => cells(node, 'address', 'state').join(' ').trim())
@@ -129,6 +129,13 @@ async function show(
   const rows = listing.rows(secret.data);
   call.terminal.output(rows.length === 0 ? listing.empty : table([listing.header, ...rows]));
   return 0;
+}
+
+/** A warm standby knows its lag only in seconds. */
+function behindOf(cluster: TreeMap): string {
+  if (cluster.get('connected') === false) return 'unknown';
+  const [records = '', seconds = ''] = cells(cluster, 'lag_records', 'lag_seconds');
+  return records || (seconds && `${seconds}s`);
 }
 
 function mapsOf(list: Tree | undefined): readonly TreeMap[] {

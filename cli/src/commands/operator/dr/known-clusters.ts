@@ -100,7 +100,9 @@ export function servingText({ summary, clusters }: WhoServes): string {
     seen.state,
     seen.api_address,
     String(seen.last_index ?? '-'),
-    seen.last_contact === null ? '-' : `${utcOf(seen.last_contact)} at ${seen.contact_address}`,
+    seen.last_contact === null
+      ? '-'
+      : [utcOf(seen.last_contact), seen.contact_address].filter(Boolean).join(' at '),
   ]);
   const header = ['Cluster', 'State', 'Address', 'Last WAL', 'Last Primary Contact'];
   return rows.length === 0 ? summary : `${summary}\n\n${table([header, ...rows])}`;

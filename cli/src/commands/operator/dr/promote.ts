@@ -175,12 +175,17 @@ function sayWhatFails(call: BaseCall, status: ReportedStatus): void {
  * the one that replaced this cluster.
  */
 function primaryRuns(status: ReportedStatus): boolean {
+  if (status.source !== undefined) return status.source.serves === true;
   const connected = status.connection_state === 'ready' && status.primary_sealed !== true;
   return connected || status.role === 'replaced';
 }
 
 /** What goes wrong when two serve, and how to do without. */
 function warningOf(status: ReportedStatus, program: string): string {
+  if (status.source !== undefined)
+    return wrap(
+      `WARNING! The source still serves, and this cluster cannot fence it: both would accept writes (split brain). For a planned cut-over, run "${program} operator dr switchover".`,
+    );
   const label = textOf(status.if_promoted?.stops);
   const primary = ['The primary', label || textOf(status.primary_cluster_addr)].join(' ').trim();
   const [danger, advice] =

@@ -9,6 +9,7 @@ import type {
 } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
 import { utcOf } from '@holdfast/api/time';
+import type { SourceStatus } from '@holdfast/api/warm-standby';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
@@ -20,10 +21,12 @@ import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
+import { checksText } from './answers.ts';
 import { clusterOf, orSayWhoServes, remember } from './known-clusters.ts';
 import { rejoinSteps } from './rejoin-steps.ts';
 import { given, givenTime, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
+import { sourceRows } from './source/print.ts';
 
 /**
  * What is allowed without replication. The status of such a cluster is Vault's to the letter and names no commands;
@@ -65,6 +68,10 @@ Usage: {program} operator dr status [options]
     const data = drStatusIn(secret);
     remember(call, client, clustersIn(data));
     if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);
+    if (data.source !== undefined) {
+      call.terminal.output(warmStandbyText(data, data.source));
+      return 0;
+    }
     const disabled = data.mode === 'disabled';
     const rows = disabled ? [...summary(data), ...(await leftBehind(client))] : summary(data);
     call.terminal.output(table([['Key', 'Value'], ...rows, ...safetyRows(data)]));
@@ -108,6 +115,33 @@ async function leftBehind(client: Client): Promise<Rows> {
     if (error instanceof RequestError) return [];
     throw error;
   }
+}
+
+/** A warm standby shares no WAL, epoch or Merkle root with its source, and few operations apply to it. */
+function warmStandbyText(data: ReportedStatus, source: Reported<SourceStatus>): string {
+  const rows: Rows = [
+    ['Key', 'Value'],
+    ...given('Cluster', data.cluster_name),
+    ...given('Verdict', data.verdict?.summary),
+    ['Mode', `${data.mode} (warm standby)`],
+    ...given('Build', data.build),
+    ...sourceRows(source),
+    ...given('Lag in Seconds', data.lag_seconds),
+    ...givenTime('Last Contact', data.last_contact),
+  ];
+  const checks = checksText(failingChecks(data));
+  const { summary: loss, reason } = data.if_promoted ?? {};
+  const outlook = source.snapshot && [
+    loss && `If promoted: ${loss}`,
+    reason && `A promotion is refused: ${reason}`,
+  ];
+  return [
+    table(rows),
+    ...(outlook ?? []).map((text) => text && wrap(text)),
+    checks && `Checks that need attention:\n${checks}`,
+  ]
+    .filter(Boolean)
+    .join('\n\n');
 }
 
 function summary(data: ReportedStatus): Rows {
@@ -173,6 +207,8 @@ function primaryRows(data: ReportedStatus): Rows {
 
 function promotionRows(promotion: ReportedStatus['last_promotion']): Rows {
   if (!promotion) return [];
+  if (promotion.source)
+    return [['Last Promotion', `${utcOf(textOf(promotion.time))}. ${promotion.source.summary}`]];
   return [['Last Promotion', `${utcOf(textOf(promotion.time))}, ${costOf(promotion)}`]];
 }
 

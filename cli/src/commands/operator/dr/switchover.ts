@@ -15,6 +15,11 @@ Usage: {program} operator dr switchover [options]
       $ {program} operator dr switchover -dry-run
       $ {program} operator dr switchover
 
+  On the warm standby of a Vault or OpenBao this is the planned cut-over. Stop
+  the writes of the clients first. The command takes a last snapshot, waits
+  until you have sealed or stopped the source, and promotes. The report tells
+  whether anything was written after that snapshot. There is no failback.
+
   In a script, with a token created beforehand:
 
       $ {program} operator dr switchover -cluster=dublin -dr-token=- < token.txt

@@ -123,7 +123,7 @@ function withWriters(plan: Plan, writers: readonly Sighting[]): Plan {
 /** Whether the plan already says that `cluster` is serving. */
 function isBlocker({ obstacles, other }: Plan, cluster: Sighting): boolean {
   return obstacles.some((text) =>
-    text.startsWith('link: ')
+    /^(?:link: |serving: the source )/.test(text)
       ? cluster.cluster_id === other?.cluster_id
       : text.startsWith(`serving: ${placeOf(cluster)}`),
   );

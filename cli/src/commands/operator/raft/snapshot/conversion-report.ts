@@ -43,11 +43,11 @@ function reportParagraphs({
   ];
 }
 
-function findingLines({ text, paths, count }: ConversionFinding): readonly string[] {
+export function findingLines({ text, paths, count }: ConversionFinding): readonly string[] {
   return [...paths, ...more(count - paths.length), `    ${text}`];
 }
 
-function section(title: string, lines: readonly string[]): readonly string[] {
+export function section(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [[title, ...lines.map(printable)].join('\n  ')];
 }
 

@@ -1,0 +1,43 @@
+/** The state and the findings of a warm standby as text. */
+import type { Reported } from '@holdfast/api/dr-status';
+import { utcOf } from '@holdfast/api/time';
+import type { SourceDetails, SourceFinding, SourceStatus } from '@holdfast/api/warm-standby';
+import { textOf } from '../../../../output/tree.ts';
+import { wrap } from '../../../../output/wrap.ts';
+import { findingLines, section } from '../../raft/snapshot/conversion-report.ts';
+import { given, givenTime, type Rows } from '../rows.ts';
+
+export function sourceRows(source: Reported<SourceStatus>): Rows {
+  const { state, activity, snapshot, keys_needed: keys } = source;
+  return [
+    ['State', activity === 'waiting' ? textOf(state) : `${state} (${activity})`],
+    ['Source', [source.cluster_name, source.addresses?.join(', ')].filter(Boolean).join(' at ')],
+    ...given('Source Version', source.version),
+    ['Source Serves', source.serves ? 'yes' : 'no: sealed or unreachable'],
+    ['Interval', `${source.interval_seconds}s`],
+    [
+      'Last Snapshot',
+      snapshot ? `${utcOf(textOf(snapshot.requested))}, Raft index ${snapshot.raft_index}` : 'none yet',
+    ],
+    ...given('Key Shares', keys && `${keys.progress} of ${keys.threshold} submitted`),
+    ...givenTime('Credential Expires', source.credential_expires),
+  ];
+}
+
+export function stateText({ summary, remedy }: Reported<SourceStatus>): string {
+  return wrap([summary, remedy].filter(Boolean).join(' '));
+}
+
+export function findingParagraphs({ exclude, notes, blockers }: SourceDetails): readonly string[] {
+  return [
+    ...section('Excluded:', exclude),
+    ...section('Differences:', linesOf(notes)),
+    ...section('These stop the conversion:', linesOf(blockers)),
+  ];
+}
+
+function linesOf(findings: readonly SourceFinding[]): readonly string[] {
+  return [...Map.groupBy(findings, ({ text }) => text)].flatMap(([text, alike]) =>
+    findingLines({ text, count: alike.length, paths: alike.map(({ path }) => path) }),
+  );
+}

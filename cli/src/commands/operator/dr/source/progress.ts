@@ -1,0 +1,111 @@
+/** Waits for a warm standby's next conversion. The server does the work, so the command can be interrupted at any time. */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { SourceDetails, SourceKeyProgress, SourceStatus } from '@holdfast/api/warm-standby';
+import type { Client } from '../../../../client/client.ts';
+import { ApiError } from '../../../../client/errors.ts';
+import type { BaseCall, ExitCode } from '../../../../command.ts';
+import { Failure, orFail, RequestError } from '../../../../failure.ts';
+import { askHidden } from '../../../../input/hidden.ts';
+import { printData } from '../../../../output/print.ts';
+import { table } from '../../../../output/table.ts';
+import { wrap } from '../../../../output/wrap.ts';
+import { askDr } from '../answers.ts';
+import { findingParagraphs, sourceRows, stateText } from './print.ts';
+
+const POLL_MS = 500;
+/** The server is away for a moment when the converted data replaces its own. */
+const OUTAGE_POLLS_MAX = 60;
+
+const ACTIVITIES: Readonly<Record<SourceStatus['activity'], string>> = {
+  waiting: '',
+  downloading: 'Downloading a snapshot of the source...',
+  converting: 'Reading the snapshot...',
+  applying: 'Storing the converted data...',
+};
+
+/** The status once updates have stopped, or a snapshot other than `before` is applied. */
+export async function settled(
+  { terminal }: BaseCall,
+  client: Client,
+  before: SourceStatus['snapshot'] = null,
+): Promise<SourceStatus> {
+  for (let shown = '', retries = 0; ; retries = OUTAGE_POLLS_MAX) {
+    const status = await orFail('Error reading replication status', statusOf(client, retries));
+    const isPending =
+      status.state === 'following'
+        ? status.snapshot?.requested === before?.requested
+        : status.state === 'starting';
+    if (!isPending) return status;
+    const activity = ACTIVITIES[status.activity] || shown;
+    if (activity !== shown) terminal.warn(activity);
+    shown = activity;
+    await pause(POLL_MS);
+  }
+}
+
+/** As `settled`, and submits key shares for as long as they are needed and given. */
+export async function settledWithShares(call: BaseCall, client: Client): Promise<SourceStatus> {
+  for (;;) {
+    const status = await settled(call, client);
+    if (status.state !== 'needs-keys') return status;
+    if (status.keys_needed?.progress === 0)
+      call.terminal.warn(
+        wrap(`${status.summary} Enter nothing to leave the remaining ones to their holders.`),
+      );
+    const key = await askShare(call, status);
+    if (key === '') return status;
+    const submitted = askDr<SourceKeyProgress>(client, 'source/key', { key }).catch((error: unknown) => {
+      // A person can try again.
+      if (!call.host.stdin.isTerminal || !(error instanceof ApiError) || error.status !== 400) throw error;
+      call.terminal.error(error.message);
+    });
+    await orFail('The warm standby is enabled, but refused a key share', submitted);
+  }
+}
+
+/** '' when there is none. */
+export async function askShare(
+  { host, nonInteractive }: BaseCall,
+  { keys_needed: keys }: SourceStatus,
+): Promise<string> {
+  if (keys === null || (nonInteractive && host.stdin.isTerminal)) return '';
+  return askHidden(host, {
+    text: `Key share ${keys.progress + 1} of ${keys.threshold} (will be hidden): `,
+    to: 'stderr',
+    optional: true,
+  });
+}
+
+/** 2 when updates have stopped for another reason than missing key shares. */
+export async function printOutcome(
+  { terminal }: BaseCall,
+  client: Client,
+  status: SourceStatus,
+): Promise<ExitCode> {
+  const code = status.state === 'following' || status.state === 'needs-keys' ? 0 : 2;
+  if (terminal.format !== 'table') return printData(terminal, status) || code;
+  const paragraphs = [
+    table([['Key', 'Value'], ...sourceRows(status)]),
+    ...(status.state === 'following' ? [] : await findingsIfAllowed(client)),
+    stateText(status),
+  ];
+  terminal.output(paragraphs.join('\n\n'));
+  return code;
+}
+
+async function statusOf(client: Client, retries: number): Promise<SourceStatus> {
+  try {
+    const { source } = await askDr<{ readonly source?: SourceStatus }>(client, 'status');
+    if (source !== undefined) return source;
+  } catch (error) {
+    if (!(error instanceof RequestError) || retries === 0) throw error;
+    await pause(POLL_MS);
+    return statusOf(client, retries - 1);
+  }
+  throw new Failure(2, 'This cluster is not the warm standby of a Vault or OpenBao cluster.');
+}
+
+/** A key holder may have no token. The remedy says how to list them. */
+function findingsIfAllowed(client: Client): Promise<readonly string[]> {
+  return askDr<SourceDetails>(client, 'source').then(findingParagraphs, () => []);
+}

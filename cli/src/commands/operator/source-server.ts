@@ -1,0 +1,60 @@
+/** The token and the TLS settings for a Vault or OpenBao server that is imported, or that a warm standby follows. */
+import { pastedText } from '@holdfast/api/text';
+import { type TlsFiles, tlsFiles } from '../../client/tls-files.ts';
+import type { Call } from '../../command.ts';
+import { variable } from '../../environment.ts';
+import { Failure } from '../../failure.ts';
+import { flags } from '../../flags/flag.ts';
+import { fileCause } from '../../input/file-cause.ts';
+import { askHidden } from '../../input/hidden.ts';
+import { readTextFile } from '../../input/text-file.ts';
+
+export const SOURCE_SERVER_FLAGS = flags({
+  'source-token-file': {
+    kind: 'string',
+    nonEmpty: true,
+    usage: 'File with the token for the source server, instead of VAULT_SOURCE_TOKEN.',
+  },
+  'source-ca-cert': {
+    kind: 'string',
+    env: 'SOURCE_CACERT',
+    usage: 'File with the CA certificate of the source server.',
+  },
+  'source-client-cert': { kind: 'string', usage: 'File with a client certificate for the source server.' },
+  'source-client-key': { kind: 'string', usage: 'File with the key of that certificate.' },
+  'source-tls-server-name': { kind: 'string', usage: 'TLS server name of the source server.' },
+});
+
+type SourceCall = Call<typeof SOURCE_SERVER_FLAGS>;
+
+export function sourceTls({ flags: given }: SourceCall, skipVerify = false): TlsFiles {
+  return tlsFiles({
+    caCert: given['source-ca-cert'],
+    caCertBytes: '',
+    caPath: '',
+    clientCert: given['source-client-cert'],
+    clientKey: given['source-client-key'],
+    serverName: given['source-tls-server-name'],
+    skipVerify,
+  });
+}
+
+/** From a file, a variable or a prompt: an argument would show in the process list. */
+export async function sourceToken({ flags: given, host, nonInteractive }: SourceCall): Promise<string> {
+  if (given['source-token-file'] !== '') return credentialIn(given['source-token-file']);
+  const instead = 'Set VAULT_SOURCE_TOKEN, or use -source-token-file.';
+  const token = variable(host.env, 'SOURCE_TOKEN');
+  if (token) return pastedText(token);
+  if (nonInteractive || !host.stdin.isTerminal)
+    throw new Failure(1, `A token for the source server is required. ${instead}`);
+  const text = 'Token for the source server (will be hidden): ';
+  return pastedText(await askHidden(host, { text, to: 'stderr', what: 'the token', instead }));
+}
+
+export function credentialIn(file: string): string {
+  try {
+    return pastedText(readTextFile(file));
+  } catch (error) {
+    throw new Failure(1, `Error reading ${file}: ${fileCause(error)}`);
+  }
+}
