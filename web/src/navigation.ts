@@ -76,7 +76,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         to: '/storage/raft',
         label: 'Raft storage',
         icon: Server,
-        words: 'peers nodes quorum snapshot step down',
+        words: 'peers nodes quorum snapshot step down migrate vault openbao',
         rootOnly: true,
         needs: [{ path: 'sys/storage/raft/' }],
         storage: 'raft',

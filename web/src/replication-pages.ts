@@ -18,6 +18,8 @@ export type ReplicationPage = {
   readonly needs?: readonly Area[];
   /** Only on a server with this storage type. */
   readonly storage?: string;
+  /** Only on a warm standby, or never on one. */
+  readonly warmStandby?: boolean;
 };
 
 /** Every role and both types have the same groups, in the same order, without the entries that do not apply. */
@@ -27,6 +29,7 @@ export const ENTRY_GROUPS = [
     label: 'Operate',
     entries: [
       'Guided operations',
+      'Source',
       'Secondaries',
       'Operation Token',
       'Promote',
@@ -71,6 +74,7 @@ const DR_PRIMARY: readonly Page[] = [
     label: 'Lost writes',
     entry: 'Lost writes',
     needs: areas('dr', 'put-back', 'revived', 'grace', 'stranded'),
+    warmStandby: false,
   },
 ];
 
@@ -78,10 +82,15 @@ const DR_SECONDARY: readonly Page[] = [
   { to: '/dr-secondary', label: 'DR status', entry: 'Details' },
   { to: '/dr-secondary/operation-token', label: 'Operation Token', entry: 'Operation Token' },
   { to: '/dr-secondary/promote', label: 'Promote', entry: 'Promote' },
-  { to: '/dr-secondary/update-primary', label: 'Update Primary', entry: 'Update Primary' },
+  {
+    to: '/dr-secondary/update-primary',
+    label: 'Update Primary',
+    entry: 'Update Primary',
+    warmStandby: false,
+  },
   { to: '/dr-secondary/manage', label: 'Manage DR replication', entry: 'Manage' },
   { to: '/dr-secondary/raft', label: 'Raft storage', entry: 'Raft storage', storage: 'raft' },
-  { to: '/dr-secondary/stranded', label: 'Lost writes', entry: 'Lost writes' },
+  { to: '/dr-secondary/stranded', label: 'Lost writes', entry: 'Lost writes', warmStandby: false },
 ];
 
 const DR_FENCED: readonly Page[] = [
@@ -94,8 +103,8 @@ const DR_FENCED: readonly Page[] = [
 const DR_WORKFLOWS: readonly Page[] = [
   { to: '/dr/failover', label: 'Failover', below: 'Guided operations' },
   { to: '/dr/switchover', label: 'Switchover', below: 'Guided operations' },
-  { to: '/dr/follow', label: 'Rejoin the primary', below: 'Guided operations' },
-  { to: '/dr/failback', label: 'Failback', below: 'Guided operations' },
+  { to: '/dr/follow', label: 'Rejoin the primary', below: 'Guided operations', warmStandby: false },
+  { to: '/dr/failback', label: 'Failback', below: 'Guided operations', warmStandby: false },
 ];
 
 const DR_EVERY_ROLE: readonly Page[] = [
@@ -103,6 +112,7 @@ const DR_EVERY_ROLE: readonly Page[] = [
   { to: '/dr/history', label: 'DR history', entry: 'History' },
   { to: '/dr/operations', label: 'Guided operations', entry: 'Guided operations' },
   ...DR_WORKFLOWS,
+  { to: '/dr/source', label: 'Source of the warm standby', entry: 'Source', warmStandby: true },
   { to: '/dr/reports', label: 'Failover reports', entry: 'Reports' },
   { to: '/dr/drills', label: 'Drills', entry: 'Drills', needs: areas('dr', 'drill/') },
   { to: '/dr/doctor', label: 'DR doctor', entry: 'Doctor', needs: areas('dr', 'doctor') },

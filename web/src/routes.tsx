@@ -81,6 +81,7 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/dr/reports', screen: 'unsealed', page: fetched(() => import('./pages/dr/reports.tsx')) },
   { path: '/dr/drills', screen: 'unsealed', page: fetched(() => import('./pages/dr/drills.tsx')) },
   { path: '/dr/doctor', screen: 'unsealed', page: fetched(() => import('./pages/dr/doctor.tsx')) },
+  { path: '/dr/source', screen: 'unsealed', page: fetched(() => import('./pages/source/source.tsx')) },
   { path: '/dr/key', screen: 'unsealed', page: fetched(() => import('./pages/dr/key.tsx')) },
   { path: '/dr/:tab', screen: 'unsealed', page: fetched(() => import('./pages/dr/guided.tsx')) },
 
@@ -171,6 +172,7 @@ export const ROUTES: readonly RouteEntry[] = [
     page: fetched(() => import('./pages/performance/recovery.tsx')),
   },
   { path: '/storage/raft', screen: 'app', page: fetched(() => import('./pages/raft/raft.tsx')) },
+  { path: '/storage/restore', screen: 'app', page: fetched(() => import('./pages/restore/restore.tsx')) },
   { path: '/tasks/dr-secondary', screen: 'app', page: addSecondaryTask },
   { path: '/tasks/region', screen: 'app', page: addSecondaryTask },
   { path: '/tasks/backups', screen: 'app', page: fetched(() => import('./pages/backups/task.tsx')) },

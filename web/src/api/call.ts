@@ -3,7 +3,7 @@ import type { Endpoint, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import { namespaceHeader, namespaceStore } from '../session/namespace.ts';
 import { currentToken, forgetSession } from '../session/session.ts';
-import { endpointRequest, type FieldValues, type HttpRequest } from './endpoint-request.ts';
+import { endpointPath, endpointRequest, type FieldValues, type HttpRequest } from './endpoint-request.ts';
 import { ServerError } from './server-error.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -62,8 +62,23 @@ export async function readFile(endpoint: Endpoint): Promise<Blob> {
   return (await exchange(endpointRequest(endpoint, 'read', {}), options, (response) => response.blob())).body;
 }
 
+/** Sends a file of any size as the body. Each value in `query` is a parameter of its own. Throws as `call` does. */
+export async function sendFile(
+  endpoint: Endpoint,
+  body: Blob,
+  query: Readonly<Record<string, readonly string[]>>,
+): Promise<void> {
+  const pairs = Object.entries(query).flatMap(([name, values]) => values.map((value) => [name, value]));
+  const path = `${endpointPath(endpoint, {})}?${new URLSearchParams(pairs)}`;
+  await exchange(
+    { method: 'POST', path, body, contentType: 'application/octet-stream' },
+    { namespace: namespaceOf(endpoint), patient: true },
+    (response) => response.text(),
+  );
+}
+
 async function exchange<T>(
-  request: HttpRequest,
+  request: Omit<HttpRequest, 'body'> & { readonly body: string | Blob | undefined },
   options: CallOptions,
   read: (response: Response) => Promise<T>,
 ): Promise<{ readonly status: number; readonly body: T }> {

@@ -25,7 +25,8 @@ export type Contact =
 export function contactOf(dr: DrStatus, now: number): Contact {
   if (dr.role === 'replaced') return { kind: 'replaced' };
   if (dr.role === 'idle') return { kind: 'none' };
-  const isHeard = dr.connectionState === 'ready';
+  // The source of a warm standby may serve while updates have stopped.
+  const isHeard = dr.source?.serves ?? dr.connectionState === 'ready';
   if (!isHeard) {
     const end = linkEnd(dr);
     if (end !== 'unknown') return { kind: end };

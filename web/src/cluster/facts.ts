@@ -1,4 +1,6 @@
 /** What the server tells anybody about itself, as the pages read it: parsed at the edge, trusted inside. */
+
+import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import {
   type CommandStatus,
   DR_MODES,
@@ -14,6 +16,7 @@ import {
   type StatusFields,
 } from '@holdfast/api/dr-status';
 import type { LostWrites } from '@holdfast/api/failover';
+import type { SourceStatus } from '@holdfast/api/warm-standby';
 import type { Json } from '../api/call.ts';
 import { list, number, object, text, type Unchecked } from './members.ts';
 import { type Situation, situationOf } from './situation.ts';
@@ -71,6 +74,8 @@ export type Promotion = {
   readonly strandedRecords: number | undefined;
   /** How many of them it keeps still. An earlier release does not tell. */
   readonly strandedKept: number | undefined;
+  /** Of a warm standby: its last snapshot, and whether the source was written to after it. */
+  readonly sourceSummary?: string;
 };
 
 /** Why a former primary serves nobody. */
@@ -133,6 +138,8 @@ export type DrFacts = {
   readonly primaryBuild: string;
   readonly lastError: string;
   readonly commands: readonly Command[];
+  /** Only on the warm standby of a Vault or OpenBao. */
+  readonly source?: SourceStatus;
 };
 
 export type SyncProgress = {
@@ -163,6 +170,8 @@ export type Seal = {
   readonly storage: string;
   /** Absent under a Shamir seal. */
   readonly auto?: AutoSeal;
+  /** Of a Vault or OpenBao snapshot, while it is pending or after it has failed. */
+  readonly restore?: RestoreProgress;
 };
 
 export type AutoSeal = {
@@ -202,7 +211,13 @@ export function parseSeal(json: Json): Seal {
     version: text(json['version']),
     storage: text(json['storage_type']),
     ...(isAuto && { auto: parseAutoSeal(json) }),
+    // Every release that has this field gives all of it.
+    ...('restore' in json && { restore: json['restore'] as RestoreProgress }),
   };
+}
+
+export function pendingRestore(seal: Seal | undefined): RestoreProgress | undefined {
+  return seal?.restore?.state === 'failed' ? undefined : seal?.restore;
 }
 
 function parseAutoSeal(json: Json): AutoSeal {
@@ -285,12 +300,15 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
               promotion.primary_announced_index === null ? undefined : number(promotion.known_lost_records),
             strandedRecords: number(promotion.stranded_records),
             strandedKept: number(promotion.stranded_records_kept),
+            ...('source' in promotion && { sourceSummary: text(object(promotion.source)?.['summary']) }),
           },
     strandedSets: number(json.stranded_sets) ?? 0,
     lostWrites: parseLostWrites(object(json.lost_writes)),
     build: text(json.build),
     primaryBuild: text(json.primary_build),
     lastError: text(json.last_error),
+    // Every release that has this field gives all of it.
+    ...('source' in json && { source: json.source as SourceStatus }),
     commands: list(json.commands).map((row) => {
       const entry: Unchecked<CommandStatus> = object(row) ?? {};
       return {

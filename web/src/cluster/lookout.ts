@@ -62,7 +62,10 @@ function usePeers(): readonly Sighting[] {
   );
   // biome-ignore lint/correctness/useExhaustiveDependencies: the status tells of a new peer first
   useEffect(again, [JSON.stringify(otherClusters(dr))]);
-  return dr?.mode === 'disabled' ? [] : (data?.clusters.filter((cluster) => !cluster.this_cluster) ?? []);
+  // The source of a warm standby has no path that a browser could ask.
+  return dr?.mode === 'disabled' || dr?.source
+    ? []
+    : (data?.clusters.filter((cluster) => !cluster.this_cluster) ?? []);
 }
 
 /** Undefined where an operator's own policy forbids it. */

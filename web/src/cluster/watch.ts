@@ -15,11 +15,20 @@ import { clearSecrets, keepSecret, secretsStore } from '../session/secrets.ts';
 import { learnServerTime } from '../session/server-clock.ts';
 import { forgetSession, sessionStore } from '../session/session.ts';
 import { createStore, type Store } from '../session/store.ts';
-import { type DrStatus, type Health, parseDr, parseHealth, parseSeal, type Seal } from './facts.ts';
+import {
+  type DrStatus,
+  type Health,
+  parseDr,
+  parseHealth,
+  parseSeal,
+  pendingRestore,
+  type Seal,
+} from './facts.ts';
 import { addLag, type LagHistory } from './lag.ts';
 import { nextPatience, PATIENCE_MS_MIN, pauseMs } from './patience.ts';
 import { joinedAsSecondary, performanceIn } from './performance.ts';
 import { endsSession, keepsOperationToken, type Screen, screenFor } from './screen.ts';
+import { RESTORED } from './words.ts';
 
 export type Cluster = {
   readonly seal: Seal | undefined;
@@ -193,6 +202,8 @@ function publish(next: Cluster): void {
   if (screen !== 'connecting') resumeCeremony(screen === 'dr-secondary' || screen === 'fenced');
   clusterStore.set({ ...next, screen });
   if (joinedAsSecondary(before.performance, next.performance)) forgetSession('role');
+  if (pendingRestore(before.seal) && next.seal?.restore === undefined && !next.seal?.sealed)
+    saidStore.set([RESTORED]);
   const awaited = awaitedStore.get();
   if (awaited?.reached(clusterStore.get())) awaitedStore.set(undefined);
 }

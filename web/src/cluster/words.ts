@@ -7,6 +7,11 @@ import type { DrStatus, Seal } from './facts.ts';
 
 export type Words = { readonly text: string; readonly tone: Tone };
 
+export const RESTORED = 'The snapshot is restored. Log in with a credential of its source.';
+
+export const NO_FENCING =
+  'A warm standby cannot fence its source. Keep every node of the source stopped, or both clusters accept writes (split brain).';
+
 const ROLE: Readonly<Record<DrRole, Words>> = {
   disabled: { text: 'Not replicated', tone: 'neutral' },
   primary: { text: 'DR primary', tone: 'success' },
@@ -22,6 +27,12 @@ export function roleWords(seal: Seal, dr: DrStatus | undefined): Words {
   if (!seal.initialized) return { text: 'Not initialized', tone: 'warning' };
   if (seal.sealed) return { text: 'Sealed', tone: 'warning' };
   if (dr === undefined) return { text: 'Active', tone: 'neutral' };
+  if (dr.source !== undefined) {
+    const state = dr.source.state === 'starting' || dr.mode === 'bootstrapping' ? 'syncing' : 'not updating';
+    return dr.source.state === 'following'
+      ? { text: 'Warm standby', tone: 'info' }
+      : { text: `Warm standby, ${state}`, tone: 'warning' };
+  }
   return dr.role === 'primary' ? primaryWords(dr) : ROLE[dr.role];
 }
 

@@ -131,8 +131,8 @@ export function Shell({ children }: { readonly children: ReactNode }) {
 }
 
 function Banners() {
-  useLocation();
-  const { screen, dr, reachable } = useCluster();
+  const [path] = useLocation();
+  const { screen, seal, dr, reachable } = useCluster();
   const since = useUnknownSince();
   const isInRoot = useNamespace() === '';
   const isReturned = useStore(returnedStore) === currentPath();
@@ -141,6 +141,18 @@ function Banners() {
       {reachable && since !== undefined && (
         <Notice tone="danger" title={`The state of replication is unknown since ${since}.`}>
           The server responds but returns no status. The page shows the last known values.
+        </Notice>
+      )}
+      {seal?.restore?.state === 'failed' && path !== '/storage/restore' && (
+        <Notice tone="warning" title="The restore of a Vault or OpenBao snapshot did not complete.">
+          <p>
+            The former data, keys and tokens apply. <Link href="/storage/restore">Show the cause</Link>
+          </p>
+        </Notice>
+      )}
+      {dr?.source && dr.mode === 'bootstrapping' && path !== '/dr/source' && (
+        <Notice title="This cluster is becoming a warm standby, and serves no clients.">
+          <Link href="/dr/source">Show the progress, or enter a key share</Link>
         </Notice>
       )}
       <ServingNow />

@@ -6,6 +6,7 @@ import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
 import { dataOf } from '../../api/use-answer.ts';
 import { saidStore } from '../../cluster/watch.ts';
+import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Loading, Notice, PageHeader, Progress } from '../../components/page.tsx';
@@ -25,7 +26,15 @@ export default function Restore() {
   const [restored, setRestored] = useState<BackupRestored>();
   return (
     <>
-      <PageHeader title="Restore a backup" crumbs={BACKUP_CRUMBS}>
+      <PageHeader
+        title="Restore a backup"
+        crumbs={BACKUP_CRUMBS}
+        actions={
+          <ButtonLink to="/storage/restore" needs={{ path: 'sys/storage/raft/', change: true }}>
+            Restore a Vault snapshot
+          </ButtonLink>
+        }
+      >
         A restore returns the whole cluster to a point in time: secrets, tokens, users and policies.
       </PageHeader>
       {loading && <Loading what="Loading the backups" />}

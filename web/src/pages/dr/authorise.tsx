@@ -163,7 +163,7 @@ function Collect({ delivered, otp }: { readonly delivered: string; readonly otp:
   );
 }
 
-function PastedToken({
+export function PastedToken({
   label,
   help,
   take,

@@ -14,11 +14,13 @@ const RARE = ['primary_cluster_addr', 'ca_cert', 'ca_path', 'client_cert_pem', '
 const FIELDS = ['token', 'primary_api_addr', 'ca_file', ...RARE];
 
 export default function Doctor() {
+  const { dr } = useCluster();
   return (
     <ReplicationFrame>
       <p className="lead">
-        The doctor diagnoses the connection from this cluster to a primary. It does not use up the activation
-        token and changes nothing.
+        {dr?.source
+          ? 'The doctor checks the route to the source and the credential, and changes nothing.'
+          : 'The doctor diagnoses the connection from this cluster to a primary. It does not use up the activation token and changes nothing.'}
       </p>
       <Authorised>{(options) => <Examination options={options} />}</Authorised>
     </ReplicationFrame>
@@ -26,15 +28,17 @@ export default function Doctor() {
 }
 
 function Examination({ options }: { readonly options: CallOptions }) {
-  const follows = (useCluster().dr?.primaries.length ?? 0) > 0;
+  const { dr } = useCluster();
+  const follows = (dr?.primaries.length ?? 0) > 0;
+  const peer = dr?.source ? 'the source' : follows ? 'the current primary' : 'a primary';
   const [diagnosis, setDiagnosis] = useState<Diagnosis>();
   return (
-    <Card title={follows ? 'Connection to the current primary' : 'Connection to a primary'}>
+    <Card title={`Connection to ${peer}`}>
       <EndpointForm
         endpoint={sysReplicationDrDoctor}
         operation="update"
         options={options}
-        fields={FIELDS}
+        fields={dr?.source ? [] : FIELDS}
         more={follows ? FIELDS : RARE}
         labels={{ token: 'Secondary activation token' }}
         submit="Check the connection"

@@ -18,9 +18,10 @@ import { ServerError } from '../../api/server-error.ts';
 import { dataOf, useAnswer } from '../../api/use-answer.ts';
 import { useLookout } from '../../cluster/lookout.ts';
 import { clusterLabel } from '../../cluster/names.ts';
-import { useThisCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
 import { refresh } from '../../cluster/watch.ts';
+import { NO_FENCING } from '../../cluster/words.ts';
 import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
@@ -73,7 +74,7 @@ function Act({ verb }: { readonly verb: Workflow }) {
   } = useAnswer<Plan>(ENDPOINTS[verb], {}, { token: null, everyMs: 1_000, when: !running });
   const go = useGo();
   const there = plan?.other ? clusterLabel(plan.other) : 'the primary';
-  const words = workflowTexts(verb, useThisCluster().label, there);
+  const words = workflowTexts(verb, useThisCluster().label, there, useCluster().dr?.source !== undefined);
   const run = async (fields: Json): Promise<void> => {
     setRunning(true);
     try {
@@ -133,11 +134,12 @@ function Steps(props: StepsProps) {
   const token = useSecret('operation-token');
   const [admission, setAdmission] = useState(NO_ADMISSION);
   const isFailover = plan.verb === 'failover';
+  const isWarmStandby = useCluster().dr?.source !== undefined;
   const own = useLookout(isFailover);
   const seen = who.data && who.error === undefined ? withOwnSightings(who.data, own) : undefined;
   const doubts =
     isFailover && seen !== undefined
-      ? [...doubtsAbout(seen, now), ...unaskedIn(seen, plan.other?.cluster_id)]
+      ? [...doubtsAbout(seen, now, isWarmStandby), ...unaskedIn(seen, plan.other?.cluster_id)]
       : [];
   if (isFailover && seen === undefined && !who.loading) doubts.push(NOBODY_ASKED);
   const needsAdmission = plan.needs.includes('primary_token');
@@ -164,8 +166,10 @@ function Steps(props: StepsProps) {
         {isFailover && doubts.length === 0 && (
           <p className="help">
             This cluster cannot tell an outage from a network partition, so open the link to {there} in your
-            own browser. If {there} is still serving, it keeps accepting writes until it learns of the
-            failover (split brain).
+            own browser.{' '}
+            {isWarmStandby
+              ? NO_FENCING
+              : `If ${there} is still serving, it keeps accepting writes until it learns of the failover (split brain).`}
           </p>
         )}
         {doubts.length > 0 && (
@@ -292,7 +296,15 @@ function Order({
 
 function Journal({ plan }: { readonly plan: Plan }) {
   const latest = useReports(500).data?.reports[0];
+  const steps = latest?.verb === plan.verb && latest.finished === null ? latest.steps : plan.steps;
   return (
-    <StepList steps={latest?.verb === plan.verb && latest.finished === null ? latest.steps : plan.steps} />
+    <>
+      <StepList steps={steps} />
+      {steps.find(({ state }) => state !== 'done')?.name === 'source-stop' && (
+        <Notice tone="warning" live title="Seal or stop every node of the source now.">
+          The promotion follows by itself. To give up, close this tab and leave the source running.
+        </Notice>
+      )}
+    </>
   );
 }

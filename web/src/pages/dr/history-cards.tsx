@@ -5,6 +5,7 @@ import type { Lag } from '@holdfast/api/history';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
 import { CopyButton } from '../../components/copy.tsx';
 import { Card, Empty, ErrorNotice, Loading } from '../../components/page.tsx';
 import { type Mark, Plot } from '../../components/plot.tsx';
@@ -32,6 +33,7 @@ export function HistoryCards({ type }: { readonly type: ReplicationType }) {
 }
 
 function LagCard({ type, marks }: { readonly type: ReplicationType; readonly marks: readonly Mark[] }) {
+  const { dr } = useCluster();
   const [search, setSearch] = useSearchParams();
   const window = WINDOWS.find((name) => name === search.get('window')) ?? '1h';
   const [measure, setMeasure] = useState<LagMeasure>('Seconds');
@@ -45,7 +47,9 @@ function LagCard({ type, marks }: { readonly type: ReplicationType; readonly mar
       title="Lag"
       actions={
         <span className="with-action">
-          {type === 'dr' && <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />}
+          {type === 'dr' && !dr?.source && (
+            <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />
+          )}
           <Segments
             value={window}
             options={WINDOWS}

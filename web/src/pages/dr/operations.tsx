@@ -41,6 +41,13 @@ const PURPOSES: Readonly<Record<Workflow, Purpose>> = {
   },
 };
 
+/** Nothing else applies to it. */
+const OF_WARM_STANDBY: Readonly<Partial<Record<Workflow, string>>> = {
+  failover: 'The source is lost. Promotes this cluster; writes after its last snapshot are missing.',
+  switchover:
+    'The planned cut-over. Takes a last snapshot, waits until you stop the source, and promotes this cluster.',
+};
+
 export default function Operations() {
   return (
     <DrLayout>
@@ -48,8 +55,12 @@ export default function Operations() {
         <Card title="Guided operations">
           <p className="help">Each shows its plan and the possible data loss before it changes anything.</p>
           <div className="actions-list">
-            {WORKFLOWS.map((workflow) => (
-              <ActionRow key={workflow} title={PURPOSES[workflow].title} text={PURPOSES[workflow].text}>
+            {WORKFLOWS.filter((workflow) => !dr.source || workflow in OF_WARM_STANDBY).map((workflow) => (
+              <ActionRow
+                key={workflow}
+                title={PURPOSES[workflow].title}
+                text={(dr.source && OF_WARM_STANDBY[workflow]) ?? PURPOSES[workflow].text}
+              >
                 <Start workflow={workflow} dr={dr} />
               </ActionRow>
             ))}

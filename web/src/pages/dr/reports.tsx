@@ -59,8 +59,9 @@ export default function Reports() {
 }
 
 /** Green is for a result that stands and lost nothing. */
-function toneOf({ state, current, missing, next }: Report): Tone {
+function toneOf({ state, current, missing, next, source }: Report): Tone {
   if (!current) return 'neutral';
+  if (source?.written_after === 'no') return TONES[state];
   const isLossOpen = missing !== null && (!missing.exact || missing.records !== 0) && next.length > 0;
   return isLossOpen ? 'warning' : TONES[state];
 }
@@ -119,8 +120,13 @@ function OneReport({ report }: { readonly report: Report }) {
 }
 
 /** The server names commands. The pages that do the same stand below them. */
-function Next({ report: { verb, state, cluster, other, missing, next } }: { readonly report: Report }) {
-  const lost = missing !== null && (!missing.exact || missing.records !== 0);
+function Next({
+  report: { verb, state, cluster, other, missing, next, source },
+}: {
+  readonly report: Report;
+}) {
+  // The source of a warm standby cannot rejoin, so its writes cannot be put back.
+  const lost = source === undefined && missing !== null && (!missing.exact || missing.records !== 0);
   return (
     <Card title="What to do next">
       <ol className="numbered">

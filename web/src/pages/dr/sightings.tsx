@@ -1,6 +1,7 @@
 /** What each cluster of the set says of itself now, and when each standby last heard its primary. */
 import type { WhoServes } from '@holdfast/api/failover';
 import { clusterLabel } from '../../cluster/names.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
 import { SIGHTING } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Notice, Table, Tag } from '../../components/page.tsx';
@@ -9,10 +10,11 @@ import { UiLink } from '../../components/ui-link.tsx';
 import type { Doubt } from './workflows.ts';
 
 export function Sightings({ who }: { readonly who: WhoServes }) {
+  const sharesWal = useCluster().dr?.source === undefined;
   return (
     <Table
       label="Clusters of the replication set"
-      columns={['Cluster', 'State', 'Last primary contact', 'Last WAL entry']}
+      columns={['Cluster', 'State', 'Last primary contact', ...(sharesWal ? ['Last WAL entry'] : [])]}
     >
       {who.clusters.map((cluster) => (
         <tr key={cluster.cluster_id + cluster.api_address}>
@@ -42,9 +44,11 @@ export function Sightings({ who }: { readonly who: WhoServes }) {
               )}
             </p>
           </td>
-          <td className={cluster.last_index === null ? 'blank' : undefined}>
-            {numberText(cluster.last_index ?? undefined) || '–'}
-          </td>
+          {sharesWal && (
+            <td className={cluster.last_index === null ? 'blank' : undefined}>
+              {numberText(cluster.last_index ?? undefined) || '–'}
+            </td>
+          )}
         </tr>
       ))}
     </Table>

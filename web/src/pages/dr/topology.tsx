@@ -4,6 +4,7 @@ import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replicatio
 import type { Topology, TopologyCluster } from '@holdfast/api/history';
 import { Link, useLocation } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
 import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { SIGHTING } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
@@ -60,8 +61,9 @@ function Line({
   readonly cluster: TopologyCluster;
 }) {
   const since = useUnknownSince();
+  const uncounted = useCluster().dr?.source ? 'Pulls snapshots' : 'Lag unknown';
   const behind =
-    lag_records === null ? 'Lag unknown' : `${countedText(lag_records, 'WAL entry', 'WAL entries')} behind`;
+    lag_records === null ? uncounted : `${countedText(lag_records, 'WAL entry', 'WAL entries')} behind`;
   const [look, text] =
     since !== undefined
       ? ['unknown', 'Lag unknown']

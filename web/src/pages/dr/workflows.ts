@@ -3,6 +3,7 @@ import type { Plan, Sighting, WhoServes, Workflow } from '@holdfast/api/failover
 import type { Contact } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { clusterLabel } from '../../cluster/names.ts';
+import { NO_FENCING } from '../../cluster/words.ts';
 import { countedText } from '../../components/time.ts';
 
 export type WorkflowTexts = {
@@ -12,7 +13,12 @@ export type WorkflowTexts = {
   readonly order: string;
 };
 
-export function workflowTexts(workflow: Workflow, here: string, there: string): WorkflowTexts {
+export function workflowTexts(
+  workflow: Workflow,
+  here: string,
+  there: string,
+  isWarmStandby = false,
+): WorkflowTexts {
   switch (workflow) {
     case 'failover':
       return {
@@ -24,7 +30,9 @@ export function workflowTexts(workflow: Workflow, here: string, there: string): 
     case 'switchover':
       return {
         title: `Switch over to ${here}`,
-        lead: `The clusters swap roles: ${there} replicates every write, then becomes a DR secondary of ${here}.`,
+        lead: isWarmStandby
+          ? `The planned cut-over. Stop the writes of the clients first. ${here} takes a last snapshot, waits until you have sealed or stopped ${there}, and becomes the primary. There is no failback.`
+          : `The clusters swap roles: ${there} replicates every write, then becomes a DR secondary of ${here}.`,
         question: 'Are both clusters up?',
         order: `Make ${here} the primary`,
       };
@@ -89,7 +97,7 @@ export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): Wh
 }
 
 /** Reasons why a failover to this cluster may be the wrong operation, or this the wrong cluster. */
-export function doubtsAbout(who: WhoServes, now: number): readonly Doubt[] {
+export function doubtsAbout(who: WhoServes, now: number, isWarmStandby = false): readonly Doubt[] {
   const self = who.clusters.find((cluster) => cluster.this_cluster);
   const others = who.clusters.filter((cluster) => !cluster.this_cluster);
   const serving = others.filter(({ state, serves }) => serves || state === 'serving');
@@ -97,8 +105,9 @@ export function doubtsAbout(who: WhoServes, now: number): readonly Doubt[] {
     return serving.map((cluster) => ({
       cluster,
       title: `${clusterLabel(cluster)} is running and serving clients.`,
-      text:
-        cluster.state === 'left'
+      text: isWarmStandby
+        ? NO_FENCING
+        : cluster.state === 'left'
           ? 'It has left this replication set, so a failover cannot stop it: both clusters would accept writes (split brain).'
           : 'It accepts writes until it learns of the failover, and those writes are stranded.',
       known: `${clusterLabel(cluster)} is still serving`,

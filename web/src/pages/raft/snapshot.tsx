@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { readFile } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useThisCluster } from '../../cluster/use-cluster.ts';
-import { Button } from '../../components/button.tsx';
+import { Button, ButtonLink } from '../../components/button.tsx';
 import { downloadFile } from '../../components/copy.tsx';
 import { Card, ErrorNotice, Notice } from '../../components/page.tsx';
 import { bytesText } from '../../components/time.ts';
@@ -38,6 +38,9 @@ export function Snapshot() {
         <Button busy={busy} why={whyNot(SNAPSHOT, 'read')} onClick={() => void send(download)}>
           <Download /> Download a snapshot
         </Button>
+        <ButtonLink to="/storage/restore" needs={{ path: 'sys/storage/raft/', change: true }}>
+          Restore a Vault snapshot
+        </ButtonLink>
       </div>
     </Card>
   );

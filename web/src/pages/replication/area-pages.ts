@@ -9,6 +9,7 @@ type Standing = {
   readonly screen: Screen;
   readonly mode: string | undefined;
   readonly storage: string | undefined;
+  readonly warmStandby?: boolean;
 };
 
 /** Addresses that show the page of another. */
@@ -31,12 +32,16 @@ export function mayOpen({ needs }: ReplicationPage, acl: Parameters<typeof reach
 }
 
 /** Before a login a primary has the same pages; those that need a token lead to the login. */
-export function pagesOf(type: Type, { screen, mode, storage }: Standing): readonly ReplicationPage[] {
+export function pagesOf(
+  type: Type,
+  { screen, mode, storage, warmStandby = false }: Standing,
+): readonly ReplicationPage[] {
   return REPLICATION_PAGES.filter(
     (page) =>
       page.type === type &&
       page.screens.includes(screen === 'login' ? 'app' : screen) &&
       (page.modes?.includes(mode ?? '') ?? true) &&
+      (page.warmStandby ?? warmStandby) === warmStandby &&
       (page.storage === undefined || page.storage === storage),
   );
 }

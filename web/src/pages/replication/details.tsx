@@ -1,5 +1,6 @@
 import { connectionWords } from '../../cluster/words.ts';
 import { Card, Notice } from '../../components/page.tsx';
+import WarmStandbyDetails from '../source/status.tsx';
 import { DrLayout } from './layout.tsx';
 import { PrimaryStatus } from './primary-status.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
@@ -10,6 +11,8 @@ export default function Details() {
       {(dr) =>
         dr.mode === 'primary' ? (
           <PrimaryStatus dr={dr} />
+        ) : dr.source ? (
+          <WarmStandbyDetails source={dr.source} />
         ) : (
           <Card title="The cluster is initializing replication">
             <p>

@@ -15,12 +15,16 @@ import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { CheckConnection } from '../dr/diagnosis.tsx';
+import { EnableWarmStandby } from '../source/enable.tsx';
 import { ExpiredToken } from './expired-token.tsx';
 import { PublicKey } from './public-key.tsx';
 import { WhichCluster } from './role-button.tsx';
 import { isEnabled, REPLICATION_TYPES, type ReplicationType, TYPES } from './types.ts';
 
 type RoleProps = { readonly type: ReplicationType };
+
+const MODES = ['primary', 'secondary'].map((value) => ({ value, label: value }));
+const WARM_STANDBY = { value: 'warm-standby', label: 'warm standby of Vault or OpenBao' };
 
 export function useChosenType(): ReplicationType | undefined {
   const [search] = useSearchParams();
@@ -31,7 +35,8 @@ export function useChosenType(): ReplicationType | undefined {
 export function EnableForm({ type }: { readonly type: ReplicationType | undefined }) {
   const cluster = useCluster();
   const [search, setSearch] = useSearchParams();
-  const mode = search.get('mode') === 'secondary' ? 'secondary' : 'primary';
+  const modes = type === 'dr' ? [...MODES, WARM_STANDBY] : MODES;
+  const mode = modes.find(({ value }) => value === search.get('mode'))?.value ?? 'primary';
   const choose = (name: string) => (value: string) =>
     setSearch({ ...Object.fromEntries(search), [name]: value }, { replace: true });
   return (
@@ -49,17 +54,11 @@ export function EnableForm({ type }: { readonly type: ReplicationType | undefine
         />
         {type !== undefined && (
           <>
-            <SelectField
-              label="Cluster mode"
-              value={mode}
-              onChange={choose('mode')}
-              options={[
-                { value: 'primary', label: 'primary' },
-                { value: 'secondary', label: 'secondary' },
-              ]}
-            />
+            <SelectField label="Cluster mode" value={mode} onChange={choose('mode')} options={modes} />
             {mode === 'primary' ? (
               <EnablePrimary key={type} type={type} next={`/replication/${type}`} />
+            ) : mode === WARM_STANDBY.value ? (
+              <EnableWarmStandby />
             ) : (
               <AsSecondary key={type} type={type} />
             )}

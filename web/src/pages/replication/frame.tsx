@@ -55,6 +55,7 @@ export function ReplicationFrame({
 }
 
 function drTitle({ screen, dr }: Cluster): string {
+  if (dr?.source) return `Warm standby of ${dr.source.cluster_name || dr.source.addresses[0]}`;
   if (screen === 'dr-secondary') return 'Disaster Recovery Secondary is enabled';
   if (screen !== 'fenced') return 'Disaster Recovery';
   return dr?.fenced?.isCopy === true

@@ -23,8 +23,8 @@ export function LagCharts({ charts }: { readonly charts: readonly Chart[] }) {
 
 function LagChart({ title, samples, marks }: Chart & { readonly marks: readonly Mark[] }) {
   const id = useId();
-  const { at } = useCluster();
-  const [measure, setMeasure] = useState<LagMeasure>('WAL entries');
+  const { at, dr } = useCluster();
+  const [measure, setMeasure] = useState<LagMeasure>(dr?.source ? 'Seconds' : 'WAL entries');
   const value = measure === 'Seconds' ? 'seconds' : 'records';
   const axis = lagAxis(measure, Math.max(0, ...samples.map((sample) => sample[value] ?? 0)));
   const newest = samples.at(-1)?.[value];
@@ -35,7 +35,7 @@ function LagChart({ title, samples, marks }: Chart & { readonly marks: readonly 
       <figcaption>
         <strong id={id}>{title}</strong>
         <span className="muted">now {newest === undefined ? 'unknown' : lagAmountText(measure, newest)}</span>
-        <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />
+        {!dr?.source && <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />}
       </figcaption>
       <Plot
         axis={axis}

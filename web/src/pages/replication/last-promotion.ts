@@ -5,6 +5,7 @@ import { countedText, numberText, utcText } from '../../components/time.ts';
 export function promotionText(promotion: Promotion | undefined): string {
   if (promotion === undefined) return 'none';
   const { time, planned, forced, lastIndex } = promotion;
+  if (promotion.sourceSummary !== undefined) return `${utcText(time)}. ${promotion.sourceSummary}`;
   const kind = planned ? 'planned' : forced ? 'forced' : 'unplanned';
   return `${utcText(time)}, ${kind}, at index ${numberText(lastIndex)}. ${costText(promotion)}`;
 }

@@ -1,13 +1,9 @@
 /** What can be done with replication on this cluster, and why not the rest. */
-import {
-  sysReplicationDrSecondaryDisable,
-  sysReplicationMerkleCheck,
-} from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationMerkleCheck } from '@holdfast/api/endpoints/sys-replication';
 import { useState } from 'react';
 import { type Answer, call } from '../../api/call.ts';
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
-import { awaitChange } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Warnings } from '../../components/page.tsx';
@@ -16,7 +12,7 @@ import { DrLayout } from './layout.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
 import { MerkleReport } from './merkle-report.tsx';
 import { RepairCard } from './repair.tsx';
-import { RoleButton } from './role-button.tsx';
+import { StopBootstrapping } from './stop-bootstrapping.tsx';
 
 const PATHS = [
   'sys/replication/dr/primary/demote',
@@ -68,33 +64,5 @@ export default function Manage() {
         </>
       )}
     </DrLayout>
-  );
-}
-
-/** While the first data is being fetched this cluster is what it was, and its tokens count. */
-function StopBootstrapping() {
-  const whyNot = useWhyNot('disable-secondary');
-  return (
-    <ActionRow
-      title="Disable Replication"
-      text="Cancels the conversion to a secondary. This cluster keeps its current data and role."
-    >
-      <RoleButton
-        label="Disable replication"
-        why={whyNot}
-        title={(name) => `Keep ${name} as it is?`}
-        confirm="Disable replication"
-        act={async () => {
-          const answer = await call(sysReplicationDrSecondaryDisable, 'update');
-          awaitChange(
-            'Replication is being disabled on this cluster.',
-            ({ dr }) => dr?.mode === 'disabled',
-            answer,
-          );
-        }}
-      >
-        <p>The data fetched from the primary so far is discarded. The activation token cannot be reused.</p>
-      </RoleButton>
-    </ActionRow>
   );
 }

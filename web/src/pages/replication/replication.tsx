@@ -51,6 +51,7 @@ function Choice() {
             <ButtonLink to="/replication/enable" kind={chosen === undefined ? 'primary' : 'secondary'}>
               Enable
             </ButtonLink>
+            <ButtonLink to="/replication/enable?mode=warm-standby">Warm standby for Vault</ButtonLink>
             <ButtonLink to="/dr/history" kind="quiet">
               History
             </ButtonLink>

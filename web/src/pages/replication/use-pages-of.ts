@@ -6,5 +6,10 @@ import { pagesOf } from './area-pages.ts';
 export function usePagesOf(): (type: ReplicationPage['type']) => readonly ReplicationPage[] {
   const cluster = useCluster();
   return (type) =>
-    pagesOf(type, { screen: cluster.screen, mode: cluster[type]?.mode, storage: cluster.seal?.storage });
+    pagesOf(type, {
+      screen: cluster.screen,
+      mode: cluster[type]?.mode,
+      storage: cluster.seal?.storage,
+      warmStandby: cluster.dr?.source !== undefined,
+    });
 }

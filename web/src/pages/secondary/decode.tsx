@@ -20,7 +20,7 @@ export function Decode({
   readonly otp: string;
 }) {
   const go = useGo();
-  const { uses } = tokenUses(useCluster().screen);
+  const { uses } = tokenUses(useCluster());
   const [encoded, setEncoded] = useState(given);
   const [otp, setOtp] = useState(givenOtp);
   const [error, setError] = useState<unknown>();

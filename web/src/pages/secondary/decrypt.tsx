@@ -19,7 +19,7 @@ export function Decrypt({
   readonly fingerprint: string;
 }) {
   const go = useGo();
-  const { uses } = tokenUses(useCluster().screen);
+  const { uses } = tokenUses(useCluster());
   const [encoded, setEncoded] = useState(given);
   const token = useSecret('attempt-token') ?? '';
   const missing = token === '' ? 'Paste the decrypted token first.' : undefined;

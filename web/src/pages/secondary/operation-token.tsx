@@ -180,8 +180,8 @@ function Start({
     <Card title="Generate an operation token">
       <div className="stack">
         <p>
-          {tokenUses(useCluster().screen).text} The token is encoded with a one-time password that only this
-          browser knows, or encrypted with a PGP key.
+          {tokenUses(useCluster()).text} The token is encoded with a one-time password that only this browser
+          knows, or encrypted with a PGP key.
         </p>
         <CheckboxField label="PGP Encrypt Operation Token" checked={pgp} onChange={setPgp} />
         {pgp ? (

@@ -28,7 +28,8 @@ export function Promote() {
   const { ifPromoted, serving } = dr;
   const words = promotionWords(dr, contactOf(dr, now), here);
   // Words that ask for a tick name the other cluster already.
-  const doubts = who === undefined || words.agree !== undefined ? [] : doubtsAbout(who, now);
+  const doubts =
+    who === undefined || words.agree !== undefined ? [] : doubtsAbout(who, now, dr.source !== undefined);
   const needsForce = ifPromoted?.possible === 'force';
   const force = needsForce && typed.value.force;
   const whyNot =
@@ -90,8 +91,8 @@ export function Promote() {
             <Situation words={words} />
             {force && <p>{FORCE[dr.role] ?? ifPromoted?.reason}</p>}
             <p>
-              {here} then serves clients with everything it holds. The other secondaries need new activation
-              tokens.
+              {here} then serves clients with everything it holds.
+              {!dr.source && ' The other secondaries need new activation tokens.'}
             </p>
           </RoleButton>
         </div>

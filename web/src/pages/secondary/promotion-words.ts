@@ -2,6 +2,7 @@
 import type { Contact } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
+import { NO_FENCING } from '../../cluster/words.ts';
 import { clockText, countedText, durationText, numberText } from '../../components/time.ts';
 import type { Tone } from '../../components/tone.ts';
 
@@ -50,6 +51,18 @@ function partOf(contact: Contact): string {
 export function promotionWords(dr: DrStatus, contact: Contact, here: string): PromotionWords {
   const there = shortLabel(dr.serving, partOf(contact));
   const title = contactTitle(dr, contact, here);
+  if (dr.source?.snapshot) {
+    const { serves, snapshot } = dr.source;
+    return {
+      tone: serves ? 'danger' : 'warning',
+      title,
+      text: NO_FENCING,
+      losses: [
+        `Writes that ${there} accepted after ${clockText(snapshot.requested)} are not here. There is no failback.`,
+      ],
+      agree: serves ? `Run ${here} alongside ${there}, with different data` : undefined,
+    };
+  }
   const losses = lossLines(dr, contact, there);
   const stop = `Stop ${there} and let ${here} take over`;
   switch (contact.kind) {

@@ -8,9 +8,10 @@ import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.t
 import { useStore } from '../../session/use-store.ts';
 import { useVerdict, VerdictBanner } from '../dr/verdict.tsx';
 import { NotFound } from '../not-found.tsx';
-import { pagesOf } from '../replication/area-pages.ts';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { SecondaryStatus } from '../replication/secondary-status.tsx';
+import { usePagesOf } from '../replication/use-pages-of.ts';
+import type { SourceProps } from '../source/status.tsx';
 
 /** Not what one comes for in the first minute. */
 const OperationToken = fetched(() =>
@@ -28,22 +29,25 @@ const SecondaryRaft = fetched(() =>
   import('./raft.tsx').then((module) => ({ default: module.SecondaryRaft })),
 );
 
+const WarmStandbyDetails = fetched<SourceProps>(() => import('../source/status.tsx'));
+
 const LostRekeyCard = fetched(() =>
   import('../dr/lost-rekey.tsx').then((module) => ({ default: module.LostRekeyCard })),
 );
 
 export default function Secondary() {
-  const { dr, seal, screen } = useCluster();
+  const { dr } = useCluster();
+  const pages = usePagesOf()('dr');
   const { tab } = useParams<{ readonly tab?: string }>();
   // Going from tab to tab keeps them, closing the browser does not.
   useUnloadWarning(holdsTheOnly(useStore(secretsStore), useStore(copiedStore)));
   if (dr === undefined) return null;
-  const pages = pagesOf('dr', { screen, mode: dr.mode, storage: seal?.storage });
   if (tab !== undefined && !pages.some(({ to }) => to === `/dr-secondary/${tab}`)) return <NotFound />;
   return (
     <ReplicationFrame quiet={tab === 'promote'}>
       {tab === undefined && <FirstWord />}
-      {tab === undefined && <SecondaryStatus dr={dr} />}
+      {tab === undefined &&
+        (dr.source ? <WarmStandbyDetails source={dr.source} /> : <SecondaryStatus dr={dr} />)}
       {tab === 'operation-token' && <OperationToken />}
       {tab === 'promote' && <Promote />}
       {tab === 'update-primary' && <LostRekeyCard />}

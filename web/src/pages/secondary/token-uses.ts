@@ -1,5 +1,5 @@
 /** Where an operation token is needed, by what the cluster is now: said before it is made, offered when it is there. Pure. */
-import type { Screen } from '../../cluster/screen.ts';
+import type { Cluster } from '../../cluster/watch.ts';
 
 export type TokenUses = {
   /** What key holders make it for. */
@@ -21,6 +21,15 @@ const OF_FENCED: TokenUses = {
   uses: [{ label: 'Use it to demote', to: '/fenced' }],
 };
 
-export function tokenUses(screen: Screen): TokenUses {
+const OF_WARM_STANDBY: TokenUses = {
+  text: 'With an operation token you can promote this warm standby, change its settings, or disable it.',
+  uses: [
+    { label: 'Use it to promote', to: '/dr-secondary/promote' },
+    { label: 'Use it to change the settings', to: '/dr/source' },
+  ],
+};
+
+export function tokenUses({ screen, dr }: Pick<Cluster, 'screen' | 'dr'>): TokenUses {
+  if (dr?.source) return OF_WARM_STANDBY;
   return screen === 'fenced' ? OF_FENCED : OF_SECONDARY;
 }

@@ -1,19 +1,30 @@
 /** Share by share until the cluster opens. Each holder may use another browser: the count is the server's. */
+
+import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import { sysUnseal } from '@holdfast/api/endpoints/sys-seal';
 import { type FormEvent, useRef, useState } from 'react';
 import { call } from '../../api/call.ts';
+import { pendingRestore } from '../../cluster/facts.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { clusterStore, refresh } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
 import { CheckboxField, TokenField } from '../../components/field.tsx';
 import { FailedRounds, KeyRefusal } from '../../components/key-refusal.tsx';
 import { Card, Notice, PageHeader, Progress } from '../../components/page.tsx';
+import { fetched } from '../../fetched.tsx';
 import { type SealedWords, sealedWords } from './sealed-words.ts';
 
 /** How the keys are used: `migrate` approves a pending migration, and `recover` does without the key service. */
 type Purpose = { readonly migrate?: true; readonly recover?: true };
 
+const PendingRestore = fetched<{ readonly restore: RestoreProgress }>(() => import('../restore/pending.tsx'));
+
 export default function Unseal() {
+  const restore = pendingRestore(useCluster().seal);
+  return restore ? <PendingRestore restore={restore} /> : <Sealed />;
+}
+
+function Sealed() {
   const auto = useCluster().seal?.auto;
   const [recovers, setRecovers] = useState(false);
   const words = sealedWords(auto);

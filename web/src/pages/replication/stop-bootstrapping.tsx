@@ -1,0 +1,35 @@
+import { sysReplicationDrSecondaryDisable } from '@holdfast/api/endpoints/sys-replication';
+import { type CallOptions, call } from '../../api/call.ts';
+import { useCluster, useWhyNot } from '../../cluster/use-cluster.ts';
+import { awaitChange } from '../../cluster/watch.ts';
+import { ActionRow } from '../../components/action-row.tsx';
+import { RoleButton } from './role-button.tsx';
+
+/** While the first data is being fetched this cluster is what it was, and its tokens count. */
+export function StopBootstrapping({ options }: { readonly options?: CallOptions }) {
+  const { dr } = useCluster();
+  const whyNot = useWhyNot('disable-secondary');
+  return (
+    <ActionRow
+      title="Disable Replication"
+      text="Cancels the conversion to a secondary. This cluster keeps its current data and role."
+    >
+      <RoleButton
+        label="Disable replication"
+        why={whyNot}
+        title={(name) => `Keep ${name} as it is?`}
+        confirm="Disable replication"
+        act={async () => {
+          const answer = await call(sysReplicationDrSecondaryDisable, 'update', {}, options);
+          awaitChange(
+            'Replication is being disabled on this cluster.',
+            ({ dr }) => dr?.mode === 'disabled',
+            answer,
+          );
+        }}
+      >
+        <p>The data fetched so far is discarded.{!dr?.source && ' The activation token cannot be reused.'}</p>
+      </RoleButton>
+    </ActionRow>
+  );
+}

@@ -1,0 +1,112 @@
+/** What a conversion has found: blockers first, then the mounts and the differences. */
+import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
+import { Button } from '../../components/button.tsx';
+import { Rows, Table } from '../../components/page.tsx';
+import { numberText } from '../../components/time.ts';
+
+/** The exclusions in a form that is not sent yet. */
+export type Excluding = {
+  readonly paths: readonly string[];
+  readonly set: (paths: readonly string[]) => void;
+};
+
+export function Report({
+  report,
+  excluding,
+}: {
+  readonly report: ConversionReport;
+  readonly excluding: Excluding;
+}) {
+  const { mounts, blockers, notes, exclusions, omitted } = report;
+  const excluded = exclusions.map(({ path, count }) => (count === 0 ? `${path} (matches nothing)` : path));
+  return (
+    <>
+      <FindingTable title="Blockers" findings={blockers} excluding={excluding} />
+      <More count={omitted.blockers} />
+      <Rows
+        rows={[
+          { term: 'Source', value: report.product === 'vault' ? 'Vault' : 'OpenBao' },
+          { term: 'Items converted', value: numberText(report.converted) },
+          { term: 'Exclusions', value: excluded.join(', ') },
+        ]}
+      />
+      <Table label="Mounts" columns={['Mount', 'Type', 'Converted', 'Excluded', 'Failed']}>
+        {mounts.map((mount) => (
+          <tr key={mount.path}>
+            <td>
+              <code>{mount.path}</code>
+            </td>
+            <td>{mount.type}</td>
+            <td>{numberText(mount.converted)}</td>
+            <td>{numberText(mount.excluded)}</td>
+            <td>{numberText(mount.failed)}</td>
+          </tr>
+        ))}
+      </Table>
+      <More count={omitted.mounts} />
+      <FindingTable title="Differences" findings={notes} />
+      <More count={omitted.notes} />
+    </>
+  );
+}
+
+export function FindingTable({
+  title,
+  findings,
+  excluding,
+}: {
+  readonly title: string;
+  readonly findings: readonly ConversionFinding[];
+  readonly excluding?: Excluding;
+}) {
+  if (findings.length === 0) return null;
+  return (
+    <div className="stack tight">
+      <h3>{title}</h3>
+      <Table label={title} columns={['Path', 'Reason', ...(excluding ? ['Accept the loss'] : [])]}>
+        {findings.map(({ paths, count, text }) => (
+          <tr key={paths[0] + text}>
+            <td>
+              <div>
+                {paths.map((path) => (
+                  <p key={path}>
+                    <code>{path}</code>
+                  </p>
+                ))}
+                <More count={count - paths.length} />
+              </div>
+            </td>
+            <td>{text}</td>
+            {excluding && (
+              <td>
+                <Exclude paths={paths} excluding={excluding} />
+              </td>
+            )}
+          </tr>
+        ))}
+      </Table>
+    </div>
+  );
+}
+
+/** One on each line: a path may contain a comma. */
+export function pathsIn(text: string): readonly string[] {
+  return text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(Boolean);
+}
+
+function Exclude({ paths, excluding }: { readonly paths: readonly string[]; readonly excluding: Excluding }) {
+  const isExcluded = paths.every((path) => excluding.paths.includes(path));
+  const others = excluding.paths.filter((path) => !paths.includes(path));
+  return (
+    <Button onClick={() => excluding.set(isExcluded ? others : [...others, ...paths])}>
+      {isExcluded ? 'Undo' : 'Exclude'}
+    </Button>
+  );
+}
+
+function More({ count }: { readonly count: number }) {
+  return count > 0 && <p className="help">and {numberText(count)} more</p>;
+}
