@@ -90,13 +90,19 @@ groups:
         for: 2m
         labels: { severity: warn }
         annotations:
-          summary: "The DR secondary {{ $labels.instance }} is not connected to a primary: run 'holdfast operator dr doctor'"
+          summary: "The DR secondary {{ $labels.instance }} gets no updates: see 'holdfast operator dr status', then run 'holdfast operator dr doctor'"
       - alert: HoldfastStandbyBehind
-        expr: vault_replication_dr_lag_seconds > 30
+        expr: vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds
         for: 2m
         labels: { severity: warn }
         annotations:
           summary: "The replication lag (RPO) of {{ $labels.instance }} is {{ $value }} s"
+      - alert: HoldfastSourceNeedsKeys
+        expr: vault_replication_dr_source_needs_keys == 1
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "The warm standby {{ $labels.instance }} gets no updates until the key holders of its source run 'holdfast operator dr source key'"
       - alert: HoldfastStandbyCannotTakeOver
         expr: vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0
         for: 5m

@@ -23,7 +23,7 @@ export const ROTATIONS: readonly Rotation[] = [
   // LDAP against Samba, and its import from Vault. openldap.test.ts runs the auth method and the engine in every run.
   { files: testsIn('tests/acceptance/ldap', 'samba import'), days: 2 },
   // Tours of replication and failover in the browser. screens.test.ts opens their pages in every run.
-  { files: testsIn('web/e2e', 'disaster failover guide mount-filter'), days: 4 },
+  { files: testsIn('web/e2e', 'disaster failover from-vault guide mount-filter'), days: 4 },
   // Pages of single engines, auth methods and tasks. screens.test.ts opens them, and daily.test.ts runs their shared forms.
   {
     files: testsIn(
@@ -50,6 +50,8 @@ export const ROTATIONS: readonly Rotation[] = [
     ),
     days: 4,
   },
+  // The warm standby by CLI. standby.test.ts runs it by API.
+  { files: testsIn('tests/acceptance/convert', 'standby-cli'), days: 2 },
   // docs/guide.md by CLI and by cURL. tests/acceptance/guide.test.ts takes its five steps in every run.
   { files: testsIn('tests/acceptance', 'docs-guide hosts/guide-by-curl'), days: 2 },
 ];
