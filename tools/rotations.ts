@@ -50,10 +50,8 @@ export const ROTATIONS: readonly Rotation[] = [
     ),
     days: 4,
   },
-  // The warm standby by CLI. standby.test.ts runs it by API.
-  { files: testsIn('tests/acceptance/convert', 'standby-cli'), days: 2 },
-  // docs/guide.md by CLI and by cURL. tests/acceptance/guide.test.ts takes its five steps in every run.
-  { files: testsIn('tests/acceptance', 'docs-guide hosts/guide-by-curl'), days: 2 },
+  // The manual's commands, by CLI and by cURL. guide.test.ts and convert/standby.test.ts take the same steps by API.
+  { files: testsIn('tests/acceptance', 'convert/standby-cli docs-guide hosts/guide-by-curl'), days: 2 },
 ];
 
 /** The files that CI does not run on `day`. */

@@ -68,7 +68,9 @@ export async function sendFile(
   body: Blob,
   query: Readonly<Record<string, readonly string[]>>,
 ): Promise<void> {
-  const pairs = Object.entries(query).flatMap(([name, values]) => values.map((value) => [name, value]));
+  const pairs = Object.entries(query).flatMap(([name, values]) =>
+    values.map((value): [string, string] => [name, value]),
+  );
   const path = `${endpointPath(endpoint, {})}?${new URLSearchParams(pairs)}`;
   await exchange(
     { method: 'POST', path, body, contentType: 'application/octet-stream' },
