@@ -279,6 +279,16 @@ test('with the seal of the source disabled, a quorum of its recovery keys makes 
   await cluster.serves('converted');
 });
 
+test('a disabled seal opens the snapshot, and the cluster keeps its own auto seal', async (t) => {
+  const former = new TestKeyService(env);
+  const cluster = await clusterOf(t, 2, service.wrapper(), former.wrapper({ disabled: true }));
+  assert.equal((await cluster.upload(vaultOf({ wrapper: former.wrapper() }))).status, 204);
+  former.state = 'unreachable';
+  await cluster.serves('converted');
+  await cluster.restart();
+  await cluster.serves('converted');
+});
+
 test('a refused upload leaves no trace', async (t) => {
   const cluster = await clusterOf(t, 1);
   const file = await vaultOf().file();

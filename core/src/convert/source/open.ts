@@ -119,6 +119,6 @@ async function byAutoSeal(env: Env, { spool, seal }: SourceSnapshot, keys: Sourc
   if (problems.length > 0) throw failed(problems.join('; '));
   throw new NotOpened(
     'no-seal',
-    `the snapshot is encrypted by an auto seal, and recovery keys cannot open it: add the seal "${seal.type}" stanza of the source cluster to the configuration of this server, or migrate the source to a Shamir seal`,
+    `the snapshot is encrypted by an auto seal, and recovery keys cannot open it: add the seal "${seal.type}" stanza of the source cluster to the configuration of this server, with "disabled = true" to use it only for reading the snapshot, or migrate the source to a Shamir seal`,
   );
 }

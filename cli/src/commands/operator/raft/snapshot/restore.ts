@@ -49,7 +49,8 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       $ {program} operator raft snapshot restore -force -exclude=nomad/ vault.snap
 
   Then unseal with the keys of the source. If the source has an auto seal,
-  configure that seal on this server instead.
+  configure that seal on this server instead, with "disabled = true" unless it
+  is also the seal of this server.
 `,
   flags: flags({
     force: {
@@ -120,7 +121,7 @@ async function upload(
   return orFail(isDryRun ? 'Error in the dry run' : 'Error installing the snapshot', sent.then(answerOf))
     .catch(
       hinting(
-        /unsupported path|failed to parse JSON/,
+        /unsupported path|failed to parse JSON|http: request body too large/,
         '-dry-run and -exclude need a server of Holdfast 0.3 or later.',
       ),
     )
