@@ -102,6 +102,8 @@ export type OperationDeclaration = {
   readonly access: Access;
   /** Node states in which it answers; `['active']` when absent. */
   readonly states?: readonly NodeState[];
+  /** Also answered during a pending restore, when the nodes only report that they are sealed, and can check a token. */
+  readonly duringRestore?: true;
   /**
    * On a DR secondary, which has no token store, a DR operation token authorises the operation instead of what
    * `access` asks for. Its handler then runs outside of any transaction.

@@ -249,8 +249,7 @@ sys/storage/raft/conversion: submit the key shares there, and read the report.`,
   operations: { update: { summary: 'Start a dry run.', ...OF_ANY_SIZE } },
 });
 
-/** While a restore is pending the nodes only report that they are sealed, and can still check a token. */
-const ALSO_PENDING = { ...OF_ANY_SIZE, states: ['active', 'sealed'] } as const;
+const ALSO_PENDING = { ...OF_ANY_SIZE, duringRestore: true } as const;
 
 export const sysStorageRaftConversion = declare({
   backend: 'sys',

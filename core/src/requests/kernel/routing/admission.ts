@@ -33,7 +33,14 @@ export class ForSuccessor extends Refusal {
 
 export function routingFacts(core: Core, isWorker = false, servesReads = false): RoutingFacts {
   const node = core.nodeState();
-  return { node, cluster: node === 'standby' ? roleState(core.replication) : node, isWorker, servesReads };
+  const isRestoring = node === 'sealed' && !isWorker && core.conversions?.isPending() === true;
+  return {
+    node,
+    cluster: node === 'standby' ? roleState(core.replication) : node,
+    isWorker,
+    isRestoring,
+    servesReads,
+  };
 }
 
 /** Returns only when this thread answers the request. */

@@ -32,6 +32,8 @@ export type RoutingFacts = {
   /** The state of the active node. Differs from `node` only on a standby node. */
   readonly cluster: ClusterState;
   readonly isWorker?: boolean;
+  /** The node is `sealed` for a pending restore. */
+  readonly isRestoring?: boolean;
   /** This node is a performance standby that serves reads now. */
   readonly servesReads?: boolean;
   readonly isPerformanceSecondary?: boolean;
@@ -130,6 +132,7 @@ function routeOnMainThread(request: RoutedRequest, facts: RoutingFacts): Routing
       : { kind: 'successor', port: successor };
   if (node === 'standby' && !isAboutNode(request))
     return facts.servesReads && suitsStandby(request, facts) ? STANDBY_READ : ACTIVE_NODE;
+  if (facts.isRestoring && request.declaration?.duringRestore) return SERVE;
   const states = request.declaration?.states ?? ACTIVE_ONLY;
   if (!states.includes(cluster)) return refuse(cluster);
   if (facts.leaseLapsed && node === 'active' && needsWriteLease(request)) return refuse('lease-lapsed');

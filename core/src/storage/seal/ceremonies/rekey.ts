@@ -193,8 +193,10 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
 
   async function failed(nonce: string, address: string): Promise<Refusal> {
     log.write('warn', 'rekey failed: wrong key shares', { nonce, remote_address: address });
-    const what = target === 'recovery' ? 'recovery key verification failed' : 'failed to read root key';
-    return badRequest(`${what}: ${failedRoundText(await openConfig(deps))}`);
+    const cause = failedRoundText(await openConfig(deps));
+    return target === 'recovery'
+      ? badRequest(`recovery key verification failed: ${cause}`)
+      : badRequest(`failed to read root key: ${cause}`);
   }
 
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
