@@ -65,7 +65,7 @@ export type Item = Reporter & {
   readonly rootSource: SourceStorage;
   readonly product: Product;
   /** When the snapshot was taken, ms since 1970. A standby converts an item that reads it in every cycle. */
-  readonly takenAt: number;
+  takenAt(): number;
   /** Whether `time` is at or before `takenAt`. The item is converted again only when the answer changes. */
   hasPassed(time: number): boolean;
   /** The barrier keys of the source, by term. */

@@ -4,17 +4,22 @@ import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import { foldersAbove } from '../../base/folders.ts';
 
+/** At the end of a value, it covers that path and none below it. */
+const EXACT = '$';
 const ALIAS_BYTES = 8;
 
 export class Exclusions {
-  /** Each gives the value of `-exclude` by its folder. */
+  /** Each gives the value of `-exclude` by its folder, or by its exact path with the mark. */
   readonly #fromRoot = new Map<string, string>();
   readonly #everywhere = new Map<string, string>();
 
   constructor(values: readonly string[]) {
     for (const value of values) {
       const { folder, isEverywhere } = parseExclusion(value);
-      (isEverywhere ? this.#everywhere : this.#fromRoot).set(folder, value);
+      (isEverywhere ? this.#everywhere : this.#fromRoot).set(
+        value.trimEnd().endsWith(EXACT) ? folder.slice(0, -1) : folder,
+        value,
+      );
     }
   }
 
@@ -24,9 +29,10 @@ export class Exclusions {
   }
 }
 
-/** The value of `-exclude` for `path`. A value loses the spaces at its end. */
-export function exclusionOf(path: string): string {
-  return path.trimEnd() === path ? path : `${path}/`;
+/** The value of `-exclude` for `path`. The secrets below a KV secret are not part of it. */
+export function exclusionOf(path: string, mountType: string): string {
+  if (mountType === 'kv' && !path.startsWith(rawPath(''))) return path + EXACT;
+  return /[\s$]$/.test(path) ? `${path}/` : path;
 }
 
 /** Names an entry of the source that has no other API path. */
@@ -42,5 +48,5 @@ export function aliasOf(crypto: Crypto, name: string): string {
 function covering(values: ReadonlyMap<string, string>, path: string): string | undefined {
   if (values.size === 0) return undefined;
   const folder = foldersAbove(`${path}/`).find((above) => values.has(above));
-  return folder && values.get(folder);
+  return values.get(folder ?? path + EXACT);
 }

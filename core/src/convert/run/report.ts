@@ -50,7 +50,7 @@ export class Report {
     counts.failed += blockers.length;
     for (const value of excluded) this.#exclusions.set(value, (this.#exclusions.get(value) ?? 0) + 1);
     for (const [path, text] of notes) this.#notes.add(mount, path, text);
-    for (const [path, text] of blockers) this.#blockers.add(mount, exclusionOf(path), text);
+    for (const [path, text] of blockers) this.#blockers.add(mount, exclusionOf(path, mount.type), text);
   }
 
   finish(product: Product): ConversionReport {

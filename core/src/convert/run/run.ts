@@ -8,7 +8,6 @@ import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Bytes } from '../../base/bytes.ts';
 import { namespacePath } from '../../base/namespace.ts';
 import { inTurns, paceOf } from '../../base/pace.ts';
-import { RecentlyUsed } from '../../base/recently-used.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
 import { createDefaultPolicies } from '../../model/policy/policies.ts';
 import { ensureTokenSalt } from '../../model/tokens/token-text.ts';
@@ -48,8 +47,8 @@ const OWNED_FOLDERS = ['logical/', 'auth/', 'namespaces/'];
 /** Other names may be hashes or IDs of credentials. */
 const PLAIN_NAME = /^(?!.*[0-9A-Za-z]{24})(?!.*[0-9a-f]{12})[\w.-]{1,64}\/?$/;
 /** For the few source entries that many items read, such as salts. */
-const CACHED_BYTES_MAX = 64 * 1024;
-const CACHED_ENTRY_BYTES = 512;
+const CACHED_ENTRIES_MAX = 256;
+const CACHED_VALUE_BYTES_MAX = 64;
 
 const ORPHANED = 'left out: this data belongs to a mount or namespace that no longer exists';
 
@@ -58,7 +57,7 @@ export class Run {
   readonly #input: ConversionInput;
   readonly #report: Report;
   readonly #journal: JournalWalk | undefined;
-  readonly #cached = new RecentlyUsed<Bytes>(CACHED_BYTES_MAX);
+  readonly #cached = new Map<string, Bytes>();
   #entriesDone = 0;
 
   constructor(deps: RunDeps, input: ConversionInput) {
@@ -202,7 +201,8 @@ export class Run {
     const value = await this.#input.source.get(key);
     if (value === undefined) return undefined;
     this.#entriesDone += 1;
-    this.#cached.set(key, value, CACHED_ENTRY_BYTES + value.length);
+    if (this.#cached.size === CACHED_ENTRIES_MAX) this.#cached.clear();
+    if (value.length <= CACHED_VALUE_BYTES_MAX) this.#cached.set(key, value);
     return value;
   }
 }

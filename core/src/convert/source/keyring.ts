@@ -2,10 +2,12 @@
  * The keys of a barrier of Vault. An entry is four bytes of key term, a version byte, and AES-256-GCM: nonce, ciphertext and tag.
  * Version 2 authenticates the entry's key too, so it does not open as version 1 or in another place.
  */
+
 import { dataViewOf } from '../../base/binary.ts';
-import { type Bytes, EMPTY, fromBase64, utf8, wipe } from '../../base/bytes.ts';
+import { type Bytes, EMPTY, fromBase64, wipe } from '../../base/bytes.ts';
 import type { AeadKey, Crypto } from '../../base/crypto.ts';
 import { fieldOf, textAt } from '../../base/parsed.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 import { damaged, jsonIn, WRAPPED_ROOT_KEY } from './seal-entries.ts';
 
 const KEY_BYTES = 32;
@@ -46,7 +48,9 @@ export class Keyring {
     const version = stored[TERM_BYTES];
     if (version !== 1 && version !== 2) return undefined;
     const termKey = this.#keys.get(dataViewOf(stored).getUint32(0));
-    return termKey && openGcm(termKey, stored.subarray(TERM_BYTES + 1), version === 2 ? utf8(key) : EMPTY);
+    return (
+      termKey && openGcm(termKey, stored.subarray(TERM_BYTES + 1), version === 2 ? slabUtf8(key) : EMPTY)
+    );
   }
 
   wipe(): void {

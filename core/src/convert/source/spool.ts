@@ -2,9 +2,11 @@
  * The entries of one snapshot, still encrypted, in a scratch file. They arrive in key order, so the file is written once, in blocks,
  * and memory holds only the first key of each block. A spool never changes: the next snapshot gets its own.
  */
+
 import type { ScratchFile } from '../../backup/deps.ts';
-import { type Bytes, text, utf8 } from '../../base/bytes.ts';
+import { type Bytes, text } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { slabUtf8 } from '../../base/slab.ts';
 import { encodeMessages, forEachEncoded, type Message } from '../../storage/archive/message.ts';
 import { compareKeys } from '../../storage/engine/key-order.ts';
 
@@ -57,7 +59,7 @@ export class Spool {
   }
 
   get(key: string): Bytes | undefined {
-    const wanted = utf8(key);
+    const wanted = slabUtf8(key);
     let found: Bytes | undefined;
     forEachEncoded(this.#read(this.#blockOf(key)), (name, value) => {
       if (isSame(name, wanted)) found = value;

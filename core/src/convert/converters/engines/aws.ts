@@ -114,7 +114,7 @@ async function convertStaticRole(item: Item): Promise<void> {
   const held = await storedAt(item, `static-creds/${item.name}`);
   if (held === undefined) return;
   // Without a stored date, Vault counts the period from its own start.
-  const expireTime = held.time('expiration') ?? item.takenAt + role.periodMs;
+  const expireTime = held.time('expiration') ?? item.takenAt() + role.periodMs;
   const key: StaticKey = {
     keys: { accessKeyId: held.text('access_key'), secretAccessKey: held.text('secret_key') },
     time: expireTime - role.periodMs,

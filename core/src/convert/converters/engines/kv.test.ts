@@ -62,22 +62,22 @@ test('a version without data arrives as destroyed, with a note', async (t) => {
   assert.match(notes.join(), /^secret\/metadata\/app: the source has no data/);
 });
 
-test('a restriction that Holdfast lacks, an unknown field and malformed data each block their secret', async (t) => {
+test('a restriction that Holdfast lacks, an unknown field and malformed data each block only their secret', async (t) => {
   const { source, put, secret } = version2();
   put('config', METADATA_CAS_REQUIRED);
   secret('guarded', ['{}'], METADATA_CAS_REQUIRED);
   secret('newer', ['{}'], FIELD_15);
   secret('cut ', ['{"a":']);
-  secret('good', ['{"a":1}']);
+  secret('guarded/good', ['{"a":1}']);
   const exclude = (await converted(t, source)).report.blockers.flatMap(({ paths }) => paths);
   assert.deepEqual(exclude, [
-    'secret/config',
-    'secret/metadata/guarded',
-    'secret/metadata/newer',
-    'secret/metadata/cut /',
+    'secret/config$',
+    'secret/metadata/guarded$',
+    'secret/metadata/newer$',
+    'secret/metadata/cut $',
   ]);
   const { call } = await converted(t, source, { exclude });
-  assert.deepEqual((await call('list', 'secret/metadata/')).at('data.keys'), ['good']);
+  assert.deepEqual((await call('list', 'secret/metadata/')).at('data.keys'), ['guarded/']);
 });
 
 test("a document that is too large only by Go's escapes arrives", async (t) => {

@@ -140,7 +140,7 @@ async function finishUpgrade(item: Item, root: string): Promise<void> {
   const upgrade = stored && messageOf(UPGRADE, stored);
   if (upgrade?.isDone)
     return item.note(item.name, 'left out: the source no longer serves this entry of KV version 1');
-  const history = upgradedHistory(timeOf(upgrade?.startedTime) ?? item.takenAt);
+  const history = upgradedHistory(timeOf(upgrade?.startedTime) ?? item.takenAt());
   await importSecret(item, item.name, history, undefined, () => documentOf(item, item.value));
 }
 

@@ -129,7 +129,7 @@ async function convertSet(item: Item): Promise<void> {
       entityId: checkOut.text('borrower_entity_id'),
       namespaceId: namespaceId(item.tx.namespace),
       tokenHash: '',
-      maxTime: item.takenAt + maxTtlMs,
+      maxTime: item.takenAt() + maxTtlMs,
       maxTtlMs,
     };
     putJson(view, ACCOUNTS + placeOf(env, set.name, name), { kind: 'lent', name, loan } satisfies Account);

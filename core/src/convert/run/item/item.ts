@@ -80,7 +80,7 @@ export function itemOf(
         note: (text) => note(path, text),
       });
     },
-    get takenAt() {
+    takenAt() {
       inputs?.addUntracked();
       return takenAt;
     },

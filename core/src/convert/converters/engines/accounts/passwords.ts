@@ -31,7 +31,7 @@ export async function rotationOf(
       periodMs,
       cron,
       windowMs: account.ms('rotation_window'),
-      since: skipsDates ? Math.min(item.takenAt, next - 1) : 0,
+      since: skipsDates ? Math.min(item.takenAt(), next - 1) : 0,
     },
     password: {
       current,
