@@ -60,6 +60,8 @@ export type SourceDetails = {
   /** Of the last conversion on the active node. */
   readonly blockers: readonly SourceFinding[];
   readonly notes: readonly SourceFinding[];
+  /** Why updates have stopped, with the details that the status leaves out. */
+  readonly last_error?: string;
   readonly status: SourceStatus;
 };
 

@@ -19,6 +19,7 @@ import {
   type SourceNode,
 } from '../../replication/dr/source/follower.ts';
 import { originOf } from '../../replication/dr/source/settings.ts';
+import { reasonOf } from '../../replication/skeleton/words.ts';
 import { Stopped } from './stopped.ts';
 
 export type ClientDeps = { readonly env: Env; readonly stream: NonNullable<Outside['stream']> };
@@ -32,9 +33,13 @@ export type Answer = { readonly status: number; readonly body: Json };
 const HEALTH_MS_MAX = 3000;
 const CALL_MS_MAX = 15_000;
 const REDIRECTS_MAX = 4;
+const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429]);
+/** How OpenSSL names the TLS alerts with which a server refuses a client's certificate. */
+const CERTIFICATE_ALERT = /alert (?:\w+ )?(?:certificate|unknown ca|handshake failure)/;
 const BY_RELEVANCE: readonly NodeSighting['kind'][] = [
   'active',
   'standby',
+  'denied',
   'sealed',
   'other-cluster',
   'unreachable',
@@ -83,16 +88,28 @@ export class SourceClient {
     for (let hop = 0; hop <= REDIRECTS_MAX; hop++) {
       const reply = await this.#send(address, call, signal);
       if (reply.status !== 307) return reply;
-      const next = originOf(reply.headers['location'] ?? '');
-      if (next === undefined) throw new Stopped('failed', `${address} redirects to an invalid address`);
-      if (address.startsWith('https:') && !next.startsWith('https:'))
-        throw new Stopped(
-          'failed',
-          `${address} redirects to plain HTTP, over which the credential is not sent`,
-        );
-      ({ address } = mustBeUnsealed(await this.#health(next, signal, node.clusterId)));
+      ({ address } = await this.#referred({ ...node, address }, reply.headers['location'] ?? '', signal));
     }
     throw new Stopped('unreachable', `${address} redirects in a loop, and no active node answers`);
+  }
+
+  /** Vault's standby nodes forward a snapshot without its end, so it is requested from the node that they name. Throws Stopped. */
+  async leaderOf(node: SourceNode, signal: Signal): Promise<SourceNode> {
+    if (node.kind === 'active') return node;
+    const url = (await this.call(node, { path: 'sys/leader' }, signal)).body['leader_address'];
+    // A listener may redact the address. The node's own answer decides then.
+    return typeof url === 'string' && url !== '' ? this.#referred(node, url, signal) : node;
+  }
+
+  async #referred({ address, clusterId }: SourceNode, url: string, signal: Signal): Promise<SourceNode> {
+    const next = originOf(url);
+    if (next === undefined) throw new Stopped('failed', `${address} redirects to an invalid address`);
+    if (address.startsWith('https:') && !next.startsWith('https:'))
+      throw new Stopped(
+        'failed',
+        `${address} redirects to plain HTTP, over which the credential is not sent`,
+      );
+    return mustBeUnsealed(await this.#health(next, signal, clusterId));
   }
 
   async #health(
@@ -111,7 +128,7 @@ export class SourceClient {
       if (body['sealed'] === true) return { kind: 'sealed', reason: `${address} is sealed` };
       if (body['sealed'] !== false || clusterId === '')
         return {
-          kind: 'unreachable',
+          kind: REFUSALS.has(status) ? 'denied' : 'unreachable',
           reason: `${address} answers sys/health with status ${status}, and not as Vault or OpenBao`,
         };
       if (expected !== '' && clusterId !== expected)
@@ -127,7 +144,8 @@ export class SourceClient {
         clockSkewMs: Math.round(Math.max(0, time - clock.now()) + Math.min(0, time + 1000 - asked)) || 0,
       };
     } catch (error) {
-      return { kind: 'unreachable', reason: messageOf(error) };
+      const reason = messageOf(error);
+      return { kind: CERTIFICATE_ALERT.test(reason) ? 'denied' : 'unreachable', reason };
     }
   }
 
@@ -168,7 +186,7 @@ export function mustBeUnsealed(seen: NodeSighting): SourceNode {
 }
 
 function asUnreachable(error: unknown): never {
-  throw error instanceof Stopped ? error : new Stopped('unreachable', messageOf(error));
+  throw error instanceof Stopped ? error : new Stopped('unreachable', reasonOf(error));
 }
 
 async function answerOf({ status, body }: StreamReply): Promise<Answer> {

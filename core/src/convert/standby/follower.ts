@@ -25,7 +25,7 @@ import { Stopped } from './stopped.ts';
 
 export type FollowerDeps = ClientDeps & MirrorDeps;
 
-type Status = Pick<FollowerView, 'state' | 'error' | 'activity' | 'serves' | 'heard'>;
+type Status = Pick<FollowerView, 'state' | 'error' | 'cause' | 'activity' | 'serves' | 'heard'>;
 
 const HEARTBEAT_MS = 2000;
 /** Bounds the time in which a last write could go unnoticed. */
@@ -92,6 +92,8 @@ export class Follower implements SourceFollower {
   }
 
   async follow(signal: Signal): Promise<void> {
+    // So `recover` also restores what a forced reindex has dropped.
+    if (!this.#isJustFilled) this.#mirror.compareAllNext();
     for (;;) {
       const changes = this.#isJustFilled
         ? 0
@@ -120,7 +122,7 @@ export class Follower implements SourceFollower {
         error: messageOf(cause),
       });
     }
-    this.#update({ state, error: message });
+    this.#update({ state, error: message, cause: messageOf(cause) });
   }
 
   reconfigured(): void {
@@ -229,7 +231,7 @@ export class Follower implements SourceFollower {
     this.#cutOver = {
       ...before,
       last,
-      stoppedSince: isUnsealed(seen) ? undefined : (before.stoppedSince ?? time),
+      stoppedSince: isUnsealed(seen) || seen.kind === 'denied' ? undefined : (before.stoppedSince ?? time),
     };
     const { state, activity } = this.#status;
     const hasMoved = (index ?? 0) > (this.#host.applied()?.raftIndex ?? 0);

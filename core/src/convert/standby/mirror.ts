@@ -81,6 +81,10 @@ export class Mirror {
     return this.#latest !== undefined && this.#latest.requested !== this.#host.applied()?.requested;
   }
 
+  compareAllNext(): void {
+    this.#isInStep = false;
+  }
+
   /** A download that fails leaves the latest snapshot in place. */
   async receive({ bytes, requested }: Download, signal: Signal): Promise<void> {
     const { env, edge, seals, barrier } = this.#deps;

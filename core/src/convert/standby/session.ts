@@ -48,7 +48,8 @@ export class SourceSession {
   }
 
   /** Abort `signal` to end the download. Throws Stopped. */
-  async download(node: SourceNode, signal: Signal): Promise<Download> {
+  async download(seen: SourceNode, signal: Signal): Promise<Download> {
+    const node = await this.client.leaderOf(seen, signal);
     const earlier = this.#issued;
     const token = await this.#token(node, signal);
     const requested = this.#clock.now();

@@ -163,6 +163,8 @@ test('only force promotes beside a source that serves, even if it refuses the cr
   await reaches('denied');
   source.nodes.set(FIRST, 'sealed');
   await reaches('unreachable');
+  source.nodes.set(FIRST, 'refusing');
+  refused(await operate('secondary/promote'), /may still serve/);
   source.nodes.set(FIRST, 'standby');
   for (const path of ['secondary/promote', 'failover', 'secondary/disable'])
     refused(await operate(path), /source still serves/);
@@ -177,7 +179,10 @@ test('the credential follows a redirect to the active node, but not to plain HTT
   const { source, pulls, reaches, operate } = await following(t);
   source.nodes.set(FIRST, 'standby').set(SECOND, 'active');
   await pulls();
+  source.redirects = false;
+  await pulls();
   source.authenticated.length = 0;
+  source.redirects = true;
   source.nodes.set(SECOND, 'stranger');
   await reaches('other-cluster');
   refused(await operate('source', { addresses: [SECOND] }), /need the credential/);
@@ -250,6 +255,23 @@ test('an auto seal needs no holders, and a new recovery key follows', async (t) 
   await pulls();
   assert.deepEqual([await isQuorum(old), await isQuorum(source.vault.shares)], [false, true]);
   assert.ok(site.vault.core.barrier.ledger.features().includes('adopted-recovery-keys'));
+});
+
+test('a sealed namespace needs its own shares, once', async (t) => {
+  const { sites, site, source, env, operate, reaches, submit, pulls, stored } = await following(t);
+  const inner = new TestVault(env);
+  const { prefix } = source.data.namespace('team/', 'abcdef');
+  for (const key of source.data.takeChanged()) inner.put(key, (await source.data.get(key)) ?? assert.fail());
+  const [, uuid = ''] = prefix.split('/');
+  await source.vault.addSealedNamespace(uuid, { id: 'abcdef', uuid, path: 'team/' }, inner);
+  const before = await stored('shared/');
+  await reaches('needs-keys');
+  assert.deepEqual((await operate('source')).rows('data.blockers', 'path'), ['team/']);
+  await submit(inner.shares.slice(1));
+  await pulls();
+  await sites.reopen(site);
+  await pulls();
+  assert.ok((await stored('shared/')).length > before.length);
 });
 
 test('a blocker stops the updates until it is excluded, and the status does not name it', async (t) => {

@@ -1,7 +1,7 @@
 /** A Vault cluster with a KV mount, behind the endpoints that a warm standby calls. */
 import assert from 'node:assert/strict';
 import type { BackupEdge } from '../../../backup/deps.ts';
-import { type Bytes,  text, utf8 } from '../../../base/bytes.ts';
+import { type Bytes, text, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import type { StreamQuestion, StreamReply } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
@@ -18,13 +18,17 @@ export class SourceCluster {
   readonly kv: TestMount = this.data.mount('kv/', 'kv');
   vault: TestVault;
   /** An address that is absent does not answer. */
-  readonly nodes = new Map<string, 'active' | 'standby' | 'sealed' | 'stranger'>([[FIRST, 'active']]);
+  readonly nodes = new Map<string, 'active' | 'standby' | 'sealed' | 'refusing' | 'stranger'>([
+    [FIRST, 'active'],
+  ]);
   /** The one valid token, as lookup-self shows it. An AppRole login replaces it. */
   token = { id: 'reader', ttl: 3600, period: 3600, renewable: true };
   /** Of each request with a token or a body. */
   readonly authenticated: string[] = [];
   /** Scratch files and storages that are not discarded. */
   scratches = 0;
+  /** Whether standby nodes redirect requests, or forward them and name the active node. */
+  redirects = true;
   beforeRequest: () => void = () => undefined;
   readonly #env: Env;
   readonly #files: ArchiveFile[] = [];
@@ -41,8 +45,10 @@ export class SourceCluster {
     pack: () => assert.fail('no backup runs'),
     readRequest: () => assert.fail('no drill runs'),
     unpack: (bytes) => {
-      const file = bytes[Symbol.asyncIterator]().next().then(({ value }) => this.#files[Number(text(value))] ?? assert.fail());
-return { foreign: async () => (await file).foreign?.(), read: async (take) => (await file).read(take) };
+      const file = bytes[Symbol.asyncIterator]()
+        .next()
+        .then(({ value }) => this.#files[Number(text(value))] ?? assert.fail());
+      return { foreign: async () => (await file).foreign?.(), read: async (take) => (await file).read(take) };
     },
     scratch: async () => this.#counted({ engine: memoryEngine(), discard: async () => undefined }),
     scratchFile: async () => this.#counted(await memoryFile()),
@@ -55,8 +61,8 @@ return { foreign: async () => (await file).foreign?.(), read: async (take) => (a
     if (token !== undefined || body !== undefined) this.authenticated.push(url);
     this.beforeRequest();
     await this.#store();
+    if (node === 'refusing') return reply(403, {});
     if (node === 'sealed') return reply(503, { sealed: true });
-    if (path === 'sys/leader') return reply(200, { raft_applied_index: this.vault.index });
     if (path === 'sys/health') {
       const identity = {
         cluster_id: node === 'stranger' ? 'other' : 'id',
@@ -71,7 +77,13 @@ return { foreign: async () => (await file).foreign?.(), read: async (take) => (a
       });
     }
     const [active] = [...this.nodes].find(([, state]) => state === 'active' || state === 'stranger') ?? [];
-    if (node === 'standby') return reply(307, {}, { location: `${active}/v1/${path}` });
+    if (path === 'sys/leader')
+      return reply(200, {
+        raft_applied_index: this.vault.index,
+        leader_address: this.redirects ? '' : active,
+      });
+    if (node === 'standby' && this.redirects) return reply(307, {}, { location: `${active}/v1/${path}` });
+    if (node === 'standby' && path?.endsWith('snapshot')) return reply(200, 'cut off');
     if (path === 'auth/approle/login') this.token.id += '+';
     else if (token !== this.token.id) return reply(403, {});
     if (path === 'sys/storage/raft/snapshot')

@@ -12,6 +12,7 @@ import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
 import { COPY_NOTE } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { CONTACT_KEY, DISABLED, OPERATION_TOKEN_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY } from '../rows.ts';
+import { SOURCE_TEXT } from '../source/texts.ts';
 import { TEXT } from '../texts.ts';
 import { mustHaveStoppedSource } from './source.ts';
 
@@ -41,6 +42,10 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
       },
     });
     dr.log.write('info', 'this cluster left its replication set', { beside: beside?.clusterId ?? '' });
-    return accepted(WARNING.disable, beside === undefined ? undefined : TEXT.twoClusters(labelOf(beside)));
+    return accepted(
+      WARNING.disable,
+      beside === undefined ? undefined : TEXT.twoClusters(labelOf(beside)),
+      role === 'warm-standby' ? SOURCE_TEXT.keepStopped : undefined,
+    );
   });
 }

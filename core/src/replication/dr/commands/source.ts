@@ -73,6 +73,8 @@ export async function submitSourceKey(dr: Dr, share: Bytes | undefined): Promise
 export async function mustHaveStoppedSource(dr: Dr): Promise<void> {
   const seen = await dr.source.sight(dr.state.signal());
   if (isUnsealed(seen)) throw badRequest(`${SOURCE_TEXT.serves(seen.address)}. ${SOURCE_TEXT.orForce}`);
+  if (seen.kind === 'denied')
+    throw badRequest(`${SOURCE_TEXT.mayServe(seen.reason)}. ${SOURCE_TEXT.orForce}`);
 }
 
 /** Refusal 400 on any other cluster than a warm standby. */

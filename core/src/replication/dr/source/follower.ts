@@ -18,9 +18,10 @@ export type SourceNode = Pick<Source, 'clusterId' | 'clusterName'> & {
   readonly clockSkewMs: number;
 };
 
+/** `denied`: something runs there, and refuses this cluster's health check or its client certificate. */
 export type NodeSighting =
   | SourceNode
-  | { readonly kind: 'sealed' | 'unreachable' | 'other-cluster'; readonly reason: string };
+  | { readonly kind: 'denied' | 'sealed' | 'unreachable' | 'other-cluster'; readonly reason: string };
 
 /** `expires` is ms since 1970. */
 export type CredentialLife =
@@ -43,6 +44,8 @@ export type FollowerView = {
   readonly state: SourceState;
   /** Why updates have stopped. It names no path. */
   readonly error?: string | undefined;
+  /** The same in full, which only an operator may read. */
+  readonly cause?: string | undefined;
   readonly activity: SourceStatus['activity'];
   /** Undefined before the first heartbeat. */
   readonly serves?: boolean | undefined;

@@ -42,9 +42,8 @@ export class SourceLink implements FollowerHost {
 
   /** At the start of a role with a source. */
   async open(): Promise<SourceFollower | undefined> {
-    this.#credential = await this.#deps.barrier.read(loadCredential);
     await this.#loadApplied();
-    this.#follower ??= (await this.#deps.loadSourceReader?.())?.createFollower(this);
+    this.#follower ??= await this.#createFollower();
     return this.#follower;
   }
 
@@ -78,8 +77,8 @@ export class SourceLink implements FollowerHost {
   }
 
   async sight(signal: Signal): Promise<NodeSighting> {
-    // The role may have failed to start, which says nothing about the source.
-    const follower = this.#follower ?? (await this.open());
+    // A standby node has no follower, and neither has a role that failed to start. One that never runs holds nothing.
+    const follower = this.#follower ?? (await this.#createFollower());
     return follower?.sight(signal) ?? { kind: 'unreachable', reason: SOURCE_TEXT.isolated };
   }
 
@@ -116,6 +115,11 @@ export class SourceLink implements FollowerHost {
         monotonic: clock.monotonic() - (clock.now() - applied.requested),
       },
     };
+  }
+
+  async #createFollower(): Promise<SourceFollower | undefined> {
+    this.#credential = await this.#deps.barrier.read(loadCredential);
+    return (await this.#deps.loadSourceReader?.())?.createFollower(this);
   }
 
   async #loadApplied(): Promise<void> {

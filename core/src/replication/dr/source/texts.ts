@@ -2,15 +2,17 @@
 
 export const SOURCE_TEXT = {
   oneWay:
-    'this cluster is the warm standby of a Vault or OpenBao cluster: it cannot fence that source, fail back to it or follow another primary. Change its settings at sys/replication/dr/source',
+    'this cluster is the warm standby of a Vault or OpenBao cluster: it cannot fence that source, fail back to it or follow another primary. Change its settings with "holdfast operator dr source configure"',
   noSource: 'this cluster is not the warm standby of a Vault or OpenBao cluster',
   isolated: 'this server is an isolated copy: it reaches no source',
   serves: (address: string) =>
     `the source still serves: its node ${address} is unsealed. A warm standby cannot fence it, so both would accept writes, and revoke each other's credentials (split brain). Seal or stop every node of the source, or run "switchover" for a planned cut-over`,
+  mayServe: (reason: string) =>
+    `the source may still serve: it refuses the health check of this cluster (${reason})`,
   orForce: 'The "force" argument overrides this',
   unusable: (problem: string) => `no snapshot can be pulled from the source: ${problem}`,
   enabled:
-    'This cluster is becoming a warm standby, and serves no clients until it is promoted. After the first conversion it has the data, tokens and key shares of the source instead of its own. Submit the shares of a source with a Shamir seal to sys/replication/dr/source/key.',
+    'This cluster is becoming a warm standby, and serves no clients until it is promoted. After the first conversion it has the data, tokens and key shares of the source instead of its own. If the source has a Shamir seal, its key holders run "holdfast operator dr source key".',
   limits: 'A warm standby cannot fence its source or fail back to it.',
   plainHttp: 'An address of the source is plain HTTP: the credential can be intercepted.',
   keepStopped:

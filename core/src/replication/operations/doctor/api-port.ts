@@ -185,7 +185,7 @@ function versionOf(status: Json, own: number): Finding {
   if (status['epoch'] === undefined)
     return stop(
       'The primary is not a Holdfast server.',
-      'For Vault or OpenBao, enable a warm standby at sys/replication/dr/source/enable, or move the data with "holdfast operator import".',
+      'For Vault or OpenBao, enable a warm standby with "holdfast operator dr source enable", or move the data with "holdfast operator import".',
     );
   if (level === own) return go(`Both sides speak replication protocol ${own}.`);
   if (typeof level !== 'number' || level < own)

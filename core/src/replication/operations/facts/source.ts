@@ -7,7 +7,7 @@ import type { SourceEnd } from '../../dr/source/rows.ts';
 import { durationText, timeOrNull } from '../../skeleton/words.ts';
 import { counted } from './words.ts';
 
-const SETTINGS = 'sys/replication/dr/source';
+const command = (words: string) => `"holdfast operator dr source ${words}"`;
 
 type Words = Pick<SourceStatus, 'summary' | 'remedy'>;
 
@@ -26,21 +26,24 @@ export function sourceWords(source: SourceView): Words {
         remedy: '',
       };
     case 'needs-keys':
-      return stopped(whyKeysAreNeeded(source), `Have the key holders submit them to ${SETTINGS}/key.`);
+      return stopped(whyKeysAreNeeded(source), `Have the key holders run ${command('key')}.`);
     case 'blocked':
       return stopped(
         `${counted(blockersOf(source), 'path')} of the source cannot be converted`,
-        `Read ${SETTINGS} for the paths. Remove them from the source, or add them to "exclude".`,
+        `${command('status')} lists the paths. Remove them from the source, or accept their loss with ${command('configure -exclude=PATH')}.`,
       );
     case 'denied':
-      return stopped(error, `Write a credential that may read sys/storage/raft/snapshot to ${SETTINGS}.`);
+      return stopped(
+        error,
+        `Give ${command('configure')} a credential that may read sys/storage/raft/snapshot.`,
+      );
     case 'unreachable':
       return stopped(
         error,
         `Unseal the source, or repair the route to it.${applied ? ' If it is lost, run "holdfast operator dr failover".' : ''}`,
       );
     case 'other-cluster':
-      return stopped(error, `Write the addresses of the source to ${SETTINGS}.`);
+      return stopped(error, `Correct the addresses with ${command('configure')}.`);
     case 'failed':
       return stopped(error, 'It is retried. The server log has the details.');
   }
@@ -84,6 +87,7 @@ export function sourceDetails({ source, credential }: SourceAccess, view: Source
     tls_server_name: source.serverName,
     blockers: [...sealed, ...byPath(view.report?.blockers)],
     notes: byPath(view.report?.notes),
+    ...(view.error && view.cause && { last_error: view.cause }),
     status: sourceStatus(view),
   };
 }
@@ -100,7 +104,7 @@ export function sourcePromotion({ requested, raftIndex, writtenAfter, summary }:
 function whyKeysAreNeeded({ keysNeeded, applied }: SourceView): string {
   const quorum = `${keysNeeded?.threshold} of its ${keysNeeded?.shares}`;
   if (keysNeeded?.namespace)
-    return `a sealed namespace of the source, which ${SETTINGS} names, needs ${quorum} key shares`;
+    return `a sealed namespace of the source, which ${command('status')} names, needs ${quorum} key shares`;
   if (applied === undefined) return `the source's snapshot needs ${quorum} key shares`;
   return `the source was rekeyed, and its snapshots need ${quorum} new key shares. Until then the shares from before the rekey are valid here, so keep them`;
 }

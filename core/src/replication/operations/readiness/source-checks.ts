@@ -40,7 +40,7 @@ function credentialCheck(life: CredentialLife, now: number): Check {
       'link',
       'credential',
       reason,
-      'Write a periodic token with the default policy, or an AppRole, to sys/replication/dr/source.',
+      'Give "holdfast operator dr source configure" a periodic token with the default policy, or an AppRole.',
     );
   if (life.kind === 'approle') return passed('This cluster logs in to the source with AppRole.');
   if (life.kind === 'everlasting') return passed('The token for the source does not expire.');
