@@ -52,7 +52,8 @@ export function sightingOf(
     epoch: numberOrNull(Object(data.epoch).counter),
     last_contact: wordOrNull(data.last_contact),
     contact_address: wordOrNull(data.contact_address) ?? '',
-    last_index: numberOrNull(data.last_durable_wal ?? data.last_wal),
+    // The WAL of a warm standby is its own, and compares with no other.
+    last_index: data.source ? null : numberOrNull(data.last_durable_wal ?? data.last_wal),
   };
 }
 

@@ -64,12 +64,13 @@ export class Follower implements SourceFollower {
   }
 
   view(): FollowerView {
-    return {
-      ...this.#status,
-      ...this.#mirror.view(),
-      credential: this.#session.life,
-      cutOver: this.#cutOver,
-    };
+    const { keysNeeded, report } = this.#mirror.view();
+    // A quorum has just come, and the loop has yet to continue.
+    const isOpened = this.#status.state === 'needs-keys' && keysNeeded === undefined;
+    const status = isOpened
+      ? { ...this.#status, state: 'starting' as const, error: undefined }
+      : this.#status;
+    return { ...status, keysNeeded, report, credential: this.#session.life, cutOver: this.#cutOver };
   }
 
   async watch(signal: Signal): Promise<void> {

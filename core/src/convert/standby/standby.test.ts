@@ -226,7 +226,10 @@ test('after a rekey the old shares stay valid until the holders give the new one
   refused(await submit(old.slice(1)), /invalid key/);
   assert.deepEqual([await isQuorum(old), await isQuorum(source.vault.shares)], [true, false]);
   source.nodes.clear();
+  await reaches('unreachable');
+  assert.match((await site.read(`${DR}/verdict`)).rows('data.checks', 'reason').join(), /before the rekey/);
   await submit();
+  assert.doesNotMatch(JSON.stringify((await site.read(`${DR}/events`)).json), /undefined/);
   await reaches('unreachable');
   assert.deepEqual([await isQuorum(old), await isQuorum(source.vault.shares)], [false, true]);
   assert.equal(await failOver(), 'two');

@@ -2,7 +2,7 @@
  * Whether the source was written to after the last snapshot. Pure.
  *
  * A Raft index that stands still excludes writes. One that has moved does not show a client's write, because elections and the
- * source's housekeeping move it too. Those change no converted data, so only that tells the two apart.
+ * source's housekeeping move it too. Those change no converted data, so that tells the two apart. An expired lease counts as a write.
  */
 import { assert } from '../../../base/assert.ts';
 import { durationText, utc } from '../../skeleton/words.ts';

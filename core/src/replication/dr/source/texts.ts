@@ -12,7 +12,7 @@ export const SOURCE_TEXT = {
   orForce: 'The "force" argument overrides this',
   unusable: (problem: string) => `no snapshot can be pulled from the source: ${problem}`,
   enabled:
-    'This cluster is becoming a warm standby, and serves no clients until it is promoted. After the first conversion it has the data, tokens and key shares of the source instead of its own. If the source has a Shamir seal, its key holders run "holdfast operator dr source key".',
+    'This cluster is becoming a warm standby, and serves no clients until it is promoted. After the first conversion it has the data, tokens and key shares of the source instead of its own.',
   limits: 'A warm standby cannot fence its source or fail back to it.',
   plainHttp: 'An address of the source is plain HTTP: the credential can be intercepted.',
   keepStopped:

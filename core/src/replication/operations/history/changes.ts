@@ -44,6 +44,7 @@ function ofRole(before: Observation, { role, epoch, serving = 'another cluster' 
 
 function ofSource({ source: before }: Observation, { source }: Observation): readonly Change[] {
   if (source === undefined || source.state === before?.state || source.state === 'starting') return [];
+  if (source.cutOver?.stoppedSince !== undefined) return [];
   if (source.state !== 'following') return [['source-stopped', 'warn', sourceWords(source).summary]];
   const hadStopped = before?.applied !== undefined && before.state !== 'starting';
   return hadStopped ? [['source-resumed', 'info', 'Updates from the source have resumed.']] : [];
@@ -52,9 +53,10 @@ function ofSource({ source: before }: Observation, { source }: Observation): rea
 function ofPrimary(before: Observation, now: Observation): readonly Change[] {
   if (now.primary === before.primary || now.primary === undefined) return [];
   const named = ({ serving }: Observation) =>
-    serving === undefined ? 'The primary' : `The primary ${serving}`;
+    serving === undefined ? 'The primary' : `The ${now.source ? 'source' : 'primary'} ${serving}`;
   if (now.primary === 'connected') return [['primary-heard', 'info', `${named(now)} is connected.`]];
   if (now.primary === 'demoted') return [['primary-demoted', 'warn', `${named(before)} was demoted.`]];
+  if (now.source?.cutOver) return [['primary-silent', 'info', `${named(before)} has stopped.`]];
   const wasExpected = before.primary === 'connected' || before.primary === 'connecting';
   return now.primary === 'unreachable' && wasExpected
     ? [['primary-silent', 'error', `${named(before)} is unreachable.`]]

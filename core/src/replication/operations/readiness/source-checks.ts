@@ -12,13 +12,13 @@ const CREDENTIAL_MS_MIN = 7 * 86_400_000;
 export function sourceChecks(source: SourceView, now: number): readonly Check[] {
   const { state, credential } = source;
   const { summary, remedy } = sourceWords(source);
+  // Which shares are valid matters most when the source has been lost since its rekey.
+  const keys = source.keysNeeded && sourceWords({ ...source, state: 'needs-keys' });
   return [
     state === 'following' ? go('link', '', summary) : warn('link', '', summary, remedy || 'Wait for it.'),
     ...(credential === undefined || state === 'denied' ? [] : [credentialCheck(credential, now)]),
     lagCheck(source, now),
-    ...(state === 'needs-keys'
-      ? [warn('keys', 'source', 'The key holders of the source are needed.', remedy)]
-      : []),
+    ...(keys ? [warn('keys', 'source', keys.summary, keys.remedy)] : []),
   ];
 }
 

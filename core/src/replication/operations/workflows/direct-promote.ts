@@ -44,7 +44,7 @@ export function promoteDirectly(
         ...run,
         done: { promote: Math.max(0, Math.round(promotion.time - started)) },
         completeUntil: promotion.forced ? undefined : contact?.complete,
-        servedUntil: contact?.time,
+        servedUntil: promotion.source?.requested ?? contact?.time,
       });
     return { warnings: warningsOf(checks, force), record };
   };

@@ -47,6 +47,8 @@ export type Progress = {
   readonly prepared?: SwitchoverAgreement;
   /** From `hand-over`: the end of the demoted primary's WAL. */
   readonly lastHead?: Head;
+  /** From `last-snapshot`: the operator has yet to be told to stop the source, while its clients are waiting. */
+  readonly isSnapshotNew?: boolean;
 };
 
 type StepResult = Promise<Partial<Progress>>;
@@ -197,14 +199,15 @@ async function handOverStep({ dr, readiness, signal }: StepContext, { prepared }
 async function lastSnapshotStep(context: StepContext, { run }: Progress): StepResult {
   const { dr } = context;
   dr.source.follower?.cutOver();
-  if (await pollSource(context, ({ cutOver }) => (cutOver?.snapshots ?? 0) > 0)) return {};
+  if (await pollSource(context, ({ cutOver }) => (cutOver?.snapshots ?? 0) > 0))
+    return { isSnapshotNew: run.done['last-snapshot'] === undefined };
   const { source } = dr.state.view();
   if (source?.activity === 'waiting' && source.state !== 'following')
     throw new Fault(`no last snapshot was applied. ${sourceWords(source).summary}`);
   return { run: { ...run, waiting: 'the last snapshot is being converted' } };
 }
 
-async function sourceStopStep(context: StepContext, { run }: Progress): StepResult {
+async function sourceStopStep(context: StepContext, { run, isSnapshotNew }: Progress): StepResult {
   const { clock } = context.dr.deps.env;
   const hasStopped = ({ cutOver, activity }: SourceView) =>
     cutOver?.stoppedSince !== undefined &&
@@ -217,7 +220,7 @@ async function sourceStopStep(context: StepContext, { run }: Progress): StepResu
     );
     return {};
   }
-  if (await pollSource(context, hasStopped)) return {};
+  if (!isSnapshotNew && (await pollSource(context, hasStopped))) return {};
   const waiting = context.dr.state.view().source?.cutOver?.isBusy
     ? 'its data is still changing. Stop the writes of its clients, then seal or stop all its nodes'
     : 'the last snapshot is applied. Seal or stop all nodes of the source now';
@@ -246,7 +249,7 @@ async function promoteStep({ dr, request }: StepContext, { run, lastHead }: Prog
       promotion,
       finished: promotion.time,
       completeUntil: promotion.forced ? undefined : contact?.complete,
-      servedUntil: agreed ?? contact?.time,
+      servedUntil: agreed ?? promotion.source?.requested ?? contact?.time,
     });
   };
   await promote(dr, {

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import { type TestContext, test } from 'node:test';
+import { streamed } from './exchange.ts';
+
+/** A response of which the first part has arrived. */
+async function begun(t: TestContext, signal = new AbortController().signal) {
+  const served = Promise.withResolvers<ServerResponse>();
+  const server = createServer((_request, response) =>
+    response.write('first', () => served.resolve(response)),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  const url = new URL(`http://127.0.0.1:${Object(server.address()).port}`);
+  const { body } = await streamed(
+    { method: 'GET', url, headers: {}, isDirect: true, msMax: 120_000 },
+    signal,
+  );
+  const parts = body[Symbol.asyncIterator]();
+  assert.equal(String((await parts.next()).value), 'first');
+  return { parts, response: await served.promise };
+}
+
+test('a streamed response that is cut off fails', async (t) => {
+  const { parts, response } = await begun(t);
+  response.destroy();
+  await assert.rejects(parts.next(), /was truncated/);
+});
+
+test('the signal closes a streamed response that nobody reads', async (t) => {
+  const ending = new AbortController();
+  const { response } = await begun(t, ending.signal);
+  ending.abort();
+  await once(response, 'close');
+});
+
+test('a streamed response fails when the server falls silent', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { parts } = await begun(t);
+  t.mock.timers.tick(120_000);
+  await assert.rejects(parts.next(), /timed out/);
+});
