@@ -3,8 +3,20 @@ import type { ConversionReport } from './conversion-report.ts';
 
 export const CONVERSION_PATH = 'sys/storage/raft/conversion';
 
-/** A dry run with blockers is `completed`. A restore with blockers has `failed`, and the former data is served again. */
-export type ConversionState = 'awaiting-keys' | 'converting' | 'installing' | 'completed' | 'failed';
+export const STOP_THE_SOURCE =
+  'Stop every node of the source before the restored cluster serves: otherwise both revoke leases and rotate passwords that the other still uses';
+
+/**
+ * A dry run with blockers is `completed`. A restore with blockers has `failed`, and the former data is served again. `unknown` is
+ * from a cluster node that has restarted during a restore.
+ */
+export type ConversionState =
+  | 'awaiting-keys'
+  | 'converting'
+  | 'installing'
+  | 'completed'
+  | 'failed'
+  | 'unknown';
 
 /** `restore` in sys/seal-status. It names no path of the data, and is absent once the restore has completed. */
 export type RestoreProgress = {

@@ -232,7 +232,9 @@ export const sysStorageRaftSnapshotConvert = declare({
   backend: 'sys',
   path: 'storage/raft/snapshot-convert',
   synopsis: 'Replaces all data with that of a Vault or OpenBao snapshot.',
-  description: `The body is the snapshot. Every node then reports that it is sealed, and takes the key shares of the source at
+  description: `Stop the source first: both clusters would revoke leases and rotate passwords.
+
+The body is the snapshot. Every node then reports that it is sealed, and takes the key shares of the source at
 sys/unseal. With the auto seal of the source, the conversion starts at once. It may outlast the request: "restore" in
 sys/seal-status shows its progress. After a failure the cluster serves its former data again.`,
   fields: EXCLUDE,
@@ -244,9 +246,10 @@ export const sysStorageRaftSnapshotDryRun = declare({
   path: 'storage/raft/snapshot-dry-run',
   synopsis: 'Reports what the restore of a Vault or OpenBao snapshot would convert.',
   description: `The body is the snapshot. The server changes nothing, and keeps serving. The response is the status of
-sys/storage/raft/conversion: submit the key shares there, and read the report.`,
+sys/storage/raft/conversion: submit the key shares there, and read the report. It needs sudo, because it opens the
+audit devices that the snapshot names, which may create an empty file.`,
   fields: EXCLUDE,
-  operations: { update: { summary: 'Start a dry run.', ...OF_ANY_SIZE } },
+  operations: { update: { summary: 'Start a dry run.', ...OF_ANY_SIZE, access: 'sudo' } },
 });
 
 const ALSO_PENDING = { ...OF_ANY_SIZE, duringRestore: true } as const;

@@ -4,6 +4,7 @@
 const SUDO_PATHS: readonly RegExp[] = [
   /^auth\/token\/accessors\/?$/,
   /^pki\/root(\/sign-self-issued)?$/,
+  /^sys\/storage\/raft\/snapshot-dry-run$/,
   /^sys\/audit(\/.+)?$/,
   /^sys\/auth\/.+$/,
   /^sys\/config\/auditing\/request-headers(\/.+)?$/,

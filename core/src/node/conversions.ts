@@ -97,19 +97,24 @@ export class Conversions implements ConversionControl {
       if (this.pending.marker()?.state === 'awaiting-keys') throw new ForActiveNode();
       return [];
     }
-    if (share !== 'reset') await this.#refuseLateShare(share);
-    return undefined;
+    if (share === 'reset' || (await this.#mayBeOwn(share))) return undefined;
+    if (this.pending.isBehind()) {
+      this.pending.keep(share);
+      return [];
+    }
+    const marker = this.pending.marker();
+    if (marker === undefined) return undefined;
+    // Its holder would take "unsealed" for the success of the restore.
+    throw badRequest(`this is not a key of the stored data: ${marker.message}`);
   }
 
-  /** Its holder would take "unsealed" for the success of the restore. */
-  async #refuseLateShare(share: Bytes): Promise<void> {
+  async #mayBeOwn(share: Bytes): Promise<boolean> {
     const { env, barrier } = this.#deps().core;
     const config = await readSealConfig(barrier.ledger);
-    const marker = this.pending.marker();
-    if (marker === undefined || config === undefined) return;
-    const mayUnseal = config.keyFingerprint !== undefined && barrier.sealed();
-    if (!mayUnseal && !knows(config, fingerprint(env.crypto, share)))
-      throw badRequest(`this is not a key of the stored data: ${marker.message}`);
+    if (config === undefined) return true;
+    return config.keyFingerprint === undefined
+      ? knows(config, fingerprint(env.crypto, share))
+      : barrier.sealed();
   }
 
   #running(): Job | undefined {

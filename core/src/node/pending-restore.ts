@@ -31,8 +31,8 @@ const POLL_MS = 50;
 
 const ABANDONED =
   'the restore of a Vault or OpenBao snapshot was abandoned, because the active node stopped or changed. The former data is unchanged, and its keys and tokens apply. Restore the snapshot again';
-const SEALED_HERE =
-  'the active node is restoring a Vault or OpenBao snapshot, and this node has no keys to reach it. Complete the restore there, then unseal this node';
+const UNKNOWN =
+  'this node restarted during the restore of a Vault or OpenBao snapshot, and does not know its outcome. Do not restore again before you have read the status of the active node. If the restore has completed, the keys of the source apply once this node has caught up. If every node has restarted and reports this, unseal with the former keys';
 
 export class PendingRestore {
   readonly #deps: PendingRestoreDeps;
@@ -53,12 +53,20 @@ export class PendingRestore {
     return this.#runs === 'elsewhere' && !this.#deps.barrier.sealed();
   }
 
+  /** Whether this node has restarted during a restore that another one may complete, or has completed. */
+  isBehind(): boolean {
+    return this.marker()?.state === 'unknown' && this.#hasOtherLeader();
+  }
+
   marker(): RestoreMarker | undefined {
     const marker = this.#marker;
     if (marker === undefined || this.isPending()) return marker;
     if (marker.state === 'failed')
       return this.#deps.env.clock.now() - marker.time < NOTICE_MS ? marker : undefined;
-    return this.#hasOtherLeader() ? { ...marker, message: SEALED_HERE } : this.#abandoned(marker);
+    // The other nodes may have completed it while this one was down.
+    return this.#deps.ha.follower
+      ? { ...marker, state: 'unknown', message: UNKNOWN }
+      : this.#abandoned(marker);
   }
 
   // On the active node.

@@ -151,6 +151,7 @@ test('while a restore is pending, every node reports the threshold of the source
   const cluster = await clusterOf(t, 3);
   assert.equal((await cluster.upload(vaultOf())).status, 204);
   await cluster.settle(cluster.env.timers.sleep(10_000));
+  assert.match(String((await cluster.sealStatus())['warnings']), /Stop every node of the source/);
   for (const node of cluster.nodes) {
     assert.partialDeepStrictEqual(await cluster.sealStatus(node), {
       sealed: true,
@@ -366,6 +367,13 @@ test('a full disk, audit devices that do not open, and a refused swap each retur
   };
   vault.put('core/audit', { type: 'audit', entries: [device] });
   await fails(/no audit device of the source opens/);
+  await cluster.upload(vault, 'snapshot-dry-run');
+  await cluster.submit(cluster.first, vault.shares.slice(2), CONVERSION_PATH, {
+    id: (await cluster.conversion()).id,
+  });
+  const tried = await cluster.conversion();
+  assert.deepEqual([tried.dry_run, tried.report?.blockers[0]?.paths], [true, ['sys/audit/file/']]);
+  assert.match(tried.message, /Stop every node of the source/);
   cluster.beforeConversion = () => Promise.reject(new NoRoom('no space left on device'));
   await fails(/no space left/);
 });
@@ -392,7 +400,7 @@ test('a node that takes over abandons the restore, and the former active node ca
   refused(await cluster.submit(first, vault.shares.slice(3)), /was abandoned/);
 });
 
-test('after a restart the status says that the restore was abandoned, and the former keys unseal', async (t) => {
+test('after a restart of all nodes the former keys unseal, and the status then says that the restore was abandoned', async (t) => {
   const [cluster, vault] = [await clusterOf(t, 2), vaultOf()];
   await cluster.upload(vault);
   await cluster.restart();
@@ -400,13 +408,42 @@ test('after a restart the status says that the restore was abandoned, and the fo
     assert.partialDeepStrictEqual(await cluster.sealStatus(node), {
       sealed: true,
       t: 1,
-      restore: { state: 'failed' },
+      restore: { state: 'unknown' },
     });
-    refused(await cluster.submit(node, vault.shares.slice(3)), /was abandoned.*its keys and tokens apply/);
-    await cluster.unseal(node);
+    refused(await cluster.submit(node, vault.shares.slice(3)), /Do not restore again/);
   }
+  for (const node of cluster.nodes) await cluster.unseal(node);
   await cluster.serves('former');
-  assert.equal((await cluster.conversion()).state, 'failed');
+  assert.match((await cluster.conversion()).message, /was abandoned.*its keys and tokens apply/);
+});
+
+test('a node that has restarted claims no outcome, and the shares that it got unseal it after the swap', async (t) => {
+  const [cluster, vault] = [await clusterOf(t, 2), vaultOf()];
+  await cluster.upload(vault);
+  const { first } = cluster;
+  await cluster.settle(first.vault.close());
+  cluster.nodes.splice(cluster.nodes.indexOf(first), 1);
+  const node = await cluster.start(first.name);
+  await cluster.until('it knows the active node', () => node.vault.core.ha.leader() !== undefined);
+  const { json } = await cluster.submit(node, vault.shares.slice(2));
+  assert.partialDeepStrictEqual(json, { sealed: true, restore: { state: 'unknown' } });
+  await cluster.submit(cluster.leader, vault.shares.slice(0, 2));
+  await cluster.serves('converted');
+});
+
+test('a node of an older version stops a restore and a dry run alike', async (t) => {
+  const cluster = await clusterOf(t, 1);
+  const info = {
+    id: 'old',
+    hostname: 'old',
+    apiAddress: 'https://old.test:8200',
+    clusterAddress: '',
+    version: '',
+  };
+  await cluster.settle(cluster.leases.of('old').echo(info));
+  await cluster.settle(cluster.env.timers.sleep(1500));
+  for (const path of ['snapshot-dry-run', 'snapshot-force'])
+    refused(await cluster.upload(vaultOf(), path), /"old".*upgrade it first/);
 });
 
 test('a sealed namespace needs its own shares, or an exclusion', async (t) => {

@@ -217,7 +217,8 @@ export function parseSeal(json: Json): Seal {
 }
 
 export function pendingRestore(seal: Seal | undefined): RestoreProgress | undefined {
-  return seal?.restore?.state === 'failed' ? undefined : seal?.restore;
+  const state = seal?.restore?.state;
+  return state === 'failed' || state === 'unknown' ? undefined : seal?.restore;
 }
 
 function parseAutoSeal(json: Json): AutoSeal {

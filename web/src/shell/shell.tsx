@@ -143,6 +143,11 @@ function Banners() {
           The server responds but returns no status. The page shows the last known values.
         </Notice>
       )}
+      {seal?.restore?.state === 'unknown' && (
+        <Notice tone="warning" title="The outcome of a restore is unknown.">
+          The server reports that {seal.restore.message}.
+        </Notice>
+      )}
       {seal?.restore?.state === 'failed' && path !== '/storage/restore' && (
         <Notice tone="warning" title="The restore of a Vault or OpenBao snapshot did not complete.">
           <p>

@@ -1,10 +1,9 @@
 /** Audit devices arrive with the paths and addresses of the source's hosts. If none opens here, the restored cluster serves nothing. */
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
 import { messageOf } from '@holdfast/api/values';
-import type { Bytes } from '../../base/bytes.ts';
 import { withDeadline } from '../../base/scope.ts';
 import { listAuditEntries } from '../../model/audit/table.ts';
-import type { Ledger } from '../../storage/ledger/ledger.ts';
+import type { Conversion } from '../run/conversion.ts';
 import type { JobDeps } from './deps.ts';
 import { TEXT } from './texts.ts';
 
@@ -13,13 +12,10 @@ const OPEN_MS_MAX = 10_000;
 /** One for each device, or none when at least one opens. */
 export async function auditBlockers(
   { core, openAuditDevice }: JobDeps,
-  staged: Ledger,
-  rootKey: Bytes,
+  conversion: Conversion,
 ): Promise<readonly ConversionFinding[]> {
-  const beside = core.barrier.over(staged);
-  await beside.unseal(rootKey);
   const blockers: ConversionFinding[] = [];
-  for (const { path, type, options } of await beside.read(listAuditEntries).finally(() => beside.seal())) {
+  for (const { path, type, options } of await listAuditEntries(conversion)) {
     try {
       const open = () => openAuditDevice(type, options).then((device) => device.close());
       await withDeadline(core.env.timers, OPEN_MS_MAX, 'it did not open in time', open);

@@ -7,22 +7,20 @@
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
-import { badRequest, Refusal } from '../../base/refusal.ts';
+import { Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { sealRowsFor } from '../../replication/skeleton/own-seal.ts';
 import { KEY_BYTES } from '../../storage/barrier/keyring.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import { type Entry, NoRoom } from '../../storage/engine/engine.ts';
-import { FEATURES, unsupported } from '../../storage/ledger/features.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import type { AdoptedShares } from '../../storage/seal/adopted-shares.ts';
 import type { Conversion } from '../run/conversion.ts';
 import type { SourceSnapshot } from '../source/snapshot.ts';
-import { auditBlockers } from './audit-check.ts';
 import type { JobDeps } from './deps.ts';
 import { type Job, Stopped, Uncertain } from './job.ts';
+import { mustHaveNoOlderNode } from './older-nodes.ts';
 import { putOutcome } from './outcome.ts';
-import { logBlockers } from './report-log.ts';
 import { sealEntriesFor } from './seal-entries.ts';
 import type { SourceKeys } from './source-keys.ts';
 import { TEXT } from './texts.ts';
@@ -59,7 +57,6 @@ export class Replacement {
   async run(received: Received): Promise<void> {
     const { replication, seal } = this.#deps.core;
     try {
-      this.#mustHaveNoOlderNode();
       const sealRows = await sealRowsFor(seal, this.#rootKey, this.#job.signal);
       await replication.restoreConverted({
         fill: (staged) => this.#fill(staged, received, sealRows).finally(received.discard),
@@ -89,8 +86,7 @@ export class Replacement {
     });
     await this.#withProgress(async () => {
       const conversion = await convert();
-      const { report } = job;
-      if (report?.blockers.length !== 0) throw new Stopped(TEXT.blocked);
+      if (job.report?.blockers.length !== 0) throw new Stopped(TEXT.blocked);
       await conversion.fill(staged, {
         rootKey: this.#rootKey,
         signal: job.signal,
@@ -102,10 +98,6 @@ export class Replacement {
           putOutcome(tx, job.completion());
         },
       });
-      const blockers = await auditBlockers(this.#deps, staged, this.#rootKey);
-      job.report = { ...report, blockers };
-      logBlockers(job.log, blockers);
-      if (blockers.length > 0) throw new Stopped(TEXT.blocked);
     });
   }
 
@@ -118,7 +110,7 @@ export class Replacement {
 
   async #swap(adopt: () => Promise<void>): Promise<void> {
     const { core, pending } = this.#deps;
-    this.#mustHaveNoOlderNode();
+    mustHaveNoOlderNode(this.#deps.otherNodes());
     this.#job.install();
     await this.#publish();
     await core.seal.replaceData({ rootKey: this.#rootKey, proved: this.#proved }, async () => {
@@ -170,13 +162,5 @@ export class Replacement {
 
   #publish(): Promise<void> {
     return this.#publishing.run(() => this.#deps.pending.publish(this.#job.marker()));
-  }
-
-  /** It would not know the marker either. The secondaries do not count, because the cluster leaves them. */
-  #mustHaveNoOlderNode(): void {
-    const older = this.#deps
-      .otherNodes()
-      .find(({ features = [] }) => unsupported(FEATURES, features).length > 0);
-    if (older !== undefined) throw badRequest(TEXT.olderNode(`"${older.hostname}" (${older.apiAddress})`));
   }
 }

@@ -1,5 +1,5 @@
 /** The report in the server log, where it outlasts a failure to store it. */
-import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
+import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Log } from '../../base/env.ts';
 import { pathsOf } from './texts.ts';
 
@@ -12,10 +12,6 @@ export function logReport(
   for (const exclusion of exclusions) log.write('info', 'excluded', exclusion);
   for (const note of notes)
     log.write('info', 'differs from the source', { paths: pathsOf(note), reason: note.text });
-  logBlockers(log, blockers);
-}
-
-export function logBlockers(log: Log, blockers: readonly ConversionFinding[]): void {
   for (const one of blockers)
     log.write('warn', 'cannot be converted', { paths: pathsOf(one), reason: one.text });
 }

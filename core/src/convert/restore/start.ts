@@ -4,8 +4,10 @@ import type { ConversionRequest } from '../../requests/kernel/conversions.ts';
 import { Exclusions } from '../run/exclusions.ts';
 import { openConversion } from '../run/open.ts';
 import { receiveSnapshot } from '../source/snapshot.ts';
+import { auditBlockers } from './audit-check.ts';
 import type { JobDeps } from './deps.ts';
 import { Job } from './job.ts';
+import { mustHaveNoOlderNode } from './older-nodes.ts';
 import { CONVERTED_PERCENT, Replacement } from './replacement.ts';
 import { logReport } from './report-log.ts';
 import { SourceKeys } from './source-keys.ts';
@@ -23,6 +25,7 @@ async function work(deps: JobDeps, job: Job, { file, exclude }: ConversionReques
   const { core, edge } = deps;
   const { env, config } = core;
   const { signal } = job;
+  mustHaveNoOlderNode(deps.otherNodes());
   const exclusions = new Exclusions(exclude);
   await using cleanup = new AsyncDisposableStack();
   const snapshot = cleanup.adopt(await receiveSnapshot({ env, edge }, file, { signal }), (it) =>
@@ -48,7 +51,8 @@ async function work(deps: JobDeps, job: Job, { file, exclude }: ConversionReques
     const source = keys.source();
     const progress = (done: number) => job.advance(percentMax * Math.min(1, done / entries));
     const report = await conversion.convert({ source, takenAt: source.takenAt, exclude, signal, progress });
-    job.report = withReplicationNote(deps, report);
+    const blockers = [...report.blockers, ...(await auditBlockers(deps, conversion))];
+    job.report = withReplicationNote(deps, { ...report, blockers });
     logReport(job.log, job.report);
     return conversion;
   };

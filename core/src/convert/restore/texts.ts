@@ -1,6 +1,6 @@
 /** What a restore and a dry run tell the operator. */
 import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
-import type { WantedKeys } from '@holdfast/api/conversion-status';
+import { STOP_THE_SOURCE, type WantedKeys } from '@holdfast/api/conversion-status';
 
 /** Of the blockers in an error, and of the paths of each. The report has more. */
 const LISTED_MAX = 20;
@@ -9,11 +9,12 @@ const RESTORE = 'the restore of a Vault or OpenBao snapshot';
 const COMMAND = 'operator raft snapshot restore';
 
 export const TEXT = {
-  awaiting: (keys: WantedKeys) => `${RESTORE} needs ${keys.threshold} of ${keysName(keys)}`,
+  awaiting: (keys: WantedKeys) =>
+    `${RESTORE} needs ${keys.threshold} of ${keysName(keys)}. ${STOP_THE_SOURCE}`,
   converting: (percent: number) => `converting the snapshot: ${percent}%`,
   installing: 'installing the converted data',
-  restored: 'the snapshot is restored: the keys and tokens of its source apply',
-  dryRunDone: 'the dry run has completed, and changed nothing',
+  restored: 'the snapshot is restored: the keys and tokens of its source apply. Keep the source stopped',
+  dryRunDone: `the dry run has completed, and changed nothing. ${STOP_THE_SOURCE}`,
   failed: (cause: string) =>
     `${RESTORE} failed: ${cause}. The former data is unchanged, and its keys and tokens apply`,
   dryRunFailed: (cause: string) => `the dry run failed: ${cause}`,

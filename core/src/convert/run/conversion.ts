@@ -53,6 +53,8 @@ export type Difference = { readonly key: string; readonly value: Bytes | undefin
 export interface Conversion {
   /** Bad data gives blockers. It throws only when it is aborted or a storage fails, and the next call catches up. */
   convert(input: ConversionInput): Promise<ConversionReport>;
+  /** One entry of the output, also after blockers. */
+  get(key: string): Promise<Bytes | undefined>;
   /** Makes `staged`, which is new, a complete ledger with a new keyring under `rootKey`. The caller adopts it. */
   fill(staged: Ledger, options: FillOptions): Promise<void>;
   /** What has changed in the output since `markApplied`, in pages of a transaction's size. */

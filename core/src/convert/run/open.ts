@@ -39,6 +39,7 @@ export async function openConversion(given: ConversionDeps, converters = convert
       isComplete = report.blockers.length === 0;
       return report;
     },
+    get: async (key) => output.get(key),
     fill: async (staged, options) => fill(env, complete(), keys, staged, options),
     differences: (signal) => inPages(complete().changes(), paceOf(env), signal),
     differencesFrom(barrier, isKept, signal) {

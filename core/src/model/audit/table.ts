@@ -30,12 +30,12 @@ export function isAuditTable(key: string): boolean {
   return key === 'shared/core/audit' || key === 'local/core/audit';
 }
 
-async function rows(tx: ReadTx, local: boolean): Promise<readonly AuditEntry[]> {
+async function rows(tx: Pick<ReadTx, 'get'>, local: boolean): Promise<readonly AuditEntry[]> {
   return (await getJson<readonly AuditEntry[]>(tx, tableKey(local))) ?? [];
 }
 
 /** All devices of this cluster, sorted by path. On a performance secondary a local one hides a shared one at its path. */
-export async function listAuditEntries(tx: ReadTx): Promise<readonly AuditEntry[]> {
+export async function listAuditEntries(tx: Pick<ReadTx, 'get'>): Promise<readonly AuditEntry[]> {
   const local = await rows(tx, true);
   const shared = (await rows(tx, false)).filter((entry) => !local.some((own) => overlap(entry, own)));
   return [...shared, ...local].sort((a, b) => (a.path < b.path ? -1 : 1));

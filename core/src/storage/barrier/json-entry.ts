@@ -15,7 +15,7 @@ const FORMAT_NEWEST = 4;
 const FORMAT_LINE = /^format (\d+)\n/;
 
 /** The document at `key`, or undefined. Its shape is what this program wrote there: the barrier authenticates it. */
-export async function getJson<T>(tx: ReadTx, key: string): Promise<T | undefined> {
+export async function getJson<T>(tx: Pick<ReadTx, 'get'>, key: string): Promise<T | undefined> {
   const bytes: Bytes | undefined = await tx.get(key);
   return bytes === undefined ? undefined : parseJsonEntry<T>(bytes);
 }

@@ -57,6 +57,11 @@ export class Output {
       : this.#versionOf(key, (await this.#before(key, rank))?.value);
   }
 
+  /** As the last item has left it. */
+  async get(key: string): Promise<Bytes | undefined> {
+    return this.#versionOf(key, await this.#rows.get(LAST + key)).value;
+  }
+
   /** The first keys of the range that exist for the item at `rank`. */
   async keys({ from, to, limit }: Range, rank: string): Promise<readonly string[]> {
     const found: string[] = [];
@@ -122,7 +127,7 @@ export class Output {
     for await (const page of this.#rows.pages({ ...ofLedger(prefix), keysOnly: true })) {
       for (const row of page) {
         const key = row.key.slice(prefix.length);
-        yield { key, value: this.#versionOf(key, await this.#rows.get(LAST + key)).value };
+        yield { key, value: await this.get(key) };
       }
     }
   }

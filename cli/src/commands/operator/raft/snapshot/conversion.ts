@@ -66,7 +66,7 @@ export async function followRestore({ client, host, program }: Session): Promise
     const message = textOf(restore.get('message'));
     if (restore.get('state') === 'failed') throw new Failure(2, `Error: ${message}.`);
     if (restore.get('state') === 'awaiting-keys') {
-      return `Success! Uploaded the snapshot. The server is sealed: ${message}. Submit them with "${program} operator unseal". Until then the former data is unchanged, and -cancel returns to it. Afterwards ${report} shows what differs.`;
+      return `Success! Uploaded the snapshot. The server is sealed: ${message}. Submit the keys with "${program} operator unseal". Until then the former data is unchanged, and -cancel returns to it. Afterwards ${report} shows what differs.`;
     }
     show(message);
   }

@@ -1,6 +1,6 @@
 /** `operator raft snapshot restore FILE`: brings a server back to the state in a snapshot. */
 import { createReadStream } from 'node:fs';
-import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
+import { CONVERSION_PATH, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import type { Client } from '../../../../client/client.ts';
 import { type Answer, answerOf } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
@@ -48,6 +48,9 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       $ {program} operator raft snapshot restore -dry-run vault.snap
       $ {program} operator raft snapshot restore -force -exclude=nomad/ vault.snap
 
+  Stop the source before the restore: both clusters would revoke leases and
+  rotate passwords.
+
   Then unseal with the keys of the source. If the source has an auto seal,
   configure that seal on this server instead, with "disabled = true" unless it
   is also the seal of this server.
@@ -93,6 +96,8 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       const started = statusIn(await upload(session, source, 'snapshot-dry-run', exclude));
       return printConversion(terminal, await completeDryRun(session, started));
     }
+    const converts = force && (await isForeign(source));
+    if (converts) terminal.warn(`WARNING! ${STOP_THE_SOURCE}.`);
     const done = client.settings.generate === undefined ? await doneText(client, source.path, force) : '';
     await upload(
       session,
@@ -100,7 +105,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       exclude.length > 0 ? 'snapshot-convert' : `snapshot${force ? '-force' : ''}`,
       exclude,
     );
-    const converted = (await isForeign(source)) ? await followRestore(session) : undefined;
+    const converted = converts ? await followRestore(session) : undefined;
     if (terminal.format !== 'table') return 0;
     const advice = force && converted === undefined ? await autoSealAdvice(client, program) : undefined;
     terminal.output(converted ?? (advice === undefined ? done : `Success! Restored the snapshot. ${advice}`));
