@@ -38,6 +38,10 @@ async function restore({ primary, world }: Deployment, source: Server): Promise<
 
 async function promoteStandby(deployment: Deployment, source: Server): Promise<void> {
   const { primary } = deployment;
+  const policy = 'path "sys/*" { capabilities = ["read", "update", "sudo"] }';
+  await source.must('PUT', 'sys/policies/acl/operator', { policy });
+  const batch = { type: 'batch', policies: ['operator'], no_parent: true };
+  primary.drToken = (await source.must('POST', 'auth/token/create', batch)).auth.client_token;
   const door = await primary.active();
   await door.must('POST', `${DR}/source/enable`, {
     addresses: source.node.address,
@@ -53,7 +57,8 @@ async function promoteStandby(deployment: Deployment, source: Server): Promise<v
   await work(deployment, source);
   await caughtUp(door);
   await source.stop('SIGKILL');
-  await promote(await primary.active());
+  await promote(await primary.active(), primary.drToken);
+  primary.drToken = undefined;
 }
 
 /** Waits until the RPO says that the standby has all that the source has now. */
