@@ -605,6 +605,7 @@ test('the endpoints that ask for sudo are exactly these', () => {
     'update sys/seal',
     'update sys/step-down',
     'update sys/storage/raft/snapshot-auto/config/{name}',
+    'update sys/storage/raft/snapshot-dry-run',
   ]);
 });
 
