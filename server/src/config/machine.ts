@@ -40,7 +40,7 @@ function checkFolder({ storage }: Settings, environment: Environment, findings: 
   const folder = variable ?? storage?.path?.value;
   const foreign = folder === undefined ? undefined : foreignData(folder);
   if (foreign === undefined) return;
-  const text = `${folder} contains the data of a Vault or OpenBao server (${foreign}), which this server cannot read: use an empty directory, and copy the secrets over as docs/moving-in.md shows`;
+  const text = `${folder} contains the data of a Vault or OpenBao server (${foreign}), which this server cannot read: use an empty directory, and restore that data as docs/moving-in.md shows`;
   if (variable === undefined && storage?.path !== undefined)
     findings.problem(storage.path.place, `"path": ${text}`);
   else findings.outsideProblem(`VAULT_RAFT_PATH: ${text}`);

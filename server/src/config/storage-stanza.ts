@@ -78,7 +78,7 @@ const VAULTS: ReadonlySet<string> = new Set([
 ]);
 
 export const WAY_TO_RAFT =
-  'use storage "raft", and copy the data from the running Vault with "holdfast operator import" (docs/moving-in.md)';
+  'use storage "raft", and restore the data of Vault, or copy it with "holdfast operator import" (docs/moving-in.md)';
 
 /** Reads the block that stands under `name`. Undefined (and a finding) when its type is not ours. */
 export function readStorage(
