@@ -105,7 +105,17 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
 
   const loadSourceReader = async (edge: BackupEdge, stream: NonNullable<typeof outside.stream>) => {
     const { createSourceReader } = await import('../convert/standby/reader.ts');
-    return createSourceReader({ env, config, barrier, seal, keyProofs, edge, stream, seals: deps.seals });
+    return createSourceReader({
+      env,
+      config,
+      barrier,
+      seal,
+      keyProofs,
+      edge,
+      stream,
+      seals: deps.seals,
+      otherNodes: () => ha.otherNodes?.() ?? [],
+    });
   };
   const [{ backupEdge }, { stream }] = [deps, outside];
   const replication = createReplication({

@@ -56,7 +56,7 @@ export interface ReplicationControl {
     configure(options: SourceOptions): Promise<void>;
     details(): SourceDetails;
     /** Undefined discards the shares so far. */
-    submitKey(share: Bytes | undefined): Promise<SourceKeyProgress>;
+    submitKey(share: Bytes | undefined, remoteAddress: string): Promise<SourceKeyProgress>;
   };
   drMode(): DrMode;
   /** Learned of a higher or forked epoch of its own set and stopped acknowledging (R8). */

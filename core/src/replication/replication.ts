@@ -89,7 +89,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       enable: (options) => enablingDr(performance.roles, 'secondary', () => enableSource(dr, options)),
       configure: (options) => configureSource(dr, options),
       details: () => sourceDetails(accessOf(dr), dr.source.view().source),
-      submitKey: (share) => submitSourceKey(dr, share),
+      submitKey: (share, from) => submitSourceKey(dr, share, from),
     },
     rekeyGuard: guardRekey(performance.roles, createRekeyGuard(dr)),
     async observe() {

@@ -78,7 +78,14 @@ class Members {
       if (meta === undefined || meta.ID === SNAPSHOT_ID.own) return undefined;
       if (!Number.isSafeInteger(meta.Index) || !Number.isSafeInteger(meta.Term)) throw notOne();
       const kind = meta.ID === SNAPSHOT_ID.files ? 'files' : 'raft';
-      return { kind, bytes: size, index: meta.Index, term: meta.Term, takenAt: seconds * 1000 };
+      return {
+        kind,
+        bytes: size,
+        index: meta.Index,
+        term: meta.Term,
+        takenAt: seconds * 1000,
+        voters: votersOf(meta),
+      };
     } catch (error) {
       this.#input.end();
       throw this.#input.causeOf(error);
@@ -236,3 +243,12 @@ class Input {
 }
 
 class CutOff extends Error {}
+
+/** Another program wrote `meta`, so no field is certain. A voter has the suffrage 0. */
+function votersOf(meta: unknown): readonly string[] {
+  const servers: unknown = Object(meta).Configuration?.Servers;
+  if (!Array.isArray(servers)) return [];
+  return servers
+    .filter((one) => one?.Suffrage === 0 && typeof one.Address === 'string')
+    .map((one) => one.Address);
+}

@@ -152,7 +152,7 @@ async function mountDatabase(t: TestContext, source: Site) {
 
 test('Vault Agent carries on when its Vault is killed, and the standby is promoted behind the same address', async (t) => {
   const source = await startSource(t, 'vault-2.0.1');
-  const node = { extraConfig: staticSeal() };
+  const node = { extraConfig: `${staticSeal()}\nreplication { token_grace = true }` };
   const raft = await startRaftCluster(t, 'standby', 3, {
     authority: source.node.tls.authority,
     node: () => node,
@@ -202,6 +202,7 @@ test('Vault Agent carries on when its Vault is killed, and the standby is promot
   await first.node.start();
 
   const lease = await source.must('GET', 'database/creds/app');
+  const shortLived = { token: await orphan('app', { ttl: lease.lease_duration }) };
   const expired = setTimeout(lease.lease_duration * 1000);
   const safe = acknowledged;
   const standby = await pulled(raft.sites);
@@ -216,6 +217,7 @@ test('Vault Agent carries on when its Vault is killed, and the standby is promot
 
   assert.equal((await standby.must('POST', `${DR}/failover`, {}, promoter)).data.state, 'done');
   standby.rootToken = source.rootToken;
+  await standby.must('POST', 'auth/token/renew-self', {}, shortLived);
   await standby.must('POST', 'sys/leases/renew', { lease_id: lease.lease_id, increment: '1h' });
   assert.ok(await database.letsIn(lease.data));
   const { keys } = (await standby.must('GET', 'secret/metadata/load?list=true')).data;

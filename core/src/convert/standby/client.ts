@@ -54,26 +54,41 @@ export class SourceClient {
     this.#access = access;
   }
 
-  /** The most relevant answer of all addresses. It waits for no other once the active node has answered. */
-  async sight(signal: Signal): Promise<NodeSighting> {
+  /**
+   * The most relevant answer of the configured addresses. It waits for no other once the active node is among them. One of `others`
+   * counts only if it is unsealed, and none of them is.
+   */
+  async sight(signal: Signal, others: readonly string[] = []): Promise<NodeSighting> {
+    const { addresses } = this.#access.source;
     const round = createScope(signal);
-    const visits = this.#access.source.addresses.map(async (address) => {
-      const seen = await this.#health(address, round.signal);
+    const beyond = others
+      .filter((one) => !addresses.includes(one))
+      .map((one) => this.health(one, round.signal));
+    const visits = addresses.map(async (address) => {
+      const seen = await this.health(address, round.signal);
       if (seen.kind === 'active') void round.end();
       return seen;
     });
-    const all = await Promise.all(visits).finally(round.end);
-    if (signal.aborted) throw signal.reason;
-    return all.reduce((best, seen) =>
-      BY_RELEVANCE.indexOf(seen.kind) < BY_RELEVANCE.indexOf(best.kind) ? seen : best,
+    const best = (await Promise.all(visits)).reduce((one, other) =>
+      BY_RELEVANCE.indexOf(other.kind) < BY_RELEVANCE.indexOf(one.kind) ? other : one,
     );
+    const seen = isUnsealed(best) ? best : ((await Promise.all(beyond)).find(isUnsealed) ?? best);
+    await round.end();
+    if (signal.aborted) throw signal.reason;
+    return seen;
   }
 
-  /** Every acknowledged write is at or below it. Undefined when the node does not tell. */
-  async appliedIndex(node: SourceNode, signal: Signal): Promise<number | undefined> {
+  /** The address of the active node, and the index at or below which every acknowledged write is, as far as `node` tells. */
+  async leadership(
+    node: SourceNode,
+    signal: Signal,
+  ): Promise<{ address: string; index: number | undefined }> {
     const answer = await this.call(node, { path: 'sys/leader' }, signal).catch(() => undefined);
-    const index = answer?.body['raft_applied_index'];
-    return typeof index === 'number' ? index : undefined;
+    const { leader_address: address, raft_applied_index: index } = answer?.body ?? {};
+    return {
+      address: typeof address === 'string' ? address : '',
+      index: typeof index === 'number' ? index : undefined,
+    };
   }
 
   call(node: SourceNode, call: Call, signal: Signal): Promise<Answer> {
@@ -96,9 +111,9 @@ export class SourceClient {
   /** Vault's standby nodes forward a snapshot without its end, so it is requested from the node that they name. Throws Stopped. */
   async leaderOf(node: SourceNode, signal: Signal): Promise<SourceNode> {
     if (node.kind === 'active') return node;
-    const url = (await this.call(node, { path: 'sys/leader' }, signal)).body['leader_address'];
+    const { address } = await this.leadership(node, signal);
     // A listener may redact the address. The node's own answer decides then.
-    return typeof url === 'string' && url !== '' ? this.#referred(node, url, signal) : node;
+    return address === '' ? node : this.#referred(node, address, signal);
   }
 
   async #referred({ address, clusterId }: SourceNode, url: string, signal: Signal): Promise<SourceNode> {
@@ -109,13 +124,13 @@ export class SourceClient {
         'failed',
         `${address} redirects to plain HTTP, over which the credential is not sent`,
       );
-    return mustBeUnsealed(await this.#health(next, signal, clusterId));
+    return mustBeUnsealed(await this.health(next, signal, clusterId));
   }
 
-  async #health(
+  async health(
     address: string,
     signal: Signal,
-    expected = this.#access.source.clusterId,
+    expected: string = this.#access.source.clusterId,
   ): Promise<NodeSighting> {
     const { clock } = this.#deps.env;
     const asked = clock.now();

@@ -1,7 +1,8 @@
 /**
- * The two loops of a warm standby. One pulls a snapshot at each interval, and has the mirror convert and apply it. The other sends
- * heartbeats, renews the credential and, during a cut-over, watches the source's Raft index.
+ * The loops of a warm standby. One pulls a snapshot at each interval, and has the mirror convert and apply it. One sends
+ * heartbeats, renews the credential and, during a cut-over, watches the source's Raft index. One looks for the source's other nodes.
  */
+
 import { messageOf } from '@holdfast/api/values';
 import type { SourceKeyProgress } from '@holdfast/api/warm-standby';
 import type { Bytes } from '../../base/bytes.ts';
@@ -13,21 +14,33 @@ import {
   type FollowerHost,
   type FollowerView,
   isUnsealed,
+  mayServe,
   type NodeSighting,
   type SourceFollower,
 } from '../../replication/dr/source/follower.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
+import {
+  type AddressLimit,
+  cancelLimit,
+  wrongShareLimit,
+} from '../../storage/seal/ceremonies/address-limit.ts';
+import type { JobDeps } from '../restore/deps.ts';
+import { mustHaveNoOlderNode } from '../restore/older-nodes.ts';
 import { Alarm } from './alarm.ts';
 import { type ClientDeps, mustBeUnsealed } from './client.ts';
 import { Mirror, type MirrorDeps } from './mirror.ts';
+import { SourceNodes } from './nodes.ts';
 import { SourceSession } from './session.ts';
 import { Stopped } from './stopped.ts';
 
-export type FollowerDeps = ClientDeps & MirrorDeps;
+export type FollowerDeps = ClientDeps & MirrorDeps & Pick<JobDeps, 'otherNodes'>;
 
 type Status = Pick<FollowerView, 'state' | 'error' | 'cause' | 'activity' | 'serves' | 'heard'>;
 
 const HEARTBEAT_MS = 2000;
+const SURVEY_MS = 10_000;
+/** A promotion waits this long for a snapshot that is being converted. */
+const FINISH_MS_MAX = 10_000;
 /** Bounds the time in which a last write could go unnoticed. */
 const CUT_OVER_HEARTBEAT_MS = 50;
 /** A cut-over that no request continues for this long was given up. */
@@ -45,6 +58,14 @@ export class Follower implements SourceFollower {
   readonly #mirror: Mirror;
   readonly #pulls: Alarm;
   readonly #heartbeats: Alarm;
+  readonly #surveys: Alarm;
+  readonly #nodes: SourceNodes;
+  readonly #shareLimit: AddressLimit;
+  readonly #resetLimit: AddressLimit;
+  /** Nobody can tell which share of a wrong quorum was wrong, so all count against the limit until one succeeds. */
+  #areSharesLimited = false;
+  /** Monotonic time since which no node may have served. */
+  #downSince: number | undefined;
   #session: SourceSession;
   #status: Status = { state: 'starting', activity: 'waiting' };
   #cutOver: (CutOver & { readonly since: number; readonly until: number }) | undefined;
@@ -60,20 +81,39 @@ export class Follower implements SourceFollower {
     this.#mirror = new Mirror(deps, host);
     this.#pulls = new Alarm(deps.env.timers);
     this.#heartbeats = new Alarm(deps.env.timers);
+    this.#surveys = new Alarm(deps.env.timers);
+    this.#nodes = new SourceNodes(host);
+    this.#shareLimit = wrongShareLimit(deps.env.clock);
+    this.#resetLimit = cancelLimit(deps.env.clock);
     this.#session = new SourceSession(deps, host.access());
   }
 
   view(): FollowerView {
-    const { keysNeeded, report } = this.#mirror.view();
+    const mirror = this.#mirror.view();
     // A quorum has just come, and the loop has yet to continue.
-    const isOpened = this.#status.state === 'needs-keys' && keysNeeded === undefined;
+    const isOpened = this.#status.state === 'needs-keys' && mirror.keysNeeded === undefined;
     const status = isOpened
       ? { ...this.#status, state: 'starting' as const, error: undefined }
       : this.#status;
-    return { ...status, keysNeeded, report, credential: this.#session.life, cutOver: this.#cutOver };
+    return {
+      ...status,
+      ...mirror,
+      nodes: this.#nodes.view(),
+      credential: this.#session.life,
+      cutOver: this.#cutOver,
+    };
   }
 
   async watch(signal: Signal): Promise<void> {
+    await Promise.all([this.#sendHeartbeats(signal), this.#survey(signal)]);
+  }
+
+  async #survey(signal: Signal): Promise<void> {
+    for (; ; await this.#surveys.sleep(SURVEY_MS, signal))
+      await this.#nodes.survey(this.#session.client, signal);
+  }
+
+  async #sendHeartbeats(signal: Signal): Promise<void> {
     for (;;) {
       const session = this.#session;
       const seen = await this.sight(signal);
@@ -87,6 +127,7 @@ export class Follower implements SourceFollower {
     return this.#pullUntil(signal, async () => {
       const staged = await stage();
       await this.#mirror.fill(staged, rootKey, signal);
+      mustHaveNoOlderNode(this.#deps.otherNodes());
       this.#isJustFilled = true;
       return staged;
     });
@@ -131,9 +172,30 @@ export class Follower implements SourceFollower {
     this.#retry();
   }
 
-  async sight(signal: Signal): Promise<NodeSighting> {
+  async confirmStop(signal: Signal): Promise<NodeSighting> {
+    const { clock, timers } = this.#deps.env;
+    for (let waited = 0; ; await timers.sleep(PAUSE_MS_MIN, signal)) {
+      const seen = await this.sight(signal, this.#nodes.candidates());
+      if (mayServe(seen)) return seen;
+      if (
+        this.#downSince === undefined ||
+        clock.monotonic() - this.#downSince < this.#nodes.view().stoppedAfterMs
+      )
+        continue;
+      for (
+        ;
+        waited < FINISH_MS_MAX && ['converting', 'applying'].includes(this.#status.activity);
+        waited += PAUSE_MS_MIN
+      )
+        await timers.sleep(PAUSE_MS_MIN, signal);
+      if (this.#downSince !== undefined) return seen;
+    }
+  }
+
+  async sight(signal: Signal, others: readonly string[] = this.#nodes.view().watched): Promise<NodeSighting> {
     const { clock } = this.#deps.env;
-    const seen = await this.#session.client.sight(signal);
+    const seen = await this.#session.client.sight(signal, others);
+    this.#downSince = mayServe(seen) ? undefined : (this.#downSince ?? clock.monotonic());
     // The state follows at once, and not only at the next interval.
     if (this.#status.serves === !isUnsealed(seen)) this.#pulls.ring();
     this.#update({ serves: isUnsealed(seen) });
@@ -142,14 +204,20 @@ export class Follower implements SourceFollower {
     return seen;
   }
 
-  async submitKey(share: Bytes | undefined, signal: Signal): Promise<SourceKeyProgress> {
+  async submitKey(share: Bytes | undefined, from: string, signal: Signal): Promise<SourceKeyProgress> {
     for (let waited = 0; this.#status.state === 'starting'; waited += PAUSE_MS_MIN) {
       if (waited >= KEY_WAIT_MS_MAX)
         throw new Refusal(503, 'a snapshot of the source is still being read: try again');
       await this.#deps.env.timers.sleep(PAUSE_MS_MIN, signal);
     }
-    const progress = await this.#mirror.submitKey(share);
+    const isWanted = this.#mirror.view().keysNeeded !== undefined;
+    if (isWanted) this.#admitShare(share === undefined, from);
+    const progress = await this.#mirror.submitKey(share).catch((error: unknown) => {
+      this.#areSharesLimited ||= isWanted;
+      throw error;
+    });
     if (progress.complete) {
+      this.#areSharesLimited = false;
       this.#host.event('source-keys', 'info', "Key holders have opened the source's snapshot.");
       this.#retry();
     }
@@ -162,10 +230,20 @@ export class Follower implements SourceFollower {
     const begun = { since: now, snapshots: 0, isBusy: false, last: undefined, stoppedSince: undefined };
     this.#cutOver = { ...(this.#cutOver ?? begun), until: now + CUT_OVER_MS_MAX };
     this.#heartbeats.ring();
+    this.#surveys.ring();
   }
 
   close(): Promise<void> {
     return this.#mirror.close();
+  }
+
+  #admitShare(isReset: boolean, from: string): void {
+    if (isReset) this.#resetLimit(from);
+    else if (this.#areSharesLimited) this.#shareLimit(from);
+    const what = isReset
+      ? "the source's key shares were discarded"
+      : 'a key share of the source was submitted';
+    this.#deps.env.log.named('replication').write('info', what, { remote_address: from });
   }
 
   /** Pulls and converts until `use` has succeeded with a snapshot. */
@@ -173,14 +251,22 @@ export class Follower implements SourceFollower {
     for (let retryMs = RETRY_MS_MIN; ; retryMs *= 2) {
       try {
         await this.#host.settle(signal);
-        const isRetry = this.#isRetryDue && this.#mirror.hasUnapplied();
+        let isStale = this.#isRetryDue && this.#mirror.hasUnapplied();
         this.#isRetryDue = false;
-        if (isRetry) this.#pulls.ring();
-        else await this.#download(signal);
+        if (isStale) this.#pulls.ring();
+        else
+          await this.#download(signal).catch((error: unknown) => {
+            // The snapshot whose conversion or update has failed may be the last one that the source ever gives.
+            if (signal.aborted || this.#status.state !== 'failed' || !this.#mirror.hasUnapplied())
+              throw error;
+            isStale = true;
+          });
         this.#update({ activity: 'converting' });
         await this.#mirror.convert(signal);
         this.#update({ activity: 'applying' });
-        return await use();
+        const result = await use();
+        if (isStale) this.#pulls.ring();
+        return result;
       } catch (error) {
         if (signal.aborted) throw signal.reason;
         // An operator has answered this failure meanwhile.
@@ -220,7 +306,7 @@ export class Follower implements SourceFollower {
 
   async #watchIndex(seen: NodeSighting, signal: Signal): Promise<void> {
     const time = this.#deps.env.clock.now();
-    const index = isUnsealed(seen) ? await this.#session.client.appliedIndex(seen, signal) : undefined;
+    const index = isUnsealed(seen) ? (await this.#session.client.leadership(seen, signal)).index : undefined;
     const before = this.#cutOver;
     if (before === undefined || time > before.until) {
       this.#cutOver = undefined;
@@ -232,7 +318,7 @@ export class Follower implements SourceFollower {
     this.#cutOver = {
       ...before,
       last,
-      stoppedSince: isUnsealed(seen) || seen.kind === 'denied' ? undefined : (before.stoppedSince ?? time),
+      stoppedSince: mayServe(seen) ? undefined : (before.stoppedSince ?? time),
     };
     const { state, activity } = this.#status;
     const hasMoved = (index ?? 0) > (this.#host.applied()?.raftIndex ?? 0);

@@ -70,10 +70,11 @@ export class Mirror {
     this.#shares = new UncheckedShares(deps.env.clock);
   }
 
-  view(): Pick<FollowerView, 'keysNeeded' | 'report'> {
+  view(): Pick<FollowerView, 'keysNeeded' | 'report' | 'unapplied'> {
     return {
       keysNeeded: this.#wanted && { ...this.#wanted, progress: this.#shares.progress() },
       report: this.#report,
+      unapplied: this.hasUnapplied() ? this.#latest?.requested : undefined,
     };
   }
 
@@ -230,6 +231,7 @@ export class Mirror {
       requested,
       raftIndex: snapshot.index,
       bytes: snapshot.bytes,
+      voters: snapshot.voters ?? [],
       durationMs: Math.max(0, Math.round(env.clock.now() - requested)),
       storageId: snapshot.clusterId,
       lineage: this.#lineageOf(keys),

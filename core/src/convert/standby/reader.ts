@@ -1,6 +1,8 @@
 /** What the node hands to DR replication for a warm standby. */
+
 import { createScope } from '../../base/scope.ts';
 import { isUnsealed, type SourceReader } from '../../replication/dr/source/follower.ts';
+import { mustHaveNoOlderNode } from '../restore/older-nodes.ts';
 import { Follower, type FollowerDeps } from './follower.ts';
 import { SourceSession } from './session.ts';
 import { Stopped } from './stopped.ts';
@@ -10,6 +12,7 @@ const NOT_A_SOURCE =
 
 export function createSourceReader(deps: FollowerDeps): SourceReader {
   return {
+    checkVersions: () => mustHaveNoOlderNode(deps.otherNodes()),
     createFollower: (host) => new Follower(deps, host),
     async probe(access, signal) {
       const session = new SourceSession(deps, access);

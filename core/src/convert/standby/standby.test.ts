@@ -97,7 +97,7 @@ test('an enable with bad settings, a refused credential or no source changes not
 test('the former data stays until a conversion has succeeded', async (t) => {
   const { sites, site, source, env, enable, reaches, submit, operate, stored } = await apart(t);
   source.data.mount('consul/', 'consul');
-  assert.match((await enable()).text('warnings'), /NOT kept.*former\/.*cannot fence/);
+  assert.match((await enable()).text('warnings'), /NOT kept.*former\/.*cannot fence.*token_grace/);
   refused(await submit(new TestVault(env).shares.slice(1)), /invalid key/);
   assert.deepEqual(await site.status('source.keys_needed'), { shares: 3, threshold: 2, progress: 0 });
   assert.equal((await submit()).at('data.complete'), true);
@@ -287,6 +287,7 @@ test('a blocker stops the updates until it is excluded, and the status does not 
   assert.ok(Number(status.at('data.lag_seconds')) > 6);
   assert.equal(status.at('data.connection_state'), 'transient_failure');
   assert.doesNotMatch(JSON.stringify(status.json), /consul/);
+  assert.match((await site.read(`${DR}/failover`)).text('data.loss'), /newer snapshot/);
   await operate('source', { exclude: ['consul/'] });
   await reaches('following');
   assert.equal(await failOver(), 'two');
@@ -350,7 +351,9 @@ for (const [verdict, activity] of Object.entries(ACTIVITIES)) {
     source.beforeRequest = () => activity(source);
     await env.clock.advance(1125);
     source.nodes.set(FIRST, 'sealed');
-    assert.equal((await operate('switchover')).at('data.source.written_after'), verdict);
+    const force = verdict === 'yes';
+    if (force) refused(await operate('switchover'), /only "force".*was written to/);
+    assert.equal((await operate('switchover', { force })).at('data.source.written_after'), verdict);
     assert.equal(await site.status('mode'), 'primary');
     assert.match((await stored(`shared/${source.kv.prefix}`)).join(), /last.*late/);
   });
@@ -364,4 +367,92 @@ test('a forced switchover takes its last snapshot, and does not wait', async (t)
     /Nothing was written.*still serves/,
   );
   assert.match((await stored(`shared/${source.kv.prefix}`)).join(), /last/);
+});
+
+const VOTERS = ['one.test:8201', 'two.test:8201', 'three.test:8201'];
+
+test('a voter that is not among the addresses stops a promotion, and is followed', async (t) => {
+  const { source, operate, pulls } = await following(t);
+  source.voters = VOTERS;
+  source.nodes.set(SECOND, 'standby');
+  await pulls();
+  await operate('switchover');
+  source.nodes.set(FIRST, 'sealed').set(SECOND, 'active');
+  refused(await operate('secondary/promote'), /two.test:8200 is unsealed/);
+  await pulls();
+  source.nodes.set(SECOND, 'sealed');
+  assert.match(
+    (await operate('switchover')).text('data.source.summary'),
+    /Nothing was written.*one.test.*two.test/,
+  );
+});
+
+test('with most voters out of sight, a switchover waits out an election, and does not know of later writes', async (t) => {
+  const { source, operate } = await following(t);
+  source.voters = VOTERS;
+  await operate('switchover');
+  source.nodes.clear();
+  assert.match((await operate('switchover')).text('data.summary'), /may be electing/);
+  assert.match((await operate('switchover')).text('data.source.summary'), /unknown: most of its nodes/);
+});
+
+test('a switchover does not ask to stop a source whose writes it cannot apply', async (t) => {
+  const { source, operate } = await following(t);
+  assert.match((await operate('switchover')).text('data.summary'), /Seal or stop/);
+  source.data.mount('consul/', 'consul');
+  assert.match(
+    (await operate('switchover')).text('data.summary'),
+    /keep the source running.*cannot be converted/,
+  );
+});
+
+test('a source that misses a health check stops a disable, which gives the grace like a promotion', async (t) => {
+  const { site, source, env, operate } = await following(t);
+  source.nodes.clear();
+  void env.timers.sleep(1000).then(() => source.nodes.set(FIRST, 'active'));
+  refused(await operate('secondary/disable'), /source still serves/);
+  source.nodes.clear();
+  assert.match(
+    (await operate('secondary/disable')).text('warnings'),
+    /Keep every node of the source stopped/,
+  );
+  assert.ok(await site.vault.core.barrier.read((tx) => graceAt(tx, env.clock.now())));
+});
+
+test('wrong shares and resets are limited by address', async (t) => {
+  const { site, env, enable, reaches } = await apart(t);
+  await enable();
+  await reaches('needs-keys');
+  const { submitKey } = site.vault.core.replication.source;
+  for (const share of [() => undefined, () => env.entropy.bytes(33)]) {
+    for (let n = 0; n < 100; n++) await submitKey(share(), '192.0.2.1').catch(() => undefined);
+    await assert.rejects(submitKey(share(), '192.0.2.1'), { status: 429 });
+  }
+  assert.equal((await submitKey(undefined, '192.0.2.2')).progress, 0);
+});
+
+test('a snapshot whose conversion failed is still applied when the source is lost', async (t) => {
+  const { sites, site, source, reaches, failOver } = await following(t);
+  const { scratch } = source.edge;
+  source.edge.scratch = () => Promise.reject(new Error('the disk is full'));
+  source.kv.put('app', { value: 'two' });
+  await sites.reopen(site);
+  await reaches('failed');
+  source.edge.scratch = scratch;
+  assert.equal(await failOver(), 'two');
+});
+
+test('a node of an older version stops the enable, and the swap', async (t) => {
+  const { site, enable, submit, reaches } = await apart(t);
+  const others = (...nodes: object[]) => Object.assign(site.vault.core.ha, { otherNodes: () => nodes });
+  others({ hostname: 'old' });
+  refused(await enable(), /"old".*upgrade it first/);
+  others();
+  await enable();
+  others({ hostname: 'old' });
+  await submit();
+  await reaches('failed');
+  assert.match((await site.read(`${DR}/source`)).text('data.last_error'), /upgrade it first/);
+  others();
+  await reaches('following');
 });

@@ -37,6 +37,8 @@ export type ForeignArchive = {
   readonly term: number;
   /** By the clock of its writer, ms since 1970, to the second. No checksum covers it. */
   readonly takenAt: number;
+  /** The cluster addresses of the Raft voters, `host:port`. */
+  readonly voters?: readonly string[];
 };
 
 /** A file on its way in. */

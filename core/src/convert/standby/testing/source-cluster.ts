@@ -27,6 +27,7 @@ export class SourceCluster {
   readonly authenticated: string[] = [];
   /** Scratch files and storages that are not discarded. */
   scratches = 0;
+  voters = ['one.test:8201'];
   /** Whether standby nodes redirect requests, or forward them and name the active node. */
   redirects = true;
   beforeRequest: () => void = () => undefined;
@@ -48,7 +49,13 @@ export class SourceCluster {
       const file = bytes[Symbol.asyncIterator]()
         .next()
         .then(({ value }) => this.#files[Number(text(value))] ?? assert.fail());
-      return { foreign: async () => (await file).foreign?.(), read: async (take) => (await file).read(take) };
+      return {
+        foreign: async () => ({
+          ...((await (await file).foreign?.()) ?? assert.fail()),
+          voters: this.voters,
+        }),
+        read: async (take) => (await file).read(take),
+      };
     },
     scratch: async () => this.#counted({ engine: memoryEngine(), discard: async () => undefined }),
     scratchFile: async () => this.#counted(await memoryFile()),

@@ -1,6 +1,7 @@
 /** disable, on either side: this cluster leaves its replication set and keeps its data. */
 
 import type { Response } from '../../../model/logical/request.ts';
+import { beginGrace } from '../../../model/tokens/grace.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
@@ -17,7 +18,7 @@ import { TEXT } from '../texts.ts';
 import { mustHaveStoppedSource } from './source.ts';
 
 export function disable(dr: Dr, options: { readonly force: boolean } = { force: false }): Promise<Response> {
-  const { barrier } = dr.deps;
+  const { barrier, env, config } = dr.deps;
   return dr.roles.command(async (change) => {
     const role = dr.state.role();
     const { mode } = dr.state.row();
@@ -35,6 +36,12 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
           for (const key of [CONTACT_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY, OPERATION_TOKEN_KEY]) tx.delete(key);
           if (decision.epoch === 'next' && barrier.ledger.features().length > 0)
             tx.put(COPY_NOTE.key, COPY_NOTE.value);
+          const applied = dr.source.applied();
+          if (applied !== undefined) {
+            const { leaseGraceMs, tokenGrace } = dr.guard.settings;
+            const tokenMaxTtlMs = tokenGrace ? config.maxLeaseTtlMs : undefined;
+            await beginGrace(tx, applied.requested, env.clock.now(), leaseGraceMs, tokenMaxTtlMs);
+          }
           setRole(tx, DISABLED);
         };
         if (decision.epoch === 'next') await barrier.openEpoch(dr.self.identity('').clusterId, leave);

@@ -40,6 +40,7 @@ export function enableSource(dr: Dr, options: SourceOptions): Promise<Response> 
       SOURCE_TEXT.enabled,
       replaced,
       SOURCE_TEXT.limits,
+      dr.guard.settings.tokenGrace ? undefined : SOURCE_TEXT.noTokenGrace,
       isPlain ? SOURCE_TEXT.plainHttp : undefined,
     );
   });
@@ -64,14 +65,18 @@ export async function configureSource(dr: Dr, options: SourceOptions): Promise<v
   });
 }
 
-export async function submitSourceKey(dr: Dr, share: Bytes | undefined): Promise<SourceKeyProgress> {
+export async function submitSourceKey(
+  dr: Dr,
+  share: Bytes | undefined,
+  from: string,
+): Promise<SourceKeyProgress> {
   if (dr.source.follower === undefined) throw badRequest(SOURCE_TEXT.noSource);
-  return dr.source.follower.submitKey(share, dr.state.signal());
+  return dr.source.follower.submitKey(share, from, dr.state.signal());
 }
 
 /** Refusal 400 while a node of the source is unsealed. That needs no credential, so it holds when ours is refused. */
 export async function mustHaveStoppedSource(dr: Dr): Promise<void> {
-  const seen = await dr.source.sight(dr.state.signal());
+  const seen = await dr.source.ask('confirmStop', dr.state.signal());
   if (isUnsealed(seen)) throw badRequest(`${SOURCE_TEXT.serves(seen.address)}. ${SOURCE_TEXT.orForce}`);
   if (seen.kind === 'denied')
     throw badRequest(`${SOURCE_TEXT.mayServe(seen.reason)}. ${SOURCE_TEXT.orForce}`);
@@ -86,6 +91,7 @@ export function accessOf(dr: Dr): SourceAccess {
 async function mustGiveSnapshots(dr: Dr, access: SourceAccess): Promise<SourceNode> {
   const reader = await dr.deps.loadSourceReader?.();
   if (reader === undefined) throw badRequest(SOURCE_TEXT.isolated);
+  reader.checkVersions();
   const { seen, problem } = await reader.probe(access, dr.state.signal());
   if (!isUnsealed(seen)) throw badRequest(SOURCE_TEXT.unusable(seen.reason));
   if (problem !== undefined) throw badRequest(SOURCE_TEXT.unusable(problem));

@@ -6,7 +6,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
-import type { CutOver, SourceView } from './follower.ts';
+import type { SourceView } from './follower.ts';
 import type { AppliedSnapshot, SourceEnd } from './rows.ts';
 
 /** A source that was out of sight for longer may have been cut off, and not stopped. */
@@ -14,20 +14,20 @@ const UNSEEN_MS_MAX = 2000;
 /** Clients that were writing a moment ago count as stopped after this long without a write. */
 const QUIET_MS_MIN = 1000;
 
-export function sourceEndOf(
-  { applied, cutOver }: Pick<SourceView, 'applied' | 'cutOver'>,
-  now: number,
-): SourceEnd {
+export function sourceEndOf(source: SourceView, now: number): SourceEnd {
+  const { applied, unapplied, nodes } = source;
   assert(applied !== undefined, 'a warm standby has a snapshot');
   const { requested, raftIndex } = applied;
-  const [writtenAfter, text] = judge(applied, cutOver, now);
-  const summary = `The data is that of the snapshot of ${utc(requested)}, at Raft index ${raftIndex}. ${text}`;
+  const [writtenAfter, text] = judge(applied, source, now);
+  const dropped = unapplied === undefined ? '' : ` The newer snapshot of ${utc(unapplied)} was not applied.`;
+  const checked = nodes === undefined ? '' : ` The source was checked at ${nodes.watched.join(', ')}.`;
+  const summary = `The data is that of the snapshot of ${utc(requested)}, at Raft index ${raftIndex}.${dropped} ${text}${checked}`;
   return { requested, raftIndex, writtenAfter, summary };
 }
 
 function judge(
   { requested, raftIndex }: AppliedSnapshot,
-  cutOver: CutOver | undefined,
+  { cutOver, nodes }: SourceView,
   now: number,
 ): readonly [SourceEnd['writtenAfter'], string] {
   const unknown = 'Whether the source was written to after it is unknown';
@@ -43,6 +43,8 @@ function judge(
         ]
       : ['unknown', `${unknown}: ${moved}, which its own housekeeping may have caused.`];
   }
+  if (stoppedSince !== undefined && nodes?.mayHideQuorum)
+    return ['unknown', `${unknown}: most of its nodes could not be checked, and may still serve.`];
   const unseenMs = (stoppedSince ?? now) - last.time;
   if (unseenMs > UNSEEN_MS_MAX || (isBusy && last.time - requested < QUIET_MS_MIN))
     return ['unknown', `${unknown}: its Raft index was last read at ${utc(last.time)}.`];

@@ -58,6 +58,15 @@ export type FollowerView = {
   readonly credential?: CredentialLife | undefined;
   readonly report?: ConversionReport | undefined;
   readonly cutOver?: CutOver | undefined;
+  readonly nodes?: {
+    readonly watched: readonly string[];
+    /** Enough voters to serve by themselves are at none of those addresses. */
+    readonly mayHideQuorum: boolean;
+    /** The source counts as stopped when no node was found unsealed for this long. */
+    readonly stoppedAfterMs: number;
+  };
+  /** When a snapshot was requested that is downloaded, but not applied. */
+  readonly unapplied?: number | undefined;
 };
 
 export type SourceView = FollowerView & {
@@ -89,8 +98,10 @@ export interface SourceFollower {
   reconfigured(): void;
   /** Asks every address now, without the credential. It prefers the active node. */
   sight(signal: Signal): Promise<NodeSighting>;
+  /** Asks until a node answers, or none has for long enough. Then it briefly waits for a conversion that is under way. */
+  confirmStop(signal: Signal): Promise<NodeSighting>;
   /** Undefined discards the shares so far. Refusal 400 for a wrong quorum, and when none is needed. */
-  submitKey(share: Bytes | undefined, signal: Signal): Promise<SourceKeyProgress>;
+  submitKey(share: Bytes | undefined, remoteAddress: string, signal: Signal): Promise<SourceKeyProgress>;
   /** Begins or prolongs a cut-over: a snapshot now, and another whenever the source's Raft index moves. */
   cutOver(): void;
   /** Forgets the keys, and deletes the scratch data. */
@@ -103,9 +114,15 @@ export interface SourceReader {
     access: SourceAccess,
     signal: Signal,
   ): Promise<{ readonly seen: NodeSighting; readonly problem?: string }>;
+  /** Refusal 400 while a node of this cluster could not read converted data. */
+  checkVersions(): void;
   createFollower(host: FollowerHost): SourceFollower;
 }
 
 export function isUnsealed(seen: NodeSighting): seen is SourceNode {
   return seen.kind === 'active' || seen.kind === 'standby';
+}
+
+export function mayServe(seen: NodeSighting): boolean {
+  return isUnsealed(seen) || seen.kind === 'denied';
 }

@@ -76,15 +76,15 @@ export class SourceLink implements FollowerHost {
     await this.#loadApplied();
   }
 
-  async sight(signal: Signal): Promise<NodeSighting> {
+  async ask(how: 'sight' | 'confirmStop', signal: Signal): Promise<NodeSighting> {
     // A standby node has no follower, and neither has a role that failed to start. One that never runs holds nothing.
     const follower = this.#follower ?? (await this.#createFollower());
-    return follower?.sight(signal) ?? { kind: 'unreachable', reason: SOURCE_TEXT.isolated };
+    return follower?.[how](signal) ?? { kind: 'unreachable', reason: SOURCE_TEXT.isolated };
   }
 
   /** For callers without a token: they share one round. */
   sharedSight(signal: Signal): Promise<NodeSighting> {
-    this.#sharedSighting ??= this.sight(signal).finally(() => {
+    this.#sharedSighting ??= this.ask('sight', signal).finally(() => {
       this.#sharedSighting = undefined;
     });
     return this.#sharedSighting;

@@ -42,6 +42,8 @@ export type AppliedSnapshot = {
   readonly requested: number;
   readonly raftIndex: number;
   readonly bytes: number;
+  /** The cluster addresses of the source's Raft voters. */
+  readonly voters: readonly string[];
   /** Of its download and conversion. */
   readonly durationMs: number;
   /** The same in all snapshots of the source. The second is a fingerprint of its oldest barrier key. */

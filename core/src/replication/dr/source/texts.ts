@@ -14,6 +14,8 @@ export const SOURCE_TEXT = {
   enabled:
     'This cluster is becoming a warm standby, and serves no clients until it is promoted. After the first conversion it has the data, tokens and key shares of the source instead of its own.',
   limits: 'A warm standby cannot fence its source or fail back to it.',
+  noTokenGrace:
+    'Renewals after the last snapshot are lost in a failover, so a token with a short TTL may expire, and its leases with it. To let such clients carry on, set token_grace = true in the replication stanza of every node.',
   plainHttp: 'An address of the source is plain HTTP: the credential can be intercepted.',
   keepStopped:
     'This cluster cannot fence the source or fail back to it. Keep every node of the source stopped: it would accept writes, and revoke credentials that are in use.',

@@ -181,5 +181,9 @@ function lossOf(situation: Situation, rejoins: boolean): string {
   if (situation.role === 'warm-standby' && situation.workflow === 'switchover')
     return 'Writes after the last snapshot are lost, so stop the clients first. The report tells whether there were any.';
   if (situation.workflow !== 'failover') return 'Nothing is lost.';
-  return lossText(outlookOf({ ...situation, serving: servingOf(situation) }), situation.there);
+  const dropped =
+    situation.view.source?.unapplied === undefined
+      ? ''
+      : ' A newer snapshot is downloaded, and is lost unless it is applied first.';
+  return lossText(outlookOf({ ...situation, serving: servingOf(situation) }), situation.there) + dropped;
 }

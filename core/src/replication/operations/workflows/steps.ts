@@ -20,7 +20,7 @@ import type { SourceView } from '../../dr/source/follower.ts';
 import { loadAgreement, type SwitchoverAgreement } from '../../dr/switchover-agreement.ts';
 import { TEXT } from '../../dr/texts.ts';
 import { listStranded } from '../../skeleton/stranded/set.ts';
-import { walEntries } from '../../skeleton/words.ts';
+import { reasonOf, walEntries } from '../../skeleton/words.ts';
 import { primaryIn } from '../facts/peers.ts';
 import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import { sourceWords } from '../facts/source.ts';
@@ -96,8 +96,6 @@ const RECONNECT_MS = 1500;
 /** A secondary that was complete this recently receives the rest while the primary drains. */
 const BEHIND_MS_MAX: number = 2 * HEARTBEAT_MS;
 const POLL_MS = 25;
-/** One failed health check does not show that a source has stopped. */
-const STOPPED_MS_MIN = 2000;
 
 export function stepsOf({ workflow, ofSource }: Pick<Run, 'workflow' | 'ofSource'>): readonly StepName[] {
   return ofSource && workflow === 'switchover' ? CUT_OVER : STEPS_OF[workflow];
@@ -209,9 +207,10 @@ async function lastSnapshotStep(context: StepContext, { run }: Progress): StepRe
 
 async function sourceStopStep(context: StepContext, { run, isSnapshotNew }: Progress): StepResult {
   const { clock } = context.dr.deps.env;
-  const hasStopped = ({ cutOver, activity }: SourceView) =>
+  const hasStopped = ({ cutOver, activity, nodes }: SourceView) =>
     cutOver?.stoppedSince !== undefined &&
-    clock.now() - cutOver.stoppedSince >= STOPPED_MS_MIN &&
+    nodes !== undefined &&
+    clock.now() - cutOver.stoppedSince >= nodes.stoppedAfterMs &&
     activity === 'waiting';
   if (context.request.force) {
     await pollSource(
@@ -220,23 +219,40 @@ async function sourceStopStep(context: StepContext, { run, isSnapshotNew }: Prog
     );
     return {};
   }
-  if (!isSnapshotNew && (await pollSource(context, hasStopped))) return {};
-  const waiting = context.dr.state.view().source?.cutOver?.isBusy
-    ? 'its data is still changing. Stop the writes of its clients, then seal or stop all its nodes'
-    : 'the last snapshot is applied. Seal or stop all nodes of the source now';
-  return { run: { ...run, waiting } };
+  const isStopped = !isSnapshotNew && (await pollSource(context, hasStopped));
+  const source = sourceOf(context.dr);
+  if (!isStopped) return { run: { ...run, waiting: cutOverAdvice(source) } };
+  const { writtenAfter, summary } = sourceEndOf(source, clock.now());
+  if (writtenAfter === 'yes')
+    throw badRequest(TEXT.needsForce([summary, 'Start the source again to get those writes.']));
+  return {};
+}
+
+/** The source may be stopped only while this cluster has all its writes. */
+function cutOverAdvice(source: SourceView): string {
+  const { state, cutOver, applied } = source;
+  if (cutOver?.stoppedSince !== undefined)
+    return 'no node of the source answers, but it may be electing another active node';
+  if (state !== 'following') {
+    const { summary, remedy } = sourceWords(source);
+    return reasonOf(`keep the source running. ${summary} ${remedy}`);
+  }
+  if (cutOver?.isBusy || (cutOver?.last?.index ?? 0) > (applied?.raftIndex ?? 0))
+    return 'its data is still changing. Stop the writes of its clients, and keep the source running';
+  return 'the last snapshot is applied. Seal or stop all nodes of the source now';
+}
+
+function sourceOf({ state }: DrContext): SourceView {
+  const { source } = state.view();
+  if (source === undefined) throw badRequest(TEXT.notSecondary);
+  return source;
 }
 
 function pollSource(
   { dr, signal }: StepContext,
   condition: (source: SourceView) => boolean,
 ): Promise<boolean> {
-  const holds = () => {
-    const { source } = dr.state.view();
-    if (source === undefined) throw badRequest(TEXT.notSecondary);
-    return condition(source);
-  };
-  return pollUntil(dr.deps.env.timers, CATCH_UP_MS_MAX, holds, signal);
+  return pollUntil(dr.deps.env.timers, CATCH_UP_MS_MAX, () => condition(sourceOf(dr)), signal);
 }
 
 /** The commit that opens the new epoch also finishes the run, so no crash can separate the two. */

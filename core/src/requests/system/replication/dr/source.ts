@@ -25,10 +25,10 @@ export const sourceRoutes = [
     },
   }),
   systemRoute(sysReplicationDrSourceKey, {
-    async update({ core, fields }) {
+    async update({ core, fields, request }) {
       const share = fields.reset ? undefined : decodeShare(shareText(fields.key));
       try {
-        return { data: await core.replication.source.submitKey(share) };
+        return { data: await core.replication.source.submitKey(share, request.remoteAddress) };
       } finally {
         if (share !== undefined) wipe(share);
       }
