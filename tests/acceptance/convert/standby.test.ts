@@ -271,7 +271,11 @@ test('the standby of OpenBao follows a root rotation and a rekey, passes a drill
       'done',
   );
   await put(source, 'app', 'two');
-  await pulled([standby]);
+  const { raft_applied_index } = await source.must('GET', 'sys/leader');
+  await until(
+    'the late write arrives',
+    async () => (await standby.drStatus()).source.snapshot.raft_index >= raft_applied_index,
+  );
   await setTimeout(1500);
   await insist(source, 'sys/seal', {});
   const { written_after, summary } = await switchover;
