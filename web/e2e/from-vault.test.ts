@@ -86,7 +86,7 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
     await visitor.press('Use this token');
     await visitor.press('Make dublin the primary');
     await visitor.confirm('Make dublin the primary', 'dublin');
-    await visitor.see('Seal or stop every node of the source now');
+    await visitor.see('Seal or stop all nodes of the source now');
     await source.node.stop();
     await visitor.see('dublin took over from source');
     assert.equal((await site.must('GET', 'kv/app')).data.value, 'two');

@@ -1083,7 +1083,7 @@ const FRANKFURT: readonly Screen[] = [
   },
   { name: 'audit', route: '/audit', at: 'frankfurt' },
   { name: 'raft', route: '/storage/raft', at: 'frankfurt' },
-  { name: 'vault-restore', route: '/storage/restore', at: 'frankfurt' },
+  { name: 'vault-restore', route: '/storage/raft/restore', at: 'frankfurt' },
   { name: 'no-warm-standby', route: '/dr/source', at: 'frankfurt' },
   { name: 'audit-enable', route: '/audit/enable', at: 'frankfurt' },
 ];

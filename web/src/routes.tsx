@@ -172,7 +172,11 @@ export const ROUTES: readonly RouteEntry[] = [
     page: fetched(() => import('./pages/performance/recovery.tsx')),
   },
   { path: '/storage/raft', screen: 'app', page: fetched(() => import('./pages/raft/raft.tsx')) },
-  { path: '/storage/restore', screen: 'app', page: fetched(() => import('./pages/restore/restore.tsx')) },
+  {
+    path: '/storage/raft/restore',
+    screen: 'app',
+    page: fetched(() => import('./pages/restore/restore.tsx')),
+  },
   { path: '/tasks/dr-secondary', screen: 'app', page: addSecondaryTask },
   { path: '/tasks/region', screen: 'app', page: addSecondaryTask },
   { path: '/tasks/backups', screen: 'app', page: fetched(() => import('./pages/backups/task.tsx')) },

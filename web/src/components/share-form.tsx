@@ -22,7 +22,7 @@ export function ShareForm({
   return (
     <Form
       submit="Submit key"
-      failed="The request with this key failed"
+      failed="The key was not accepted"
       why={key === '' ? 'Enter a key.' : undefined}
       act={async () => {
         setKey('');

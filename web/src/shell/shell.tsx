@@ -148,10 +148,10 @@ function Banners() {
           The server reports that {seal.restore.message}.
         </Notice>
       )}
-      {seal?.restore?.state === 'failed' && path !== '/storage/restore' && (
+      {seal?.restore?.state === 'failed' && path !== '/storage/raft/restore' && (
         <Notice tone="warning" title="The restore of a Vault or OpenBao snapshot did not complete.">
           <p>
-            The former data, keys and tokens apply. <Link href="/storage/restore">Show the cause</Link>
+            The former data, keys and tokens apply. <Link href="/storage/raft/restore">Show the cause</Link>
           </p>
         </Notice>
       )}

@@ -30,7 +30,7 @@ export default function Restore() {
         title="Restore a backup"
         crumbs={BACKUP_CRUMBS}
         actions={
-          <ButtonLink to="/storage/restore" needs={{ path: 'sys/storage/raft/', change: true }}>
+          <ButtonLink to="/storage/raft/restore" needs={{ path: 'sys/storage/raft/', change: true }}>
             Restore a Vault snapshot
           </ButtonLink>
         }

@@ -63,7 +63,7 @@ export default function Drills() {
         Replication continues meanwhile.
       </p>
       {dr?.mode !== 'secondary' && <PrepareDrill key={screen} />}
-      {dr?.mode === 'secondary' && !hasToken && primary && (
+      {dr?.mode === 'secondary' && !dr.source && !hasToken && primary && (
         <Notice title="A drill needs a token.">
           <p>
             Ask the key holders below, or{' '}
@@ -204,6 +204,9 @@ function Start({
 }
 
 function DrillCommand() {
+  const token = useCluster().dr?.source
+    ? 'an operation token'
+    : "a drill token; the primary's Drills page shows how to get a long-lived one";
   const { origin } = useTarget();
   const curl = 'curl -H "X-Vault-Token: $HOLDFAST_DR_TOKEN"';
   const url = (path: string): string => shellWord(`${origin}/v1/sys/${path}`);
@@ -217,9 +220,8 @@ function DrillCommand() {
         }}
       />
       <p className="help">
-        Set <code>HOLDFAST_DR_TOKEN</code> to a drill token; the primary's Drills page shows how to get a
-        long-lived one. The CLI takes <code>-read=PATH</code> for each check, with its token in{' '}
-        <code>VAULT_TOKEN</code>, and exits with 2 if the drill fails.
+        Set <code>HOLDFAST_DR_TOKEN</code> to {token}. The CLI takes <code>-read=PATH</code> for each check,
+        with its token in <code>VAULT_TOKEN</code>, and exits with 2 if the drill fails.
       </p>
     </Card>
   );

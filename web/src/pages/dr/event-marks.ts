@@ -16,6 +16,9 @@ const LABELS: ReadonlyMap<string, string> = new Map([
   ['primary-silent', 'Link down'],
   ['secondary-connected', 'Link up'],
   ['secondary-silent', 'Link down'],
+  ['source-stopped', 'Updates stopped'],
+  ['source-resumed', 'Updates resumed'],
+  ['source-changed', 'Settings changed'],
   ['stranded', 'Writes stranded'],
   ['verdict-changed', 'Readiness changed'],
 ]);

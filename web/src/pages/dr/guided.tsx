@@ -11,7 +11,7 @@ import {
   sysReplicationDrSwitchover,
 } from '@holdfast/api/endpoints/sys-replication-failover';
 import { type CheckName, type Plan, type Report, WORKFLOWS, type Workflow } from '@holdfast/api/failover';
-import { useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
@@ -32,22 +32,14 @@ import { ReplicationFrame } from '../replication/frame.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
 import { Authorise } from './authorise.tsx';
+import { agreementTo, type Doubt, doubtsAbout, NOBODY_ASKED, unaskedIn, withOwnSightings } from './doubts.ts';
 import { CheckList, StepList } from './findings.tsx';
 import { LostRekeyCard } from './lost-rekey.tsx';
 import { Doubts, Sightings } from './sightings.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useReports } from './use-reports.ts';
 import { WorkflowLinks } from './verdict.tsx';
-import {
-  agreementTo,
-  type Doubt,
-  doubtsAbout,
-  NOBODY_ASKED,
-  unaskedIn,
-  type WorkflowTexts,
-  withOwnSightings,
-  workflowTexts,
-} from './workflows.ts';
+import { type WorkflowTexts, workflowTexts } from './workflows.ts';
 
 const ENDPOINTS: Readonly<Record<Workflow, Endpoint>> = {
   failover: sysReplicationDrFailover,
@@ -72,20 +64,37 @@ function Act({ verb }: { readonly verb: Workflow }) {
     error,
     loading,
   } = useAnswer<Plan>(ENDPOINTS[verb], {}, { token: null, everyMs: 1_000, when: !running });
+  const [waiting, setWaiting] = useState<string>();
+  const isWarmStandby = useCluster().dr?.source !== undefined;
+  const isShown = useRef(false);
+  useEffect(() => {
+    isShown.current = true;
+    return () => {
+      isShown.current = false;
+    };
+  }, []);
   const go = useGo();
   const there = plan?.other ? clusterLabel(plan.other) : 'the primary';
-  const words = workflowTexts(verb, useThisCluster().label, there, useCluster().dr?.source !== undefined);
+  const words = workflowTexts(verb, useThisCluster().label, there, isWarmStandby);
   const run = async (fields: Json): Promise<void> => {
     setRunning(true);
     try {
       // The server answers `waiting` now and then while a long catch-up goes on.
-      while (
-        dataOf<Report>(await call(ENDPOINTS[verb], 'update', fields, { token: null })).state === 'waiting'
-      );
+      for (;;) {
+        const { state, summary } = dataOf<Report>(
+          await call(ENDPOINTS[verb], 'update', fields, { token: null }),
+        );
+        if (state !== 'waiting') break;
+        if (!isWarmStandby) continue;
+        // A cut-over that nobody watches would promote at the source's next restart.
+        if (!isShown.current) return;
+        setWaiting(summary);
+      }
       await refresh();
       go('/dr/reports');
     } finally {
       setRunning(false);
+      setWaiting(undefined);
     }
   };
   const isOpen = plan?.possible === 'yes' || plan?.possible === 'force';
@@ -96,7 +105,7 @@ function Act({ verb }: { readonly verb: Workflow }) {
       {loading && <Loading what="Loading the plan" />}
       {!running && <ErrorNotice error={error} title="The plan cannot be read" />}
       {plan !== undefined &&
-        (isOpen ? <Steps {...{ plan, words, there, running, run }} /> : <Closed plan={plan} />)}
+        (isOpen ? <Steps {...{ plan, words, there, running, waiting, run }} /> : <Closed plan={plan} />)}
     </ReplicationFrame>
   );
 }
@@ -124,6 +133,8 @@ type StepsProps = {
   readonly words: WorkflowTexts;
   readonly there: string;
   readonly running: boolean;
+  /** What the cut-over of a warm standby waits for. */
+  readonly waiting: string | undefined;
   readonly run: (fields: Json) => Promise<void>;
 };
 
@@ -234,6 +245,7 @@ function Order({
   plan,
   words,
   running,
+  waiting,
   run,
   doubts,
   why,
@@ -279,7 +291,7 @@ function Order({
           act={() => run({ ...fields, cluster: plan.cluster.cluster_name, force })}
         >
           {running ? (
-            <Journal plan={plan} />
+            <Journal plan={plan} waiting={waiting} />
           ) : (
             <>
               <Doubts doubts={doubts} />
@@ -294,14 +306,14 @@ function Order({
   );
 }
 
-function Journal({ plan }: { readonly plan: Plan }) {
+function Journal({ plan, waiting }: Pick<StepsProps, 'plan' | 'waiting'>) {
   const latest = useReports(500).data?.reports[0];
   const steps = latest?.verb === plan.verb && latest.finished === null ? latest.steps : plan.steps;
   return (
     <>
       <StepList steps={steps} />
-      {steps.find(({ state }) => state !== 'done')?.name === 'source-stop' && (
-        <Notice tone="warning" live title="Seal or stop every node of the source now.">
+      {waiting !== undefined && (
+        <Notice tone="warning" live title={waiting}>
           The promotion follows by itself. To give up, close this tab and leave the source running.
         </Notice>
       )}

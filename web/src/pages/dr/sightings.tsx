@@ -7,7 +7,7 @@ import { Ago } from '../../components/ago.tsx';
 import { Notice, Table, Tag } from '../../components/page.tsx';
 import { clockText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
-import type { Doubt } from './workflows.ts';
+import type { Doubt } from './doubts.ts';
 
 export function Sightings({ who }: { readonly who: WhoServes }) {
   const sharesWal = useCluster().dr?.source === undefined;

@@ -1,10 +1,7 @@
-/** The four DR workflows: their texts, which of them apply to a cluster now, and the warnings against one. Pure. */
-import type { Plan, Sighting, WhoServes, Workflow } from '@holdfast/api/failover';
+/** The four DR workflows: their texts, and which of them apply to a cluster now. Pure. */
+import type { Workflow } from '@holdfast/api/failover';
 import type { Contact } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
-import { clusterLabel } from '../../cluster/names.ts';
-import { NO_FENCING } from '../../cluster/words.ts';
-import { countedText } from '../../components/time.ts';
 
 export type WorkflowTexts = {
   readonly title: string;
@@ -67,103 +64,4 @@ const BY_CONTACT: Readonly<Record<Contact['kind'], readonly Workflow[]>> = {
 export function applicableWorkflows(dr: DrStatus, contact: Contact): readonly Workflow[] {
   if (dr.role === 'fenced') return BY_CONTACT.replaced;
   return dr.mode === 'secondary' ? BY_CONTACT[contact.kind] : [];
-}
-
-export type Doubt = {
-  readonly title: string;
-  readonly text: string;
-  /** Ends "I know that". It contains no number, which could change after the box is ticked. */
-  readonly known: string;
-  readonly cluster?: Sighting;
-};
-
-export const NOBODY_ASKED: Doubt = {
-  title: 'The state of the other clusters is unknown.',
-  text: 'One of them may be an active primary, or may have newer data.',
-  known: 'the other clusters could not be queried',
-};
-
-/** A DR secondary whose last contact is this much later than ours still has a working link to the primary. */
-const CONTACT_LEAD_MS = 5_000;
-
-/** Adds what this browser has seen of the clusters that the server cannot reach. */
-export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): WhoServes {
-  const serving = own?.clusters.filter(({ serves }) => serves) ?? [];
-  const seen = (cluster: Sighting) =>
-    (cluster.state === 'unreachable' &&
-      serving.find(({ cluster_id }) => cluster_id === cluster.cluster_id)) ||
-    cluster;
-  return { ...who, clusters: who.clusters.map(seen) };
-}
-
-/** Reasons why a failover to this cluster may be the wrong operation, or this the wrong cluster. */
-export function doubtsAbout(who: WhoServes, now: number, isWarmStandby = false): readonly Doubt[] {
-  const self = who.clusters.find((cluster) => cluster.this_cluster);
-  const others = who.clusters.filter((cluster) => !cluster.this_cluster);
-  const serving = others.filter(({ state, serves }) => serves || state === 'serving');
-  if (serving.length > 0) {
-    return serving.map((cluster) => ({
-      cluster,
-      title: `${clusterLabel(cluster)} is running and serving clients.`,
-      text: isWarmStandby
-        ? NO_FENCING
-        : cluster.state === 'left'
-          ? 'It has left this replication set, so a failover cannot stop it: both clusters would accept writes (split brain).'
-          : 'It accepts writes until it learns of the failover, and those writes are stranded.',
-      known: `${clusterLabel(cluster)} is still serving`,
-    }));
-  }
-  return others
-    .filter(({ state }) => state === 'standby')
-    .flatMap((cluster) => ofSecondary(cluster, self, now));
-}
-
-function ofSecondary(cluster: Sighting, self: Sighting | undefined, now: number): readonly Doubt[] {
-  const name = clusterLabel(cluster);
-  const heard = Date.parse(cluster.last_contact ?? '');
-  if (now - heard < CONTACT_LEAD_MS && heard - Date.parse(self?.last_contact ?? '') > CONTACT_LEAD_MS) {
-    const known = `${name} is still connected to the primary`;
-    return [
-      {
-        cluster,
-        title: `${known}.`,
-        text: 'This cluster may only be cut off by a network partition.',
-        known,
-      },
-    ];
-  }
-  const epochs = (cluster.epoch ?? 0) - (self?.epoch ?? 0);
-  const ahead = (cluster.last_index ?? 0) - (self?.last_index ?? 0);
-  if (epochs < 0 || (epochs === 0 && ahead <= 0)) return [];
-  const has = epochs > 0 ? 'data of a later epoch' : countedText(ahead, 'more WAL entry', 'more WAL entries');
-  return [
-    {
-      cluster,
-      title: `${name} is the better choice.`,
-      text: `It has ${has} than this cluster.`,
-      known: `${name} has newer data`,
-    },
-  ];
-}
-
-/** Clusters whose state is unknown. Only the primary is expected to be unreachable. */
-export function unaskedIn(who: WhoServes, primaryId: string | undefined): readonly Doubt[] {
-  return who.clusters.flatMap((cluster) => {
-    const isPrimary = cluster.cluster_id === primaryId;
-    if (cluster.state !== 'sealed' && (cluster.state !== 'unreachable' || isPrimary)) return [];
-    const known = `${clusterLabel(cluster)} ${cluster.state === 'sealed' ? 'is running but sealed' : 'could not be queried'}`;
-    const text = isPrimary
-      ? 'Unseal it with the same keys to avoid data loss.'
-      : 'It may have newer data, or may have been promoted already.';
-    return [{ cluster, title: `${known}.`, text, known }];
-  });
-}
-
-/** The confirmation checkbox; undefined when there is no warning. */
-export function agreementTo(plan: Pick<Plan, 'possible'>, doubts: readonly Doubt[]): string | undefined {
-  const known = [
-    ...doubts.map((doubt) => doubt.known),
-    ...(plan.possible === 'force' ? ['force overrides the blockers above'] : []),
-  ];
-  return known.length === 0 ? undefined : `I know that ${known.join(', and that ')}`;
 }

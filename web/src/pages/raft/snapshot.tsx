@@ -38,7 +38,7 @@ export function Snapshot() {
         <Button busy={busy} why={whyNot(SNAPSHOT, 'read')} onClick={() => void send(download)}>
           <Download /> Download a snapshot
         </Button>
-        <ButtonLink to="/storage/restore" needs={{ path: 'sys/storage/raft/', change: true }}>
+        <ButtonLink to="/storage/raft/restore" needs={{ path: 'sys/storage/raft/', change: true }}>
           Restore a Vault snapshot
         </ButtonLink>
       </div>

@@ -63,7 +63,7 @@ export function FindingTable({
   return (
     <div className="stack tight">
       <h3>{title}</h3>
-      <Table label={title} columns={['Path', 'Reason', ...(excluding ? ['Accept the loss'] : [])]}>
+      <Table label={title} columns={['Path and reason', ...(excluding ? ['Accept the loss'] : [])]}>
         {findings.map(({ paths, count, text }) => (
           <tr key={paths[0] + text}>
             <td>
@@ -74,9 +74,9 @@ export function FindingTable({
                   </p>
                 ))}
                 <More count={count - paths.length} />
+                <p className="help">{text}</p>
               </div>
             </td>
-            <td>{text}</td>
             {excluding && (
               <td>
                 <Exclude paths={paths} excluding={excluding} />
@@ -98,6 +98,8 @@ export function pathsIn(text: string): readonly string[] {
 }
 
 function Exclude({ paths, excluding }: { readonly paths: readonly string[]; readonly excluding: Excluding }) {
+  // The users of the source chose the paths. One with a line break would exclude other data.
+  if (paths.some((path) => path !== path.trim() || /[\r\n]/.test(path))) return 'Use the CLI';
   const isExcluded = paths.every((path) => excluding.paths.includes(path));
   const others = excluding.paths.filter((path) => !paths.includes(path));
   return (

@@ -153,7 +153,9 @@ function Run({
 
 function Outcome({ status }: { readonly status: ConversionStatus }) {
   if (!status.report?.blockers.length)
-    return <Notice tone={status.state === 'failed' ? 'danger' : 'success'} live title={sentenceOf(status)} />;
+    return (
+      <Notice tone={status.state === 'completed' ? 'success' : 'danger'} live title={sentenceOf(status)} />
+    );
   return (
     <Notice tone="warning" live title="Some data cannot be converted, which stops the restore.">
       Nothing was changed. Exclude each blocker, or remove it from the source and take a new snapshot.

@@ -6,7 +6,7 @@ import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { Notice } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { contactTitle } from './promotion-words.ts';
+import { contactTitle } from './contact-title.ts';
 
 const OPERATION_TOKEN = <Link href="/dr-secondary/operation-token">operation token</Link>;
 const FAIL_OVER = <Link href="/dr/failover">fail over to this cluster</Link>;

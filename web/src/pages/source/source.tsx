@@ -110,8 +110,10 @@ function SettingsForm({
     required: ['addresses'],
     initial: details,
     options,
-    shape: (values): Json => changedIn({ ...values, exclude }, details),
+    shape: (values): Json =>
+      changedIn({ ...values, exclude: isUntouched ? details.exclude : exclude }, details),
   });
+  const isUntouched: boolean = form.typed['exclude'] === details.exclude.join('\n');
   const exclude: readonly string[] = pathsIn(String(form.typed['exclude']));
   return (
     <Card title="Settings">

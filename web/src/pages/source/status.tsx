@@ -76,7 +76,6 @@ export default function WarmStandbyDetails({ source }: SourceProps) {
             ...(expires === null ? [] : [{ term: 'Token expires', value: utcText(expires) }]),
           ]}
         />
-        <p className="help">A warm standby cannot fence its source or fail back to it.</p>
       </Card>
     </>
   );

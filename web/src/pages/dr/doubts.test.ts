@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Sighting } from '@holdfast/api/failover';
-import { agreementTo, doubtsAbout, unaskedIn } from './workflows.ts';
+import { agreementTo, doubtsAbout, unaskedIn } from './doubts.ts';
 
 const NOW = '2026-03-01T03:15:00Z';
 const DUBLIN: Sighting = {
