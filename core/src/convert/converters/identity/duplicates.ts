@@ -35,7 +35,7 @@ export async function freeName(item: Item, kind: Kind, { id, name }: Named): Pro
   return `${name}-${id}`;
 }
 
-/** Whether the alias arrives. Of two equal ones the operator has to choose, unless their mount is gone. */
+/** Whether the alias arrives. Of two rivals that merges.ts has left, the operator chooses, unless their mount is gone. */
 export async function admitAlias(
   item: Item,
   kind: Kind,

@@ -4,12 +4,14 @@ import type { Bytes } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Alias } from '../../../model/identity/alias.ts';
 import { type Entity, saveEntity } from '../../../model/identity/entity.ts';
+import { entityKey } from '../../../model/identity/keys.ts';
 import { mountByAccessor } from '../../../model/mounts/table.ts';
 import { idOf } from '../../../requests/system/import/given.ts';
 import type { Item, Section } from '../../contract/converter.ts';
 import { messageOf } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { admitAlias, freeName } from './duplicates.ts';
+import { mergedWith, successorOf, takeTwins } from './merges.ts';
 import { type ALIAS, ENTITY, LOCAL_ALIASES, metadataOf, timesOf, unpack } from './messages.ts';
 import { convertSecrets } from './mfa-secrets.ts';
 
@@ -44,8 +46,12 @@ async function convertEntity(
   const aliases = [...stored.aliases, ...(local ? messageOf(LOCAL_ALIASES, local).aliases : [])];
   if (stored.externalId || aliases.some(({ externalId, issuer }) => externalId || issuer))
     item.note('entity', 'entities and aliases are restored without external_id and issuer');
+  const id = idOf(stored.id);
+  if ((await item.tx.get(entityKey(id))) !== undefined || (await successorOf(item, id)) !== id)
+    throw new Unconvertible('two entities have this ID');
+  const twins = await takeTwins(item, id, aliases);
   const entity: Entity = {
-    id: idOf(stored.id),
+    id,
     name: await freeName(item, 'entity', stored),
     metadata: metadataOf(stored.metadata),
     policies: stored.policies,
@@ -54,7 +60,7 @@ async function convertEntity(
     ...(stored.mergedIds.length > 0 && { mergedEntityIds: stored.mergedIds.map(idOf) }),
     ...timesOf(stored),
   };
-  await saveEntity(item.tx, entity, undefined);
+  await saveEntity(item.tx, twins.reduce(mergedWith, entity), undefined);
   await convertSecrets(item, stored);
 }
 

@@ -22,6 +22,7 @@ import { messageOf } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { admitAlias, freeName } from './duplicates.ts';
 import { homeOf } from './home.ts';
+import { successorOf } from './merges.ts';
 import { type ALIAS, GROUP, metadataOf, timesOf, unpack } from './messages.ts';
 
 const BUCKETS = 'packer/group/buckets/';
@@ -79,8 +80,9 @@ async function entitiesOf(
   const pace = paceOf(item.env);
   const own: string[] = [];
   const foreign: Member[] = [];
-  for (const id of group.entityIds) {
-    const home = await homeOf(item, id, entityKey(idOf(id)));
+  for (const listed of group.entityIds) {
+    const id = await successorOf(item, idOf(listed));
+    const home = await homeOf(item, id, entityKey(id));
     if (home === item) own.push(id);
     else if (home)
       foreign.push({ namespaceId: await admitForeign(item, group.id, home), kind: 'entity', id });

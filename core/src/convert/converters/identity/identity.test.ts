@@ -38,7 +38,35 @@ test('a duplicate name gets its ID appended, unless a policy may deny by that na
   assert.match((await converted(t, source)).blockers.join(), /^identity\/entity\/id\/two: .*policy own/);
 });
 
-test('the operator chooses between duplicate aliases, unless their mount is gone', async (t) => {
+test('entities with the very same alias arrive merged, with all their policies and groups', async (t) => {
+  const source = new TestSource();
+  const { accessor } = source.mount('auth/users/', 'userpass');
+  const entity = (id: string, ...names: string[]) => ({
+    id,
+    policies: [id],
+    aliases: names.map((name) => ({ id: `${id}-${name}`, name, mountAccessor: accessor })),
+  });
+  putEntities(
+    source.identity,
+    { ...entity('a', 'ann', 'anna'), disabled: true, mergedIds: ['former'] },
+    entity('b', 'ann'),
+    entity('c', 'ann'),
+  );
+  putGroups(source.identity, { id: 'ops', entityIds: ['a', 'b'] }, { id: 'stale', entityIds: ['former'] });
+  const { call } = await converted(t, source);
+  assert.deepEqual((await call('list', 'identity/entity/id/')).at('data.keys'), ['c']);
+  const merged = await call('update', 'identity/lookup/entity', {
+    alias_name: 'anna',
+    alias_mount_accessor: accessor,
+  });
+  assert.deepEqual(
+    ['policies', 'merged_entity_ids', 'group_ids', 'disabled'].map((name) => merged.at(`data.${name}`)),
+    [['a', 'b', 'c'], ['former', 'a', 'b'], ['ops'], true],
+  );
+  assert.deepEqual(merged.rows('data.aliases', 'id'), ['a-ann', 'a-anna']);
+});
+
+test('the operator chooses between aliases that differ in case, unless their mount is gone', async (t) => {
   const source = new TestSource();
   const { accessor } = source.mount('auth/users/', 'userpass');
   const entity = (id: string, name: string) => ({

@@ -87,15 +87,16 @@ async function convertMount(call: TablesCall, place: Place, row: MountRow): Prom
   };
   // Every Vault 2.0 has this mount.
   if (entry.type === 'agent_registry' && (await call.source.list(prefix)).length === 0) return leftOut;
-  if (stored.flag('tainted') && stored.text('mount_state') === 'unmounting') {
+  // Vault gives an auth method this state during a move too.
+  if (entry.table === 'mounts' && stored.flag('tainted') && stored.text('mount_state') === 'unmounting') {
     call.note(path, 'the mount was being disabled, and is not restored');
     return leftOut;
   }
   const isConverted = await call.part(path, async () => {
-    // Without a state the flag may also mean a move, whose data must not be dropped.
+    // The data of a move must not be dropped, nor that of a disable revived. A failed revocation leaves the flag for good.
     if (stored.flag('tainted'))
       throw new Unconvertible(
-        'the mount was being disabled or moved; take a snapshot after that has finished',
+        'the mount was being disabled or moved; exclude it if it was being disabled, or else take a snapshot after the move. If that is stuck, run "lease revoke -force -prefix" for the mount on the source server, and repeat it',
       );
     await checkSupported(call, entry, row);
     checkMountPath(entry.path);
