@@ -68,8 +68,10 @@ export type Item = Reporter & {
   takenAt(): number;
   /** Whether `time` is at or before `takenAt`. The item is converted again only when the answer changes. */
   hasPassed(time: number): boolean;
-  /** The barrier keys of the source, by term. */
+  /** The keys of the source's root barrier, by term. A standby converts an item that reads them in every cycle. */
   termKeys(): ReadonlyMap<number, Bytes>;
+  /** One of them, without that cost: the key of a term never changes. */
+  termKey(term: number): Bytes | undefined;
   /** The mount of this namespace that serves the request path, such as `auth/approle/login`. */
   mountOf(path: string): SourceMount | undefined;
   /** Undefined for one that does not exist or is excluded. The root namespace has the ID `root`. */
@@ -106,6 +108,10 @@ export type Section =
       /** The API path of an item, which makes it one part. Without it, `convert` calls `part` itself. */
       readonly path?: (name: string) => string;
       readonly convert: (item: Item) => Promise<void>;
+      /** A note for when `path` is excluded: what no longer restricts the items that do arrive. */
+      readonly ifExcluded?: string;
+      /** Any client creates these, under paths that cannot be excluded in advance, and their absence grants nothing. */
+      readonly isDispensable?: boolean;
     }
   /** `skip` says why they need no conversion of their own: other items read them, or they are an index or a cache. */
   | { readonly entries: string; readonly skip: string };

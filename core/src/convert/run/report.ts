@@ -12,6 +12,8 @@ export type Findings = {
   readonly excluded: string[];
   readonly notes: Finding[];
   readonly blockers: Finding[];
+  /** Its blockers stop nothing. */
+  isSkipped?: true;
 };
 
 export type ReportedMount = { readonly path: string; readonly type: string };
@@ -35,13 +37,15 @@ export class Report {
   readonly #exclusions: Map<string, number>;
   readonly #blockers = new FindingList(BLOCKED_PATHS_MAX);
   readonly #notes = new FindingList(NOTED_PATHS_MAX);
+  readonly #skipped = new FindingList(BLOCKED_PATHS_MAX);
+  #skippedCount = 0;
   #converted = 0;
 
   constructor(exclude: readonly string[]) {
     this.#exclusions = new Map(exclude.map((value) => [value, 0]));
   }
 
-  add(mount: ReportedMount, { converted, excluded, notes, blockers }: Findings): void {
+  add(mount: ReportedMount, { converted, excluded, notes, blockers, isSkipped }: Findings): void {
     const counts = this.#mounts.get(mount.path) ?? { ...mount, converted: 0, excluded: 0, failed: 0 };
     this.#mounts.set(mount.path, counts);
     this.#converted += converted;
@@ -50,7 +54,9 @@ export class Report {
     counts.failed += blockers.length;
     for (const value of excluded) this.#exclusions.set(value, (this.#exclusions.get(value) ?? 0) + 1);
     for (const [path, text] of notes) this.#notes.add(mount, path, text);
-    for (const [path, text] of blockers) this.#blockers.add(mount, exclusionOf(path, mount.type), text);
+    if (isSkipped) this.#skippedCount += blockers.length;
+    const failures = isSkipped ? this.#skipped : this.#blockers;
+    for (const [path, text] of blockers) failures.add(mount, exclusionOf(path, mount.type), text);
   }
 
   finish(product: Product): ConversionReport {
@@ -61,6 +67,9 @@ export class Report {
       mounts: mounts.slice(0, MOUNTS_MAX),
       blockers: this.#blockers.all(),
       notes: this.#notes.all(),
+      ...(this.#skippedCount > 0 && {
+        skipped: { count: this.#skippedCount, findings: this.#skipped.all() },
+      }),
       exclusions: [...this.#exclusions].map(([path, count]) => ({ path, count })),
       omitted: {
         mounts: Math.max(0, mounts.length - MOUNTS_MAX),

@@ -8,6 +8,7 @@ import { memoryEngine } from '../../storage/engine/memory.ts';
 import { configOf } from '../../testing/stage.ts';
 import type { Item } from '../contract/converter.ts';
 import { converterOf } from '../converters/converters.ts';
+import { TestVault } from '../source/testing/vault.ts';
 import { openConversion } from './open.ts';
 import { converted, filled } from './testing/converted.ts';
 import { TestSource } from './testing/source.ts';
@@ -171,4 +172,20 @@ test('the output of an aborted run cannot be used, and the scratch storage gets 
     rows.map(({ value }) => String.fromCharCode(...value)).join(),
     /hunter2|capabilities|findings/,
   );
+});
+
+test('an entry whose key lost a slash in a migration to Raft is absent, as it is for the source', async (t) => {
+  const [plain, vault] = [new TestSource(), new TestVault(testEnv())];
+  for (const { key, value } of plain.scan('')) vault.put(key, value());
+  const key = `${plain.identity.prefix}oidc_tokens/config`;
+  vault.put(`${key}/`, { issuer: 'https://former.test' });
+  vault.raw.set(key, vault.raw.get(`${key}/`));
+  vault.delete(`${key}/`);
+  const source = await vault.open();
+  assert.equal(await source.get(key), undefined);
+  const { site, notes } = await converted(t, source);
+  assert.match(notes.join(), /identity\/oidc\/config: left out: .*lost a slash/);
+  assert.equal((await site.read('identity/oidc/config')).at('data.issuer'), '');
+  const rewritten = await converted(t, await vault.put(`${key}/`, { issuer: 'https://new.test' }).open());
+  assert.equal((await rewritten.site.read('identity/oidc/config')).at('data.issuer'), 'https://new.test');
 });

@@ -15,6 +15,7 @@ import { compareKeys } from '../../storage/engine/key-order.ts';
 import type { Section, SourceMount } from '../contract/converter.ts';
 import type { converterOf } from '../converters/converters.ts';
 import { convertTables, type Tables } from '../converters/system/tables.ts';
+import { Unreachable } from '../source/storage.ts';
 import { Claims, type SourceEntry } from './claims.ts';
 import type { ConversionInput } from './conversion.ts';
 import { aliasOf, Exclusions, rawPath } from './exclusions.ts';
@@ -115,7 +116,7 @@ export class Run {
 
   async #mounts({ namespaces, leftOut }: Tables): Promise<void> {
     const { env, config, writer, changes, pace, isIncremental } = this.#deps;
-    const { source, takenAt } = this.#input;
+    const { source, takenAt, skipsDispensable } = this.#input;
     const tables = new TablesIndex(namespaces);
     if (isIncremental) changes.setTables(await inTurns(tables.fingerprints(env.crypto), pace));
     const byPrefix = Map.groupBy(
@@ -133,9 +134,11 @@ export class Run {
       const reported = reportedMount(mount);
       for (const entry of claimsOf(mount).entriesOf(section)) {
         const name = entry.key.slice(mount.prefix.length + section.entries.length);
-        await this.#item(rank + name, reported, (attempt) =>
-          convertEntry(deps, attempt, { mount, section, entry, name }),
-        );
+        await this.#item(rank + name, reported, async (attempt) => {
+          await convertEntry(deps, attempt, { mount, section, entry, name });
+          if (skipsDispensable && section.isDispensable && attempt.findings.blockers.length > 0)
+            attempt.findings.isSkipped = true;
+        });
       }
     }
     for (const mount of mounts) {
@@ -220,17 +223,29 @@ async function convertEntry(
   const namespace = namespacePath(mount.entry.namespace);
   attempt.inputs?.add('source', entry.key);
   deps.tables.enter(mount, attempt.inputs);
-  const convert = () => section.convert(itemOf(deps, attempt, mount, name, attempt.read(entry)));
+  const { findings } = attempt;
+  const entryPath = () =>
+    rawPath(mount.prefix + section.entries + (name && aliasOf(attempt.env.crypto, entry.key)));
+  const convert = async (path?: string) => {
+    try {
+      await section.convert(itemOf(deps, attempt, mount, name, attempt.read(entry)));
+    } catch (error) {
+      if (!(error instanceof Unreachable)) throw error;
+      findings.notes.push([path ?? entryPath(), `left out: ${error.message}`]);
+    }
+  };
   const failure = await attempt.failureOf(async () => {
-    await (section.path
-      ? attempt.part(pathFromRoot(mount, section.path(name)), namespace, convert)
-      : convert());
+    if (section.path === undefined) return convert();
+    const path = pathFromRoot(mount, section.path(name));
+    const isConverted = await attempt.part(path, namespace, () => convert(path));
+    if (section.ifExcluded && !isConverted && findings.blockers.length === 0)
+      findings.notes.push([path, section.ifExcluded]);
   });
   if (failure === undefined) return;
-  const path = rawPath(mount.prefix + section.entries + (name && aliasOf(attempt.env.crypto, entry.key)));
+  const path = entryPath();
   const mountPath = mountRequestPath(mount.entry);
   if (!attempt.isExcluded(path, '') && !attempt.isExcluded(mountPath, namespace))
-    attempt.findings.blockers.push([path, `an item of ${mountPath} cannot be converted: ${failure}`]);
+    findings.blockers.push([path, `an item of ${mountPath} cannot be converted: ${failure}`]);
 }
 
 /** By phase, then by section, with parent namespaces first. `rank` is the start of the ranks of the section's items. */

@@ -9,7 +9,7 @@ import { type ClosedNamespace, NamespaceKeyrings } from './namespace-keyrings.ts
 import { isBelowBarrier, KEYRING, namespacePrefixOf } from './seal-entries.ts';
 import type { SourceSnapshot } from './snapshot.ts';
 import type { Spool } from './spool.ts';
-import { type SourceStorage, Unconvertible } from './storage.ts';
+import { type SourceStorage, Unconvertible, Unreachable } from './storage.ts';
 
 type SourceEntry = { readonly key: string; value(): Bytes };
 
@@ -73,7 +73,7 @@ export class OpenSource implements SourceStorage {
     for (const { name, value } of this.#spool.scan(prefix, from)) {
       const settings = this.#settingsAt(name);
       if (settings !== undefined || !isBelowBarrier(name))
-        yield { key: name, value: () => settings ?? this.#decrypt(name, value) };
+        yield { key: name, value: () => settings ?? this.#decrypt(name, value) ?? unreachable() };
     }
   }
 
@@ -93,9 +93,10 @@ export class OpenSource implements SourceStorage {
     }
   }
 
-  termKeys(namespacePrefix = ''): ReadonlyMap<number, Bytes> {
-    this.#mustBeOpen(namespacePrefix);
-    return this.#keyrings.of(namespacePrefix)?.terms ?? new Map();
+  /** Of the root barrier, which encrypts the batch tokens of all namespaces. */
+  termKeys(): ReadonlyMap<number, Bytes> {
+    this.#mustBeOpen('');
+    return this.#keyrings.of('')?.terms ?? new Map();
   }
 
   /** Opening one may add its sealed children. */
@@ -126,11 +127,15 @@ export class OpenSource implements SourceStorage {
     return this.#keyrings.of(namespacePrefixOf(key)) !== undefined;
   }
 
-  #decrypt(key: string, stored: Bytes): Bytes {
+  /**
+   * Undefined for an entry that `operator migrate` has copied from `file` storage under its file name. On Raft, the source finds
+   * nothing under the former key, and cannot decrypt the new one.
+   */
+  #decrypt(key: string, stored: Bytes): Bytes | undefined {
     const keyring = this.#keyrings.of(namespacePrefixOf(key));
-    for (const name of this.#isFromFiles ? keysOfFile(key) : [key]) {
+    for (const name of keysOfFile(key)) {
       const plaintext = keyring?.decrypt(name, stored);
-      if (plaintext !== undefined) return plaintext;
+      if (plaintext !== undefined) return this.#isFromFiles || name === key ? plaintext : undefined;
     }
     this.#mustBeOpen(key);
     throw new Unconvertible(`the keyring of the source does not decrypt the entry ${key}`);
@@ -144,6 +149,12 @@ export class OpenSource implements SourceStorage {
         `the namespace ${closed.path} has its own seal, and needs ${closed.threshold} of its ${closed.shares} unseal keys`,
       );
   }
+}
+
+function unreachable(): never {
+  throw new Unreachable(
+    'the source cannot read this entry either, because its key lost a slash in a migration from file storage',
+  );
 }
 
 /** `file` storage drops a trailing or doubled slash from a key, but the ciphertext is bound to the key that has it. */

@@ -9,3 +9,6 @@ export interface SourceStorage {
 
 /** An entry cannot be converted without loss. The message is shown to the operator, so it holds no stored value. */
 export class Unconvertible extends Error {}
+
+/** Thrown by the value of a scanned entry that the source itself cannot read. For `get`, it is absent. */
+export class Unreachable extends Unconvertible {}

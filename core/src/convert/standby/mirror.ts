@@ -121,6 +121,8 @@ export class Mirror {
         // What expired during the download may have been renewed, and gets its grace at a promotion.
         takenAt: Math.min(pulled.requested, pulled.snapshot.takenAt),
         exclude: this.#host.access().source.exclude,
+        // No client may keep revocations from arriving.
+        skipsDispensable: true,
         changed: before && source.changesSince(before.keys.source()),
         signal,
       })

@@ -10,6 +10,7 @@ import { formatOfEntry } from '../../storage/barrier/json-entry.ts';
 import { TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { SealedSites } from '../../testing/sealed-sites.ts';
 import { type Answer, DR } from '../../testing/sites.ts';
+import { accepted, TokenSource } from '../converters/tokens/testing/token-source.ts';
 import { TestVault } from '../source/testing/vault.ts';
 import { FIRST, SECOND, SourceCluster } from './testing/source-cluster.ts';
 
@@ -455,4 +456,33 @@ test('a node of an older version stops the enable, and the swap', async (t) => {
   assert.match((await site.read(`${DR}/source`)).text('data.last_error'), /upgrade it first/);
   others();
   await reaches('following');
+});
+
+test('tokens and cubbyhole entries that cannot be converted are reported, and stop no revocation', async (t) => {
+  const { sites, site, source, enable, submit, reaches, pulls, failOver } = await apart(t);
+  const s = new TokenSource();
+  const token = (fields: Json) => s.token({ policies: ['root'], ttl: 0, ...fields }, null);
+  const tokens = {
+    kept: token({ cubbyhole_id: 'folder' }),
+    revoked: token({}),
+    waiting: token({ id: 'hvs.waiting', internal_meta: { control_group: '{}' } }),
+    child: token({ parent: 'hvs.waiting' }),
+    deep: token({ id: 'hvs.loop', parent: 'hvs.loop' }),
+  };
+  for (const { key, value } of s.scan('sys/')) source.data.put(key, value());
+  source.data.cubbyhole.put(`folder/${'x'.repeat(9000)}`, { a: 'b' });
+  await enable();
+  await submit();
+  await reaches('following');
+  source.data.delete(`sys/token/id/${s.salted(tokens.revoked)}`);
+  await pulls();
+  assert.match(
+    (await sites.checks(site, 'link')).find(({ state }) => state === 'warn')?.reason ?? '',
+    /left out: 3\./,
+  );
+  await site.vault.core.replication.storeOperationToken(OPERATOR);
+  const details = await site.send('read', `${DR}/source`, {}, OPERATOR);
+  assert.equal(details.rows('data.notes', 'text').filter((text) => text.startsWith('left out')).length, 3);
+  await failOver();
+  assert.deepEqual(await accepted(site, tokens), ['kept']);
 });

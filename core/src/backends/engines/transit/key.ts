@@ -177,8 +177,10 @@ export async function shownVersions<T>(
   return Object.fromEntries(await inTurns(converting(versions, show), paceOf(env)));
 }
 
-/** Deletes the versions from `first` to `last`. */
+/** Deletes the versions from `first` to `last`. Only a key that was converted from a snapshot can have too many for that. */
 export function deleteVersions(view: Tx, name: string, first: number, last: number): void {
+  if (last - first > VERSIONS_MAX)
+    throw userError(`one request deletes ${VERSIONS_MAX} versions at most; trim the key in steps`);
   for (let number = first; number <= last; number++) view.delete(versionPrefix(name) + number);
 }
 

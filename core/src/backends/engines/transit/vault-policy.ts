@@ -157,7 +157,12 @@ function numberOf(base64Url: string | undefined): object | null {
 }
 
 /** The key of a backup, called `name` unless that is empty. Fails for what is no backup. */
-export function* fromVault(env: Env, backup: unknown, name: string): Steps<Stored> {
+export function* fromVault(
+  env: Env,
+  backup: unknown,
+  name: string,
+  versionsMax: number = VERSIONS_MAX,
+): Steps<Stored> {
   const { policy, archived_keys: archive } = object(backup, 'the backup');
   const from = object(policy, 'policy');
   const type = typeOf(from);
@@ -181,7 +186,7 @@ export function* fromVault(env: Env, backup: unknown, name: string): Steps<Store
     allowImportedRotation: flag(from, 'AllowImportedKeyRotation'),
     ...eventOf(from, 'backup_info', 'backupInfo'),
   };
-  checkNumbers(key);
+  checkNumbers(key, versionsMax);
   const oldest = Math.max(1, key.minAvailableVersion);
   const there = [...entries].filter(([number]) => number >= oldest && number <= key.latestVersion);
   const versions = yield* converting(there, (entry) => versionOf(env, key, entry));
@@ -190,7 +195,7 @@ export function* fromVault(env: Env, backup: unknown, name: string): Steps<Store
 }
 
 /** Versions are walked through from the oldest to the latest, so these numbers must be as this server sets them. */
-function checkNumbers(key: Key): void {
+function checkNumbers(key: Key, versionsMax: number): void {
   const { latestVersion, minAvailableVersion, minDecryptionVersion, minEncryptionVersion } = key;
   const isOrdered =
     minAvailableVersion >= 0 &&
@@ -199,8 +204,8 @@ function checkNumbers(key: Key): void {
     (minEncryptionVersion === 0 || minEncryptionVersion >= minDecryptionVersion) &&
     minEncryptionVersion <= latestVersion;
   if (!isOrdered) throw unreadable('its version numbers are inconsistent');
-  if (latestVersion - minAvailableVersion > VERSIONS_MAX) {
-    throw unreadable(`a key has ${VERSIONS_MAX} versions at most`);
+  if (latestVersion - minAvailableVersion > versionsMax) {
+    throw unreadable(`a key has ${versionsMax} versions at most`);
   }
   if (key.autoRotatePeriodMs < 0) throw unreadable('auto_rotate_period is negative');
 }

@@ -199,3 +199,16 @@ test('the token of a CEL role is never renewed by a regular role', async (t) => 
   tokenOf(source, { role: 'web' }, { role: 'web', role_type: 'cel' });
   assert.match((await converted(t, source, { env: source.env })).blockers.join(), /another role/);
 });
+
+test('aws roles do not arrive without their client configuration, and other exclusions say what they lift', async (t) => {
+  const source = new TestSource();
+  const { put } = source.mount('auth/m/', 'aws');
+  put('config/client', { iam_server_id_header_value: 'vault.test' });
+  put('config/identity', { iam_alias: 'full_arn' });
+  put('role/web', { version: 3, bound_ami_id_list: ['a'] });
+  const whole = await converted(t, source);
+  assert.deepEqual([...whole.blockers, ...whole.notes], []);
+  const { blockers, notes } = await converted(t, source, { exclude: ['auth/m/config'] });
+  assert.match(blockers.join(), /^auth\/m\/role\/web: without config\/client/);
+  assert.match(notes.join(), /config\/identity: .*new entity/);
+});

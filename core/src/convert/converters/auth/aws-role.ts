@@ -18,6 +18,10 @@ const TWINS = { policies: 'policies', ttl: 'ttl', max_ttl: 'max_ttl', period: 'p
 type Bounds = Record<(typeof BOUNDS)[number], readonly string[]>;
 
 export async function convertRole(item: Item): Promise<void> {
+  if ((await item.source.get('config/client')) !== undefined && item.isExcluded('config/client'))
+    throw new Unconvertible(
+      "without config/client it would require no iam_server_id_header_value, and use this server's own AWS credentials",
+    );
   const stored = item.stored();
   const version = stored.number('version');
   if (version > VERSION_MAX) throw new Unconvertible('it is stored in a newer format than Holdfast reads');

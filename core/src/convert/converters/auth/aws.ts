@@ -11,7 +11,11 @@ import { rotationFields } from './rotation-fields.ts';
 export const awsAuthConverter: Converter = {
   sections: () => [
     written('config/client', 'config/client', clientFields),
-    written('config/identity', 'config/identity', identityFields),
+    {
+      ...written('config/identity', 'config/identity', identityFields),
+      ifExcluded:
+        'aliases are named by role ID, so a login may get a new entity, without the restrictions of its former one',
+    },
     written('config/certificate/', 'config/certificate/'),
     written('config/sts/', 'config/sts/'),
     written('config/tidy/identity-whitelist', 'config/tidy/identity-accesslist'),

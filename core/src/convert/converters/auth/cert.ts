@@ -37,7 +37,12 @@ const ROLE_FIELDS = {
 export const certConverter: Converter = {
   sections: () => [
     { entries: 'config', path: () => 'config', convert: convertConfig },
-    { entries: 'crls/', path: (name) => `crls/${name}`, convert: convertList },
+    {
+      entries: 'crls/',
+      path: (name) => `crls/${name}`,
+      convert: convertList,
+      ifExcluded: 'the certificates that it revokes can log in again',
+    },
     { entries: 'cert/', path: (name) => `certs/${name}`, convert: convertRole },
   ],
   // The metadata identifies the certificate by its serial number, common name and key IDs.

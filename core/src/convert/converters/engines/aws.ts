@@ -31,10 +31,13 @@ export const awsEngineConverter: Converter = {
       max_retries: stored.number('max_retries'),
       ...stored.rest(),
     })),
-    written('config/lease', 'config/lease', (stored) => ({
-      lease: `${stored.ms('Lease')}ms`,
-      lease_max: `${stored.ms('LeaseMax')}ms`,
-    })),
+    {
+      ...written('config/lease', 'config/lease', (stored) => ({
+        lease: `${stored.ms('Lease')}ms`,
+        lease_max: `${stored.ms('LeaseMax')}ms`,
+      })),
+      ifExcluded: 'only the TTLs of the mount limit the leases of IAM users',
+    },
     { entries: 'role/', path: (name) => `roles/${name}`, convert: convertRole },
     { entries: 'policy/', path: (name) => `roles/${name}`, convert: convertPolicy },
     { entries: 'static-roles/', path: (name) => `static-roles/${name}`, convert: convertStaticRole },

@@ -114,3 +114,17 @@ test('the exclusion of an unsupported connection covers its roles and leases, an
   assert.equal((await site.read('database/static-roles/app')).status, 404);
   assert.match(notes.join(), /delete their users manually/);
 });
+
+test('a connection is refused only for details that the plugin of the source reads', async (t) => {
+  const { put, connect, convert, databases } = cacheSource(t);
+  connect({ colour: 'red', use_psc: true });
+  const { site, notes } = await convert({ databases });
+  assert.match(notes.join(), /config\/cache: Holdfast ignores colour, use_psc/);
+  await site.write('database/config/cache', { allowed_roles: '*' });
+  connect({ TLS: true });
+  put('config/pg', {
+    plugin_name: 'postgresql-database-plugin',
+    connection_details: { connection_url: 'postgresql://db.test', use_psc: true },
+  });
+  assert.match((await convert()).blockers.join(), /cache: .*setting TLS.*pg: .*setting use_psc/);
+});

@@ -35,6 +35,7 @@ import { rotationFields } from '../auth/rotation-fields.ts';
 import { type Intent, intentSection } from './accounts/intents.ts';
 import { convertStaticIntent, keepPending, rotationOf } from './accounts/passwords.ts';
 import { adoptUser, leaseLimitsOf, leaveUser } from './accounts/users.ts';
+import { detailsInUse } from './database-details.ts';
 
 const DETAILS: Readonly<Record<string, Field>> = CONNECTION_DETAILS;
 
@@ -62,7 +63,7 @@ async function convertConnection(item: Item): Promise<void> {
     throw new Unconvertible(`Holdfast does not support the plugin ${plugin}`);
   const details = stored.object('connection_details').rest();
   await item.write(`config/${name}`, {
-    ...details,
+    ...detailsInUse(item, plugin, details),
     ...rotationFields(stored),
     plugin_name: plugin,
     skip_static_role_import_rotation: stored.flag('skip_static_role_import_rotation'),

@@ -79,7 +79,13 @@ export const kvConverter: Converter = {
 
 function version2(root: string): readonly Section[] {
   return [
-    { entries: `${root}config`, path: () => 'config', convert: convertConfig },
+    {
+      entries: `${root}config`,
+      path: () => 'config',
+      convert: convertConfig,
+      ifExcluded:
+        'the mount loses cas_required, delete_version_after and max_versions; set them before clients write, or a write may delete all but 10 versions',
+    },
     { entries: `${root}metadata/`, convert: (item) => convertSecret(item, root) },
     { entries: `${root}versions/`, skip: 'read with their metadata' },
     { entries: `${root}salt`, skip: 'it names the versions' },

@@ -53,3 +53,26 @@ test('a key from before versions and HMACs gets both', async (t) => {
   });
   await site.write('transit/hmac/a', { input: btoa('a') });
 });
+
+test('a key with more versions than Holdfast creates serves them all, and rotates after a trim', async (t) => {
+  const { put, convert } = engineSource(t, 'transit');
+  const latest = 4200;
+  put('policy/a', { deletion_allowed: true, latest_version: latest, keys: { [latest]: version(2) } });
+  put('archive/a', { keys: [{}, ...Array(latest - 1).fill(version(1)), version(2)] });
+  const { site, call, notes } = await convert();
+  assert.match(notes.join(), /keys\/a: .*does not rotate/);
+  for (const key_version of [1, latest]) {
+    const ciphertext = (await site.write('transit/encrypt/a', { plaintext: 'YQ==', key_version })).at(
+      'data.ciphertext',
+    );
+    assert.equal((await site.write('transit/decrypt/a', { ciphertext })).at('data.plaintext'), 'YQ==');
+  }
+  assert.match((await call('update', 'transit/keys/a/rotate')).text('errors'), /trim it/);
+  assert.match((await call('delete', 'transit/keys/a')).text('errors'), /trim/);
+  await site.write('transit/keys/a/config', {
+    min_decryption_version: latest,
+    min_encryption_version: latest,
+  });
+  await site.write('transit/keys/a/trim', { min_available_version: 4000 });
+  assert.equal((await site.write('transit/keys/a/rotate')).at('data.latest_version'), latest + 1);
+});

@@ -1,7 +1,7 @@
 /** The transit secrets engine. A key's two entries together are its backup, so the reader of backups converts them. */
 
 import { CACHE_SIZE_MIN } from '../../../backends/engines/transit/cache-config.ts';
-import { keyName, putKey, putVersion } from '../../../backends/engines/transit/key.ts';
+import { keyName, putKey, putVersion, VERSIONS_MAX } from '../../../backends/engines/transit/key.ts';
 import { HMAC_KEY_BYTES_MIN, type KeyType } from '../../../backends/engines/transit/key-type.ts';
 import { fromVault } from '../../../backends/engines/transit/vault-policy.ts';
 import { putWrappingKey } from '../../../backends/engines/transit/wrapping-key.ts';
@@ -53,7 +53,12 @@ const SETTINGS = [
 
 export const transitConverter: Converter = {
   sections: () => [
-    written('config/keys', 'config/keys', (stored) => ({ disable_upsert: stored.flag('disable_upsert') })),
+    {
+      ...written('config/keys', 'config/keys', (stored) => ({
+        disable_upsert: stored.flag('disable_upsert'),
+      })),
+      ifExcluded: 'without disable_upsert, an encryption may create a key',
+    },
     written('config/cache', 'cache-config', (stored) => ({
       size: stored.number('size') && Math.max(stored.number('size'), CACHE_SIZE_MIN),
     })),
@@ -67,6 +72,11 @@ async function convertKey(item: Item): Promise<void> {
   const { view, env } = item;
   const stored = item.stored();
   const { key, versions } = await readKey(item, stored, keyName(item.name));
+  if (key.latestVersion - key.minAvailableVersion >= VERSIONS_MAX)
+    item.note(
+      `keys/${key.name}`,
+      `all its versions work, but it does not rotate, manually or automatically, until it is trimmed below ${VERSIONS_MAX} versions`,
+    );
   const restored = stored.object('restore_info');
   const time = restored.time('time');
   putKey(view, {
@@ -105,7 +115,12 @@ async function readKey(item: Item, stored: Stored, name: string) {
     keys,
     min_available_version: firstArchived(stored, keys, archived),
   };
-  return inTurns(fromVault(item.env, { policy, archived_keys: { keys: archived } }, name), paceOf(item.env));
+  // Unlike the restore of a backup, a conversion need not fit into one transaction.
+  const versionsMax = Math.max(VERSIONS_MAX, Array.isArray(archived) ? archived.length : 0);
+  return inTurns(
+    fromVault(item.env, { policy, archived_keys: { keys: archived } }, name, versionsMax),
+    paceOf(item.env),
+  );
 }
 
 function typeOf(product: Product, stored: Stored): KeyType {

@@ -22,7 +22,7 @@ const OF_CHILDREN: readonly Section[] = [{ entries: SALT, skip: 'tokens are foun
 
 const OF_ALL: readonly Section[] = [
   { entries: 'sys/token/roles/', path: (name) => `roles/${name}`, convert: convertRole },
-  { entries: TOKENS, convert: convertToken },
+  { entries: TOKENS, convert: convertToken, isDispensable: true },
   { entries: LEASES, convert: convertLease },
   { entries: `${LEASES}auth/`, skip: 'each token reads its lease' },
   ...[ACCESSORS, 'sys/token/parent/', 'sys/expire/token/'].map((entries) => ({ entries, skip: 'an index' })),

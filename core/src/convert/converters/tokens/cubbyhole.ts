@@ -13,7 +13,9 @@ type Owner = Pick<TokenEntry, 'id' | 'accessor'> & { readonly isWrapping: boolea
 
 const OWNERS = 'cubbyhole/';
 
-export const cubbyholeConverter: Converter = { sections: () => [{ entries: '', convert: convertEntry }] };
+export const cubbyholeConverter: Converter = {
+  sections: () => [{ entries: '', convert: convertEntry, isDispensable: true }],
+};
 
 export async function indexCubbyhole(
   item: Item,

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createScope } from '../../../base/scope.ts';
+import { memoryEngine } from '../../../storage/engine/memory.ts';
+import { configOf } from '../../../testing/stage.ts';
+import { openConversion } from '../../run/open.ts';
 import { converted } from '../../run/testing/converted.ts';
 import { HOUR_NS, TokenSource } from './testing/token-source.ts';
 
@@ -51,4 +55,63 @@ test('leases that do not arrive are reported', async (t) => {
   ])
     assert.match(notes.join('\n'), line);
   assert.deepEqual(blockers, ['totp/creds/one: Holdfast cannot revoke the secret of this lease']);
+});
+
+test('the report counts the descendants and the unexpired leases that end with an excluded token', async (t) => {
+  const s = new TokenSource();
+  s.mount('ssh/', 'ssh');
+  const parent = s.token({ accessor: 'unwanted' });
+  const child = s.token({ parent });
+  const holders = [
+    parent,
+    child,
+    s.token({ parent: child }),
+    s.batch({ parent }),
+    s.token(),
+    s.token({ parent, num_uses: -1 }),
+  ];
+  for (const [n, token] of holders.entries()) s.lease(`ssh/creds/ops/${n}`, token);
+  s.lease('ssh/creds/ops/expired', parent, { expire_time: s.inHours(-0.1) });
+  const { report } = await converted(t, s, { exclude: ['auth/token/accessors/unwanted'] });
+  const countOf = (words: string) => report.notes.find(({ text }) => text.includes(words))?.count;
+  assert.deepEqual(['token is not converted', 'unexpired lease'].map(countOf), [2, 4]);
+});
+
+test('the lease of a token that cannot be converted is no blocker of its own', async (t) => {
+  const s = new TokenSource();
+  s.mount('ssh/', 'ssh');
+  s.lease('ssh/creds/ops/one', s.token({ accessor: 'deep', id: 'loop', parent: 'loop' }));
+  assert.deepEqual((await converted(t, s)).blockers, [
+    'auth/token/accessors/deep: the token has more than 128 ancestors',
+  ]);
+});
+
+test('the lease of a batch token in a namespace is read with the root barrier, and only once', async () => {
+  const s = new TokenSource();
+  const team = s.tenant('team/', 'Team01');
+  team.mount('ssh/', 'ssh');
+  const key = 'sys/expire/id/ssh/creds/ops/one';
+  s.lease('ssh/creds/ops/one', s.batch({ namespaceId: 'Team01' }));
+  team.put(`${key}.Team01`, (await s.get(key)) ?? assert.fail());
+  s.delete(key);
+  let reads = 0;
+  s.termKeys = (namespacePrefix = '') => {
+    reads += 1;
+    return namespacePrefix === '' ? s.terms : new Map();
+  };
+  const conversion = await openConversion({
+    env: s.env,
+    config: configOf('a'),
+    scratch: memoryEngine(),
+    isIncremental: true,
+  });
+  const input = {
+    source: s,
+    exclude: ['sys/import/batch-tokens'],
+    takenAt: s.env.clock.now(),
+    changed: [],
+    signal: createScope().signal,
+  };
+  for (let cycle = 0; cycle < 2; cycle++) assert.deepEqual((await conversion.convert(input)).blockers, []);
+  assert.equal(reads, 1);
 });

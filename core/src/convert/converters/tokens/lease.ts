@@ -9,6 +9,7 @@ import { putSecretLease, type SecretLease } from '../../../model/leases/lease.ts
 import type { Json } from '../../../model/logical/request.ts';
 import { mountPrefix, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { decryptBatch } from '../../../model/tokens/imported/batch-format.ts';
+import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { ensureTokenId, isBatchText } from '../../../model/tokens/token-text.ts';
 import type { Item, SourceMount } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
@@ -20,6 +21,9 @@ type Holder = Pick<SecretLease, 'tokenId' | 'tokenExpireTime'>;
 
 /** The key of the lease of a token ends in the name of its entry. Below a secrets engine, that is a wrapping token. */
 const OF_SOURCE_TOKEN = /\/(?:[0-9a-f]{40}|h[0-9a-f]{64}(?:\.\w+)?)$/;
+
+const OF_EXCLUDED_TOKEN =
+  'Holdfast revokes this unexpired lease and its secret, because its token or an ancestor of that token is excluded';
 
 export async function convertLease(item: Item): Promise<void> {
   const { name } = item;
@@ -39,11 +43,15 @@ export async function convertLease(item: Item): Promise<void> {
     );
   await engine.part(name.slice(pathInNamespace(mount.entry).length), async () => {
     const stored = new Stored(jsonOf(item.value));
-    const lease = await leaseOf(item, mount, stored);
+    const token = stored.text('client_token');
+    const hasEnded = item.hasPassed(expireTimeOf(stored)) || stored.text('revokeErr') !== '';
+    const holder = hasEnded ? undefined : await holderOf(item, token);
+    const lease = leaseOf(item, mount, stored, holder === 'excluded' ? undefined : holder);
     const internal = await internalOf(engine, mount, stored, lease);
     if (internal === undefined)
       return engine.note('', 'leases whose secrets Holdfast does not revoke are not converted');
     putSecretLease(item.tx, { ...lease, internal });
+    if (holder === 'excluded') item.note(`/${name}`, OF_EXCLUDED_TOKEN);
     stored.ignore('lease_id', 'token_type', 'login_role', 'version').mustBeTaken();
   });
 }
@@ -69,7 +77,17 @@ async function internalOf(
   });
 }
 
-async function leaseOf(item: Item, { entry }: SourceMount, stored: Stored): Promise<SecretLease> {
+/** Vault revokes a secret without an expiry at once. */
+function expireTimeOf(stored: Stored): number {
+  return stored.time('expire_time') ?? stored.time('issue_time') ?? 0;
+}
+
+function leaseOf(
+  item: Item,
+  { entry }: SourceMount,
+  stored: Stored,
+  holder: Holder | undefined,
+): SecretLease {
   const { namespace } = entry;
   const secret = stored.object('secret').ignore('LeaseID', 'lease_id');
   const issueTime = stored.time('issue_time') ?? 0;
@@ -83,17 +101,15 @@ async function leaseOf(item: Item, { entry }: SourceMount, stored: Stored): Prom
     mountType: entry.type,
     storage: mountPrefix(entry),
     issueTime,
-    // Vault revokes a secret without an expiry at once.
-    expireTime: stored.time('expire_time') ?? issueTime,
+    expireTime: expireTimeOf(stored),
     lastRenewal: lastRenewalOf(stored, secret.ms('lease')),
     ttlMs: secret.ms('lease'),
     maxTtlMs: secret.ms('max_ttl'),
     renewable: secret.flag('renewable'),
     internal: {},
   };
-  const [token, revokeError] = [stored.text('client_token'), stored.text('revokeErr')];
+  const revokeError = stored.text('revokeErr');
   const hasExpired = item.hasPassed(lease.expireTime);
-  const holder = hasExpired || revokeError !== '' ? undefined : await holderOf(item, token);
   if (holder !== undefined) return { ...lease, ...holder };
   return {
     ...lease,
@@ -105,16 +121,22 @@ async function leaseOf(item: Item, { entry }: SourceMount, stored: Stored): Prom
 }
 
 /** Undefined when the token is dead. The lease of a batch token ends with it, and with its parent. */
-async function holderOf(item: Item, text: string): Promise<Holder | undefined> {
+async function holderOf(item: Item, text: string): Promise<Holder | 'excluded' | undefined> {
   if (!isBatchText(text)) {
-    const token = await liveToken(item, text);
+    const token = await liveToken(item, text).catch((error: unknown) => {
+      if (!(error instanceof Unconvertible)) throw error;
+      // The item of the token reports this. A standby goes on without the token, and must still revoke the secret in the end.
+      return { text: innerToken(text) };
+    });
+    if (token === 'excluded') return token;
     return token && { tokenId: await ensureTokenId(item.tx, item, token.text) };
   }
-  const batch = decryptBatch(item.env.crypto, (term) => item.termKeys().get(term), text);
+  const batch = decryptBatch(item.env.crypto, item.termKey, text);
   if (batch === undefined) throw new Unconvertible('its batch token cannot be read');
   const store = tokenStoreOf(item, batch.namespaceId);
   const mount = store?.mountOf(batch.path);
-  if (store === undefined || (mount !== undefined && mount.converter === undefined)) return undefined;
+  if (store === undefined || (mount !== undefined && mount.converter === undefined)) return 'excluded';
   const parent = batch.parent === '' ? { tokenId: '' } : await holderOf(item, batch.parent);
+  if (parent === 'excluded') return parent;
   return parent && { ...parent, tokenExpireTime: batch.expireTime };
 }

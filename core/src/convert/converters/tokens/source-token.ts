@@ -32,19 +32,29 @@ export type LiveToken = {
   readonly mount: SourceMount | undefined;
 };
 
-/** Of one token, whatever its ancestors are. The children of a `dead` one are dead, and those of a `gone` one are orphans. */
-type State = { readonly kind: 'alive'; readonly token: LiveToken } | { readonly kind: 'dead' | 'gone' };
+/** Of one token, whatever its ancestors are. The children of a `dead` or `excluded` one end with it, and those of a `gone` one are orphans. */
+type State =
+  | { readonly kind: 'alive'; readonly token: LiveToken }
+  | { readonly kind: 'dead' | 'excluded' | 'gone' };
 
 /** As the first versions spelled them. Go reads field names in any case. */
 const CAPITALIZED = /^(?:ID|Accessor|Parent|Policies|Path|Meta|TTL|Role)$/;
 
 /** The token in the entry of `item`, if it and its ancestors are alive. */
 export async function liveTokenIn(item: Item): Promise<LiveToken | undefined> {
-  return withAncestors(item, await stateIn(item, item.name, item.value));
+  const own = await stateIn(item, item.name, item.value);
+  const token = await withAncestors(item, own);
+  if (token !== 'excluded') return token;
+  if (own.kind === 'alive')
+    item.note(
+      reportedPath(item.name, item.value),
+      'this token is not converted, because one of its ancestors is excluded',
+    );
+  return undefined;
 }
 
-/** The same for a token text, of any namespace. */
-export async function liveToken(item: Item, text: string): Promise<LiveToken | undefined> {
+/** The same for a token text, of any namespace. It is `excluded` also by an ancestor, an auth mount or a namespace. */
+export async function liveToken(item: Item, text: string): Promise<LiveToken | 'excluded' | undefined> {
   return withAncestors(item, await stateOf(item, innerToken(text)));
 }
 
@@ -64,13 +74,15 @@ export function saltedSha1({ env }: Pick<Item, 'env'>, salt: Bytes, text: string
   return toHex(env.crypto.digest('sha1', concat(salt, utf8(text))));
 }
 
-async function withAncestors(item: Item, own: State): Promise<LiveToken | undefined> {
+async function withAncestors(item: Item, own: State): Promise<LiveToken | 'excluded' | undefined> {
+  if (own.kind === 'excluded') return 'excluded';
   if (own.kind !== 'alive') return undefined;
   let { parent } = own.token;
   for (let depth = 0; parent !== ''; depth++) {
     if (depth === TOKEN_DEPTH_MAX)
       throw new Unconvertible(`the token has more than ${TOKEN_DEPTH_MAX} ancestors`);
     const above = await stateOf(item, parent);
+    if (above.kind === 'excluded') return 'excluded';
     if (above.kind === 'dead') return undefined;
     if (above.kind !== 'alive') return depth === 0 ? { ...own.token, parent: '' } : own.token;
     parent = above.token.parent;
@@ -81,7 +93,7 @@ async function withAncestors(item: Item, own: State): Promise<LiveToken | undefi
 /** Vault serves a token whose parent has no entry, and its tidy makes it an orphan. */
 async function stateOf(item: Item, text: string): Promise<State> {
   const store = tokenStoreOf(item, namespaceSuffixOf(text) ?? 'root');
-  if (store === undefined) return { kind: 'dead' };
+  if (store === undefined) return { kind: 'excluded' };
   const name = await saltedName(store, text);
   const value = await store.source.get(TOKENS + name);
   return value === undefined ? { kind: 'gone' } : stateIn(store, name, value);
@@ -89,7 +101,7 @@ async function stateOf(item: Item, text: string): Promise<State> {
 
 async function stateIn(store: Item, name: string, value: Bytes): Promise<State> {
   const fields = jsonIn(textIn(value) ?? '');
-  if (store.isExcluded(pathOf(name, fields))) return { kind: 'dead' };
+  if (store.isExcluded(pathOf(name, fields))) return { kind: 'excluded' };
   const stored = new Stored(inLowerCase(fields));
   const [text, path, numUses] = [stored.text('id'), stored.text('path'), usesOf(stored)];
   // Vault cannot find an entry under another name.
@@ -113,7 +125,7 @@ async function stateIn(store: Item, name: string, value: Bytes): Promise<State> 
   if (mount === undefined ? !isWrapping : mount.converter === undefined) {
     if (mount !== undefined)
       store.at(mount).note('', 'its tokens are not converted, and Holdfast revokes their leases');
-    return { kind: 'dead' };
+    return { kind: mount === undefined ? 'dead' : 'excluded' };
   }
   const parent = innerToken(stored.text('parent'));
   return {

@@ -50,7 +50,12 @@ export function itemOf(
     },
     termKeys() {
       inputs?.addUntracked();
-      return deps.source.termKeys(namespacePrefix);
+      return deps.source.termKeys();
+    },
+    termKey(term) {
+      const key = deps.source.termKeys().get(term);
+      if (key === undefined) inputs?.addUntracked();
+      return key;
     },
     mountOf: (path) => tables.mountOf(namespace, path, inputs),
     namespaceOf: (id) => tables.namespaceOf(id, inputs),

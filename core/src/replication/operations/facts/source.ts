@@ -86,7 +86,7 @@ export function sourceDetails({ source, credential }: SourceAccess, view: Source
     ca_cert: source.caCert,
     tls_server_name: source.serverName,
     blockers: [...sealed, ...byPath(view.report?.blockers)],
-    notes: byPath(view.report?.notes),
+    notes: byPath(notesOf(view)),
     ...(view.error && view.cause && { last_error: view.cause }),
     status: sourceStatus(view),
   };
@@ -111,6 +111,14 @@ function whyKeysAreNeeded({ keysNeeded, applied }: SourceView): string {
 
 function blockersOf({ report }: SourceView): number {
   return report?.blockers.reduce((sum, { count }) => sum + count, report.omitted.blockers) ?? 0;
+}
+
+/** A finding lists only its first paths, so its text gets their number. */
+function notesOf({ report }: SourceView): readonly ConversionFinding[] {
+  const skipped = report?.skipped?.findings.map((one) => ({ ...one, text: `left out: ${one.text}` }));
+  return [...(skipped ?? []), ...(report?.notes ?? [])].map((one) =>
+    one.count > one.paths.length ? { ...one, text: `${one.text} (${one.count} paths in total)` } : one,
+  );
 }
 
 function byPath(findings: readonly ConversionFinding[] = []): readonly SourceFinding[] {

@@ -17,9 +17,19 @@ export function sourceChecks(source: SourceView, now: number): readonly Check[] 
   return [
     state === 'following' ? go('link', '', summary) : warn('link', '', summary, remedy || 'Wait for it.'),
     ...(credential === undefined || state === 'denied' ? [] : [credentialCheck(credential, now)]),
+    ...(source.report?.skipped ? [skippedCheck(source.report.skipped.count)] : []),
     lagCheck(source, now),
     ...(keys ? [warn('keys', 'source', keys.summary, keys.remedy)] : []),
   ];
+}
+
+function skippedCheck(count: number): Check {
+  return warn(
+    'link',
+    'tokens',
+    `Tokens and cubbyhole entries that cannot be converted are left out: ${count}. The descendants of such a token do not work here either.`,
+    '"holdfast operator dr source status" lists the paths. Remove them from the source, or exclude them.',
+  );
 }
 
 function lagCheck({ applied, settings, state }: SourceView, now: number): Check {
