@@ -5,7 +5,6 @@ import { CONVERSION_PATH, type ConversionStatus } from '@holdfast/api/conversion
 import { type Bytes, toHex } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { testEnv } from '../base/testing/env.ts';
-import { TestSource } from '../convert/run/testing/source.ts';
 import { memoryFile, TestVault } from '../convert/source/testing/vault.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { createRootToken } from '../model/tokens/create.ts';
@@ -15,6 +14,7 @@ import { NoRoom } from '../storage/engine/engine.ts';
 import { memoryEngine } from '../storage/engine/memory.ts';
 import type { KeyWrapper } from '../storage/seal/key-wrapper.ts';
 import { sealsOf, TestKeyService } from '../storage/seal/testing/key-service.ts';
+import { TestSource } from '../testing/convert/source.ts';
 import { type Answered, type Node, SeveralNodes } from '../testing/several-nodes.ts';
 
 const POLICY = { policy: 'path "a" { capabilities = ["read"] }' };

@@ -113,8 +113,8 @@ export type Section =
       /** Any client creates these, under paths that cannot be excluded in advance, and their absence grants nothing. */
       readonly isDispensable?: boolean;
     }
-  /** `skip` says why they need no conversion of their own: other items read them, or they are an index or a cache. */
-  | { readonly entries: string; readonly skip: string };
+  /** `skipped` says why they need no conversion of their own: other items read them, or they are an index or a cache. */
+  | { readonly entries: string; readonly skipped: string };
 
 export type SourceLease = {
   readonly id: string;

@@ -8,14 +8,14 @@ import { SALT_KEY } from '../../model/tokens/keys.ts';
 import { createBarrier } from '../../storage/barrier/aes-gcm-barrier.ts';
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import { memoryEngine } from '../../storage/engine/memory.ts';
+import { filled, ROOT_KEY } from '../../testing/convert/converted.ts';
+import { TestSource } from '../../testing/convert/source.ts';
 import { configOf } from '../../testing/stage.ts';
 import type { Converter, Item } from '../contract/converter.ts';
 import { converterOf } from '../converters/converters.ts';
 import { Unconvertible } from '../source/storage.ts';
 import type { ConversionDeps, Difference } from './conversion.ts';
 import { openConversion } from './open.ts';
-import { filled, ROOT_KEY } from './testing/converted.ts';
-import { TestSource } from './testing/source.ts';
 
 const SEEDS = 8;
 const ROUNDS = 30;
@@ -56,7 +56,7 @@ function world() {
     sections: () => [
       { entries: 'b/', path: (name) => `b/${name}`, convert },
       { entries: 'a/', path: (name) => `a/${name}`, convert },
-      { entries: 'side/', skip: 'read by others' },
+      { entries: 'side/', skipped: 'read by others' },
     ],
   };
   const open = (deps: Partial<ConversionDeps> = {}) =>

@@ -26,7 +26,6 @@ export type JournalDeps = {
 };
 
 const PREFIX = 'i/';
-const NO_WRITES: Writes = new Map();
 
 export class JournalWalk {
   readonly #deps: JournalDeps;
@@ -56,7 +55,7 @@ export class JournalWalk {
       this.#ahead.pop();
       const entry: JournalEntry = JSON.parse(text(this.#deps.keys.decrypt(row.key, row.value)));
       if (found === rank) return entry;
-      await this.replace(found, entry, undefined, NO_WRITES);
+      await this.replace(found, entry, undefined, new Map());
     }
     return undefined;
   }

@@ -5,13 +5,13 @@ import { Fault } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { memoryEngine } from '../../storage/engine/memory.ts';
+import { converted, filled } from '../../testing/convert/converted.ts';
+import { TestSource } from '../../testing/convert/source.ts';
 import { configOf } from '../../testing/stage.ts';
 import type { Item } from '../contract/converter.ts';
 import { converterOf } from '../converters/converters.ts';
 import { TestVault } from '../source/testing/vault.ts';
 import { openConversion } from './open.ts';
-import { converted, filled } from './testing/converted.ts';
-import { TestSource } from './testing/source.ts';
 
 const TOKEN_HASH = `h${'5e'.repeat(32)}`;
 

@@ -130,7 +130,7 @@ export class Run {
     const mounts = [...byPrefix.values()].flat().filter(({ converter }) => converter !== undefined);
     for (const { rank, mount, section } of inRankOrder(mounts)) {
       await pace();
-      if ('skip' in section) continue;
+      if ('skipped' in section) continue;
       const reported = reportedMount(mount);
       for (const entry of claimsOf(mount).entriesOf(section)) {
         const name = entry.key.slice(mount.prefix.length + section.entries.length);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash, createHmac } from 'node:crypto';
 import { test } from 'node:test';
-import { converted } from '../../run/testing/converted.ts';
-import { TestSource } from '../../run/testing/source.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { TestSource } from '../../../testing/convert/source.ts';
 
 const salted = (id: string) => createHash('sha256').update(`salt${id}`).digest('hex');
 const hmac = (text: string) => createHmac('sha256', 'key').update(text).digest('hex');

@@ -25,10 +25,10 @@ export const approleConverter: Converter = {
   sections: () => [
     { entries: 'salt', convert: async ({ view, value }) => putSalt(view, toBase64(value)) },
     { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
-    { entries: 'role_id/', skip: 'an index of the roles' },
+    { entries: 'role_id/', skipped: 'an index of the roles' },
     ...[SHARED, LOCAL].flatMap((folders): readonly Section[] => [
       { entries: folders.secretIds, convert: (item) => convertSecretId(item, folders) },
-      { entries: folders.accessors, skip: 'an index of the secret IDs' },
+      { entries: folders.accessors, skipped: 'an index of the secret IDs' },
     ]),
   ],
   login: renewedByMetadata('role_name'),

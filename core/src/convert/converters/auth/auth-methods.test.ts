@@ -10,9 +10,9 @@ import {
   PEOPLE,
 } from '../../../backends/directory/testing/memory-directory.ts';
 import type { Outside } from '../../../base/outside.ts';
-import { converted } from '../../run/testing/converted.ts';
-import { TestSource } from '../../run/testing/source.ts';
-import { HOUR_NS, TokenSource } from '../tokens/testing/token-source.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { TestSource } from '../../../testing/convert/source.ts';
+import { HOUR_NS, TokenSource } from '../../../testing/convert/token-source.ts';
 
 const NOBODY: Outside = { http: () => assert.fail('no server'), podFiles: () => assert.fail('no pod') };
 const PROFILE = 'arn:aws:iam::1:instance-profile/web';

@@ -20,7 +20,7 @@ export const awsAuthConverter: Converter = {
     written('config/sts/', 'config/sts/'),
     written('config/tidy/identity-whitelist', 'config/tidy/identity-accesslist'),
     written('config/tidy/roletag-blacklist', 'config/tidy/roletag-denylist'),
-    { entries: 'config/version', skip: 'each role has its own version' },
+    { entries: 'config/version', skipped: 'each role has its own version' },
     { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
     { entries: 'whitelist/identity/', path: (id) => `identity-accesslist/${id}`, convert: convertInstance },
     { entries: 'blacklist/roletag/', path: (tag) => `roletag-denylist/${tag}`, convert: convertDeniedTag },

@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test';
 import { test } from 'node:test';
 import { FakeAws } from '../../../base/testing/aws.ts';
 import { POLICY, ROLE_ARN, refused } from '../../../testing/backends/aws.ts';
-import { engineSource, HOUR } from './testing/engine.ts';
+import { engineSource, HOUR } from '../../../testing/convert/engine.ts';
 
 function awsSource(t: TestContext) {
   const engine = engineSource(t, 'aws');

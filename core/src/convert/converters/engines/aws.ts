@@ -41,7 +41,7 @@ export const awsEngineConverter: Converter = {
     { entries: 'role/', path: (name) => `roles/${name}`, convert: convertRole },
     { entries: 'policy/', path: (name) => `roles/${name}`, convert: convertPolicy },
     { entries: 'static-roles/', path: (name) => `static-roles/${name}`, convert: convertStaticRole },
-    { entries: 'static-creds/', skip: 'read with its static role' },
+    { entries: 'static-creds/', skipped: 'read with its static role' },
     intentSection({ user: convertUserIntent }),
   ],
   async lease(item, { id, internal, issueTime }) {

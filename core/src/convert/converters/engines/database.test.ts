@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test';
 import { test } from 'node:test';
 import type { Databases } from '../../../base/databases.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
-import { engineSource, HOUR } from './testing/engine.ts';
+import { engineSource, HOUR } from '../../../testing/convert/engine.ts';
 
 /** With the connection `cache`, and the static role `app`, which was rotated an hour ago. */
 function cacheSource(t: TestContext) {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Bytes, concat, EMPTY } from '../../../base/bytes.ts';
 import { testEnv } from '../../../base/testing/env.ts';
-import { converted } from '../../run/testing/converted.ts';
-import { BACKEND_AWARE_UUID, TestSource } from '../../run/testing/source.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { BACKEND_AWARE_UUID, TestSource } from '../../../testing/convert/source.ts';
 import { KV_SALT, metadataEntry, versionEntry, versionName } from './testing/kv.ts';
 
 const METADATA_CAS_REQUIRED = Uint8Array.of(0x80, 0x19, 1);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CONFIG, MemoryDirectory } from '../../../backends/directory/testing/memory-directory.ts';
-import { engineSource, HOUR } from './testing/engine.ts';
+import { engineSource, HOUR } from '../../../testing/convert/engine.ts';
 
 test('no password changes before its time, and that of an unfinished rotation is found', async (t) => {
   const { put, at, intent, convert, reach } = engineSource(t, 'ldap');

@@ -40,7 +40,7 @@ export const ldapEngineConverter: Converter = {
     })),
     { entries: 'static-role/', path: (name) => `static-role/${name}`, convert: convertStaticRole },
     { entries: 'library/', path: (name) => `library/${name}`, convert: convertSet },
-    ...['checkout/', 'password/'].map((entries) => ({ entries, skip: 'read with its library set' })),
+    ...['checkout/', 'password/'].map((entries) => ({ entries, skipped: 'read with its library set' })),
     intentSection({
       staticRotationKey: (item, { data }) =>
         convertStaticIntent(item, data, async (name) => `static/${name}`),

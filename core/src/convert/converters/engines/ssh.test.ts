@@ -3,7 +3,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import { readPrivateKey } from '../../../backends/engines/ssh/openssh/private-key.ts';
 import { publicKeyLine } from '../../../backends/engines/ssh/openssh/public-key.ts';
-import { engineSource, sha256Hex } from './testing/engine.ts';
+import { engineSource, sha256Hex } from '../../../testing/convert/engine.ts';
 
 test('an old role keeps its key lengths and its signature algorithm', async (t) => {
   const { put, convert } = engineSource(t, 'ssh');

@@ -33,10 +33,13 @@ export const sshConverter: Converter = {
     { entries: 'config/zeroaddress', path: () => 'config/zeroaddress', convert: convertZeroAddress },
     ...[PUBLIC_KEY, OLD_PUBLIC_KEY, MIGRATION_LOG, 'config/issuers'].map((entries) => ({
       entries,
-      skip: 'read with the CA',
+      skipped: 'read with the CA',
     })),
-    ...['otp/', 'salt'].map((entries) => ({ entries, skip: 'read with the lease of a one-time password' })),
-    { entries: 'keys/', skip: 'only roles of the removed type "dynamic" use these host keys' },
+    ...['otp/', 'salt'].map((entries) => ({
+      entries,
+      skipped: 'read with the lease of a one-time password',
+    })),
+    { entries: 'keys/', skipped: 'only roles of the removed type "dynamic" use these host keys' },
   ],
   lease: convertPassword,
 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
-import { engineSource } from './testing/engine.ts';
+import { engineSource } from '../../../testing/convert/engine.ts';
 
 const version = (number: number) => ({
   key: btoa(String(number).repeat(32)),

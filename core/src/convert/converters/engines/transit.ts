@@ -64,7 +64,7 @@ export const transitConverter: Converter = {
     })),
     { entries: 'policy/', path: (name) => `keys/${name}`, convert: convertKey },
     { entries: 'policy/import/wrapping-key', path: () => 'wrapping_key', convert: convertWrappingKey },
-    { entries: 'archive/', skip: 'read with its key' },
+    { entries: 'archive/', skipped: 'read with its key' },
   ],
 };
 

@@ -19,7 +19,7 @@ const LOCAL_BUCKETS = 'packer/local-aliases/buckets/';
 
 export const ENTITY_SECTIONS: readonly Section[] = [
   { entries: 'packer/buckets/', convert: convertBucket },
-  { entries: LOCAL_BUCKETS, skip: 'local aliases are read with their entities' },
+  { entries: LOCAL_BUCKETS, skipped: 'local aliases are read with their entities' },
 ];
 
 const EXCLUDED =

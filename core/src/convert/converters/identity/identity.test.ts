@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import type { Schema } from '@holdfast/api/protobuf';
 import { type Encodable, encode } from '../../../../../server/src/storage/etcd/protobuf.ts';
 import { constraintsOf } from '../../../backends/engines/identity/mfa/constraints.ts';
-import { converted } from '../../run/testing/converted.ts';
-import { type TestMount, TestSource } from '../../run/testing/source.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { type TestMount, TestSource } from '../../../testing/convert/source.ts';
 import { BUCKET, ENFORCEMENT, ENTITY, GROUP, MFA_METHOD } from './messages.ts';
 
 type Named<S extends Schema> = Encodable<S> & { readonly id: string };

@@ -6,7 +6,7 @@ import { OIDC_PROVIDER_SECTIONS } from './oidc-provider.ts';
 import { OIDC_TOKEN_SECTIONS } from './oidc-tokens.ts';
 
 const SECTIONS: readonly Section[] = [
-  { entries: 'casesensitivity', skip: 'names that differ only in case are handled where they occur' },
+  { entries: 'casesensitivity', skipped: 'names that differ only in case are handled where they occur' },
   ...ENTITY_SECTIONS,
   ...GROUP_SECTIONS,
   ...OIDC_TOKEN_SECTIONS,

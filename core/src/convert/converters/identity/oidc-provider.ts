@@ -16,7 +16,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import { keyNameOf } from './oidc-tokens.ts';
 
 export const OIDC_PROVIDER_SECTIONS: readonly Section[] = [
-  { entries: `oidc_provider/assignment/${ALLOW_ALL}`, skip: 'it is built in, and cannot be changed' },
+  { entries: `oidc_provider/assignment/${ALLOW_ALL}`, skipped: 'it is built in, and cannot be changed' },
   {
     entries: 'oidc_provider/assignment/',
     path: (name) => `oidc/assignment/${name}`,

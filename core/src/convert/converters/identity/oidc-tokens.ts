@@ -22,7 +22,7 @@ export const OIDC_TOKEN_SECTIONS: readonly Section[] = [
   { entries: 'oidc_tokens/config/', ...CONFIG },
   { entries: 'oidc_tokens/config', ...CONFIG },
   { entries: 'oidc_tokens/named_keys/', path: (name) => `oidc/key/${name}`, convert: convertKey },
-  { entries: PUBLIC_KEYS, skip: 'a public key is read with the named key that lists it' },
+  { entries: PUBLIC_KEYS, skipped: 'a public key is read with the named key that lists it' },
   { entries: 'oidc_tokens/roles/', path: (name) => `oidc/role/${name}`, convert: convertRole },
 ];
 

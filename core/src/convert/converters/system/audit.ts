@@ -12,7 +12,7 @@ import { rowsOfTable } from './mount-rows.ts';
 export const AUDIT_SECTIONS: readonly Section[] = [
   { entries: 'core/audit', convert: convertTable },
   { entries: 'core/local-audit', convert: convertTable },
-  { entries: 'audit/', skip: 'a salt is read with its device, and outlasts a disabled one' },
+  { entries: 'audit/', skipped: 'a salt is read with its device, and outlasts a disabled one' },
   { entries: 'sys/audited-headers-config/audited-headers', convert: convertHeaders },
 ];
 

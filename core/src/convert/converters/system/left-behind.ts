@@ -37,7 +37,7 @@ const SKIPPED: readonly (readonly [reason: string, ...entries: string[]])[] = [
 ];
 
 export const LEFT_BEHIND: readonly Section[] = [
-  ...SKIPPED.flatMap(([skip, ...all]) => all.map((entries) => ({ entries, skip }))),
+  ...SKIPPED.flatMap(([skipped, ...all]) => all.map((entries) => ({ entries, skipped }))),
   noted(
     'core/raft/autopilot/configuration',
     'storage/raft/autopilot/configuration',

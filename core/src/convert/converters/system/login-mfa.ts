@@ -15,7 +15,7 @@ import { currentType } from './mount-rows.ts';
 export const LOGIN_MFA_SECTIONS: readonly Section[] = [
   { entries: 'sys/login-mfa/method/', convert: convertMethod },
   { entries: 'sys/login-mfa/enforcement/', convert: convertEnforcement },
-  { entries: TOTP_KEYS, skip: 'a key is read with its entity, and outlasts a destroyed secret' },
+  { entries: TOTP_KEYS, skipped: 'a key is read with its entity, and outlasts a destroyed secret' },
 ];
 
 async function convertMethod(item: Item): Promise<void> {

@@ -11,7 +11,7 @@ const GROUP_POLICY = 'config/group-policy-application';
 export const SETTING_SECTIONS: readonly Section[] = [
   { entries: 'sys/config/cors', path: () => CORS, convert: convertCors },
   { entries: 'sys/uiconfig', convert: convertUiHeaders },
-  { entries: 'sys/uiconfig_plaintext', skip: 'it is a copy of the UI headers for a sealed server' },
+  { entries: 'sys/uiconfig_plaintext', skipped: 'it is a copy of the UI headers for a sealed server' },
   { entries: 'core/keyring', path: () => 'rotate/config', convert: convertRotation },
   {
     entries: 'core/group-policy-application-mode',

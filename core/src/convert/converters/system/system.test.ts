@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../../base/testing/env.ts';
-import { converted } from '../../run/testing/converted.ts';
-import { TestSource } from '../../run/testing/source.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { TestSource } from '../../../testing/convert/source.ts';
 
 const Raw = 'path "a" { capabilities = ["read"] }';
 

@@ -13,7 +13,7 @@ import { SETTING_SECTIONS } from './settings.ts';
 const TABLES = [NAMESPACE_ROWS, ...[...TABLE_KEYS.keys()].flatMap((key) => [key, `${key}/`])];
 
 const EVERYWHERE: readonly Section[] = [
-  ...TABLES.map((entries) => ({ entries, skip: 'the namespaces and mounts are converted first' })),
+  ...TABLES.map((entries) => ({ entries, skipped: 'the namespaces and mounts are converted first' })),
   ...POLICY_SECTIONS,
   ...LOGIN_MFA_SECTIONS,
   LOCKED_USERS,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { builtinUuid } from '../../../base/namespace.ts';
-import { converted } from '../../run/testing/converted.ts';
-import { TestSource } from '../../run/testing/source.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { TestSource } from '../../../testing/convert/source.ts';
 
 test('old type names arrive as the current ones, and mounts that hold nothing are left out', async (t) => {
   const source = new TestSource();

@@ -14,18 +14,21 @@ const OF_ROOT: readonly Section[] = [
   { entries: 'core/wrapping/jwtkey', path: () => '/sys/wrapping/pubkey', convert: convertWrappingKey },
   {
     entries: 'core/sscGenCounter/',
-    skip: 'it dates the WAL indexes in long tokens, which mean nothing here',
+    skipped: 'it dates the WAL indexes in long tokens, which mean nothing here',
   },
 ];
 
-const OF_CHILDREN: readonly Section[] = [{ entries: SALT, skip: 'tokens are found by it' }];
+const OF_CHILDREN: readonly Section[] = [{ entries: SALT, skipped: 'tokens are found by it' }];
 
 const OF_ALL: readonly Section[] = [
   { entries: 'sys/token/roles/', path: (name) => `roles/${name}`, convert: convertRole },
   { entries: TOKENS, convert: convertToken, isDispensable: true },
   { entries: LEASES, convert: convertLease },
-  { entries: `${LEASES}auth/`, skip: 'each token reads its lease' },
-  ...[ACCESSORS, 'sys/token/parent/', 'sys/expire/token/'].map((entries) => ({ entries, skip: 'an index' })),
+  { entries: `${LEASES}auth/`, skipped: 'each token reads its lease' },
+  ...[ACCESSORS, 'sys/token/parent/', 'sys/expire/token/'].map((entries) => ({
+    entries,
+    skipped: 'an index',
+  })),
 ];
 
 export const tokenConverter: Converter = {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BATCH_KEYS_CHECK_MS } from '../../../model/tokens/imported/batch-keys.ts';
 import { IMPORTED_BATCH_KEY, IMPORTED_HMAC_KEY } from '../../../model/tokens/keys.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { accepted, HOUR_MS, HOUR_NS, TokenSource } from '../../../testing/convert/token-source.ts';
 import { DR, type Site, Sites } from '../../../testing/sites.ts';
-import { converted } from '../../run/testing/converted.ts';
-import { accepted, HOUR_MS, HOUR_NS, TokenSource } from './testing/token-source.ts';
 
 const WINDOW = 'sys/import/batch-tokens';
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../../base/scope.ts';
 import { memoryEngine } from '../../../storage/engine/memory.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { HOUR_NS, TokenSource } from '../../../testing/convert/token-source.ts';
 import { configOf } from '../../../testing/stage.ts';
 import { openConversion } from '../../run/open.ts';
-import { converted } from '../../run/testing/converted.ts';
-import { HOUR_NS, TokenSource } from './testing/token-source.ts';
 
 test('the engine revokes the secrets of expired leases and dead tokens, and no others', async (t) => {
   const s = new TokenSource();

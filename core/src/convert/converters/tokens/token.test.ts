@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { converted } from '../../run/testing/converted.ts';
-import { accepted, HOUR_NS, TokenSource } from './testing/token-source.ts';
+import { converted } from '../../../testing/convert/converted.ts';
+import { accepted, HOUR_NS, TokenSource } from '../../../testing/convert/token-source.ts';
 
 const ROOT = { policies: ['root'], ttl: 0 };
 

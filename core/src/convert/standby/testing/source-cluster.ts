@@ -8,7 +8,7 @@ import { Fault } from '../../../base/refusal.ts';
 import type { ArchiveFile } from '../../../storage/archive/archive.ts';
 import { memoryEngine } from '../../../storage/engine/memory.ts';
 import type { KeyWrapper } from '../../../storage/seal/key-wrapper.ts';
-import { type TestMount, TestSource } from '../../run/testing/source.ts';
+import { type TestMount, TestSource } from '../../../testing/convert/source.ts';
 import { memoryFile, TestVault } from '../../source/testing/vault.ts';
 
 export const [FIRST, SECOND] = ['https://one.test:8200', 'https://two.test:8200'];

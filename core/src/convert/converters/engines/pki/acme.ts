@@ -16,8 +16,8 @@ const ACCOUNT_TIMES = ['account-created-date', 'account-max-cert-expiry', 'accou
 export const acmeSections: readonly Section[] = [
   { entries: 'acme/accounts/', convert: convertBelowAccount },
   { entries: 'acme/eab/', path: (id) => `eab/${id}`, convert: convertExternalKey },
-  { entries: 'acme/account-thumbprints/', skip: 'an index of the accounts' },
-  { entries: 'acme/validations/', skip: 'the challenges of unfinished orders' },
+  { entries: 'acme/account-thumbprints/', skipped: 'an index of the accounts' },
+  { entries: 'acme/validations/', skipped: 'the challenges of unfinished orders' },
 ];
 
 async function convertBelowAccount(item: Item): Promise<void> {

@@ -31,7 +31,7 @@ export const certificateSections: readonly Section[] = [
     convert: convertRevocation,
   },
   { entries: 'crls/config', convert: convertListNumbers },
-  ...LISTS.map((entries) => ({ entries, skip: 'CRLs are built from the revocations' })),
+  ...LISTS.map((entries) => ({ entries, skipped: 'CRLs are built from the revocations' })),
 ];
 
 /** Vault writes hyphens between the bytes, and once wrote colons. */

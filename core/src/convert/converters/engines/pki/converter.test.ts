@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { test } from 'node:test';
-import { engineSource, sha256Hex } from '../testing/engine.ts';
+import { engineSource, sha256Hex } from '../../../../testing/convert/engine.ts';
 
 /** With a CA bundle, and a certificate of that CA. */
 async function legacySource(t: TestContext) {

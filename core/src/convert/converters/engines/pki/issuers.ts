@@ -54,8 +54,8 @@ export const issuerSections: readonly Section[] = [
   { entries: 'config/keys', path: () => 'config/keys', convert: convertDefaultKey },
   { entries: 'config/issuers', path: () => 'config/issuers', convert: convertDefaultIssuer },
   { entries: 'config/ca_bundle', path: () => 'config/ca', convert: convertBundle },
-  { entries: MIGRATION_LOG, skip: 'read with the CA bundle' },
-  ...['ca', 'config/ca_bundle.bak'].map((entries) => ({ entries, skip: 'a copy from the CA bundle' })),
+  { entries: MIGRATION_LOG, skipped: 'read with the CA bundle' },
+  ...['ca', 'config/ca_bundle.bak'].map((entries) => ({ entries, skipped: 'a copy from the CA bundle' })),
 ];
 
 async function convertKey(item: Item): Promise<void> {

@@ -1,13 +1,13 @@
 /** A source whose tokens and leases a test writes as Vault does. */
-import { type Encodable, encode } from '../../../../../../server/src/storage/etcd/protobuf.ts';
-import { concat, EMPTY, toBase64Url, toHex, utf8 } from '../../../../base/bytes.ts';
-import { namespaceSuffixOf } from '../../../../base/namespace.ts';
-import { type TestEnv, testEnv } from '../../../../base/testing/env.ts';
-import { rfc3339 } from '../../../../base/time.ts';
-import type { Json } from '../../../../model/logical/request.ts';
-import { BATCH_MESSAGE } from '../../../../model/tokens/imported/batch-format.ts';
-import type { Site } from '../../../../testing/sites.ts';
-import { TestSource } from '../../../run/testing/source.ts';
+import { type Encodable, encode } from '../../../../server/src/storage/etcd/protobuf.ts';
+import { concat, EMPTY, toBase64Url, toHex, utf8 } from '../../base/bytes.ts';
+import { namespaceSuffixOf } from '../../base/namespace.ts';
+import { type TestEnv, testEnv } from '../../base/testing/env.ts';
+import { rfc3339 } from '../../base/time.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { BATCH_MESSAGE } from '../../model/tokens/imported/batch-format.ts';
+import type { Site } from '../sites.ts';
+import { TestSource } from './source.ts';
 
 export const HOUR_MS = 3_600_000;
 export const HOUR_NS: number = HOUR_MS * 1e6;

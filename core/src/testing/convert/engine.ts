@@ -1,11 +1,11 @@
 /** A source with one secrets engine, which is mounted at the name of its type. */
 import { createHash } from 'node:crypto';
 import type { TestContext } from 'node:test';
-import { isolationOf } from '../../../../backup/isolation.ts';
-import type { Outside } from '../../../../base/outside.ts';
-import { testEnv } from '../../../../base/testing/env.ts';
-import { converted } from '../../../run/testing/converted.ts';
-import { TestSource } from '../../../run/testing/source.ts';
+import { isolationOf } from '../../backup/isolation.ts';
+import type { Outside } from '../../base/outside.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { converted } from './converted.ts';
+import { TestSource } from './source.ts';
 
 /** As a stored duration. */
 export const HOUR = 3600e9;

@@ -1,12 +1,12 @@
 /** The plaintext storage of a Vault, with its built-in mounts. */
-import { type Bytes, utf8 } from '../../../base/bytes.ts';
-import type { Json } from '../../../model/logical/request.ts';
-import { splitTable } from '../../../model/mounts/mount.ts';
-import { prefixEnd } from '../../../storage/engine/engine.ts';
-import { SortedMap } from '../../../storage/engine/sorted-map.ts';
-import type { Product } from '../../contract/converter.ts';
-import type { SourceEntry } from '../claims.ts';
-import type { ConvertedSource } from '../conversion.ts';
+import { type Bytes, utf8 } from '../../base/bytes.ts';
+import type { Product } from '../../convert/contract/converter.ts';
+import type { SourceEntry } from '../../convert/run/claims.ts';
+import type { ConvertedSource } from '../../convert/run/conversion.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { splitTable } from '../../model/mounts/mount.ts';
+import { prefixEnd } from '../../storage/engine/engine.ts';
+import { SortedMap } from '../../storage/engine/sorted-map.ts';
 
 /** An object is stored as JSON. */
 type Value = Bytes | string | object;
