@@ -68,6 +68,7 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
     await visitor.fill('Source token', source.rootToken);
     await visitor.press('Enable warm standby');
     await visitor.confirm('Enable warm standby', 'dublin');
+    await visitor.press('Close the message');
     const holder = await Visitor.open(browser, site.node.address, '/dr/source');
     await submitShares(holder, source.keys);
     await visitor.press('Exclude');

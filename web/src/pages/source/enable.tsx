@@ -1,7 +1,7 @@
 /** Makes this cluster the warm standby of a Vault or OpenBao cluster. */
 import { sysReplicationDrSourceEnable } from '@holdfast/api/endpoints/sys-replication-source';
 import { useWhyNotMay } from '../../api/use-may.ts';
-import { refresh } from '../../cluster/watch.ts';
+import { refresh, saidStore } from '../../cluster/watch.ts';
 import { Notice } from '../../components/page.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
@@ -41,7 +41,8 @@ export function EnableWarmStandby() {
           title={(here) => `Replace all data of ${here}?`}
           confirm="Enable warm standby"
           act={async () => {
-            await form.send();
+            // The first warning repeats this dialog.
+            saidStore.set((await form.send()).warnings.slice(1));
             go('/dr/source');
             await refresh();
           }}
