@@ -50,8 +50,10 @@ export const ROTATIONS: readonly Rotation[] = [
     ),
     days: 4,
   },
-  // The manual's commands, by CLI and by cURL. guide.test.ts and convert/standby.test.ts take the same steps by API.
-  { files: testsIn('tests/acceptance', 'convert/standby-cli docs-guide hosts/guide-by-curl'), days: 2 },
+  // Restores and warm standbys with genuine sources. snapshot.test.ts and the tests of core/src/convert run every day.
+  { files: testsIn('tests/acceptance/convert', 'cluster old-data standby seals standby-cli'), days: 4 },
+  // docs/guide.md by CLI and by cURL. tests/acceptance/guide.test.ts takes its five steps in every run.
+  { files: testsIn('tests/acceptance', 'docs-guide hosts/guide-by-curl'), days: 2 },
 ];
 
 /** The files that CI does not run on `day`. */

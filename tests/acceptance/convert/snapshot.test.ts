@@ -16,7 +16,8 @@ function selected<T extends string>(variable: string, all: readonly T[]): readon
     .map((name) => all.find((one) => one === name) ?? assert.fail(`${variable} takes ${all.join(', ')}`));
 }
 
-for (const name of selected('SOURCES', SOURCES) ?? shareOf('sources of a snapshot', SOURCES, 2)) {
+for (const name of selected('SOURCES', SOURCES) ??
+  shareOf('sources of a snapshot', SOURCES, SOURCES.length)) {
   test(`the snapshot of ${name}`, async (t) => {
     const source = await startSource(t, name);
     const checks = new Map<string, Checks>();
