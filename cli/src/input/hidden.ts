@@ -20,6 +20,8 @@ export type Prompt = {
     }
 );
 
+const BLANK_LINES_MAX = 100;
+
 /** The trimmed answer. Throws Failure 1 when there is none, or when the person pressed Ctrl-C. */
 export function askHidden(host: Host, prompt: Prompt): Promise<string> {
   return ask(host, prompt, false);
@@ -30,11 +32,31 @@ export function askShown(host: Host, prompt: Prompt): Promise<string> {
   return ask(host, prompt, true);
 }
 
-async function ask(host: Host, prompt: Prompt, isShown: boolean): Promise<string> {
+/** A key share, or '' at the end of the input and when a person enters nothing. Blank lines of a pipe are skipped. */
+export function askKeyShare(host: Host, text: string): Promise<string> {
+  return ask(
+    host,
+    { text, to: 'stderr', optional: true },
+    false,
+    host.stdin.isTerminal ? 0 : BLANK_LINES_MAX,
+  );
+}
+
+/** The same for a command that cannot do without it. Throws Failure 1 with `tooFew` at the end of the input. */
+export async function requireKeyShare(host: Host, text: string, tooFew: string): Promise<string> {
+  const key = await ask(host, { text, to: 'stderr', optional: true }, false, BLANK_LINES_MAX);
+  if (key === '') throw new Failure(1, wrap(tooFew));
+  return key;
+}
+
+async function ask(host: Host, prompt: Prompt, isShown: boolean, blanksMax = 0): Promise<string> {
   const sink = host[prompt.to];
   sink.write(prompt.text);
   try {
-    return (await host.stdin.readLine(isShown ? sink : undefined)).trim();
+    for (let blanks = 0; ; blanks++) {
+      const line = (await host.stdin.readLine(isShown ? sink : undefined)).trim();
+      if (line !== '' || blanks === blanksMax) return line;
+    }
   } catch (error) {
     if (error instanceof PromptInterrupted) throw new Failure(1, 'user canceled');
     if (!(error instanceof NoInput)) throw error;

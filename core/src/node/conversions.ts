@@ -70,6 +70,15 @@ export class Conversions implements ConversionControl {
     this.pending.forget();
   }
 
+  /** The cluster has become a DR secondary. An earlier dry run or restore would hide the report of a warm standby. */
+  forgetEarlier(): void {
+    if (this.#running()?.isDryRun === false) return;
+    // Not awaited: a role change must not wait for a dry run to clean up.
+    void this.#running()?.abandon();
+    this.#job = undefined;
+    this.pending.forgetNotice();
+  }
+
   isPending(): boolean {
     return this.pending.isPending();
   }

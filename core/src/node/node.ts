@@ -117,6 +117,7 @@ export class Node {
   async #resume(before: ClusterInfo): Promise<void> {
     try {
       if (this.#core.barrier.sealed() || this.#ha.isSteppingDown()) return;
+      if (this.#core.replication.drMode() === 'secondary') this.#deps.conversions?.forgetEarlier();
       const cluster = await this.#storeClusterInfo();
       const since = this.#core.env.clock.now();
       this.#become({ kind: 'resuming', cluster, since });

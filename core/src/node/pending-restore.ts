@@ -109,6 +109,11 @@ export class PendingRestore {
     if (this.#runs === 'here') this.#runs = undefined;
   }
 
+  /** An initial sync does not carry the stored one over. */
+  forgetNotice(): void {
+    if (this.#marker?.state === 'failed') this.#marker = undefined;
+  }
+
   /** Before this node starts a role: no restore survives that. */
   async takeOver(): Promise<void> {
     const { env, barrier, sealMemory } = this.#deps;

@@ -313,7 +313,7 @@ test('a refused upload leaves no trace', async (t) => {
 test('a blocker is named to the last key holder and to a token, and stops the restore until it is excluded', async (t) => {
   const [cluster, vault] = [await clusterOf(t, 2), withNomad()];
   await cluster.upload(vault);
-  refused(await cluster.submit(cluster.first, vault.shares.slice(2)), /payroll\//);
+  refused(await cluster.submit(cluster.first, vault.shares.slice(2)), /tokens apply\n\* payroll\//);
   const late = await cluster.submit(cluster.first, vault.shares.slice(3));
   refused(late, /cannot be converted/);
   assert.doesNotMatch(
@@ -342,7 +342,21 @@ test('a dry run reports while the cluster serves, and takes no share from sys/un
     const { id, keys } = await cluster.conversion();
     assert.equal(keys?.progress, 0);
     await cluster.submit(cluster.first, vault.shares.slice(2), CONVERSION_PATH, { id });
-    assert.equal((await cluster.conversion()).report?.blockers.length, 1 - exclude.length);
+    const { report, message } = await cluster.conversion();
+    assert.equal(report?.blockers.length, 1 - exclude.length);
+    assert.equal(message.includes('Stop every node'), exclude.length > 0);
+    assert.deepEqual(
+      report?.mounts.filter(({ excluded, failed }) => excluded !== 0 || failed !== 0),
+      [
+        {
+          path: 'payroll/',
+          type: 'nomad',
+          converted: 0,
+          excluded: exclude.length,
+          failed: 1 - exclude.length,
+        },
+      ],
+    );
     await cluster.serves('former');
   }
 });
@@ -373,7 +387,7 @@ test('a full disk, audit devices that do not open, and a refused swap each retur
   });
   const tried = await cluster.conversion();
   assert.deepEqual([tried.dry_run, tried.report?.blockers[0]?.paths], [true, ['sys/audit/file/']]);
-  assert.match(tried.message, /Stop every node of the source/);
+  assert.match(tried.message, /a restore would fail/);
   cluster.beforeConversion = () => Promise.reject(new NoRoom('no space left on device'));
   await fails(/no space left/);
 });

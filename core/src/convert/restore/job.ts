@@ -184,7 +184,8 @@ export class Job {
   }
 
   completion(): ConversionStatus {
-    return { ...this.#statusIn('completed', this.isDryRun ? TEXT.dryRunDone : TEXT.restored), percent: 100 };
+    const tried = this.report?.blockers.length ? TEXT.dryRunBlocked : TEXT.dryRunDone;
+    return { ...this.#statusIn('completed', this.isDryRun ? tried : TEXT.restored), percent: 100 };
   }
 
   failureOf(thrown: unknown): Failure {
@@ -194,14 +195,13 @@ export class Job {
     const message = text(messageOf(error).replace(/\.$/, ''));
     const isPublic = error instanceof Stopped || error instanceof NoRoom;
     const code = error instanceof Refusal ? error.status : error instanceof Stopped ? 400 : 500;
+    // One error, because Vault's CLI prints several without a break between them.
+    const listed = [message, ...(this.report ? blockerLines(this.report) : [])].join('\n* ');
     return {
       status: this.#statusIn('failed', message),
       notice: { ...this.marker(), state: 'failed', message: isPublic ? message : text(TEXT.hiddenCause) },
       // Clients repeat a request after a 5xx, and would show the answer to the repetition.
-      refusal: new Refusal(this.hasBegun() ? 400 : code, [
-        message,
-        ...(this.report ? blockerLines(this.report) : []),
-      ]),
+      refusal: new Refusal(this.hasBegun() ? 400 : code, listed),
     };
   }
 

@@ -1,13 +1,22 @@
-/** The final status of the latest restore, with its report. It is encrypted, because the report names paths. */
+/** The final status of the latest restore, or of a warm standby's last snapshot. It is encrypted, because its report names paths. */
 import type { ConversionStatus } from '@holdfast/api/conversion-status';
-import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
+import { getJson, jsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { Store, Tx } from '../../storage/barrier/store.ts';
+import type { Entry } from '../../storage/engine/engine.ts';
 import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
 
 const OUTCOME_KEY = 'own/core/restore-outcome';
 
+/** The source's clients choose paths, so a report that does not fit must not fail the commit. */
+export function outcomeEntry(status: ConversionStatus): Entry {
+  const whole = jsonEntry(status);
+  const value = whole.length <= ENTRY_BYTES_MAX ? whole : jsonEntry({ ...status, report: undefined });
+  return { key: OUTCOME_KEY, value };
+}
+
 export function putOutcome(tx: Tx, status: ConversionStatus): void {
-  putJson(tx, OUTCOME_KEY, status);
+  tx.put(OUTCOME_KEY, outcomeEntry(status).value);
 }
 
 /** An abandoned restore has left only its `notice`. */

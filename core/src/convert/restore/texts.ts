@@ -15,6 +15,8 @@ export const TEXT = {
   installing: 'installing the converted data',
   restored: 'the snapshot is restored: the keys and tokens of its source apply. Keep the source stopped',
   dryRunDone: `the dry run has completed, and changed nothing. ${STOP_THE_SOURCE}`,
+  dryRunBlocked:
+    'a restore would fail: correct or exclude the blockers, and repeat the dry run. Nothing was changed',
   failed: (cause: string) =>
     `${RESTORE} failed: ${cause}. The former data is unchanged, and its keys and tokens apply`,
   dryRunFailed: (cause: string) => `the dry run failed: ${cause}`,

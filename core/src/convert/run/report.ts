@@ -18,6 +18,8 @@ export type Findings = {
 
 export type ReportedMount = { readonly path: string; readonly type: string };
 
+type Counts = ReportedMount & { converted: number; excluded: number; failed: number };
+
 const MOUNTS_MAX = 1000;
 const TEXT_CHARACTERS_MAX = 600;
 const BLOCKED_PATHS_MAX = 100;
@@ -30,10 +32,7 @@ export function noFindings(): Findings {
 }
 
 export class Report {
-  readonly #mounts = new Map<
-    string,
-    ReportedMount & { converted: number; excluded: number; failed: number }
-  >();
+  readonly #mounts = new Map<string, Counts>();
   readonly #exclusions: Map<string, number>;
   readonly #blockers = new FindingList(BLOCKED_PATHS_MAX);
   readonly #notes = new FindingList(NOTED_PATHS_MAX);
@@ -46,8 +45,7 @@ export class Report {
   }
 
   add(mount: ReportedMount, { converted, excluded, notes, blockers, isSkipped }: Findings): void {
-    const counts = this.#mounts.get(mount.path) ?? { ...mount, converted: 0, excluded: 0, failed: 0 };
-    this.#mounts.set(mount.path, counts);
+    const counts = this.#countsOf(mount);
     this.#converted += converted;
     counts.converted += converted;
     counts.excluded += excluded.length;
@@ -57,6 +55,12 @@ export class Report {
     if (isSkipped) this.#skippedCount += blockers.length;
     const failures = isSkipped ? this.#skipped : this.#blockers;
     for (const [path, text] of blockers) failures.add(mount, exclusionOf(path, mount.type), text);
+  }
+
+  /** Counts for `to` one of the findings that were added for `from`. */
+  move(kind: 'excluded' | 'failed', from: ReportedMount, to: ReportedMount): void {
+    this.#countsOf(from)[kind] -= 1;
+    this.#countsOf(to)[kind] += 1;
   }
 
   finish(product: Product): ConversionReport {
@@ -77,6 +81,12 @@ export class Report {
         notes: this.#notes.omitted,
       },
     };
+  }
+
+  #countsOf(mount: ReportedMount): Counts {
+    const counts = this.#mounts.get(mount.path) ?? { ...mount, converted: 0, excluded: 0, failed: 0 };
+    this.#mounts.set(mount.path, counts);
+    return counts;
   }
 }
 

@@ -92,12 +92,13 @@ export class Run {
   async #tables(): Promise<Tables | undefined> {
     const { writer, converterOf } = this.#deps;
     let tables: Tables | undefined;
+    const leftOut = new Map<string, 'excluded' | 'failed'>();
     await this.#item(TABLES_RANK, SYSTEM, async (attempt) => {
       const { tx, env, inputs, findings } = attempt;
       inputs?.addUntracked();
       const failure = await attempt.failureOf(async () => {
         tables = await convertTables({
-          ...tablesReporter(attempt),
+          ...tablesReporter(attempt, leftOut),
           source: attempt.sourceAt(''),
           tx,
           env,
@@ -111,7 +112,17 @@ export class Run {
           `the mount tables cannot be read, and cannot be excluded: ${failure}`,
         ]);
     });
+    this.#countByMount(tables, leftOut);
     return tables;
+  }
+
+  /** The tables are an item of `sys/`, but a mount that is left out has its own row in the report. */
+  #countByMount(tables: Tables | undefined, leftOut: ReadonlyMap<string, 'excluded' | 'failed'>): void {
+    for (const mount of tables?.namespaces.flatMap(({ mounts }) => mounts) ?? []) {
+      const kind = leftOut.get(mountRequestPath(mount.entry));
+      if (kind !== undefined && mount.converter === undefined)
+        this.#report.move(kind, SYSTEM, reportedMount(mount));
+    }
   }
 
   async #mounts({ namespaces, leftOut }: Tables): Promise<void> {

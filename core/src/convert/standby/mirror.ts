@@ -7,16 +7,19 @@
  *   - Nothing here is durable. After a restart, or an update that failed, the whole output is compared with the data.
  */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
+import type { ConversionStatus } from '@holdfast/api/conversion-status';
 import type { SourceKeyProgress } from '@holdfast/api/warm-standby';
 import type { BackupEdge } from '../../backup/deps.ts';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, toHex, wipe } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
+import { uuid } from '../../base/ids.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { FollowerHost, FollowerView } from '../../replication/dr/source/follower.ts';
 import { applyUpdate, type PlainWrite, writeAll } from '../../replication/dr/source/journal.ts';
 import { APPLIED_KEY, type AppliedSnapshot, SOURCE_PREFIX } from '../../replication/dr/source/rows.ts';
+import { utc } from '../../replication/skeleton/words.ts';
 import type { Core } from '../../requests/kernel/core.ts';
 import { jsonEntry } from '../../storage/barrier/json-entry.ts';
 import { featureKey } from '../../storage/ledger/features.ts';
@@ -26,6 +29,8 @@ import type { SealSettings } from '../../storage/seal/key-wrapper.ts';
 import { fingerprint } from '../../storage/seal/seal-config.ts';
 import { unsealKeyOf } from '../../storage/seal/sealed-root-key.ts';
 import { UncheckedShares } from '../../storage/seal/unchecked-shares.ts';
+import { ARRIVES_LOCKED } from '../converters/system/namespaces.ts';
+import { outcomeEntry } from '../restore/outcome.ts';
 import { sealEntriesFor } from '../restore/seal-entries.ts';
 import { SourceKeys } from '../restore/source-keys.ts';
 import { TEXT } from '../restore/texts.ts';
@@ -224,9 +229,11 @@ export class Mirror {
     return toHex(fingerprint(this.#deps.env.crypto, terms.get(Math.min(...terms.keys())) ?? EMPTY));
   }
 
-  /** The record of the snapshot, and its key shares if they are new. */
+  /** The record and the report of the snapshot, and its key shares if they are new. */
   #lastWrites({ snapshot, keys, requested }: Pulled, rootKey: Bytes): readonly PlainWrite[] {
     const { env, seals, keyProofs } = this.#deps;
+    const report = this.#report;
+    assert(report !== undefined, 'a converted snapshot has a report');
     const shares = keys.shares();
     const key = ('key' in shares ? Uint8Array.from(shares.key) : unsealKeyOf(shares.quorum)) ?? EMPTY;
     const applied: AppliedSnapshot = {
@@ -238,14 +245,18 @@ export class Mirror {
       storageId: snapshot.clusterId,
       lineage: this.#lineageOf(keys),
       sharesId: `${snapshot.seal.type} ${toHex(fingerprint(env.crypto, key))}`,
+      lockedNamespaces: report.notes.find(({ text }) => text === ARRIVES_LOCKED)?.count ?? 0,
     };
     wipe(key);
-    const record = { key: APPLIED_KEY, value: jsonEntry(applied) };
-    if (applied.sharesId === this.#host.applied()?.sharesId) return [record];
+    const records = [
+      { key: APPLIED_KEY, value: jsonEntry(applied) },
+      outcomeEntry(outcomeOf(uuid(env.entropy), requested, report)),
+    ];
+    if (applied.sharesId === this.#host.applied()?.sharesId) return records;
     const { nonce, entries } = sealEntriesFor(this.#deps, seals?.(), shares, rootKey);
     if ('quorum' in shares && this.#quorumTime !== undefined)
       keyProofs.note({ nonce, time: this.#quorumTime });
-    return [record, ...entries];
+    return [...records, ...entries];
   }
 
   async #conversion(bytes: number): Promise<Conversion> {
@@ -285,6 +296,23 @@ export class Mirror {
     for (const pulled of before)
       if (pulled && pulled !== latest && pulled !== converted) await discard(pulled);
   }
+}
+
+/** For after the promotion, when what was skipped is one more difference from the source. */
+function outcomeOf(
+  id: string,
+  requested: number,
+  { skipped, ...report }: ConversionReport,
+): ConversionStatus {
+  const leftOut = (skipped?.findings ?? []).map((one) => ({ ...one, text: `left out: ${one.text}` }));
+  return {
+    id,
+    dry_run: false,
+    state: 'completed',
+    message: `as a warm standby, this cluster converted the snapshot of ${utc(requested)}`,
+    percent: 100,
+    report: { ...report, notes: [...leftOut, ...report.notes] },
+  };
 }
 
 function discard({ keys, snapshot }: Pulled): Promise<void> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
 import { type Bytes, toHex } from '../../base/bytes.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { createRootToken } from '../../model/tokens/create.ts';
@@ -276,6 +277,40 @@ test('a sealed namespace needs its own shares, once', async (t) => {
   await sites.reopen(site);
   await pulls();
   assert.ok((await stored('shared/')).length > before.length);
+});
+
+test('locked namespaces are announced without their paths, and the applied report outlasts the promotion', async (t) => {
+  const { site, source, pulls, reaches, failOver } = await following(t, { exclude: ['nomad/'] });
+  source.data.namespace('payroll/', 'abcdef', { manually_sealed: true });
+  await pulls();
+  source.data.mount('consul/', 'consul');
+  await reaches('blocked');
+  const status = JSON.stringify((await site.read(`${DR}/status`)).json);
+  assert.match(status, /locked here: 1\./);
+  await failOver();
+  const reports = JSON.stringify((await site.read(`${DR}/reports`)).json);
+  assert.match(reports, /locked here: 1\..*namespace unlock.*revoke the token or AppRole/);
+  assert.doesNotMatch(status + reports, /payroll/);
+  const outcome = await site.read(CONVERSION_PATH);
+  assert.deepEqual(outcome.at('data.report.blockers'), []);
+  assert.partialDeepStrictEqual(outcome.at('data.report'), {
+    notes: [{ paths: ['payroll/'] }],
+    exclusions: [{ path: 'nomad/' }],
+  });
+});
+
+test("an earlier restore that failed does not hide the report of a standby's first snapshot", async (t) => {
+  const { sites, site, source, enable, submit, reaches, failOver } = await apart(t);
+  const conversions = site.vault.core.conversions ?? assert.fail();
+  await sites.settle(conversions.start({ file: await source.vault.file(), exclude: [], isDryRun: false }));
+  await sites.settle(conversions.cancel(''));
+  await enable({ interval: '1h' });
+  await submit();
+  await reaches('following');
+  await failOver();
+  assert.match((await site.read(CONVERSION_PATH)).text('data.message'), /as a warm standby/);
+  await sites.reopen(site);
+  assert.match((await site.read(CONVERSION_PATH)).text('data.message'), /as a warm standby/);
 });
 
 test('a blocker stops the updates until it is excluded, and the status does not name it', async (t) => {

@@ -5,10 +5,10 @@ import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
-import { askHidden } from '../../../input/hidden.ts';
+import { requireKeyShare } from '../../../input/hidden.ts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { type KeyName, keyNameOf, UNSEAL_KEY } from '../key-name.ts';
+import { type KeyName, keyNameOf } from '../key-name.ts';
 import { decodeModern, newOtp } from '../operation-token.ts';
 import { WHOSE_KEYS } from './token-hint.ts';
 
@@ -72,12 +72,11 @@ async function collectShares(call: BaseCall, client: Client, attempt: TreeMap): 
   const name = keyNameOf(attempt);
   let progress = numberOf(attempt.get('progress'));
   for (;;) {
-    const key = await askHidden(call.host, {
-      text: `${name.title} ${progress + 1} of ${required} (will be hidden): `,
-      to: 'stderr',
-      what: name === UNSEAL_KEY ? 'an unseal key' : 'a recovery key',
-      instead: 'Key shares can be piped, one per line.',
-    });
+    const key = await requireKeyShare(
+      call.host,
+      `${name.title} ${progress + 1} of ${required} (will be hidden): `,
+      `Too few valid key shares: the input ended after ${progress} of ${required}. Give different shares, one on each line.`,
+    );
     try {
       const answer = await client.json('PUT', UPDATE, { body: { key, nonce } });
       if (answer.get('complete') === true) return textOf(answer.get('encoded_token'));
@@ -87,7 +86,11 @@ async function collectShares(call: BaseCall, client: Client, attempt: TreeMap): 
       // Another key may be right: the server keeps those that are, and says where the count stands.
       const now = await client.json('GET', ATTEMPT);
       if (textOf(now.get('nonce')) !== nonce) throw posting(error, name);
-      call.terminal.error(`Error posting ${name.words}: ${error.message}`);
+      // The end of a pipe cancels the attempt, and then nothing is kept.
+      const cause = call.host.stdin.isTerminal
+        ? error.message
+        : error.message.replace('; the valid ones are kept', '');
+      call.terminal.error(`Error posting ${name.words}: ${cause}`);
       if (error.message.includes('generation aborted')) call.terminal.warn(WHOSE_KEYS);
       progress = numberOf(now.get('progress'));
     }

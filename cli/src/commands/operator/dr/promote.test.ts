@@ -30,7 +30,7 @@ async function promote(
   return { code, text: host.out() + host.err(), asked: server.takeAsked() };
 }
 
-for (const input of [{ typed: 'share-1\nshare-2' }, { stdin: 'share-1\nshare-2\n' }]) {
+for (const input of [{ typed: 'share-1\nshare-2' }, { stdin: '\nshare-1\n \nshare-2\n' }]) {
   test(`a quorum of shares (${Object.keys(input)[0]}) promotes, and nothing secret is shown`, async () => {
     await using server = await secondary();
     const { code, text, asked } = await promote(server, input);
@@ -50,6 +50,19 @@ test('when the shares run out the attempt is given up', async () => {
   const { method, path, body } = asked.at(-1) ?? {};
   assert.deepEqual([method, path, body], ['DELETE', ATTEMPT, '{"nonce":"n"}']);
   assert.match(text, /This attempt was canceled\. All key shares must be entered again\./);
+  assert.match(text, /Too few valid key shares: the input ended after 1 of 2/);
+});
+
+test('wrong piped shares are not blamed on the pipe, and none is said to be kept', async () => {
+  await using server = await secondary();
+  server.answer(`PUT ${UPDATE}`, {
+    status: 400,
+    body: '{"errors":["one is wrong; the valid ones are kept"]}',
+  });
+  const { code, text } = await promote(server, { stdin: 'wrong' });
+  assert.equal(code, 1);
+  assert.match(text, /one is wrong.*Too few valid key shares/s);
+  assert.doesNotMatch(text, /are kept|ioctl/);
 });
 
 for (const input of [{ typed: 'wrong\nright' }, { stdin: 'wrong\nright' }]) {

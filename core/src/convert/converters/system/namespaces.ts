@@ -27,6 +27,8 @@ export type NamespaceRow = {
 };
 
 export const NAMESPACE_ROWS = 'core/namespaces/';
+export const ARRIVES_LOCKED =
+  'an operator had sealed the namespace, so it arrives locked; run "namespace unlock" with a root token';
 
 export async function childrenOf(source: SourceStorage, prefix: string): Promise<readonly NamespaceRow[]> {
   const rows: NamespaceRow[] = [];
@@ -106,9 +108,6 @@ function lockOf(call: TablesCall, { namespace, stored }: NamespaceRow): string |
   const [key, wasSealed] = [stored.text('unlock_key'), stored.flag('manually_sealed')];
   if (key !== '') return unlockKeyHash(call.env, key);
   if (!wasSealed) return undefined;
-  call.note(
-    namespace.path,
-    'an operator had sealed the namespace, so it arrives locked; run "namespace unlock" with a root token',
-  );
+  call.note(namespace.path, ARRIVES_LOCKED);
   return unlockKeyHash(call.env, uuid(call.env.entropy));
 }

@@ -98,16 +98,22 @@ export function pathFromRoot({ entry }: SourceMount, path: string): string {
     : mountRequestPath(entry) + path;
 }
 
-/** For the item that converts the tables. Mounts never nest, so an earlier part above a path is its namespace. */
-export function tablesReporter(attempt: Attempt): Reporter {
+/**
+ * For the item that converts the tables. Mounts never nest, so an earlier part above a path is its namespace. `leftOut` gets the paths
+ * of the parts that are not converted.
+ */
+export function tablesReporter(attempt: Attempt, leftOut: Map<string, 'excluded' | 'failed'>): Reporter {
   const parts = new Set<string>();
   const namespaceOf = (path: string) =>
     foldersAbove(path.slice(0, -1)).findLast((above) => parts.has(above)) ?? '';
   return {
     isExcluded: (path) => attempt.isExcluded(path, namespaceOf(path)),
-    part(path, work) {
+    async part(path, work) {
       parts.add(path);
-      return attempt.part(path, namespaceOf(path), work);
+      const isConverted = await attempt.part(path, namespaceOf(path), work);
+      if (!isConverted)
+        leftOut.set(path, attempt.findings.blockers.at(-1)?.[0] === path ? 'failed' : 'excluded');
+      return isConverted;
     },
     note: (path, text) => void attempt.findings.notes.push([path, text]),
   };

@@ -13,7 +13,7 @@ import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
 import { COPY_NOTE } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { CONTACT_KEY, DISABLED, OPERATION_TOKEN_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY } from '../rows.ts';
-import { SOURCE_TEXT } from '../source/texts.ts';
+import { stepsAfterStandby } from '../source/texts.ts';
 import { TEXT } from '../texts.ts';
 import { mustHaveStoppedSource } from './source.ts';
 
@@ -26,6 +26,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     const decision = mustAllow(role, command, options.force, detailOf(dr, command));
     if (role === 'warm-standby' && !options.force) await mustHaveStoppedSource(dr);
     const beside = role === 'fenced' || role === 'replaced' ? servingOf(servingFacts(dr)) : undefined;
+    const lockedNamespaces = dr.source.applied()?.lockedNamespaces ?? 0;
     await change({
       transition: command,
       reason: 'replication disabled',
@@ -52,7 +53,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     return accepted(
       WARNING.disable,
       beside === undefined ? undefined : TEXT.twoClusters(labelOf(beside)),
-      role === 'warm-standby' ? SOURCE_TEXT.keepStopped : undefined,
+      ...(role === 'warm-standby' ? stepsAfterStandby(lockedNamespaces) : []),
     );
   });
 }

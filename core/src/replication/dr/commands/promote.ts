@@ -39,7 +39,7 @@ import {
 } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
 import { sourceEndOf } from '../source/end.ts';
-import { SOURCE_TEXT } from '../source/texts.ts';
+import { stepsAfterStandby } from '../source/texts.ts';
 import { AGREEMENT_KEY, loadAgreement } from '../switchover-agreement.ts';
 import { TEXT } from '../texts.ts';
 import { primaryRow } from './enable-primary.ts';
@@ -124,7 +124,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
       replaces,
       promotion.source?.summary,
-      promotion.source && SOURCE_TEXT.keepStopped,
+      ...(promotion.source ? stepsAfterStandby(promotion.source.lockedNamespaces) : []),
       isSuspended ? SAFETY_TEXT.suspendedByPromotion : undefined,
       ...warnings,
     );

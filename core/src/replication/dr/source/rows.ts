@@ -51,10 +51,12 @@ export type AppliedSnapshot = {
   readonly lineage: string;
   /** Changes with the source's key shares. */
   readonly sharesId: string;
+  /** How many an operator had sealed on the source. */
+  readonly lockedNamespaces: number;
 };
 
 /** What a promotion knows of the source's writes after the last snapshot. */
-export type SourceEnd = Pick<AppliedSnapshot, 'requested' | 'raftIndex'> & {
+export type SourceEnd = Pick<AppliedSnapshot, 'requested' | 'raftIndex' | 'lockedNamespaces'> & {
   readonly writtenAfter: 'yes' | 'no' | 'unknown';
   readonly summary: string;
 };

@@ -1,6 +1,7 @@
 /** The checks of a warm standby's data and link. Stopped updates only warn: the last snapshot stays promotable. Pure. */
 import type { Check } from '@holdfast/api/failover';
 import type { CredentialLife, SourceView } from '../../dr/source/follower.ts';
+import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import { sourceWords } from '../facts/source.ts';
 import { go, stop, warn } from './check.ts';
@@ -18,6 +19,7 @@ export function sourceChecks(source: SourceView, now: number): readonly Check[] 
     state === 'following' ? go('link', '', summary) : warn('link', '', summary, remedy || 'Wait for it.'),
     ...(credential === undefined || state === 'denied' ? [] : [credentialCheck(credential, now)]),
     ...(source.report?.skipped ? [skippedCheck(source.report.skipped.count)] : []),
+    ...(source.applied?.lockedNamespaces ? [lockedCheck(source.applied.lockedNamespaces)] : []),
     lagCheck(source, now),
     ...(keys ? [warn('keys', 'source', keys.summary, keys.remedy)] : []),
   ];
@@ -29,6 +31,15 @@ function skippedCheck(count: number): Check {
     'tokens',
     `Tokens and cubbyhole entries that cannot be converted are left out: ${count}. The descendants of such a token do not work here either.`,
     '"holdfast operator dr source status" lists the paths. Remove them from the source, or exclude them.',
+  );
+}
+
+function lockedCheck(count: number): Check {
+  return warn(
+    'link',
+    'namespaces',
+    SOURCE_TEXT.locked(count),
+    '"holdfast operator dr source status" lists the paths. Unseal them on the source, or run "holdfast namespace unlock PATH" after the promotion.',
   );
 }
 

@@ -3,7 +3,7 @@
 import type { Missing, Report, Step } from '@holdfast/api/failover';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Peer, Promotion } from '../../dr/rows.ts';
-import { SOURCE_TEXT } from '../../dr/source/texts.ts';
+import { stepsAfterStandby } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import { clusterView } from '../facts/peers.ts';
 import { sourcePromotion } from '../facts/source.ts';
@@ -177,7 +177,7 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
     shares,
     run.workflow === 'failover' && shortfall,
     run.promotion && `Point clients at ${nameAndAddressOf(run.self)}.`,
-    run.promotion?.source && SOURCE_TEXT.keepStopped,
+    ...(run.promotion?.source ? stepsAfterStandby(run.promotion.source.lockedNamespaces) : []),
     unplanned &&
       `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,
     ...absent.map(

@@ -5,7 +5,7 @@ import type { Client } from '../../../../client/client.ts';
 import { ApiError } from '../../../../client/errors.ts';
 import type { BaseCall, ExitCode } from '../../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../../failure.ts';
-import { askHidden } from '../../../../input/hidden.ts';
+import { askKeyShare } from '../../../../input/hidden.ts';
 import { printData } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import { wrap } from '../../../../output/wrap.ts';
@@ -69,11 +69,7 @@ export async function askShare(
   { keys_needed: keys }: SourceStatus,
 ): Promise<string> {
   if (keys === null || (nonInteractive && host.stdin.isTerminal)) return '';
-  return askHidden(host, {
-    text: `Key share ${keys.progress + 1} of ${keys.threshold} (will be hidden): `,
-    to: 'stderr',
-    optional: true,
-  });
+  return askKeyShare(host, `Key share ${keys.progress + 1} of ${keys.threshold} (will be hidden): `);
 }
 
 /** 2 when updates have stopped for another reason than missing key shares. */

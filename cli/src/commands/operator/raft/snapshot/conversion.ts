@@ -4,13 +4,14 @@ import {
   CONVERSION_PATH,
   type ConversionStatus,
   hasEnded,
+  STOP_THE_SOURCE,
   type WantedKeys,
 } from '@holdfast/api/conversion-status';
 import type { Client } from '../../../../client/client.ts';
 import type { Answer } from '../../../../client/transport.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import type { Host } from '../../../../host.ts';
-import { askHidden } from '../../../../input/hidden.ts';
+import { requireKeyShare } from '../../../../input/hidden.ts';
 import { mapOf, textOf } from '../../../../output/tree.ts';
 
 export type Session = {
@@ -63,7 +64,8 @@ export async function followRestore({ client, host, program }: Session): Promise
     if (!seal.has('restore'))
       return `Success! Restored the snapshot. The tokens and recovery keys of its source are valid now. ${report} shows what differs.`;
     const restore = mapOf(seal.get('restore'));
-    const message = textOf(restore.get('message'));
+    // The command has warned of that before the upload.
+    const message = textOf(restore.get('message')).replace(`. ${STOP_THE_SOURCE}`, '');
     if (restore.get('state') === 'failed') throw new Failure(2, `Error: ${message}.`);
     if (restore.get('state') === 'awaiting-keys') {
       return `Success! Uploaded the snapshot. The server is sealed: ${message}. Submit the keys with "${program} operator unseal". Until then the former data is unchanged, and -cancel returns to it. Afterwards ${report} shows what differs.`;
@@ -82,12 +84,11 @@ function askKey(
       'Refusing to prompt with -non-interactive specified; pipe the keys to stdin, one on each line',
     );
   const owner = namespace === undefined ? 'the source' : `the namespace ${namespace}`;
-  return askHidden(host, {
-    text: `${kind === 'recovery' ? 'Recovery' : 'Unseal'} Key ${progress + 1}/${threshold} of ${owner} (will be hidden): `,
-    to: 'stderr',
-    what: `a key of ${owner}`,
-    instead: `Pipe ${threshold} of them to stdin, one on each line${namespace === undefined ? '' : `, or pass -exclude=${namespace}`}.`,
-  });
+  return requireKeyShare(
+    host,
+    `${kind === 'recovery' ? 'Recovery' : 'Unseal'} Key ${progress + 1}/${threshold} of ${owner} (will be hidden): `,
+    `Too few keys of ${owner}: the input ended after ${progress} of ${threshold}. Give different keys, one on each line${namespace === undefined ? '' : `, or pass -exclude=${namespace}`}.`,
+  );
 }
 
 /** Writes a message unless it repeats the last one. */

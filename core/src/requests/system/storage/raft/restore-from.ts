@@ -1,6 +1,6 @@
 /** Takes a snapshot that came as the body of a request. */
 import { type ConversionStatus, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
-import { badRequest, Refusal } from '../../../../base/refusal.ts';
+import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Request, type Response } from '../../../../model/logical/request.ts';
 import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
 import type { ConversionControl } from '../../../kernel/conversions.ts';
@@ -16,7 +16,7 @@ export async function restoreFrom(core: Core, request: Request, force: boolean):
   const file = uploadOf(request);
   if ((await file.foreign?.()) === undefined)
     return core.replication.restore({ file, force, seal: (behind) => core.seal.seal(behind) });
-  if (!force) throw new Refusal(400, [NEEDS_FORCE, STOP_THE_SOURCE]);
+  if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
   await conversionsOf(core).start({ file, exclude: [], isDryRun: false });
   return NO_CONTENT;
 }
