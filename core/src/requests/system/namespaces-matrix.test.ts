@@ -162,7 +162,11 @@ test('every endpoint of the import answers in a namespace', async () => {
   const ofImport = CELLS.filter(
     ({ endpoint }) => endpoint.backend === 'sys' && /^import\//.test(endpoint.path),
   );
-  assert.deepEqual(ofImport.filter(({ endpoint }) => !endpoint.inNamespaces).map(nameOf), []);
+  // The keys of a restored Vault's batch tokens belong to the whole cluster.
+  const rootOnly = ofImport
+    .filter(({ endpoint }) => !endpoint.inNamespaces)
+    .map(({ endpoint }) => endpoint.path);
+  assert.deepEqual([...new Set(rootOnly)], ['import/batch-tokens']);
   const site = await new Sites().add('a');
   const red = await Team.create(site, 'red');
   await red.write('sys/import/oidc-client', { name: 'app', client_id: 'id', client_secret: 'secret' });
