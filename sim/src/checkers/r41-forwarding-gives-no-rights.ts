@@ -1,5 +1,4 @@
 import { GRANT_POLICY } from '../actors/performance/commands.ts';
-import { versionsOf } from '../world/entries.ts';
 import type { Fact } from '../world/history.ts';
 import type { PerformanceSet, SharedWrite } from '../world/performance-set.ts';
 import type { SetInvariant } from './checker.ts';
@@ -29,8 +28,8 @@ export const R41: SetInvariant = {
 
 /** By the data of the cluster that writes, just before the write. */
 function isAllowed(set: PerformanceSet, write: SharedWrite, { origin, record }: Fact): boolean {
-  const { history } = set.regionOf({ name: origin }).world;
-  const before = (key: string) => versionsOf(history, record.previousHash, key).at(-1)?.value;
+  const region = set.regionOf({ name: origin });
+  const before = (key: string) => set.versionsAt(region, record.previousHash, key).at(-1)?.value;
   switch (write.right) {
     case 'always':
       return true;

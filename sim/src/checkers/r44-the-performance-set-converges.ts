@@ -2,7 +2,6 @@ import { primaryOf } from '../actors/performance/commands.ts';
 import { secondaries } from '../actors/performance/operator.ts';
 import { regionsApart } from '../actors/performance/settle.ts';
 import { shown, succeeded } from '../world/api.ts';
-import { versionsOf } from '../world/entries.ts';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
 import { differenceOf, type PerformanceSet } from '../world/performance-set.ts';
@@ -60,8 +59,10 @@ function needlessDeletion(set: PerformanceSet, machine: Machine, { record }: Fac
   if (deleted.length === 0 || set.modeOn(machine) !== 'secondary') return undefined;
   const followed = set.factOf(set.progressOn(machine)?.position?.hash ?? '');
   if (followed === undefined) return undefined;
-  const { history } = set.regionOf({ name: followed.origin }).world;
-  const kept = deleted.find(({ key }) => versionsOf(history, followed.hash, key).at(-1)?.value !== undefined);
+  const region = set.regionOf({ name: followed.origin });
+  const kept = deleted.find(
+    ({ key }) => set.versionsAt(region, followed.hash, key).at(-1)?.value !== undefined,
+  );
   return kept && `${machine.name} deletes ${kept.key}, which ${followed.origin} has`;
 }
 

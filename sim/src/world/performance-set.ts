@@ -171,7 +171,7 @@ export class PerformanceSet {
   /** Every value that `key` has had in the data of `machine`, the oldest first. */
   versionsOn(machine: { readonly name: string }, key: string): readonly Version[] {
     const region = this.regionOf(machine);
-    return this.#versionsAt(region, region.world.history.standing(machine.name)?.head.hash ?? '', key);
+    return this.versionsAt(region, region.world.history.standing(machine.name)?.head.hash ?? '', key);
   }
 
   /** The values that `key` has had on the machine of `call` since the call began. */
@@ -184,7 +184,7 @@ export class PerformanceSet {
   /** The document at `key` as of the WAL entry `fact`. */
   documentAt<T>(fact: Fact, key: string): T | undefined {
     const region = this.regionOf({ name: fact.origin });
-    return this.entries.document<T>(this.#versionsAt(region, fact.hash, key).at(-1)?.value);
+    return this.entries.document<T>(this.versionsAt(region, fact.hash, key).at(-1)?.value);
   }
 
   roleOn(machine: Machine): RoleRow {
@@ -234,7 +234,8 @@ export class PerformanceSet {
     return machine.disk.rows.get(this.#dataPrefix(machine) + key);
   }
 
-  #versionsAt(region: Region, hash: string, key: string): readonly Version[] {
+  /** Every value of `key` up to the WAL entry `hash`. That of the initial sync, which is in no WAL entry, comes first. */
+  versionsAt(region: Region, hash: string, key: string): readonly Version[] {
     const written = versionsOf(region.world.history, hash, key);
     const synced = this.synced.get(region);
     const value = synced?.data.get(key);
