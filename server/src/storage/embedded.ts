@@ -14,7 +14,6 @@ import { systemClock } from '../process/world.ts';
 import { openDiskVolume } from './disk-volume.ts';
 import { openLevelEngine } from './level.ts';
 import { syncPath } from './level-files.ts';
-import { decideMapping } from './level-mapping.ts';
 import { Spare } from './room.ts';
 
 /** The root of the store, whose lock keeps other processes out. The folder has room for other files of this node. */
@@ -36,7 +35,6 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
   const [next, old] = [`${folder}.next`, `${folder}.old`];
   if (existsSync(next) && existsSync(old)) await finishSwap(next, folder);
   const spare = new Spare(folder);
-  await decideMapping(...STORE_FOLDERS.map((name) => join(path, name)));
   let root = await openLevelEngine(folder, { ...options, spare });
   try {
     const volume = await openDiskVolume(path, spare);
@@ -75,7 +73,6 @@ export async function openLoneStore(path: string, options: EmbeddedOptions): Pro
 export async function openUnconverted(path: string, type: string): Promise<StorageEngine | undefined> {
   const folder = join(path, DATABASE_FOLDER);
   if (!existsSync(folder) || existsSync(`${folder}.next`)) return undefined;
-  await decideMapping(...STORE_FOLDERS.map((name) => join(path, name)));
   const root = await openLevelEngine(folder, { type });
   let isOld = false;
   try {

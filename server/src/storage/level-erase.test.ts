@@ -6,7 +6,10 @@ import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { ClassicLevel } from 'classic-level';
 import { openLevelTable } from './level.ts';
+import { decideMapping } from './level-mapping.ts';
 import { Spare } from './room.ts';
+
+await decideMapping();
 
 const GONE = 'name-or-value-that-goes';
 

@@ -39,7 +39,7 @@ export type DatabaseFolder = {
 
 /** Makes the folder with an empty database when it is missing. */
 export async function prepareFolder(path: string): Promise<void> {
-  await decideMapping(path);
+  await decideMapping();
   // LevelDB makes files while it runs and leaves their mode to the umask.
   process.umask(process.umask() | 0o077);
   try {

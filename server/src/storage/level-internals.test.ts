@@ -11,7 +11,10 @@ import { openLevelEngine } from './level.ts';
 import { manifestName } from './level-checkpoint.ts';
 import { BLOCK_BYTES, encodeRecord, HEADER_BYTES } from './level-log.ts';
 import { readManifest, withoutCompactionKeys } from './level-manifest.ts';
+import { decideMapping } from './level-mapping.ts';
 import type { NativeBatch } from './level-write.ts';
+
+await decideMapping();
 
 /** A database with one table, which has the keys `a` and `b`. */
 async function withTable(t: TestContext) {
@@ -27,19 +30,16 @@ async function withTable(t: TestContext) {
 
 test("LevelDB's test hook exists, and stops it from mapping tables", async (t) => {
   const { path, database } = await withTable(t);
-  await database.get('a');
-  assert.ok(readFileSync('/proc/self/maps', 'utf8').includes(path));
   await database.close();
   const program = `
     const { ClassicLevel } = await import('classic-level');
-    await (await import('./level-mapping.ts')).disableMapping();
+    if (process.argv[2]) await (await import('./level-mapping.ts')).disableMapping();
     const value = await new ClassicLevel(process.argv[1]).get('a');
     process.stdout.write(value + ' ' + fs.readFileSync('/proc/self/maps', 'utf8').includes(process.argv[1]));`;
   const options = { cwd: import.meta.dirname, encoding: 'utf8' } as const;
-  assert.equal(
-    execFileSync(process.execPath, ['--input-type=module', '-e', program, path], options),
-    'value false',
-  );
+  const run = (...flags: string[]) =>
+    execFileSync(process.execPath, ['--input-type=module', '-e', program, path, ...flags], options);
+  assert.deepEqual([run(), run('unmapped')], ['value true', 'value false']);
 });
 
 test('the private methods of a batch copy their rows, take the option sync, and leave it usable', async (t) => {

@@ -3,20 +3,18 @@
  * shows as large as its folder. With plain reads these pages stay in the kernel's cache alone. LevelDB has a switch for
  * that and its binding has no option, so the switch is called by its name in the library.
  */
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
 
 /** leveldb::EnvPosixTestHelper::SetReadOnlyMMapLimit(int). It aborts a process that has opened a database. */
 const SWITCH = '_ZN7leveldb18EnvPosixTestHelper20SetReadOnlyMMapLimitEi';
-/** A smaller folder is not worth 30 ms of each start. */
-const TABLES_MIN = 5;
 
 let decided: Promise<void> | undefined;
 
-/** To be awaited before any database is opened. The first call decides for the process. */
-export function decideMapping(...folders: readonly string[]): Promise<void> {
+/** To be awaited before any database is opened. Also for a small one, which a restore or an initial sync may fill. */
+export function decideMapping(): Promise<void> {
   // On another platform or build of LevelDB the tables stay mapped, which is as correct.
-  decided ??= readPlainly(folders).catch(() => undefined);
+  decided ??= hasDescriptorsForTables() ? disableMapping().catch(() => undefined) : Promise.resolve();
   return decided;
 }
 
@@ -26,12 +24,4 @@ export async function disableMapping(): Promise<void> {
   if (library === undefined) return;
   const { default: koffi } = await import('koffi');
   koffi.load(library).func(SWITCH, 'void', ['int'])(0);
-}
-
-async function readPlainly(folders: readonly string[]): Promise<void> {
-  const files = await Promise.all(
-    folders.map((folder) => readdir(folder, { recursive: true }).catch(() => [])),
-  );
-  const tables = files.flat().filter((file) => file.endsWith('.ldb'));
-  if (tables.length >= TABLES_MIN && hasDescriptorsForTables()) await disableMapping();
 }
