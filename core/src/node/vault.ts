@@ -129,6 +129,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     network: deps.network,
     unwrapAtPrimary: deps.unwrapAtPrimary,
     prober: deps.prober,
+    witness: deps.witness,
     loadSourceReader: backupEdge && stream && (() => loadSourceReader(backupEdge, stream)),
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),

@@ -8,6 +8,7 @@ import type { SkeletonDeps } from '../skeleton/deps.ts';
 import type { Follower } from '../sync/retention.ts';
 import type { SafetySettings } from './safety/settings.ts';
 import type { SourceReader } from './source/follower.ts';
+import type { WitnessStore } from './witness/store.ts';
 
 /** A write that came over the cluster port, `from` a `host:port`. */
 export type Relayed = {
@@ -31,6 +32,8 @@ export type ReplicationDeps = SkeletonDeps & {
   /** For their declarations of key material. Absent where replication runs without a kernel. */
   readonly backends?: () => readonly Backend[];
   readonly keyProofs?: KeyProofs | undefined;
+  /** Absent without a `witness` block, and in an isolated copy. */
+  readonly witness?: WitnessStore | undefined;
   /** For a warm standby. Absent in an isolated copy. */
   readonly loadSourceReader?: (() => Promise<SourceReader>) | undefined;
   /** Cluster addresses of the other nodes of this cluster. */

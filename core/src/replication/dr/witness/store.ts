@@ -1,0 +1,31 @@
+/**
+ * The witness: a linearizable store at a third site, with one record for each replication set. It needs no clock.
+ * `server/src/witness` implements it for etcd, PostgreSQL and S3.
+ *
+ * A call that throws has an unknown outcome: a swap may have taken effect, or may still do so.
+ */
+import type { Signal } from '../../../base/env.ts';
+
+/** A version is opaque. No value is ever written twice, so a hash of the value will do. */
+export type Versioned = { readonly value: string; readonly version: string };
+
+export interface WitnessStore {
+  /** The label of the `witness` block. */
+  readonly type: string;
+  /** For operators, without credentials. Two sites may reach one witness at different locations. */
+  readonly location: string;
+  /** Undefined when there is no such record. A name consists of letters, digits and hyphens. */
+  read(name: string, signal: Signal): Promise<Versioned | undefined>;
+  /**
+   * Writes `value` if the record has the version `expected`, or if there is none and none is expected. Resolves with the new
+   * version, or with undefined when it certainly wrote nothing because of a conflict.
+   */
+  swap(
+    name: string,
+    expected: string | undefined,
+    value: string,
+    signal: Signal,
+  ): Promise<string | undefined>;
+  /** Only for the records of the probe. */
+  remove?(name: string, signal: Signal): Promise<void>;
+}
