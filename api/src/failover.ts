@@ -1,4 +1,5 @@
 /** The responses of the readiness check and of the four DR workflows. Times are RFC 3339; null is unknown. */
+import type { HookDelivery, PublicAddressCheck } from './hooks.ts';
 import type { SourcePromotion } from './warm-standby.ts';
 
 export const WORKFLOWS = ['failover', 'switchover', 'failback', 'follow'] as const;
@@ -123,6 +124,10 @@ export type Report = {
   /** This cluster was a warm standby. */
   readonly source?: SourcePromotion;
   readonly steps: readonly Step[];
+  /** The events of this run, oldest first. Absent when no hook got one. */
+  readonly hooks?: readonly HookDelivery[];
+  /** Only in the current report, and with `public_addr`. */
+  readonly public_address?: PublicAddressCheck;
   readonly next: readonly string[];
   /** All of it as plain text, to copy. */
   readonly text: string;
