@@ -2,6 +2,7 @@
  * The `data` of sys/replication/dr/status. Vault's fields keep Vault's names and JSON types, so some numbers are strings.
  * Times are RFC 3339. Null means unknown.
  */
+import type { AutoFailoverStatus } from './auto-failover.ts';
 import type { Check, Cluster, LostWrites, Readiness } from './failover.ts';
 import type { SourcePromotion, SourceStatus } from './warm-standby.ts';
 
@@ -62,6 +63,7 @@ export type CommonStatus = TreeStatus & {
   readonly initial_copy?: InitialCopyStatus;
   readonly commands: readonly CommandStatus[];
   readonly verdict: Readiness;
+  readonly auto_failover?: AutoFailoverStatus;
 };
 
 export type PrimaryStatus = CommonStatus &

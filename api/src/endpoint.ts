@@ -106,14 +106,14 @@ export type OperationDeclaration = {
   readonly duringRestore?: true;
   /**
    * On a DR secondary, which has no token store, a DR operation token authorises the operation instead of what
-   * `access` asks for. Its handler then runs outside of any transaction.
+   * `access` asks for. Its handler then runs outside of any transaction. `unauthenticated` is for what the DR status shows anyway.
    */
-  readonly onDrSecondary?: 'dr-operation';
+  readonly onDrSecondary?: 'dr-operation' | 'unauthenticated';
   /**
    * On a fenced cluster, where nobody can log in, a DR operation token authorises the operation as well as a token of
    * this cluster whose policies grant it. For operations outside of a transaction.
    */
-  readonly onFenced?: 'dr-operation';
+  readonly onFenced?: 'dr-operation' | 'unauthenticated';
   /**
    * When absent: `serve` for reads, lists and logins, and `forward` for the other operations of engines and auth methods.
    * Operations of `sys/` and of tokens are never forwarded unless they say so. Everything on a local mount, and outside of a

@@ -1,4 +1,5 @@
 /** The responses of the readiness check and of the four DR workflows. Times are RFC 3339; null is unknown. */
+import type { AutomaticFailover } from './auto-failover.ts';
 import type { HookDelivery, PublicAddressCheck } from './hooks.ts';
 import type { SourcePromotion } from './warm-standby.ts';
 
@@ -78,8 +79,8 @@ export type Plan = {
   /** Why it is not `yes`. With `force`, these are what force skips. */
   readonly obstacles: readonly string[];
   readonly loss: string;
-  /** `primary_token` stands for that field or an activation `token`. */
-  readonly needs: readonly ('dr_operation_token' | 'primary_token')[];
+  /** `primary_token` stands for that field or an activation `token`. `without_witness`: the witness is unreachable. */
+  readonly needs: readonly ('dr_operation_token' | 'primary_token' | 'without_witness')[];
   /** Id of the unfinished run that the workflow resumes. */
   readonly resumes: number | null;
   readonly steps: readonly Step[];
@@ -113,6 +114,9 @@ export type Report = {
   readonly started: string;
   readonly finished: string | null;
   readonly ordered_by: string;
+  /** No operator started it: an automatic failover, or the rejoin after one. */
+  readonly automatic?: true;
+  readonly auto_failover?: AutomaticFailover;
   readonly cluster: Cluster;
   readonly other: Cluster | null;
   readonly epoch: number | null;

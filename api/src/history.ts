@@ -1,4 +1,5 @@
 /** The answers of sys/replication/dr/events, lag and topology. Times are RFC 3339; null is unknown. */
+import type { AutoFailoverStatus } from './auto-failover.ts';
 import type { Sighting } from './failover.ts';
 
 export type Events = {
@@ -41,7 +42,10 @@ export type TopologyCluster = Pick<Sighting, 'cluster_name' | 'api_address' | 't
   readonly equality_proved: string | null;
 };
 
-export type Topology = { readonly clusters: readonly TopologyCluster[] };
+export type Topology = {
+  readonly clusters: readonly TopologyCluster[];
+  readonly auto_failover?: AutoFailoverStatus;
+};
 
 export type ReplicationCluster = Pick<
   TopologyCluster,
@@ -69,4 +73,6 @@ export type ReplicationLink = {
 export type ReplicationTopology = {
   readonly clusters: readonly ReplicationCluster[];
   readonly links: readonly ReplicationLink[];
+  /** Of this cluster's DR replication set. */
+  readonly auto_failover?: AutoFailoverStatus;
 };

@@ -1,7 +1,7 @@
 /** sys/replication/dr/*: readiness, the four workflows and their reports. `../failover.ts` has the types of the answers. */
 import { declare, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
-import { CLUSTER_ADDR, CONNECT } from './sys-replication.ts';
+import { CLUSTER_ADDR, CONNECT, WITHOUT_WITNESS } from './sys-replication.ts';
 import { ALSO_SEALED, STATUS } from './sys-replication-status.ts';
 import { DR_OPERATION } from './sys-states.ts';
 
@@ -75,7 +75,7 @@ export const sysReplicationDrFailover = declare({
   path: 'replication/dr/failover',
   synopsis: 'Promotes this DR secondary after the loss of its primary.',
   description: `Requires force while the primary is connected or a readiness check fails. ${REPEATABLE}`,
-  fields: { ...VERB, ...TAKE_OVER },
+  fields: { ...VERB, ...TAKE_OVER, ...WITHOUT_WITNESS },
   operations: { read: PLAN, update: { summary: 'Fail over to this cluster.', ...DR_OPERATION } },
 });
 

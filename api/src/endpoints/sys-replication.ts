@@ -278,6 +278,15 @@ such a token has succeeded; a new pair replaces it. On a DR secondary this is a 
   operations: { update: { summary: 'Generate a key pair.', ...DR_OPERATION } },
 });
 
+export const WITHOUT_WITNESS = {
+  without_witness: {
+    type: 'bool',
+    default: false,
+    description:
+      'With automatic failover: promote although the witness is unreachable. Stop the primary first, or both clusters may accept writes.',
+  },
+} as const satisfies Record<string, Field>;
+
 export const sysReplicationDrSecondaryPromote = declare({
   backend: 'sys',
   path: 'replication/dr/secondary/promote',
@@ -296,6 +305,7 @@ loses.`,
       description:
         'Promote although data is still being synchronized, another cluster serves in place of this one, or no audit device can be opened. Writes may be lost.',
     },
+    ...WITHOUT_WITNESS,
   },
   operations: { update: { summary: 'Promote this secondary.', ...DR_OPERATION } },
 });
