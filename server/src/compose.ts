@@ -28,6 +28,7 @@ export type VaultEdges = Pick<
   | 'network'
   | 'unwrapAtPrimary'
   | 'prober'
+  | 'witness'
   | 'outside'
   | 'openAuditDevice'
   | 'openLocalRecord'

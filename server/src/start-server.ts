@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import type { Env } from '@holdfast/core/base/env';
 import { HTTP_REQUESTS_IN_FLIGHT_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
@@ -40,6 +41,7 @@ import type { Release } from './release.ts';
 import { Seals } from './seal/seals.ts';
 import { sumThread } from './snapshot/sum-thread.ts';
 import { openThreadPrograms } from './threads/programs.ts';
+import type { Witness } from './witness/witness.ts';
 import { planWorkers, thisMachine } from './workers/plan.ts';
 import { RequestWorkers } from './workers/request-workers.ts';
 
@@ -134,6 +136,7 @@ export async function startServer(options: {
   const seals = new Seals(config.seals, log.named('seal'));
   const versions = new VersionClient(log.named('core'));
   let open: OpenVault | undefined;
+  let witness: Witness | undefined;
   let forwarded: ClusterListener | undefined;
   let registration: Registration | undefined;
   let stopPushing: (() => void) | undefined;
@@ -165,6 +168,7 @@ export async function startServer(options: {
     await versions.close();
     await workers?.close();
     seals.close();
+    witness?.close();
     // Last: until another node is active, standbys are told that their requests did nothing here.
     await forwarded?.close();
     await deregistered;
@@ -187,6 +191,10 @@ export async function startServer(options: {
       config,
       predecessorRequests(front, () => handler),
     );
+    if (config.witness !== undefined) {
+      const { openWitness } = await import('./witness/open.ts');
+      witness = await openWitness(config.witness, log.named('witness'));
+    }
     const forStandbys = [forwardedRequests(front, () => handler), commitVersions(() => handler)];
     open = await openVault({
       current: () => config,
@@ -194,7 +202,7 @@ export async function startServer(options: {
       log,
       registry,
       release: options.release,
-      edges: { ...edges, seals: () => seals.current() },
+      edges: { ...edges, ...(witness && { witness }), seals: () => seals.current() },
       workers: workers?.writer,
       storageFailed: options.storageFailed,
       waiting() {
@@ -237,6 +245,8 @@ export async function startServer(options: {
         log.setLevel(next.log.level);
         if (next.requestWorkers !== config.requestWorkers)
           log.write('warn', 'changing request_workers requires a restart');
+        if (!isDeepStrictEqual(next.witness, config.witness))
+          log.write('warn', 'changing the witness requires a restart');
         config = { ...config, ...reloadable(next) };
         seals.reload(next.seals);
         void vault.core.seal.checkNow();

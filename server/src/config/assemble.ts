@@ -19,6 +19,7 @@ import type { LogConfig, ServerConfig } from './server-config.ts';
 import { REQUEST_WORKERS_MAX, type Settings, UNAUTHENTICATED_GROUPS } from './settings.ts';
 import type { StorageConfig, StorageStanza } from './storage-stanza.ts';
 import { TELEMETRY_DEFAULTS } from './telemetry-stanza.ts';
+import { checkIndependence } from './witness-stanza.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -61,6 +62,7 @@ export function assemble(
     findings.outsideProblem('no listener: at least one "listener" block is needed');
   }
   const storage = storageOf(settings.storage, environment, findings);
+  if (settings.witness && storage) checkIndependence(settings.witness, storage, findings);
   const defaultLeaseTtlMs = settings.defaultLeaseTtlMs?.value || LEASE_TTL_MS;
   const maxLeaseTtlMs = settings.maxLeaseTtlMs?.value || LEASE_TTL_MS;
   if (defaultLeaseTtlMs > maxLeaseTtlMs) {
@@ -87,6 +89,7 @@ export function assemble(
     sources,
     storage,
     ...(settings.storage?.entryBytesMax !== undefined && { entryBytesMax: settings.storage.entryBytesMax }),
+    ...(settings.witness && { witness: settings.witness.value }),
     listeners: settings.listeners,
     seals,
     ...addresses,

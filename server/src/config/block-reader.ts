@@ -214,9 +214,10 @@ export class BlockReader {
 
   /**
    * Reports every setting that nothing asked for. One that resembles a known name is a slip, which could leave a door
-   * open, and stops the start; any other may be of a newer Vault and is warned about, as Vault does it.
+   * open, and stops the start; any other may be of a newer Vault and is warned about, as Vault does it. A block that
+   * Vault does not have refuses those too.
    */
-  finish(): void {
+  finish(unknown: 'warn' | 'refuse' = 'warn'): void {
     for (const item of this.#object.items) {
       const name = item.keys[0]?.text ?? '';
       const known = this.#known.get(folded(name));
@@ -228,7 +229,7 @@ export class BlockReader {
       }
       const hint = didYouMean(name, this.#known.values());
       const message = `unknown setting "${name}"${this.#where}`;
-      if (hint === '') this.findings.warning(place, `${message} has no effect`);
+      if (hint === '' && unknown === 'warn') this.findings.warning(place, `${message} has no effect`);
       else this.findings.problem(place, message + hint);
     }
   }

@@ -1,4 +1,4 @@
-/** The settings and variables of `storage "etcd"`, which are Vault's. */
+/** The settings and variables of `storage "etcd"`, which are Vault's. `witness "etcd"` shares those that reach the cluster. */
 import type { BlockReader } from './block-reader.ts';
 import type { Findings, Place } from './place.ts';
 
@@ -8,20 +8,24 @@ export type EtcdAddress =
   | { readonly kind: 'tcp'; readonly host: string; readonly port: number; readonly tls: boolean }
   | { readonly kind: 'unix'; readonly path: string };
 
-export type EtcdConfig = {
-  readonly kind: 'etcd';
-  readonly type: 'etcd';
+/** How an etcd cluster is reached. */
+export type EtcdAccess = {
   readonly members:
     | { readonly kind: 'addresses'; readonly addresses: readonly EtcdAddress[] }
     | { readonly kind: 'srv'; readonly domain: string; readonly name: string };
   /** Begins and ends with a slash. */
   readonly path: string;
-  readonly haEnabled: boolean;
   /** Whether the client URLs that the members advertise are used too. */
   readonly sync: boolean;
   readonly login: { readonly username: string; readonly password: string } | undefined;
   readonly tls: { readonly caFile: string; readonly certFile: string; readonly keyFile: string };
   readonly requestTimeoutMs: number;
+};
+
+export type EtcdConfig = EtcdAccess & {
+  readonly kind: 'etcd';
+  readonly type: 'etcd';
+  readonly haEnabled: boolean;
   /** Whether Holdfast compacts and defragments the cluster. */
   readonly maintenance: boolean;
   /** The members' `--quota-backend-bytes`, which etcd reports only since 3.6. */
@@ -29,10 +33,11 @@ export type EtcdConfig = {
 };
 
 /** What the stanza says. The environment comes before it, as in Vault. */
-export type EtcdStanza = Pick<
-  EtcdConfig,
-  'path' | 'sync' | 'tls' | 'requestTimeoutMs' | 'maintenance' | 'quotaBytes'
-> & {
+export type EtcdStanza = Pick<EtcdConfig, 'haEnabled' | 'maintenance' | 'quotaBytes'> & {
+  readonly access: AccessStanza;
+};
+
+type AccessStanza = Omit<EtcdAccess, 'members' | 'login'> & {
   readonly texts: Readonly<Record<keyof typeof VARIABLES, string>>;
 };
 
@@ -41,7 +46,6 @@ const VARIABLES = {
   discovery_srv: 'ETCD_DISCOVERY_SRV',
   discovery_srv_name: 'ETCD_DISCOVERY_SRV_NAME',
   etcd_api: 'ETCD_API',
-  ha_enabled: 'ETCD_HA_ENABLED',
   username: 'ETCD_USERNAME',
   password: 'ETCD_PASSWORD',
 } as const;
@@ -51,44 +55,64 @@ const DEFAULT_PORT = 2379;
 const REQUEST_TIMEOUT_MS = 5000;
 
 export function readEtcd(reader: BlockReader): EtcdStanza {
-  const text = (name: string) => reader.string(name)?.value ?? '';
   reader.ignored('lock_timeout', 'the leader lease has a fixed duration');
   for (const name of ['max_receive_size', 'max_send_size']) {
     reader.ignored(name, "requests are split to fit etcd's default limits");
   }
   reader.ignored('max_parallel', 'requests share one connection to each member');
+  return {
+    access: readEtcdAccess(reader, { sync: true }),
+    haEnabled: reader.bool('ha_enabled')?.value ?? false,
+    maintenance: reader.bool('maintenance')?.value === true,
+    quotaBytes: reader.size('quota_backend_bytes')?.value || undefined,
+  };
+}
+
+export function readEtcdAccess(reader: BlockReader, defaults: Pick<EtcdAccess, 'sync'>): AccessStanza {
+  const text = (name: string) => reader.string(name)?.value ?? '';
   const segments = (reader.given('path')?.value ?? 'vault').split('/').filter((segment) => segment !== '');
   return {
     texts: {
       ...{ address: text('address'), etcd_api: text('etcd_api') },
       ...{ discovery_srv: text('discovery_srv'), discovery_srv_name: text('discovery_srv_name') },
       ...{ username: text('username'), password: text('password') },
-      ha_enabled: String(reader.bool('ha_enabled')?.value ?? false),
     },
     path: `/${segments.map((segment) => `${segment}/`).join('')}`,
-    sync: reader.bool('sync')?.value ?? true,
+    sync: reader.bool('sync')?.value ?? defaults.sync,
     tls: { caFile: text('tls_ca_file'), certFile: text('tls_cert_file'), keyFile: text('tls_key_file') },
     requestTimeoutMs: reader.duration('request_timeout')?.value || REQUEST_TIMEOUT_MS,
-    maintenance: reader.bool('maintenance')?.value === true,
-    quotaBytes: reader.size('quota_backend_bytes')?.value || undefined,
   };
 }
 
 export function etcdOf(
-  { texts, ...settings }: EtcdStanza,
+  { access, ...settings }: EtcdStanza,
   place: Place,
   environment: Environment,
   findings: Findings,
 ): EtcdConfig {
+  const problem = (text: string) => findings.problem(place, `storage "etcd": ${text}`);
+  const ha = (environment['ETCD_HA_ENABLED'] || String(settings.haEnabled)).trim();
+  const haEnabled = /^(1|t|true)$/i.test(ha);
+  if (!haEnabled && !/^(0|f|false)$/i.test(ha)) problem('ETCD_HA_ENABLED must be true or false');
+  return {
+    kind: 'etcd',
+    type: 'etcd',
+    ...settings,
+    haEnabled,
+    ...etcdAccessOf(access, environment, problem),
+  };
+}
+
+export function etcdAccessOf(
+  { texts, ...settings }: AccessStanza,
+  environment: Environment,
+  problem: (text: string) => void,
+): EtcdAccess {
   const given = (name: keyof typeof VARIABLES) => (environment[VARIABLES[name]] || texts[name]).trim();
   const named = (name: keyof typeof VARIABLES) =>
     environment[VARIABLES[name]] ? VARIABLES[name] : `"${name}"`;
-  const problem = (text: string) => findings.problem(place, `storage "etcd": ${text}`);
 
   if (!/^((v|etcd)?3)?$/.test(given('etcd_api'))) problem(`${named('etcd_api')} must be "v3"`);
-  const haEnabled = /^(1|t|true)$/i.test(given('ha_enabled'));
-  if (!haEnabled && !/^(0|f|false)$/i.test(given('ha_enabled')))
-    problem(`${named('ha_enabled')} must be true or false`);
   const [username, password] = [given('username'), given('password')];
   if ((username === '') !== (password === '')) problem('"username" and "password" must be given together');
   const { caFile, certFile, keyFile } = settings.tls;
@@ -108,7 +132,7 @@ export function etcdOf(
     problem(`TLS files are given, so every URL in ${named('address')} must begin with "https://"`);
   }
   return {
-    ...{ kind: 'etcd', type: 'etcd', ...settings, haEnabled },
+    ...settings,
     members:
       domain === ''
         ? { kind: 'addresses', addresses }

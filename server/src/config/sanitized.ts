@@ -54,6 +54,7 @@ export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonl
       // Go prints a duration as nanoseconds.
       prometheus_retention_time: config.telemetry.prometheusRetentionMs * 1_000_000,
     },
+    ...(config.witness && { witness: { type: config.witness.type, location: config.witness.location } }),
   };
 }
 

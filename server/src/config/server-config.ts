@@ -8,6 +8,7 @@ import type { ReplicationConfig } from './replication-stanza.ts';
 import type { SealsConfig } from './seal-stanza.ts';
 import type { StorageConfig } from './storage-stanza.ts';
 import type { TelemetryConfig } from './telemetry-stanza.ts';
+import type { WitnessConfig } from './witness-stanza.ts';
 
 export type LogConfig = {
   readonly level: LogLevel;
@@ -25,6 +26,7 @@ export type ServerConfig = {
   readonly storage: StorageConfig;
   /** Absent for the default. */
   readonly entryBytesMax?: number;
+  readonly witness?: WitnessConfig;
   readonly listeners: readonly ListenerConfig[];
   readonly seals: SealsConfig;
   /** `https://host:8200`, '' when none was given or could be found. */

@@ -19,6 +19,7 @@ import { readFence } from './safety-settings.ts';
 import { readSeals, type SealStanza } from './seal-stanza.ts';
 import { readStorage, type StorageStanza, WAY_TO_RAFT } from './storage-stanza.ts';
 import { readTelemetry, type TelemetryConfig } from './telemetry-stanza.ts';
+import { readWitness, type WitnessConfig } from './witness-stanza.ts';
 
 /** Endpoint groups that `enable_unauthenticated_access` opens to callers without a token. */
 export const UNAUTHENTICATED_GROUPS = ['generate-root', 'rekey', 'generate-operation-token'] as const;
@@ -29,6 +30,7 @@ export const REQUEST_WORKERS_MAX = 64;
 /** Every member that is undefined was not set. */
 export type Settings = {
   readonly storage?: StorageStanza | undefined;
+  readonly witness?: Placed<WitnessConfig> | undefined;
   readonly listeners: readonly ListenerConfig[];
   readonly seals?: readonly SealStanza[] | undefined;
   readonly multiseal?: Placed<boolean> | undefined;
@@ -125,6 +127,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
   const rawEndpointOld = reader.bool('enable_raw_endpoint');
   const settings: Settings = {
     storage: readStorages(reader, findings),
+    witness: readWitness(reader),
     listeners: reader
       .blocks('listener', 1)
       .map((block) => readListener(block, file, findings))

@@ -22,7 +22,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
 import { isSdkOutage } from '../../outside/aws/retries.ts';
 import { connectionFault } from '../../outside/retries.ts';
-import { reasonOf, s3Client, statusOf } from './client.ts';
+import { encryptionOf, reasonOf, s3Client, statusOf } from './client.ts';
 import { forgetServerCredentials } from './credentials.ts';
 import { PART_BYTES, SMALL_BYTES_MAX } from './transport.ts';
 
@@ -224,10 +224,4 @@ async function digestOf(algorithm: 'md5' | 'sha256', bytes: Bytes): Promise<Buff
     hash.update(bytes.subarray(at, at + SLICE_BYTES));
   }
   return hash.digest();
-}
-
-function encryptionOf(settings: Settings) {
-  if (settings.aws_s3_server_side_encryption) return { ServerSideEncryption: 'AES256' } as const;
-  if (!settings.aws_s3_enable_kms) return {};
-  return { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: settings.aws_s3_kms_key || undefined } as const;
 }

@@ -1,5 +1,5 @@
 /** AWS's client for the settings of a backup, and its errors in words for the operator. */
-import { S3Client } from '@aws-sdk/client-s3';
+import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { messageOf } from '@holdfast/api/values';
 import { type Settings, usesPathStyle } from '@holdfast/core/backup/settings';
@@ -13,7 +13,7 @@ const ATTEMPTS_MAX = 9;
 const REASON_CHARACTERS_MAX = 300;
 
 /** Throws Fault when the server's own credentials would cross the network in the clear. */
-export function s3Client(settings: Settings): S3Client {
+export function s3Client(settings: Settings, overrides: S3ClientConfig = {}): S3Client {
   const {
     aws_access_key_id: accessKeyId,
     aws_secret_access_key: secretAccessKey,
@@ -49,7 +49,14 @@ export function s3Client(settings: Settings): S3Client {
       // Some S3-compatible stores refuse the SDK's CRC32 header. They get Content-MD5.
       requestChecksumCalculation: 'WHEN_REQUIRED',
     }),
+    ...overrides,
   });
+}
+
+export function encryptionOf(settings: Settings) {
+  if (settings.aws_s3_server_side_encryption) return { ServerSideEncryption: 'AES256' } as const;
+  if (!settings.aws_s3_enable_kms) return {};
+  return { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: settings.aws_s3_kms_key || undefined } as const;
 }
 
 /** The status of the answer that `error` stands for; undefined when there was none. */
@@ -68,7 +75,11 @@ export function reasonOf(error: unknown): string {
 }
 
 /** Undefined leaves it to the SDK. */
-function endpointOf({ aws_s3_endpoint, aws_s3_region, aws_s3_disable_tls }: Settings): URL | undefined {
+export function endpointOf({
+  aws_s3_endpoint,
+  aws_s3_region,
+  aws_s3_disable_tls,
+}: Settings): URL | undefined {
   if (aws_s3_endpoint === '' && !aws_s3_disable_tls) return undefined;
   const endpoint = aws_s3_endpoint || `s3.${aws_s3_region}.${partitionOfRegion(aws_s3_region).domain}`;
   return new URL(

@@ -2,12 +2,12 @@
 import type { Env, Log } from '@holdfast/core/base/env';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
-import { type EtcdConfig, parseEtcdUrl, usesTls } from '../../config/etcd-stanza.ts';
+import type { EtcdConfig } from '../../config/etcd-stanza.ts';
 import type { SharedStorage } from '../../open-node.ts';
 import type { StorageOptions } from '../open-storage.ts';
 import { revisionOf } from './api.ts';
 import { EtcdClient } from './client.ts';
-import { addressesOf, endpointOf, loadTls } from './endpoints.ts';
+import { addressesOf, endpointOf, loadTls, withAdvertised } from './endpoints.ts';
 import type { EtcdEngine } from './engine.ts';
 import { Layout } from './layout.ts';
 import { etcdLeaser } from './leaser.ts';
@@ -94,8 +94,7 @@ export async function isInUse({ client, prefix }: External): Promise<boolean> {
 async function prepare(client: EtcdClient, storage: EtcdConfig, prefix: string, log: Log): Promise<void> {
   const addresses = await addressesOf(storage);
   if (addresses.length === 0) throw new EtcdProblem('unavailable', 'no SRV record names an etcd member');
-  const configured = addresses.map((address) => endpointOf(address, storage.tls));
-  client.setEndpoints(configured);
+  client.setEndpoints(addresses.map((address) => endpointOf(address, storage.tls)));
   const options = { timeoutMs: storage.requestTimeoutMs };
   const key = new Layout(prefix).writer;
   const ours = await client.range({ key }, options);
@@ -109,15 +108,8 @@ async function prepare(client: EtcdClient, storage: EtcdConfig, prefix: string, 
     );
   }
   if (storage.sync) {
-    // A member that advertises plain HTTP must not undo the choice of TLS.
-    const advertised = (await client.members(options))
-      .flatMap(({ clientUrls }) => clientUrls.flatMap((url) => parseEtcdUrl(url) ?? []))
-      .filter((address) => address.kind === 'tcp' && (address.tls || !addresses.some(usesTls)))
-      // A member may advertise a name such as localhost, which means another etcd here.
-      .map((address) => ({ ...endpointOf(address, storage.tls), clusterId: ours.header?.clusterId }));
-    client.setEndpoints([
-      ...new Map([...configured, ...advertised].map((each) => [each.name, each])).values(),
-    ]);
+    const members = await client.members(options);
+    client.setEndpoints(withAdvertised(addresses, storage.tls, members, ours.header?.clusterId));
   }
   const revision = revisionOf(ours) - REVISIONS_KEPT_MAX;
   if (storage.maintenance || (ours.count > 0 && revision <= 0)) return;

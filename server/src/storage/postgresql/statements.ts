@@ -37,6 +37,11 @@ export function quoted(table: string): string {
   return pg.escapeIdentifier(table);
 }
 
+/** An expression that makes its transaction commit at `level` in a database that was told not to wait for its disk. */
+export function flushed(level: 'local' | 'on'): string {
+  return `CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', '${level}', true) END`;
+}
+
 export function statementsFor(name: string): Statements {
   const table = quoted(name);
   return {
@@ -60,8 +65,7 @@ function commitText(table: string): string {
   return `
     WITH turn AS (
       UPDATE ${table} SET value = $2 WHERE ${WRITER} AND value = $1
-      RETURNING CASE current_setting('synchronous_commit')
-        WHEN 'off' THEN set_config('synchronous_commit', 'local', true) END
+      RETURNING ${flushed('local')}
     ), gone AS (
       DELETE FROM ${table} WHERE path = '${PATH}' AND key = ANY($3::text[]) AND EXISTS (SELECT FROM turn)
     ), kept AS (

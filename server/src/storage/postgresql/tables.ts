@@ -44,8 +44,8 @@ export async function prepareTables(connection: Connection, tables: Tables, log?
       const missing = now.found ? haTable : table;
       throw new Fault(`the table "${missing}" is missing in the database, and "skip_create_table" is set`);
     }
-    if (!now.found) await create(connection, storeText(table));
-    if (haTable !== undefined && !now.haFound) await create(connection, lockText(haTable));
+    if (!now.found) await createTable(connection, storeText(table));
+    if (haTable !== undefined && !now.haFound) await createTable(connection, lockText(haTable));
     now = await facts();
   }
   for (const name of haTable === undefined ? [table] : [table, haTable])
@@ -84,7 +84,7 @@ async function refuseOthers(connection: Connection, table: string): Promise<void
   );
 }
 
-async function create(connection: Connection, texts: readonly string[]): Promise<void> {
+export async function createTable(connection: Connection, texts: readonly string[]): Promise<void> {
   for (const text of texts) {
     try {
       await connection.run(text, [], ASK_MS_MAX);

@@ -1,0 +1,99 @@
+/**
+ * What all types of witness share: a deadline for each call, and the care of connections.
+ *
+ * A call has a session to itself, and only a session that has just answered is used again. So no call waits behind another
+ * one, and a connection that has gone silent costs one call. Nothing is retried: a swap that has landed would conflict with itself.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Signal } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import { orAborted } from '@holdfast/core/base/scope';
+import type { Versioned, WitnessStore } from '@holdfast/core/replication/dr/witness/store';
+import type { WitnessConfig } from '../config/witness-stanza.ts';
+
+/** Calls under way, including those that their callers have abandoned. */
+const CALLS_MAX = 16;
+/** Added to the deadline, ms: a client's own timeout has the better explanation. */
+const GRACE_MS = 100;
+
+/** A connection to the witness, opened by its first call. */
+export interface Session {
+  read(name: string): Promise<Versioned | undefined>;
+  /** Sends no write once `signal` is aborted. */
+  swap: WitnessStore['swap'];
+  remove(name: string): Promise<void>;
+  /** A call under way fails. */
+  close(): void;
+}
+
+export class Witness implements WitnessStore {
+  readonly type: string;
+  readonly location: string;
+  readonly #timeoutMs: number;
+  readonly #newSession: () => Session;
+  readonly #busy = new Set<Session>();
+  #idle: Session | undefined;
+  #isClosed = false;
+
+  constructor(config: WitnessConfig, newSession: () => Session) {
+    this.type = config.type;
+    this.location = config.location;
+    this.#timeoutMs = config.requestTimeoutMs;
+    this.#newSession = newSession;
+  }
+
+  read(name: string, signal: Signal): Promise<Versioned | undefined> {
+    return this.#call(signal, (session) => session.read(name));
+  }
+
+  swap(
+    name: string,
+    expected: string | undefined,
+    value: string,
+    signal: Signal,
+  ): Promise<string | undefined> {
+    return this.#call(signal, (session) => session.swap(name, expected, value, signal));
+  }
+
+  remove(name: string, signal: Signal): Promise<void> {
+    return this.#call(signal, (session) => session.remove(name));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const session of [this.#idle, ...this.#busy]) session?.close();
+    this.#idle = undefined;
+  }
+
+  /** An abandoned call runs on until its deadline, so that a connection that is slow to open serves the next one. */
+  async #call<T>(signal: Signal, work: (session: Session) => Promise<T>): Promise<T> {
+    if (signal.aborted) throw signal.reason;
+    if (this.#isClosed) throw new Fault('the server is shutting down');
+    if (this.#busy.size >= CALLS_MAX) this.#dropOldest();
+    const session = this.#idle ?? this.#newSession();
+    this.#idle = undefined;
+    this.#busy.add(session);
+    return orAborted(this.#run(session, work, signal), signal);
+  }
+
+  async #run<T>(session: Session, work: (session: Session) => Promise<T>, signal: Signal): Promise<T> {
+    const deadline = AbortSignal.timeout(Math.ceil(this.#timeoutMs) + GRACE_MS);
+    let hasAnswered = true;
+    try {
+      return await orAborted(work(session), deadline);
+    } catch (error) {
+      // A swap that was withheld has left its connection in good order.
+      hasAnswered = signal.aborted && error === signal.reason;
+      throw new Fault(deadline.aborted ? `no response within ${this.#timeoutMs / 1000} s` : messageOf(error));
+    } finally {
+      const isOpen = this.#busy.delete(session) && !this.#isClosed;
+      if (isOpen && hasAnswered && this.#idle === undefined) this.#idle = session;
+      else session.close();
+    }
+  }
+
+  #dropOldest(): void {
+    const [oldest] = this.#busy;
+    if (oldest !== undefined && this.#busy.delete(oldest)) oldest.close();
+  }
+}
