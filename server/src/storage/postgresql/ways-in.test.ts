@@ -7,10 +7,12 @@ import { after, before, test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
+import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import { NoRoom } from '@holdfast/core/storage/engine/engine';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { must, needPrograms, needRoot } from '../../../../tools/need.ts';
-import { systemClock } from '../../process/world.ts';
+import { systemClock, systemEntropy } from '../../process/world.ts';
+import { witnessOf } from '../../witness/testing/contract.ts';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import { postgresqlLeaser } from './leaser.ts';
 import { openPostgresqlEngine } from './open.ts';
@@ -256,7 +258,7 @@ test('a table that grows is read by its index, however small it was at first', a
   assert.ok(Number(row?.['n']) < 20_000, `${row?.['n']} rows were read without the index`);
 });
 
-test('a pooler that gives each transaction another session changes nothing', async () => {
+test('a pooler that gives each transaction another session changes nothing', async (t) => {
   needPrograms('pgbouncer');
   const port = await freePort();
   const folder = join(server.folder, 'pooler');
@@ -313,6 +315,8 @@ default_pool_size = 3
     assert.equal(await lease?.renew(), true);
     await leaser.close();
     await engine.close();
+    const witness = await witnessOf(t, `witness "postgresql" { connection_url = "${server.url('', port)}" }`);
+    assert.equal(await probeWitness(witness, systemEntropy(), t.signal), undefined);
   } finally {
     pooler.kill('SIGKILL');
   }

@@ -10,6 +10,7 @@ export class CuttingProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   #armed: { readonly cut: Cut; readonly word: string } | undefined;
+  #silencing: { readonly word: string; done(): void } | undefined;
   /** How often it has cut. */
   cuts = 0;
 
@@ -34,6 +35,13 @@ export class CuttingProxy implements AsyncDisposable {
     this.#armed = { cut, word };
   }
 
+  /** From the next question with `word` on, its connection stays open and carries nothing to the server. Resolves then. */
+  silenceNext(word: string): Promise<void> {
+    return new Promise((done) => {
+      this.#silencing = { word, done };
+    });
+  }
+
   #join(client: Socket, server: Socket): void {
     let losesAnswer = false;
     const end = () => {
@@ -48,6 +56,11 @@ export class CuttingProxy implements AsyncDisposable {
       });
     }
     client.on('data', (bytes) => {
+      if (this.#silencing !== undefined && bytes.includes(this.#silencing.word)) {
+        this.#silencing.done();
+        this.#silencing = undefined;
+        return void client.removeAllListeners('data');
+      }
       const armed = this.#armed;
       if (armed !== undefined && bytes.includes(armed.word)) {
         this.#armed = undefined;

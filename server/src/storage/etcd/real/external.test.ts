@@ -4,12 +4,14 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { testEnv } from '@holdfast/core/base/testing/env';
+import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import { freePort } from '../../../../../tools/cluster/ports.ts';
 import { needEtcd, needEtcdctl } from '../../../../../tools/need.ts';
 import { parseConfig } from '../../../config/load.ts';
 import { testCertificates } from '../../../http/testing/certificates.ts';
 import { migrate } from '../../../migrate/migrate.ts';
 import { ServerProcess, serverHome } from '../../../testing/server-process.ts';
+import { witnessOf } from '../../../witness/testing/contract.ts';
 import { openExternal } from '../external.ts';
 import { startEtcd } from '../testing/etcd-cluster.ts';
 
@@ -49,7 +51,7 @@ function stanza(name: string, changes: Readonly<Record<string, string>> = {}): s
     username: 'user',
     password: 'secret',
     path: 'own/a',
-    ha_enabled: 'true',
+    ...(name !== 'witness' && { ha_enabled: 'true' }),
     ...changes,
   };
   return `${name} "etcd" {\n${Object.entries(settings)
@@ -129,4 +131,12 @@ test('two servers fail over on etcd, and their data migrates to a folder and bac
   const c = await startNode('own/b');
   await c.call('sys/unseal', '', { key });
   assert.deepEqual((await c.call('cubbyhole/x', token))['data'], { value: 'kept' });
+});
+
+test('a witness takes the same TLS files, login and path', async (t) => {
+  const probe = async (changes = {}) =>
+    probeWitness(await witnessOf(t, stanza('witness', changes)), testEnv().entropy, t.signal);
+  assert.equal(await probe(), undefined);
+  await assert.rejects(probe({ password: 'wrong' }), /authentication failed/);
+  await assert.rejects(probe({ path: 'vault' }), /permission denied/);
 });

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
+import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/memory-witness';
+import { Faults } from '../outside/testing/faults.ts';
+import { listening } from '../outside/testing/proxies.ts';
+import { systemEntropy } from '../process/world.ts';
+import { bucketStanza, WitnessBucket } from './testing/bucket.ts';
+import { testContract, testServer, witnessOf } from './testing/contract.ts';
+
+const { signal } = new AbortController();
+const memory = new MemoryWitness();
+const shared = await WitnessBucket.start();
+after(() => shared[Symbol.dispose]());
+
+testContract('memory', async () => memory.client());
+testServer('s3', shared.port, (port) => bucketStanza(`http://127.0.0.1:${port}`));
+
+for (const condition of ['if-match', 'if-none-match'] as const) {
+  test(`a bucket that ignores ${condition} is refused`, async (t) => {
+    using bucket = await WitnessBucket.start();
+    bucket.ignores = condition;
+    const store = await witnessOf(t, bucket.stanza);
+    assert.match((await probeWitness(store, systemEntropy(), signal)) ?? '', new RegExp(condition, 'i'));
+    assert.equal(await store.swap('missing', '"etag"', 'claim', signal), undefined);
+  });
+}
+
+test('of the errors of S3, only a failed condition and a missing object are conflicts, and none is retried', async (t) => {
+  using bucket = await WitnessBucket.start();
+  const store = await witnessOf(t, bucket.stanza);
+  const version = await store.swap('set', undefined, 'first', signal);
+  for (const [status, code, isConflict] of [
+    [412, 'PreconditionFailed', true],
+    [404, 'NoSuchKey', true],
+    [404, 'NoSuchBucket', false],
+    [409, 'ConditionalRequestConflict', false],
+    [500, 'InternalError', false],
+    [503, 'SlowDown', false],
+  ] as const) {
+    bucket.faults.plan(['pass', { status, body: `<Error><Code>${code}</Code></Error>` }]);
+    const swap = store.swap('set', version, code, signal);
+    if (isConflict) assert.equal(await swap, undefined);
+    else await assert.rejects(swap, new RegExp(code));
+    assert.equal(bucket.faults.seen, 2);
+  }
+  bucket.faults.plan([{ status: 404, body: '<html>no route</html>' }]);
+  await assert.rejects(store.read('set', signal), /404/);
+});
+
+test('a witness that never responds is opened, and each call ends by itself', async (t) => {
+  const faults = new Faults();
+  faults.plan([], 'hang');
+  const address = `127.0.0.1:${await listening(t, faults.tcp(shared.port))}`;
+  for (const stanza of [
+    `witness "etcd" { address = "http://${address}" }`,
+    `witness "postgresql" { connection_url = "postgres://u:p@${address}/db" }`,
+    bucketStanza(`http://${address}`),
+  ]) {
+    const store = await witnessOf(t, stanza, 50);
+    await assert.rejects(store.swap('set', undefined, 'first', signal), /within|in time/);
+  }
+});
