@@ -63,8 +63,8 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   {
     name: 'the-lease-counts-from-its-arrival',
     file: 'replication/dr/primary/lease-requests.ts',
-    find: 'this.#recent.find((request) => request.sequence === sequence)',
-    replace: '({ time: this.#clock.now(), monotonic: this.#clock.monotonic() })',
+    find: '...request.sent',
+    replace: '...momentOf(this.#clock)',
     breaks: 'a delayed grant outlasts the promotion wait of the secondary',
     profile: 'write-lease',
   },

@@ -1,8 +1,10 @@
 /** The steps of a node's life cycle that differ between a single node and a node of an HA cluster (`cluster/election/cluster-mode.ts`). */
 
+import { RAFT_LEASE_MS } from '../base/limits.ts';
 import type { Member } from '../model/ha/nodes.ts';
 import { SingleNode, type SingleNodeDeps } from '../model/ha/single-node.ts';
 import type { Follower, HaState } from '../model/ha/state.ts';
+import type { ReplicationDeps } from '../replication/dr/deps.ts';
 import type { TlsMaterial } from '../replication/link/network.ts';
 import type { Store } from '../storage/barrier/store.ts';
 
@@ -27,6 +29,16 @@ export interface HaMode extends HaState {
   sealed(): Promise<void>;
   /** For sys/step-down. */
   stepDown(restartRole: () => Promise<void>): Promise<void>;
+}
+
+/** The leader lease of a dead node expires, another wins it and takes over. Times `performance_multiplier`. */
+const ELECTION_MS: number = 2 * RAFT_LEASE_MS;
+
+export function leadershipOf(ha: HaMode): NonNullable<ReplicationDeps['leadership']> {
+  return {
+    isCertain: () => ha.leaseLeftMs === undefined || ha.leaseLeftMs() > 0,
+    electionMs: () => (ha.otherNodes?.().length ? ELECTION_MS * (ha.multiplier ?? 1) : 0),
+  };
 }
 
 /** A single node starts as soon as it is unsealed, and succeeds itself when it steps down. */

@@ -38,7 +38,7 @@ import { Seal } from '../storage/seal/seal.ts';
 import { SealMemory } from '../storage/seal/seal-memory.ts';
 import { Conversions } from './conversions.ts';
 import { NO_LOGGERS, type VaultDeps } from './deps.ts';
-import { singleNodeMode } from './ha-mode.ts';
+import { leadershipOf, singleNodeMode } from './ha-mode.ts';
 import { Node } from './node.ts';
 import { PendingRestore } from './pending-restore.ts';
 import { performanceHooks } from './performance-hooks.ts';
@@ -130,6 +130,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     unwrapAtPrimary: deps.unwrapAtPrimary,
     prober: deps.prober,
     witness: deps.witness,
+    leadership: leadershipOf(ha),
     loadSourceReader: backupEdge && stream && (() => loadSourceReader(backupEdge, stream)),
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),

@@ -19,6 +19,7 @@ import type { LostRekeyControl } from './dr/keys/settle-rekey.ts';
 import type { Mode } from './dr/role.ts';
 import type { WriteGuard } from './dr/safety/write-guard.ts';
 import type { SourceOptions } from './dr/source/settings.ts';
+import type { AutoFailover } from './dr/witness/auto-failover.ts';
 import type { ConnectOptions } from './link/enroll/unwrap.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
 import type { ClusterHistory } from './operations/history/history.ts';
@@ -42,6 +43,7 @@ export interface ReplicationControl {
   readonly history: ClusterHistory;
   /** The write lease and synchronous mode. */
   readonly guard: WriteGuard;
+  readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing'>;
   /** What becomes of clients' requests during a switchover, and after it. */
   readonly forwarding: Forwarding;
   /** This primary has `stop_reads`, and its write lease has lapsed. A standby node tells what the active one has stored. */

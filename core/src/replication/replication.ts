@@ -51,9 +51,10 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   const dr = createDr({
     ...deps,
     logReaders,
+    versionGate: () => versionGate,
     purgeStranded: () => purgeStrandedSets(performance.roles.deps),
   });
-  const versionGate = new VersionGate({
+  const versionGate: VersionGate = new VersionGate({
     dr,
     raft: deps.raft,
     performanceHello: (id) => performance.helloOf(id),
@@ -78,6 +79,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     performanceMonitor: operations.monitor,
     history: operations.history,
     guard: dr.guard,
+    witness: dr.witness,
     forwarding: dr.forwarding,
     isOutOfService(ofStandbyNode) {
       const row = dr.state.row();

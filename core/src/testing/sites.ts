@@ -15,6 +15,7 @@ import { testRequest } from '../model/logical/testing/request.ts';
 import { handlersOf } from '../node/handlers.ts';
 import { createVault, type Vault } from '../node/vault.ts';
 import { SAFETY_DEFAULTS, type SafetySettings } from '../replication/dr/safety/settings.ts';
+import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import { UnwrapRefused } from '../replication/link/enroll/unwrap.ts';
 import type { Prober } from '../replication/operations/doctor/prober.ts';
 import { World } from '../replication/testing/world.ts';
@@ -58,6 +59,7 @@ export class Sites extends World {
   prober: Prober | undefined;
   raft: RaftCluster | undefined;
   backupEdge: BackupEdge | undefined;
+  witness: (site: string) => WitnessStore | undefined = () => undefined;
   /** For the sites that are added from now on. */
   workers: WorkersOptions | undefined;
   /** Sites take these in turn, in the order in which they are added. */
@@ -117,6 +119,7 @@ export class Sites extends World {
       config,
       workers: workers?.pool,
       outside: this.outside,
+      witness: this.witness(name),
       ...(this.prober && { prober: this.prober }),
       ...(this.raft && { raft: this.raft }),
       ...(this.backupEdge && { backupEdge: this.backupEdge }),

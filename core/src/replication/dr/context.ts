@@ -8,6 +8,7 @@ import type { Hello } from './protocol/handshake.ts';
 import type { Role } from './role.ts';
 import type { RoleRow } from './rows.ts';
 import type { SecondaryView } from './secondary/view.ts';
+import type { Claim, Outage } from './witness/view.ts';
 
 /** Read-only access to the role. Each call returns a snapshot. */
 export interface DrState {
@@ -34,6 +35,12 @@ export interface DrObserver {
   secondaryRevoked(clusterId: string): void;
   /** Something that operators should find in the history. Never throws. */
   event(kind: string, level: 'info' | 'warn' | 'error', text: string): void;
+  /** On the designated secondary: why it is not ready to promote itself. */
+  failoverObstacle(): string | undefined;
+  /** Promotes this cluster under `claim`. A rejection abandons the claim. */
+  failOver(claim: Claim): Promise<void>;
+  /** In observe mode: once for an outage, and again if its obstacle goes away. */
+  wouldFailOver(outage: Outage): void;
   readonly handleRpc: RpcHandler;
   /** The role has stopped because the node is being sealed. Storage is still open. */
   stopped(): Promise<void>;

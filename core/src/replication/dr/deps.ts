@@ -3,6 +3,8 @@
 import type { Member } from '../../model/ha/nodes.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Json } from '../../model/logical/request.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { Feature } from '../../storage/ledger/features.ts';
 import type { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
 import type { Follower } from '../sync/retention.ts';
@@ -34,6 +36,17 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly keyProofs?: KeyProofs | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
   readonly witness?: WitnessStore | undefined;
+  readonly leadership?: {
+    /** No other node of this cluster can be active now. */
+    isCertain(): boolean;
+    /** How long this cluster may be without an active node when one dies; 0 for a single node. */
+    electionMs(): number;
+  };
+  /** `createReplication` supplies it, because it is built on this layer. */
+  readonly versionGate?: () => {
+    check(tx: ReadTx, feature: Feature): Promise<void>;
+    use(tx: Tx, feature: Feature): Promise<void>;
+  };
   /** For a warm standby. Absent in an isolated copy. */
   readonly loadSourceReader?: (() => Promise<SourceReader>) | undefined;
   /** Cluster addresses of the other nodes of this cluster. */

@@ -9,12 +9,15 @@ import { ObserverSlot } from './observer-slot.ts';
 import type { DrParts } from './parts.ts';
 import { DrRoleMachine } from './role-machine.ts';
 import { RoleStore } from './role-store.ts';
+import { failoverIn } from './rows.ts';
 import { LeaseGrantor } from './safety/lease-grantor.ts';
 import { SAFETY_DEFAULTS } from './safety/settings.ts';
-import { WriteGuard } from './safety/write-guard.ts';
+import { WriteGuard, type WriteGuardDeps } from './safety/write-guard.ts';
 import { UnverifiedCopy } from './secondary/unverified-copy.ts';
 import { SourceLink } from './source/link.ts';
 import { StrandedTally } from './stranded/tally.ts';
+import { AutoFailover } from './witness/auto-failover.ts';
+import { defaultSettings } from './witness/settings.ts';
 
 export type Dr = DrParts & { readonly roles: DrRoleMachine; readonly observer: ObserverSlot };
 
@@ -26,16 +29,33 @@ export function createDr(deps: ReplicationDeps): Dr {
   const settings = deps.config.safety ?? SAFETY_DEFAULTS;
   const store = new RoleStore(barrier);
   const sessions = () => roles.sessions();
+  const self = new LocalCluster(deps, store);
+  const report: WriteGuardDeps['report'] = (kind, level, text) => {
+    log.write(level, text);
+    observer.event(kind, level, text);
+  };
   const guard = new WriteGuard({
     env,
     barrier,
     settings,
     store,
     sessions,
-    report(kind, level, text) {
-      log.write(level, text);
-      observer.event(kind, level, text);
-    },
+    report,
+    hasWitness: deps.witness !== undefined,
+    witness: () => witness.forLease(),
+  });
+  const defaults = defaultSettings(settings.writeLease?.ttlMs);
+  const witness: AutoFailover = new AutoFailover({
+    deps,
+    log,
+    observer,
+    store,
+    guard,
+    report,
+    sessions,
+    clusterId: () => self.identity('').clusterId,
+    settings: () => failoverIn(store.row()) ?? defaults,
+    command: (work) => roles.command(work),
   });
   const parts = {
     deps,
@@ -43,7 +63,8 @@ export function createDr(deps: ReplicationDeps): Dr {
     observer,
     store,
     guard,
-    self: new LocalCluster(deps, store),
+    witness,
+    self,
     keys: new KeyGuard({ env, barrier, guard, row: () => store.row(), sessions, backends }),
     grantor: new LeaseGrantor(env, store),
     forwarding: new Forwarding({ env, barrier, settings, store, view: () => roles.view() }),

@@ -10,12 +10,14 @@ import type { WriteGuard } from './safety/write-guard.ts';
 import type { UnverifiedCopy } from './secondary/unverified-copy.ts';
 import type { SourceLink } from './source/link.ts';
 import type { StrandedTally } from './stranded/tally.ts';
+import type { AutoFailover } from './witness/auto-failover.ts';
 
 export type DrParts = DrContext & {
   readonly store: RoleStore;
   readonly guard: WriteGuard;
   readonly keys: KeyGuard;
   readonly grantor: LeaseGrantor;
+  readonly witness: AutoFailover;
   readonly forwarding: Forwarding;
   readonly pause: PauseDetector;
   readonly stranded: StrandedTally;

@@ -187,7 +187,7 @@ export class DrRoleMachine implements DrState {
 
   /** Stops the role because the node is being sealed. */
   async stop(): Promise<void> {
-    const { store, keys, observer, source } = this.#parts;
+    const { store, guard, keys, observer, source } = this.#parts;
     // The node may be stopping because it has lost its storage.
     await this.secondary()
       ?.saveContact()
@@ -201,6 +201,7 @@ export class DrRoleMachine implements DrState {
         await observer.stopped();
         keys.forget();
         store.unload();
+        guard.wake();
         this.#runner.remember(undefined);
         if (source.follower) await source.close();
       }

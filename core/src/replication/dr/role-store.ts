@@ -19,6 +19,7 @@ import { isLegal, type Mode, type Role, type Transition } from './role.ts';
 import {
   DISABLED,
   type FencedState,
+  failoverIn,
   fenceIn,
   ROLE_KEY,
   type RoleRow,
@@ -160,9 +161,10 @@ export async function readRole(tx: ReadTx): Promise<RoleRow> {
   return stored === undefined ? DISABLED : (renamed(stored, FIELD_NAMES) as RoleRow);
 }
 
-/** A row on disk and in snapshots. An earlier release would promote a warm standby without settling its journal. */
+/** A row on disk and in snapshots. An earlier release would promote a warm standby without settling its journal, and ignore the witness. */
 export function storedForm(row: RoleRow): Bytes {
-  return jsonEntry(renamed(row, STORED_NAMES), sourceIn(row) === undefined ? 2 : 4);
+  const isRestricted = sourceIn(row) !== undefined || failoverIn(row)?.mode === 'on';
+  return jsonEntry(renamed(row, STORED_NAMES), isRestricted ? 4 : 2);
 }
 
 function writeRole(tx: Tx, row: RoleRow): void {

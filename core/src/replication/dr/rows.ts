@@ -8,6 +8,7 @@ import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
 import type { Source, SourceEnd } from './source/rows.ts';
+import type { FailoverSettings } from './witness/settings.ts';
 
 export const ROLE_KEY = 'own/replication/dr/role';
 export const PUBLIC_KEY_KEY = 'own/replication/dr/public-key';
@@ -99,6 +100,7 @@ export type RoleRow =
       readonly server: StoredCertificate;
       readonly fence: FencedState | undefined;
       readonly suspension?: Suspension | undefined;
+      readonly autoFailover?: FailoverSettings | undefined;
       /** For the health of standby nodes: the active one has stopped its reads. */
       readonly outOfService?: true | undefined;
       /** The link to the primary this cluster was promoted from, until that one follows it (R8). */
@@ -125,6 +127,7 @@ export type RoleRow =
       readonly formerPrimary?: FormerPrimary | undefined;
       /** Length of the write lease that it grants its primary, ms. */
       readonly grantsLeaseMs?: number | undefined;
+      readonly autoFailover?: FailoverSettings | undefined;
       /** Another secondary of its primary was promoted, which this one does not follow yet. */
       readonly succession?: Succession | undefined;
       readonly handedOver?: HandedOver | undefined;
@@ -150,6 +153,10 @@ export type PrimaryRow = Extract<RoleRow, { mode: 'primary' }>;
 
 export function sourceIn(row: RoleRow): Source | undefined {
   return 'source' in row ? row.source : undefined;
+}
+
+export function failoverIn(row: RoleRow): FailoverSettings | undefined {
+  return 'autoFailover' in row ? row.autoFailover : undefined;
 }
 
 export function fenceIn(row: RoleRow): FencedState | undefined {

@@ -11,7 +11,7 @@ import { dialAddress } from '../link/enroll/address.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
 import { storedForm } from './role-store.ts';
-import { type PrimaryRow, ROLE_KEY, type RoleRow, untoldBy } from './rows.ts';
+import { type PrimaryRow, ROLE_KEY, type SecondaryRow, untoldBy } from './rows.ts';
 import { TEXT } from './texts.ts';
 
 /** Id and name of this one cluster, never replicated: its secondaries, and those who followed it, know it by them. */
@@ -27,9 +27,10 @@ export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
 async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
   const { barrier } = dr.deps;
   const row = dr.state.row();
-  const role = (kept: RoleRow): Entry => ({
+  // A drill has no witness. A restored copy that has one finds the settings of automatic failover there.
+  const role = (kept: PrimaryRow | SecondaryRow): Entry => ({
     key: ROLE_KEY,
-    value: barrier.ownEntry(ROLE_KEY, storedForm(kept)),
+    value: barrier.ownEntry(ROLE_KEY, storedForm({ ...kept, autoFailover: undefined })),
   });
   switch (row.mode) {
     case 'disabled':

@@ -1,6 +1,7 @@
 /** Wires the operations layer on top of `dr/`, and routes the notifications of `dr/` to the components that need them. */
 
 import type { Signal } from '../../base/env.ts';
+import { promote } from '../dr/commands/promote.ts';
 import type { DrObserver } from '../dr/context.ts';
 import type { Dr } from '../dr/dr.ts';
 import type { Performance } from '../performance/performance.ts';
@@ -91,6 +92,12 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     secondaryGreeted: (hello) => recordFormerPrimaryEnd(dr, hello),
     secondaryRevoked: (clusterId) => peers.forget(clusterId),
     event: (kind, level, text) => history.record(kind, level, text),
+    failoverObstacle: () => undefined,
+    async failOver(claim) {
+      const preflight = async () => ({ warnings: [], record: async () => undefined });
+      await promote(dr, { primaryClusterAddr: '', force: false, claim, preflight });
+    },
+    wouldFailOver: () => undefined,
     handleRpc: createRpcHandler({ dr, peers, readiness }),
   };
   return { observer, history, peers, readiness, status, locator, workflows, reindexer, merkle, monitor };

@@ -342,10 +342,8 @@ function routedOf({ request: { path, operation }, target }: Located): RoutedRequ
 }
 
 /** Whether `stop_reads` holds for the request. */
-function isUnderLease({ config }: Core, node: RoutingFacts['node'], located: Located): boolean {
-  return (
-    config.safety?.writeLease?.stopsReads === true && node === 'active' && needsWriteLease(routedOf(located))
-  );
+function isUnderLease({ replication }: Core, node: RoutingFacts['node'], located: Located): boolean {
+  return replication.guard.guardsReads && node === 'active' && needsWriteLease(routedOf(located));
 }
 
 /** By mount and operation, under the metric names that Vault's dashboards use. */

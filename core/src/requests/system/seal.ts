@@ -3,7 +3,7 @@ import { NO_CONTENT } from '../../model/logical/request.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const update: SystemHandler<typeof sysSeal> = async ({ core }) => {
-  await core.seal.sealByOperator();
+  await core.replication.witness.sealing(() => core.seal.sealByOperator());
   return NO_CONTENT;
 };
 

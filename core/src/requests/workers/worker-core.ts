@@ -162,6 +162,8 @@ function replicationOf({ writer, state, facts, backends, isCurrent }: WorkerCore
     }),
     guard: partOf<Replication['guard']>({
       guardsAll: facts.guardsAll,
+      // The grant of the workers ends with the write lease.
+      guardsReads: false,
       admit: (demands) => writer.call('admit', demands),
       confirm: (demands) => writer.call('confirm', demands),
     }),

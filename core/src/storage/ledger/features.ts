@@ -11,6 +11,7 @@ export type Feature =
   | 'group-aliases-local'
   | 'group-policy-any'
   | 'lease-count-quotas'
+  | 'local-auto-failover'
   | 'local-imported-tokens'
   | 'local-paused-links'
   | 'local-quotas'
@@ -26,6 +27,7 @@ export const FEATURES: readonly Feature[] = [
   'group-aliases-local',
   'group-policy-any',
   'lease-count-quotas',
+  'local-auto-failover',
   'local-imported-tokens',
   'local-paused-links',
   'local-quotas',

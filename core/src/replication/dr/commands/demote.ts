@@ -13,6 +13,7 @@ import {
   listSecondaries,
   SECONDARIES_PREFIX,
 } from '../known-secondaries.ts';
+import type { Plan } from '../plan.ts';
 import { mustAllow } from '../role.ts';
 import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
@@ -36,7 +37,7 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
     if (primary === undefined) throw sealedRefusal();
     await checkOnward(dr, onward);
     let behind: readonly string[] = [];
-    await change({
+    const plan: Plan = {
       transition: 'demote',
       reason: 'demoted',
       stopsAfterCommit: true,
@@ -56,7 +57,8 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
           if (onward !== undefined) tx.delete(PUBLIC_KEY_KEY);
           await deleteAll(tx, SECONDARIES_PREFIX);
         }),
-    });
+    };
+    await dr.witness.whileDisarmed('the primary is being demoted', () => change(plan));
     const { index, hash } = barrier.ledger.head();
     const late = behind.length > 0 && { behind: behind.join(',') };
     dr.log.write('info', 'this cluster was demoted to a secondary', { index, hash, ...late });
@@ -79,7 +81,7 @@ function secondaryRow(
   onward: Onward | undefined,
   now: number,
 ): SecondaryRow {
-  const { setId, authority, server, fence, copied, formerSecondaries = [] } = was;
+  const { setId, authority, server, fence, copied, autoFailover, formerSecondaries = [] } = was;
   const announceTo = was.original ?? was.announceTo;
   if (onward === undefined) {
     const secondaries = [...enrolled, ...formerSecondaries].slice(0, SECONDARIES_MAX);
@@ -92,13 +94,14 @@ function secondaryRow(
       secondaries,
       ...(fence && { wasFenced: true as const }),
     };
-    return { mode: 'secondary', setId, link: undefined, announceTo, formerPrimary };
+    return { mode: 'secondary', setId, link: undefined, announceTo, formerPrimary, autoFailover };
   }
   const { link, overlapMs } = onward;
   return {
     mode: 'secondary',
     setId,
     link,
+    autoFailover,
     announceTo: announceTo?.primaryClusterId === link.primaryClusterId ? undefined : announceTo,
     ...(overlapMs !== undefined && { handedOver: { to: link.primaryPin, time: now, overlapMs } }),
   };

@@ -10,6 +10,7 @@ import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
 import { labelOf, servingFacts, servingOf } from '../facts/serving.ts';
 import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
+import type { Plan } from '../plan.ts';
 import { COPY_NOTE } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { CONTACT_KEY, DISABLED, OPERATION_TOKEN_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY } from '../rows.ts';
@@ -27,7 +28,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     if (role === 'warm-standby' && !options.force) await mustHaveStoppedSource(dr);
     const beside = role === 'fenced' || role === 'replaced' ? servingOf(servingFacts(dr)) : undefined;
     const lockedNamespaces = dr.source.applied()?.lockedNamespaces ?? 0;
-    await change({
+    const plan: Plan = {
       transition: command,
       reason: 'replication disabled',
       async commit(setRole) {
@@ -48,7 +49,8 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
         if (decision.epoch === 'next') await barrier.openEpoch(dr.self.identity('').clusterId, leave);
         else await barrier.transact(leave);
       },
-    });
+    };
+    await dr.witness.leaving(() => change(plan));
     dr.log.write('info', 'this cluster left its replication set', { beside: beside?.clusterId ?? '' });
     return accepted(
       WARNING.disable,

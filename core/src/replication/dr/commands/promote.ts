@@ -1,4 +1,4 @@
-/** promote: the only way from secondary to primary, and always on an operator's command (R12). */
+/** promote: the only way from secondary to primary, on an operator's command or under a claim at the witness (R12). */
 
 import { assert } from '../../../base/assert.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -42,6 +42,8 @@ import { sourceEndOf } from '../source/end.ts';
 import { stepsAfterStandby } from '../source/texts.ts';
 import { AGREEMENT_KEY, loadAgreement } from '../switchover-agreement.ts';
 import { TEXT } from '../texts.ts';
+import type { PromotionRequest, WitnessedPromotion } from '../witness/promotion.ts';
+import { WITNESS_TEXT } from '../witness/texts.ts';
 import { primaryRow } from './enable-primary.ts';
 import { mustHaveStoppedSource } from './source.ts';
 
@@ -52,7 +54,7 @@ export type Preflight = {
   record(tx: Tx, promotion: Promotion, contact: Contact | undefined): Promise<void>;
 };
 
-export type PromoteOptions = {
+export type PromoteOptions = Pick<PromotionRequest, 'claim' | 'withoutWitness'> & {
   readonly primaryClusterAddr: string;
   readonly force: boolean;
   /** In a switchover: the head at which the primary has stopped for this cluster. */
@@ -67,6 +69,7 @@ type Prepared = PromoteOptions & {
   /** After a switchover: the former primary, enrolled as a secondary. */
   readonly enrolled: KnownSecondary | undefined;
   readonly isPartialSync: boolean;
+  readonly witnessed: WitnessedPromotion;
   readonly record: Preflight['record'];
 };
 
@@ -82,13 +85,23 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     const { hash, root } = ledger.head();
     if (lastHead && (hash !== lastHead.hash || root !== lastHead.root))
       throw badRequest(TEXT.lacksLastRecords);
+    const primary = lastHead ? 'handed-over' : state.view().contact?.sealed ? 'demoted' : 'unknown';
+    const witnessed = dr.witness.promotion({ ...options, primary, signal: state.signal() });
+    await witnessed.check();
 
     const row = state.row();
     assert(row.mode === 'secondary', 'only a secondary is promoted');
     const agreement = await loadAgreement(dr);
     const certificates = agreement ?? row.formerPrimary ?? (await createCertificates(deps.env, row.setId));
     const isPartialSync = ledger.repairing();
-    const prepared = { ...options, certificates, enrolled: agreement?.former, isPartialSync, record };
+    const prepared = {
+      ...options,
+      certificates,
+      enrolled: agreement?.former,
+      isPartialSync,
+      witnessed,
+      record,
+    };
     const replaces = replacedPrimaryWarning(dr);
     const isDamaged = isPartialSync && (await deps.barrier.read(lastCheck))?.corrupted === true;
 
@@ -96,6 +109,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       transition: 'promote',
       reason: 'promoted to DR primary',
       async prepare() {
+        await witnessed.secure();
         // A primary that has stopped for good needs its write lease no more. Any other may be writing until it ends (R33).
         if (lastHead !== undefined) await grantor.release();
         await grantor.awaitExpiry(state.signal());
@@ -123,6 +137,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       isDamaged ? TEXT.promotedDamaged : undefined,
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
       replaces,
+      witnessed.isOverridden ? WITNESS_TEXT.overridden : undefined,
       promotion.source?.summary,
       ...(promotion.source ? stepsAfterStandby(promotion.source.lockedNamespaces) : []),
       isSuspended ? SAFETY_TEXT.suspendedByPromotion : undefined,
@@ -135,7 +150,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
 async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   const { barrier, env, config } = dr.deps;
   const { leaseGraceMs, tokenGrace } = dr.guard.settings;
-  const { lastHead, enrolled } = prepared;
+  const { lastHead, enrolled, witnessed } = prepared;
   const was = dr.state.row();
   assert(was.mode === 'secondary' && barrier.ledger.frozen(), 'a secondary is frozen until it is promoted');
   const head = barrier.ledger.head();
@@ -144,14 +159,22 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   const contact = lastHead ? { ...heard, time: env.clock.now(), head: lastHead, sealed: true } : heard;
   const planned = isPlanned(head, contact);
   const former = was.formerPrimary;
+  const suspension = await dr.guard.suspensionAtPromotion(contact?.sealed === true);
   const row: PrimaryRow = {
     ...primaryRow(was.setId, prepared.primaryClusterAddr, prepared.certificates),
     announceTo: untoldBy(was, contact?.sealed === true),
     formerly: was.link,
-    suspension: await dr.guard.suspensionAtPromotion(contact?.sealed === true),
+    suspension: witnessed.isOverridden
+      ? { reason: 'operator', time: env.clock.now(), ...(!suspension && { mounts: [] }) }
+      : suspension,
+    autoFailover: witnessed.settings(enrolled),
     ...(former !== undefined && { formerSecondaries: former.secondaries, copied: former.copied }),
   };
-  const highestKnown = Math.max(former?.successor?.counter ?? 0, was.succession?.epoch.counter ?? 0);
+  const highestKnown = Math.max(
+    former?.successor?.counter ?? 0,
+    was.succession?.epoch.counter ?? 0,
+    witnessed.epochCounter,
+  );
 
   const write = async (tx: Tx, epoch: Epoch) => {
     const promotion: Promotion = {
@@ -181,7 +204,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   };
   const opened = await barrier.openEpoch(dr.self.identity(was.setId).clusterId, write, highestKnown, planned);
   assert(opened.epoch.counter > highestKnown, 'a promotion outranks every epoch that it knows of');
-  return { promotion: opened.result, isSuspended: row.suspension !== undefined };
+  return { promotion: opened.result, isSuspended: suspension !== undefined };
 }
 
 /** The primary was demoted, and everything that it wrote is here. */

@@ -25,6 +25,7 @@ import { copyInKeyOrder } from '../../../storage/ledger/copy/by-rows.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
+import { storeFirstUse } from '../../link/first-use.ts';
 import { hasAutoSeal, keepPresentShares, sealRowsFor } from '../../skeleton/own-seal.ts';
 import { putOwn } from '../../skeleton/rows.ts';
 import { isEmpty } from '../../skeleton/stranded/save.ts';
@@ -36,13 +37,14 @@ import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS } from '../keys/notes.ts';
 import { hasLeftStrictMode, noteRestoredShares } from '../keys/restored-shares.ts';
 import { KEY_TEXT } from '../keys/texts.ts';
-import type { ChangeRole } from '../plan.ts';
+import type { ChangeRole, Plan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
 import { COPY_NOTE, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { CLUSTER_KEY, sealOfSums } from '../snapshot.ts';
 import { keepDifferences, keepStranded } from '../stranded/own-writes.ts';
+import { FAILOVER_FEATURE } from '../witness/configure.ts';
 
 export type RestoreOptions = {
   /** One snapshot, or a function that fills the staged ledger from several files. */
@@ -109,7 +111,7 @@ export class Restorer {
         await fill(ledger);
         await putOwn(ledger, [restoreNote(ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
         mustAllow(dr.state.role(), 'restore');
-        await seal(adopt);
+        await dr.witness.leaving(() => seal(adopt));
       }),
     );
   }
@@ -223,7 +225,7 @@ async function restoreInPlace(
     );
   }
   let stranded: string | undefined;
-  await change({
+  const plan: Plan = {
     transition: 'restore',
     reason: 'restoring a snapshot',
     async prepare() {
@@ -234,6 +236,8 @@ async function restoreInPlace(
       await hooks.carry(beside);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await beside.transact((tx) => beside.rotate(tx, barrier.keyStatus().term));
+      if (ledger.features().includes(FAILOVER_FEATURE))
+        await beside.transact((tx) => storeFirstUse(deps, tx, FAILOVER_FEATURE));
       if (await hasLeftStrictMode(ledger, staged.ledger)) await keepPresentShares(barrier, beside);
       if (!(await haveSameShares(ledger, staged.ledger))) await noteRestoredShares(env, ledger, beside);
       beside.seal();
@@ -250,7 +254,8 @@ async function restoreInPlace(
       barrier.seal();
       await barrier.unseal(rootKey);
     },
-  });
+  };
+  await dr.witness.whileDisarmed('the primary is restoring a snapshot', () => change(plan));
   log.write('info', 'restored a snapshot', { index: head.index, entries: staged.read.entries });
 }
 
@@ -338,7 +343,7 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
   dr.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {
     entries,
   });
-  await options.seal(staged.adopt);
+  await dr.witness.leaving(() => options.seal(staged.adopt));
   const { barrier, seal } = dr.deps;
   if (hasAutoSeal(seal)) await seal?.checkNow();
   const next = barrier.sealed() ? '; unseal with the keys that it was taken under' : '';

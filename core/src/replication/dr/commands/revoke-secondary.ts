@@ -10,8 +10,10 @@ export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promi
     mustAllow(dr.state.role(), 'revoke-secondary');
     checkSecondaryId(options.id);
     const known = await dr.deps.barrier.read((tx) => findSecondary(tx, options.id));
-    await dr.deps.barrier.transact((tx) => removeSecondary(tx, options.id));
-    dr.roles.primary()?.disconnect(options.id);
+    await dr.witness.whileDisarmed('a secondary is being revoked', async () => {
+      await dr.deps.barrier.transact((tx) => removeSecondary(tx, options.id));
+      dr.roles.primary()?.disconnect(options.id);
+    });
     if (known?.usedBy !== undefined) dr.observer.secondaryRevoked(known.usedBy);
     await dr.guard.recount();
     dr.log.write('info', 'revoked a secondary', { secondary: options.id });

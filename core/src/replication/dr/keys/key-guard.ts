@@ -4,7 +4,7 @@
  *
  * Invariants
  *   R34  A key counts as unconfirmed from before its commit, so whoever has read it finds it here. In synchronous mode
- *        `beforeUse` lets no answer pass that rests on such a key.
+ *        `beforeUse` lets no answer pass that rests on such a key. Nor does it while an automatic failover could lose the key.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -17,6 +17,7 @@ import type { SessionView } from '../primary/session-view.ts';
 import { readRole } from '../role-store.ts';
 import type { PrimaryRow, RoleRow } from '../rows.ts';
 import { holding } from '../safety/quorum.ts';
+import { SAFETY_TEXT } from '../safety/texts.ts';
 import { Waiters } from '../safety/waiters.ts';
 import { type Demand, PATIENCE_MS, Uncovered, type WriteGuard } from '../safety/write-guard.ts';
 import { keyMaterialAt, mayBeKeyMaterial, type StoredKey } from './material.ts';
@@ -130,6 +131,7 @@ export class KeyGuard {
     const { guard, env } = this.#deps;
     const entries = this.#among(written);
     if (entries.length === 0) return undefined;
+    if (!(await this.#surviveFailover(entries))) throw new Uncovered(504, SAFETY_TEXT.beyondLoss);
     const demands = await Promise.all(entries.map(({ note }) => this.#demandsOf(note)));
     const required = await guard.required(demands.flat());
     const lacking = await this.#shownTo(written, await this.#await(entries, required, env.clock.monotonic()));
@@ -143,6 +145,7 @@ export class KeyGuard {
   async beforeUse(read: readonly string[], demand: Demand): Promise<void> {
     const entries = this.#among(read);
     if (entries.length === 0) return;
+    if (!(await this.#surviveFailover(entries))) throw new Uncovered(503, SAFETY_TEXT.keyBeyondLoss);
     const required = await this.#deps.guard.required([demand]);
     const lacking = await this.#await(entries, required, Math.max(...entries.map(({ since }) => since)));
     if (required === 0 || lacking.length === 0) return;
@@ -153,6 +156,7 @@ export class KeyGuard {
   /** Waits as `beforeUse` does. Whether each mount's key material among `keys`, or all of it, may be used then. */
   async mayBeUsed(keys?: readonly string[]): Promise<boolean> {
     for (const entry of keys === undefined ? [...this.#open.values()] : this.#among(keys)) {
+      if (!(await this.#surviveFailover([entry]))) return false;
       const required = await this.#deps.guard.required(await this.#demandsOf(entry.note));
       const lacking = await this.#await([entry], required, entry.since);
       if (required > 0 && lacking.length > 0) return false;
@@ -163,6 +167,7 @@ export class KeyGuard {
   /** Waits as asynchronous mode does. Whether a secondary has every key, or there is none that could be promoted. */
   async areReplicated(): Promise<boolean> {
     if (this.isIdle || !(await this.members()).some(({ isSecondary }) => isSecondary)) return true;
+    if (!(await this.#surviveFailover([...this.#open.values()]))) return false;
     return (await this.#await([...this.#open.values()], 0, this.#deps.env.clock.monotonic())).length === 0;
   }
 
@@ -211,6 +216,7 @@ export class KeyGuard {
         const touched: Touched = { read: [], written: [] };
         const result = await store.transact((tx) => work(new TrackedTx(tx, touched)), beforeEffect);
         if (!this.isIdle) await this.afterWrite(touched.written);
+        if (touched.written.length > 0) await this.#deps.guard.confirmWithinLoss();
         return result;
       },
     };
@@ -239,6 +245,7 @@ export class KeyGuard {
       if (holders.size === 0 && !(await this.#isAlone(row()))) continue;
       const wanted = guard.wanted(await this.#demandsOf(note));
       if (holders.size < wanted) continue;
+      if (index !== undefined && !guard.isWithinLoss(index)) continue;
       if (id === SHARES_ID && holders.size > 0 && (await this.sharesLackedBy()) !== undefined) continue;
       if (entry.writers > 0 || entry.index !== index || this.#open.get(id) !== entry) continue;
       this.#open.delete(id);
@@ -308,6 +315,13 @@ export class KeyGuard {
       if (entry.writers === 0 && entry.index === undefined) this.#open.delete(id);
       this.wake();
     };
+  }
+
+  /** Key material passes the loss gate of automatic failover as if `max_loss` were 0. */
+  #surviveFailover(entries: readonly Unconfirmed[]): Promise<boolean> {
+    const head = this.#deps.barrier.ledger.head().index;
+    const indexes = entries.map(({ writers, index = 0 }) => (writers > 0 ? head : index));
+    return this.#deps.guard.awaitLossGate(Math.max(0, ...indexes));
   }
 
   /** Gives the entries that still lack secondaries. `from` is when the patience began. */

@@ -38,6 +38,8 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
       return absent.length === 0 ? [] : [KEY_TEXT.rekeyWillLack(absent.map(({ name }) => name))];
     },
     async confirm() {
+      // The new shares are handed out either way, with the warning below.
+      await guard.awaitLossGate(dr.deps.barrier.ledger.head().index);
       await keys.awaitShares((await isSynchronous()) ? guard.settings.durabilityTimeoutMs : BRIEF_WAIT_MS);
       const former = (await keys.members()).filter(({ isSecondary }) => !isSecondary).map(({ name }) => name);
       const lacking = (await keys.sharesLackedBy()) ?? former;

@@ -11,13 +11,15 @@ import type { Hello } from '../protocol/handshake.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Peer, PrimaryRow, Succession } from '../rows.ts';
 import type { WriteGuard } from '../safety/write-guard.ts';
+import type { PrimarySide } from '../witness/primary-side.ts';
 
 export type PrimaryDeps = {
   readonly env: Env;
   readonly barrier: BarrierControl;
   readonly network: ReplicationNetwork;
   readonly row: PrimaryRow;
-  readonly guard: Pick<WriteGuard, 'settings' | 'recount' | 'wake'>;
+  readonly guard: Pick<WriteGuard, 'recount' | 'wake'>;
+  readonly ask: PrimarySide['ask'];
   readonly keys: Pick<KeyGuard, 'wake'>;
   readonly keyProofs?: KeyProofs | undefined;
   readonly sealReport: () => SealReport | undefined;

@@ -1,33 +1,37 @@
 /** The write lease on one connection. A grant counts from when it was requested, because it may be in transit for long. */
 import type { Clock } from '../../../base/env.ts';
-import type { Moment } from './session-view.ts';
+import { momentOf } from '../safety/quorum.ts';
+import type { Asked } from '../witness/primary-side.ts';
+import type { LeaseAsked, Moment } from './session-view.ts';
 
 /** One request is made per heartbeat. This covers more time than a silent connection stays open. */
 const REQUESTS_MAX = 20;
 
 export class LeaseRequests {
   readonly #clock: Clock;
-  readonly #recent: (Moment & { readonly sequence: number })[] = [];
-  #granted: Moment | undefined;
+  readonly #recent: (Asked & { readonly sequence: number; readonly sent: Moment })[] = [];
+  #granted: LeaseAsked | undefined;
 
-  constructor(clock: Clock, granted: Moment | undefined) {
+  constructor(clock: Clock, granted: LeaseAsked | undefined) {
     this.#clock = clock;
     this.#granted = granted;
   }
 
   /** When the request that was granted last was made. */
-  get lastGranted(): Moment | undefined {
+  get lastGranted(): LeaseAsked | undefined {
     return this.#granted;
   }
 
   /** The pong with this sequence number requests the lease. */
-  requested(sequence: number): void {
-    this.#recent.push({ sequence, time: this.#clock.now(), monotonic: this.#clock.monotonic() });
+  requested(sequence: number, asked: Asked): void {
+    this.#recent.push({ ...asked, sequence, sent: momentOf(this.#clock) });
     if (this.#recent.length > REQUESTS_MAX) this.#recent.shift();
   }
 
   /** A grant for an unknown request is ignored. */
   granted(sequence: number): void {
-    this.#granted = this.#recent.find((request) => request.sequence === sequence) ?? this.#granted;
+    const request = this.#recent.find((each) => each.sequence === sequence);
+    if (request?.leaseMs !== undefined) this.#granted = { ...request.sent, ttlMs: request.leaseMs };
+    request?.answered?.();
   }
 }

@@ -22,14 +22,18 @@ import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
 import type { Transition } from '../role.ts';
-import type { PrimaryRow } from '../rows.ts';
+import type { Peer, PrimaryRow } from '../rows.ts';
 import { publishOutOfService } from '../safety/stop-reads.ts';
 import { TEXT } from '../texts.ts';
+import type { PrimarySide } from '../witness/primary-side.ts';
 import { DrServer } from './server.ts';
 import type { SessionView } from './session-view.ts';
 
 /** Why a role starts. `takeover`: another node of this cluster was active until a moment ago. */
 export type StartCause = 'unseal' | 'takeover' | 'restart' | Transition;
+
+/** As the reporter of a newer epoch. */
+const THE_WITNESS: Peer = { clusterId: 'witness', apiAddress: '', clusterAddresses: [] };
 
 export class DrPrimaryRole {
   readonly kind = 'primary';
@@ -41,6 +45,7 @@ export class DrPrimaryRole {
   readonly #fencer: ClusterFencer;
   readonly #formerPeers: FormerPeers;
   readonly #check: StartupCheck;
+  readonly #witness: PrimarySide;
   readonly #server: DrServer;
 
   constructor(parts: DrParts, row: PrimaryRow, cause: StartCause, fenced: () => void) {
@@ -54,6 +59,9 @@ export class DrPrimaryRole {
     );
     this.#fencer = new ClusterFencer(parts, { ended: () => this.#check.endRound(), fenced });
     this.#formerPeers = new FormerPeers(parts, row, this.#fencer, this.#scope);
+    this.#witness = parts.witness.asPrimary(this.#scope, (epoch) =>
+      this.#fencer.fence({ kind: 'epoch', epoch }, THE_WITNESS),
+    );
     this.#server = this.#createServer();
   }
 
@@ -70,6 +78,9 @@ export class DrPrimaryRole {
     await keys.begin();
     await guard.recount();
     await this.#fencer.applyToLedger();
+    this.#witness.start();
+    // The first health check should find the first renewal.
+    if (guard.isRegaining()) this.#hold(guard.until(() => !guard.isRegaining(), HEARTBEAT_MS));
     this.#formerPeers.start();
     this.#server.start();
   }
@@ -191,6 +202,7 @@ export class DrPrimaryRole {
       network,
       row: this.#row,
       guard,
+      ask: (to) => this.#witness.ask(to),
       keys,
       keyProofs,
       sealReport: () => sealReportOf(deps.seal),

@@ -105,7 +105,7 @@ export class DrServer {
       ledger: barrier.ledger,
       session,
       hello: admitted.hello,
-      leaseMs: guard.settings.writeLease?.ttlMs,
+      ask: this.#deps.ask,
       // A grant of the write lease outlives its connection.
       leaseAsked: this.sessions.view(id)?.leaseAsked,
       keyProofs,

@@ -2,6 +2,7 @@
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { Abilities } from '../../link/program.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
+import type { FailoverReport } from '../witness/messages.ts';
 
 /**
  *   compare   it is syncing, or has not requested records yet
@@ -12,6 +13,9 @@ export type Phase = 'compare' | 'backfill' | 'stream';
 
 /** By both clocks of the primary. */
 export type Moment = { readonly time: number; readonly monotonic: number };
+
+/** When a write lease was requested, and its length. */
+export type LeaseAsked = Moment & { readonly ttlMs: number };
 
 /** What the secondary reported in its last ping, or in its hello before the first. */
 export type Heartbeat = {
@@ -26,6 +30,7 @@ export type Heartbeat = {
   readonly seal?: SealReport | undefined;
   readonly nodesLack?: readonly string[] | undefined;
   readonly unverified?: boolean | undefined;
+  readonly failover?: FailoverReport | undefined;
   /** Its head; undefined before the first ping and while it syncs. */
   readonly held: Head | undefined;
   /** Unix time in ms of the last ping whose Merkle root matched the primary's. */
@@ -50,5 +55,5 @@ export type SessionView = Heartbeat & {
   readonly pinned: number | undefined;
   readonly bytesSent: number;
   /** When the primary requested the write lease that this secondary granted last. */
-  readonly leaseAsked?: Moment | undefined;
+  readonly leaseAsked?: LeaseAsked | undefined;
 };

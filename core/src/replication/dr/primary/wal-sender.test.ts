@@ -47,7 +47,7 @@ async function keepsLog(first: Frame): Promise<void> {
   const sender = new WalSender({
     env: a.env,
     ledger: a.ledger,
-    leaseMs: undefined,
+    ask: () => ({ leaseMs: undefined }),
     leaseAsked: undefined,
     isStrict: () => false,
     sealReport: () => undefined,

@@ -35,8 +35,9 @@ import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow, Records } from '../protocol/stream.ts';
 import { TEXT } from '../texts.ts';
+import type { Asked } from '../witness/primary-side.ts';
 import { LeaseRequests } from './lease-requests.ts';
-import type { Heartbeat, Moment, SessionView } from './session-view.ts';
+import type { Heartbeat, LeaseAsked, SessionView } from './session-view.ts';
 
 /** Vault's metric for the RPC that each request corresponds to. */
 const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
@@ -57,10 +58,10 @@ export type WalSenderDeps = {
   readonly ledger: Ledger;
   readonly session: Session<Frame>;
   readonly hello: Hello;
-  /** Length of the write lease to request; undefined when none is configured. */
-  readonly leaseMs: number | undefined;
+  /** What the next pong to this secondary requests. */
+  readonly ask: (to: SessionView) => Asked;
   /** The last grant of this secondary's previous session. */
-  readonly leaseAsked: Moment | undefined;
+  readonly leaseAsked: LeaseAsked | undefined;
   readonly keyProofs?: KeyProofs | undefined;
   readonly isStrict: () => boolean;
   readonly sealReport: () => SealReport | undefined;
@@ -264,7 +265,7 @@ export class WalSender implements Sender<SessionView> {
   }
 
   #onPing(ping: Ping): Promise<void> {
-    const { env, ledger, leaseMs, keyProofs, sealReport, self, successorsAt } = this.#deps;
+    const { env, ledger, ask, keyProofs, sealReport, self, successorsAt } = this.#deps;
     const { sequence, apiAddress, clusterAddresses, clockSkewMs, roundTripMs, canaryAgeMs, strandedRecords } =
       ping;
     const now = env.clock.now();
@@ -278,12 +279,14 @@ export class WalSender implements Sender<SessionView> {
       seal: ping.seal,
       nodesLack: ping.nodesLack,
       unverified: ping.unverified,
+      failover: ping.failover,
       lastHeartbeat: now,
       held,
       provedEqual,
     };
     env.metrics.gauge('vault.replication.rpc.server.last_heartbeat', Math.floor(now / 1000));
-    if (leaseMs !== undefined) this.#lease.requested(sequence);
+    const asked = ask(this.view());
+    this.#lease.requested(sequence, asked);
     const successor = this.#deps.successor();
     return this.#send({
       kind: 'pong',
@@ -293,7 +296,8 @@ export class WalSender implements Sender<SessionView> {
       ...self(),
       successorsAt: successorsAt(),
       ...(successor !== undefined && { successor }),
-      ...(leaseMs !== undefined && { leaseMs }),
+      leaseMs: asked.leaseMs,
+      failover: asked.failover,
       keyProof: keyProofs?.latest(),
       seal: sealReport(),
       verified: this.#verification.answer(ping.verifyRequest),

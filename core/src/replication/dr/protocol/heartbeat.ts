@@ -12,6 +12,7 @@ import {
   list,
   number,
   type Of,
+  optional,
   signed,
   struct,
   text,
@@ -20,6 +21,7 @@ import {
 import { HEAD, NAMES } from '../../link/frames/ledger-fields.ts';
 import { VERIFIED } from '../../sync/verification.ts';
 import { WRITE_LEASE_MS_MAX } from '../safety/settings.ts';
+import { FAILOVER_REPORT, FAILOVER_TERMS } from '../witness/messages.ts';
 import { ADDRESSES, SUCCESSOR } from './handshake.ts';
 import { SEAL_REPORT } from './seal-report.ts';
 
@@ -48,6 +50,7 @@ const PING = frame(11, 'ping', {
   /** Its data came by a file copy, and is not yet verified. */
   unverified: appended(flag, false),
   verifyRequest: appended(number, 0),
+  failover: appended(optional(FAILOVER_REPORT), undefined),
 });
 export type Ping = Of<typeof PING>;
 
@@ -65,6 +68,7 @@ const PONG = frame(12, 'pong', {
   keyProof: appended(struct({ nonce: text, time: number }), { nonce: '', time: 0 }, ({ nonce }) => !nonce),
   seal: appended(SEAL_REPORT, undefined),
   verified: appended(VERIFIED, undefined),
+  failover: appended(optional(FAILOVER_TERMS), undefined),
 });
 export type Pong = Of<typeof PONG>;
 

@@ -4,9 +4,7 @@
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import type { RoleStore } from '../role-store.ts';
-
-/** The two sides compare no times, only lengths. This clock may run so much faster than the primary's. */
-const CLOCK_RATE_MAX = 1.02;
+import { CLOCK_RATE_MAX } from './settings.ts';
 
 export class LeaseGrantor {
   readonly #env: Env;

@@ -36,6 +36,8 @@ export const SAFETY_DEFAULTS: SafetySettings = {
 };
 
 export const WRITE_LEASE_DEFAULTS: WriteLeaseSettings = { secondaries: 1, ttlMs: 10_000 };
+/** The two sides compare no times, only lengths. A secondary's clock may run so much faster than the primary's. */
+export const CLOCK_RATE_MAX = 1.02;
 /** Two heartbeats: a shorter lease would lapse between its renewals. */
 export const WRITE_LEASE_MS_MIN = 2000;
 /** A promotion waits this long at worst. */

@@ -3,7 +3,7 @@ import type { RoleStore } from '../role-store.ts';
 import type { WriteGuard } from './write-guard.ts';
 
 export function stopsReads(guard: WriteGuard): boolean {
-  return guard.settings.writeLease?.stopsReads === true && !guard.mayWrite();
+  return guard.guardsReads && !guard.mayWrite();
 }
 
 /** How long `stop_reads` certainly lets this primary serve, ms. */
@@ -11,7 +11,7 @@ export function servesForMs(guard: WriteGuard): number {
   const lease = guard.lease();
   if (!lease?.stopsReads || lease.state === 'unneeded' || lease.state === 'suspended')
     return Number.POSITIVE_INFINITY;
-  return lease.grants[lease.required - 1]?.remainingMs ?? 0;
+  return lease.remainingMs;
 }
 
 /** On the active node of an HA cluster: stores it for the standby nodes. */

@@ -7,6 +7,10 @@ const IN_DOUBT = 'This cluster has stored the write, and a failover may lose it'
 export const SAFETY_TEXT = {
   leaseLapsed: (granted: number, required: number) =>
     `the write lease of this primary has lapsed: ${granted} of ${required} required secondaries renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,
+  witnessedLeaseLapsed: `the write lease of this primary has lapsed: neither the secondaries nor the witness renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,
+  beyondLoss: `neither the designated secondary nor the witness confirmed the write. ${IN_DOUBT}`,
+  keyBeyondLoss:
+    'this request needs new key material that an automatic failover may lose: neither the designated secondary nor the witness has confirmed it',
   leaseLapsedMeanwhile: `the write lease of this primary lapsed during the request. ${IN_DOUBT}`,
   interrupted:
     'this primary lost its secondaries during the request. It has stored what it meant to do, and may have done it: send the request again',

@@ -5,6 +5,7 @@
  *   R15  `confirm` says `remote:k` only when k secondaries have the head on their disks. It says less only during a
  *        suspension, and then says so.
  *   R33  `confirm` looks at the write lease after the commit. So an acknowledged record is older than the end of the lease.
+ *   -    With automatic failover the lease is never unneeded, and `confirm` also waits at the loss gate.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -17,8 +18,10 @@ import type { SessionView } from '../primary/session-view.ts';
 import type { RoleStore } from '../role-store.ts';
 import type { Suspension } from '../rows.ts';
 import { TEXT } from '../texts.ts';
+import type { FailoverSettings } from '../witness/settings.ts';
+import type { LeaseWitness } from './lease-witness.ts';
 import { following, grants, holding, type LeaseGrant } from './quorum.ts';
-import type { SafetySettings, WriteLeaseSettings } from './settings.ts';
+import { DURABILITY_TIMEOUT_MS_MAX, type SafetySettings, type WriteLeaseSettings } from './settings.ts';
 import { SAFETY_TEXT } from './texts.ts';
 import { Waiters } from './waiters.ts';
 
@@ -38,6 +41,8 @@ export type WriteLease = WriteLeaseSettings & {
   /** It needs every one of those, so the promotion of any of them ends it. */
   readonly exclusive: boolean;
   readonly grants: readonly LeaseGrant[];
+  /** By the grants, or by a renewal at the witness. */
+  readonly remainingMs: number;
 };
 
 export type WriteGuardDeps = {
@@ -48,17 +53,20 @@ export type WriteGuardDeps = {
   /** Reports a change in the log and in the history. */
   readonly report: (kind: string, level: 'info' | 'warn' | 'error', text: string) => void;
   readonly sessions: () => readonly SessionView[];
+  /** This node has a `witness` block. */
+  readonly hasWitness?: boolean;
+  /** Undefined unless the role of a primary is running. */
+  readonly witness?: () => LeaseWitness | undefined;
 };
 
 export class WriteGuard {
   readonly settings: SafetySettings;
-  /** The configuration asks something of every write. Otherwise only a mount can. */
-  readonly guardsAll: boolean;
   readonly #deps: WriteGuardDeps;
   readonly #waiters: Waiters;
   /** Monotonic time at which a write first met the present shortage, by the durability that it wanted. */
   readonly #shortSince = new Map<number, number>();
-  #promotable = Number.POSITIVE_INFINITY;
+  /** Cluster IDs; undefined before the first count. */
+  #promotable: readonly string[] | undefined;
   /** A suspension ahead of a maintenance lasts until the secondaries have gone and come back. */
   #awaitsOutage = false;
   #blocked = false;
@@ -70,7 +78,17 @@ export class WriteGuard {
     this.#deps = deps;
     this.#waiters = new Waiters(deps.env.timers);
     this.settings = deps.settings;
-    this.guardsAll = deps.settings.durability > 0 || deps.settings.writeLease !== undefined;
+  }
+
+  /** The configuration or automatic failover asks something of every write. Otherwise only a mount can. */
+  get guardsAll(): boolean {
+    const { durability, writeLease } = this.settings;
+    return durability > 0 || writeLease !== undefined || this.#failover() !== undefined;
+  }
+
+  /** `stop_reads`: reads need the write lease too. */
+  get guardsReads(): boolean {
+    return this.settings.writeLease?.stopsReads === true || this.#failover()?.stopReads === true;
   }
 
   /** The most that the configuration or a mount asks for. */
@@ -98,6 +116,7 @@ export class WriteGuard {
     if (this.#shortage(demands) !== undefined) {
       const since = this.#shortSince.get(wanted) ?? clock.monotonic();
       this.#shortSince.set(wanted, since);
+      if (this.isRegaining()) await this.#untilWitnessed(() => this.mayWrite());
       const patienceMs = this.#isPrimary() ? since + PATIENCE_MS - clock.monotonic() : 0;
       await this.#waiters.until(() => this.#shortage(demands) === undefined, patienceMs);
       const shortage = this.#shortage(demands);
@@ -112,11 +131,63 @@ export class WriteGuard {
   /** After a commit: how durable everything up to the head is, for the response header. Uncovered 504 otherwise. */
   async confirm(demands: readonly Demand[]): Promise<string | undefined> {
     if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;
+    if (this.#failover() !== undefined) {
+      await this.confirmWithinLoss();
+      if (!(await this.#untilWitnessed(() => this.mayWrite())))
+        throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
+    }
     if (!this.mayWrite()) throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
     const wanted = this.wanted(demands);
     const required = await this.required(demands);
     if (required === wanted) return this.#await(wanted);
     return `${await this.#await(required)}; wanted=${durabilityText(wanted)}`;
+  }
+
+  /** After a commit, under automatic failover. Uncovered 504 if a failover could lose more than `max_loss`. */
+  async confirmWithinLoss(): Promise<void> {
+    const { index } = this.#deps.barrier.ledger.head();
+    if (!(await this.awaitLossGate(index, this.#failover()?.maxLossMs)))
+      throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
+  }
+
+  /** Whether no automatic failover can lose more than `lossMsMax` of the WAL up to `index`. */
+  isWithinLoss(index: number, lossMsMax = 0): boolean {
+    if (this.#failover() === undefined || this.suspension()?.reason === 'operator') return true;
+    return this.#deps.witness?.()?.isWithinLoss(index, lossMsMax) === true;
+  }
+
+  /** Waits until the designated secondary has caught up that far, or this primary is free. False if neither comes about. */
+  async awaitLossGate(index: number, lossMsMax = 0): Promise<boolean> {
+    if (this.isWithinLoss(index, lossMsMax)) return true;
+    this.#deps.witness?.()?.noteAwaited(index);
+    return this.#untilWitnessed(() => this.isWithinLoss(index, lossMsMax));
+  }
+
+  /** The lease has only just lapsed, and the witness or the secondaries may yet renew it. */
+  isRegaining(): boolean {
+    return this.#failover() !== undefined && !this.mayWrite() && this.#isWorthWaiting();
+  }
+
+  async #untilWitnessed(holds: () => boolean): Promise<boolean> {
+    // The arming that follows a renewal may close the loss gate again before this continues.
+    let hasHeld = false;
+    const isOver = () => {
+      hasHeld ||= this.#deps.store.role() === 'primary' && holds();
+      return hasHeld || !this.#isWorthWaiting();
+    };
+    await this.#waiters.until(isOver, DURABILITY_TIMEOUT_MS_MAX);
+    return hasHeld;
+  }
+
+  /** A primary without a running role is restarting it. */
+  #isWorthWaiting(): boolean {
+    return this.#deps.store.role() === 'primary' && this.#deps.witness?.()?.isWorthWaiting() !== false;
+  }
+
+  /** Defined on a primary whose automatic failover is on. */
+  #failover(): FailoverSettings | undefined {
+    const row = this.#deps.store.row();
+    return row.mode === 'primary' && row.autoFailover?.mode === 'on' ? row.autoFailover : undefined;
   }
 
   /** Resolves when the secondaries hold a WAL entry as `demands` ask, or when its writer has stopped waiting for that. */
@@ -153,13 +224,49 @@ export class WriteGuard {
   }
 
   lease(): WriteLease | undefined {
+    const failover = this.#failover();
+    if (failover !== undefined) return this.#witnessedLease(failover);
     const { writeLease } = this.settings;
     if (writeLease === undefined || !this.#isPrimary()) return undefined;
-    const required = Math.min(writeLease.secondaries, this.#promotable);
+    const promotable = this.#promotable?.length ?? Number.POSITIVE_INFINITY;
+    const required = Math.min(writeLease.secondaries, promotable);
     const running = grants(this.#deps.sessions(), this.#deps.env.clock, writeLease.ttlMs);
     const byGrants = required === 0 ? 'unneeded' : running.length >= required ? 'held' : 'lapsed';
     const state = this.suspension()?.reason === 'operator' ? 'suspended' : byGrants;
-    return { ...writeLease, state, required, exclusive: required === this.#promotable, grants: running };
+    const remainingMs = running[required - 1]?.remainingMs ?? 0;
+    return {
+      ...writeLease,
+      state,
+      required,
+      exclusive: required === promotable,
+      grants: running,
+      remainingMs,
+    };
+  }
+
+  /** Held by the grants of every cluster that could be promoted, or by a renewal. */
+  #witnessedLease({ ttlMs, secondaryClusterId }: FailoverSettings): WriteLease {
+    const witness = this.#deps.witness?.();
+    const grantors = witness?.grantors() ?? [secondaryClusterId];
+    const running = grants(this.#deps.sessions(), this.#deps.env.clock, ttlMs);
+    const grantMs = (id: string) => running.find(({ clusterId }) => clusterId === id)?.remainingMs ?? 0;
+    const remainingMs = witness ? Math.max(Math.min(...grantors.map(grantMs)), witness.renewalMs()) : 0;
+    const unsuspended = remainingMs > 0 ? 'held' : 'lapsed';
+    return {
+      state: this.suspension()?.reason === 'operator' ? 'suspended' : unsuspended,
+      secondaries: grantors.length,
+      required: grantors.length,
+      exclusive: true,
+      ttlMs,
+      stopsReads: this.guardsReads,
+      grants: running,
+      remainingMs,
+    };
+  }
+
+  /** Cluster IDs of the secondaries that have finished their first copy. */
+  promotable(): readonly string[] {
+    return this.#promotable ?? [];
   }
 
   following(): readonly SessionView[] {
@@ -220,14 +327,14 @@ export class WriteGuard {
     if (this.#shortage(await this.strictest()) === undefined) return undefined;
     return this.mayWrite()
       ? 'Too few secondaries follow: this cluster refuses synchronous writes.'
-      : `The write lease has lapsed: this primary refuses ${this.settings.writeLease?.stopsReads ? 'reads and writes' : 'writes'}.`;
+      : `The write lease has lapsed: this primary refuses ${this.guardsReads ? 'reads and writes' : 'writes'}.`;
   }
 
   /** Counts the secondaries that have finished their first copy, after one has come or gone. */
   async recount(): Promise<void> {
-    if (this.settings.writeLease === undefined) return;
+    if (this.settings.writeLease === undefined && !this.#deps.hasWitness && !this.#failover()) return;
     const known = await this.#deps.barrier.read(listSecondaries);
-    this.#promotable = new Set(known.filter(({ proves }) => proves).map(({ usedBy }) => usedBy)).size;
+    this.#promotable = [...new Set(known.filter(({ proves }) => proves).map(({ usedBy = '' }) => usedBy))];
     this.wake();
   }
 
@@ -287,6 +394,7 @@ export class WriteGuard {
   #shortage(demands: readonly Demand[]): string | undefined {
     const wanted = this.#binding(demands);
     const lease = this.lease();
+    if (lease?.state === 'lapsed' && this.#failover()) return SAFETY_TEXT.witnessedLeaseLapsed;
     if (lease?.state === 'lapsed') return SAFETY_TEXT.leaseLapsed(lease.grants.length, lease.required);
     if (wanted === 0) return undefined;
     if (!this.#isPrimary()) return SAFETY_TEXT.notReplicated(wanted);
@@ -296,7 +404,8 @@ export class WriteGuard {
 
   async #isCovered(): Promise<boolean> {
     const wanted = await this.mostWanted();
-    const { required = 0, grants: running = [] } = this.lease() ?? {};
+    const { required = 0, grants: running = [], remainingMs = 0 } = this.lease() ?? {};
+    if (this.#failover()) return this.#caughtUp() >= wanted && remainingMs > 0;
     return this.#caughtUp() >= Math.max(wanted, required) && running.length >= required;
   }
 

@@ -11,6 +11,7 @@ import type { SaidSuccessor } from '../protocol/handshake.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Link } from '../rows.ts';
 import type { LeaseGrantor } from '../safety/lease-grantor.ts';
+import type { SecondarySide } from '../witness/secondary-side.ts';
 import type { Divergences } from './divergences.ts';
 import type { KeyringReloader } from './keyring-reloader.ts';
 import type { StoredLink } from './stored-link.ts';
@@ -25,6 +26,7 @@ export type FollowerDeps = {
   readonly tracker: SecondaryTracker;
   readonly syncBytesPerSecond: number;
   readonly grantor: Pick<LeaseGrantor, 'grant' | 'release'>;
+  readonly witness: Pick<SecondarySide, 'heard' | 'report' | 'forget'>;
   readonly keyProofs?: KeyProofs | undefined;
   readonly sealReport: () => SealReport | undefined;
   /** Features that a standby node of this cluster does not support. */

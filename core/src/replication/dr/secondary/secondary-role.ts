@@ -22,6 +22,7 @@ import type { SaidSuccessor } from '../protocol/handshake.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
 import { CONTACT_KEY, type Contact, type Link, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
+import type { SecondarySide } from '../witness/secondary-side.ts';
 import { DrFollower } from './follower.ts';
 import { SecondaryTracker } from './tracker.ts';
 import { isSaveDue, type SecondaryView } from './view.ts';
@@ -34,6 +35,7 @@ export class DrSecondaryRole {
   readonly #parts: DrParts;
   readonly #scope: Scope;
   readonly #tracker: SecondaryTracker;
+  readonly #witness: SecondarySide;
   /** Undefined without a primary. */
   readonly #follower: DrFollower | undefined;
   #saved: Contact | undefined;
@@ -43,6 +45,7 @@ export class DrSecondaryRole {
     this.#parts = parts;
     this.#scope = createScope(parts.state.signal());
     this.#tracker = new SecondaryTracker(parts.deps.env.clock, known);
+    this.#witness = parts.witness.asSecondary(this.#scope);
     this.#follower = row.link && this.#createFollower(row.setId, row.link);
   }
 
@@ -53,6 +56,7 @@ export class DrSecondaryRole {
     // Monitors poll the status, which reads and decrypts some twenty entries each time.
     deps.barrier.setCaching(true);
     await keys.begin();
+    this.#witness.start();
     if (this.#follower === undefined) return;
     this.#follower.start();
     this.#scope.run(
@@ -145,6 +149,7 @@ export class DrSecondaryRole {
       nodesLack: () =>
         FEATURES.filter((name) => deps.otherNodes?.().some(({ features }) => !features?.includes(name))),
       grantor,
+      witness: this.#witness,
       link,
       identity: self.identity(setId),
       tracker: this.#tracker,

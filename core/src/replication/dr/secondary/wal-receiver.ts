@@ -119,6 +119,7 @@ export class WalReceiver implements Receiver, FrameHandler {
       nodesLack: nodesLack(),
       unverified: this.#context.isUnverified(),
       verifyRequest: this.#quarantine.verifyRequest,
+      failover: this.#context.witness.report(),
     };
   }
 
@@ -146,7 +147,7 @@ export class WalReceiver implements Receiver, FrameHandler {
   }
 
   async onPong(pong: Pong, roundTripMs: number): Promise<boolean> {
-    const { env, tracker, keyProofs, succeeded, link, grantor } = this.#context;
+    const { env, tracker, keyProofs, succeeded, link, grantor, witness } = this.#context;
     tracker.measured(roundTripMs, pong.time);
     this.#announced.add(pong.head.index, {
       primaryTime: pong.time,
@@ -161,14 +162,16 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (pong.successor !== undefined) succeeded(pong.successor);
     await link.update(this.#dialled.welcome, pong);
     if (this.#primaryDemoted) return false;
+    if (!(await witness.heard(pong.failover))) return false;
     await grantor.grant(pong.leaseMs);
-    return pong.leaseMs !== undefined;
+    return pong.leaseMs !== undefined || pong.failover?.isAsking === true;
   }
 
   async onSealed(head: Head): Promise<void> {
-    const { log, saveContact, grantor } = this.#context;
+    const { log, saveContact, grantor, witness } = this.#context;
     await this.#ledger.inbox?.drain();
     this.#checkRoot(head);
+    witness.forget('the primary was demoted');
     this.#primaryDemoted = true;
     this.#noteContact(head);
     await saveContact();

@@ -26,7 +26,7 @@ function leaseStatus(lease: WriteLease): WriteLeaseStatus {
     state: lease.state,
     require_secondaries: lease.secondaries,
     ttl_ms: lease.ttlMs,
-    remaining_ms: Math.floor(lease.grants[lease.required - 1]?.remainingMs ?? 0),
+    remaining_ms: Math.floor(lease.remainingMs),
     granted_by: lease.grants.map(({ id }) => id).sort(),
     exclusive: lease.exclusive,
     ...(lease.stopsReads && { stop_reads: true }),

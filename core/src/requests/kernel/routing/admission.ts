@@ -18,7 +18,7 @@ export const NO_SUCCESSOR =
 export const OUT_OF_SERVICE =
   'the write lease of this primary has lapsed, and "stop_reads" is set: it serves no requests. Check whether a secondary was promoted. Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
 
-/** How long a new primary waits for its first write lease. */
+/** How long a request waits for a new primary's first write lease, or for a renewal at the witness. */
 const FIRST_GRANT_MS_MAX = 3000;
 const POLL_MS = 25;
 
@@ -78,7 +78,9 @@ export async function admitUnderLease(
 ): Promise<void> {
   const { clock, timers } = core.env;
   const isNew = () => Math.abs(clock.now() - (core.activeSince() ?? 0)) < FIRST_GRANT_MS_MAX;
-  while (core.replication.isOutOfService() && isNew()) await timers.sleep(POLL_MS);
+  const until = clock.monotonic() + FIRST_GRANT_MS_MAX;
+  const isRegaining = () => clock.monotonic() < until && core.replication.guard.isRegaining();
+  while (core.replication.isOutOfService() && (isNew() || isRegaining())) await timers.sleep(POLL_MS);
   admit(core, request, { ...facts, leaseLapsed: core.replication.isOutOfService() });
 }
 

@@ -141,6 +141,7 @@ export async function systemNode(
       reportedMode: () => 'disabled',
       roles: { isFenced: () => false },
     } as Core['replication']['performance'],
+    witness: { sealing: (work) => work() } as Core['replication']['witness'],
     isOutOfService: () => false,
     fenced: () => role === 'fenced',
     fencedText: () => fencedText(undefined),

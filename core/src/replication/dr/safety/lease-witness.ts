@@ -1,0 +1,13 @@
+/** What the write guard asks of automatic failover (`dr/witness/`) while its mode is `on`. */
+export interface LeaseWitness {
+  /** What is left of the last renewal, ms. */
+  renewalMs(): number;
+  /** Without a renewal the lease needs a grant from each of these cluster IDs. Never empty. */
+  grantors(): readonly string[];
+  /** The loss gate: whether the WAL up to `index` may be acknowledged, if a failover may lose `lossMsMax` of it. */
+  isWithinLoss(index: number, lossMsMax: number): boolean;
+  /** A request waits at the loss gate, so the pair should disarm sooner. */
+  noteAwaited(index: number): void;
+  /** False once the lease has lapsed for so long that requests should fail rather than wait. */
+  isWorthWaiting(): boolean;
+}

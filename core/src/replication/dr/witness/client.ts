@@ -1,0 +1,125 @@
+/** Reads and writes the record of this replication set, each call within a deadline, and remembers how the last call went. */
+import type { Bytes } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import { orAborted, withDeadline } from '../../../base/scope.ts';
+import { reasonOf } from '../../skeleton/words.ts';
+import type { WitnessParts } from './parts.ts';
+import { decodeRecord, encodeRecord, type WitnessRecord } from './record.ts';
+import type { WitnessStore } from './store.ts';
+import { REASON } from './texts.ts';
+import type { WitnessView } from './view.ts';
+
+/** A new TLS connection to another continent, and a write there. */
+const CALL_MS_MAX = 3000;
+
+export type Found = {
+  readonly kind: 'ok';
+  readonly record: WitnessRecord;
+  readonly version: string;
+  /** Names this one write. A version alone could come up again in a witness that was rebuilt. */
+  readonly stamp: string;
+};
+
+type Failed = {
+  readonly kind: 'unreachable' | 'missing' | 'invalid';
+  readonly error: string;
+  readonly version?: string;
+};
+
+export type Reading = Found | Failed;
+
+/** Its calls reject only when their signal is aborted. */
+export class WitnessClient {
+  readonly #parts: WitnessParts;
+  #last: Reading | undefined;
+  #lastContact: number | undefined;
+
+  constructor(parts: WitnessParts) {
+    this.#parts = parts;
+  }
+
+  async read(signal: Signal, msMax = CALL_MS_MAX): Promise<Reading> {
+    const setId = this.#setId();
+    const reading = await this.#call(signal, msMax, async (store, deadline): Promise<Reading> => {
+      const stored = await store.read(setId, deadline);
+      if (stored === undefined) return { kind: 'missing', error: REASON.missing };
+      const { value, version } = stored;
+      const record = decodeRecord(value, setId, this.#mac);
+      return record ? found(record, version) : { kind: 'invalid', error: REASON.invalid, version };
+    });
+    this.#note(reading);
+    return reading;
+  }
+
+  /** Writes over the version of `from`. After `unreachable` the write may still land, but its late response is ignored (rule 3). */
+  async swap(
+    from: Reading,
+    next: Omit<WitnessRecord, 'setId' | 'nonce'>,
+    signal: Signal,
+  ): Promise<Reading | { readonly kind: 'conflict'; readonly error: string }> {
+    const record = { ...next, setId: this.#setId(), nonce: uuid(this.#parts.deps.env.entropy) };
+    const written = await this.#call(signal, CALL_MS_MAX, async (store, deadline) => {
+      const version = await store.swap(record.setId, from.version, encodeRecord(record, this.#mac), deadline);
+      return version === undefined ? undefined : found(record, version);
+    });
+    if (written?.kind === 'ok') this.#note(written);
+    return written ?? { kind: 'conflict', error: REASON.conflict };
+  }
+
+  view(): WitnessView | undefined {
+    const store = this.#parts.deps.witness;
+    if (store === undefined) return undefined;
+    const last = this.#last;
+    const record = last?.kind === 'ok' ? last.record : undefined;
+    return {
+      type: store.type,
+      location: store.location,
+      state: last?.kind ?? 'unknown',
+      error: last?.kind === 'ok' ? undefined : last?.error,
+      lastContact: this.#lastContact,
+      holder: record?.holder,
+      claim: record?.claims.at(-1)?.clusterId,
+      epoch: record?.epoch.counter,
+    };
+  }
+
+  readonly #mac = (message: Bytes): Bytes => this.#parts.deps.barrier.lineageMac(message);
+
+  #setId(): string {
+    const row = this.#parts.store.row();
+    return row.mode === 'disabled' ? 'none' : row.setId;
+  }
+
+  async #call<T>(
+    signal: Signal,
+    msMax: number,
+    work: (store: WitnessStore, deadline: Signal) => Promise<T>,
+  ): Promise<T | Failed> {
+    const { witness, env } = this.#parts.deps;
+    if (signal.aborted) throw signal.reason;
+    if (witness === undefined) return { kind: 'unreachable', error: REASON.noWitness };
+    try {
+      return await withDeadline(env.timers, msMax, 'timed out', (deadline) =>
+        orAborted(work(witness, deadline), signal),
+      );
+    } catch (error) {
+      if (signal.aborted) throw signal.reason;
+      return { kind: 'unreachable', error: REASON.unreachable(reasonOf(error)) };
+    }
+  }
+
+  #note(reading: Reading): void {
+    const { deps, report, settings } = this.#parts;
+    const before = this.#last?.kind ?? 'ok';
+    this.#last = reading;
+    if (reading.kind !== 'unreachable') this.#lastContact = deps.env.clock.now();
+    if (reading.kind === before || settings().mode === 'off') return;
+    if (reading.kind === 'ok') report('witness-up', 'info', 'The witness is available again.');
+    else report('witness-down', 'warn', `The witness is unavailable: ${reading.error}.`);
+  }
+}
+
+function found(record: WitnessRecord, version: string): Found {
+  return { kind: 'ok', record, version, stamp: `${version} ${record.nonce}` };
+}

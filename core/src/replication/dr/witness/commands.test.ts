@@ -1,0 +1,135 @@
+/** What an operator's commands do to an armed pair. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DR } from '../../../testing/sites.ts';
+import { MemoryWitness } from './testing/memory-witness.ts';
+import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from './testing/witnessed-pair.ts';
+import { REASON } from './texts.ts';
+
+test('settings that cannot be safe are refused with the cause', async () => {
+  const { sites, a, b, witness, configure, cut, restart } = await witnessedPair({ mode: 'off' });
+  await assert.rejects(configure({ mode: 'on', delayMs: TTL_MS }), /"delay" must be at least 4.08s/);
+  await assert.rejects(configure({ mode: 'on', secondary: 'z' }), /unknown secondary/);
+  await assert.rejects(configure({ mode: 'on' }, b), /primary/);
+  witness.a.link = 'down';
+  await assert.rejects(configure({ mode: 'on' }), /unreachable/);
+  witness.a.link = 'up';
+  for (const [other, cause] of [
+    [undefined, /no "witness" block/],
+    [new MemoryWitness(), /the same witness/],
+  ] as const) {
+    sites.witness = () => other;
+    await restart(b);
+    await assert.rejects(configure({ mode: 'on' }), cause);
+  }
+  cut();
+  await assert.rejects(configure({ mode: 'on' }), /"b" is not connected/);
+  assert.deepEqual([viewOf(a).settings.mode, a.vault.core.barrier.ledger.features()], ['off', []]);
+});
+
+for (const change of [{ mode: 'off' }, { paused: true }, { ttlMs: 20_000, delayMs: 30_000 }] as const) {
+  test(`${JSON.stringify(change)} voids the permit of a secondary that is away`, async () => {
+    const { b, configure, cut, isolate, pass } = await witnessedPair();
+    cut();
+    await configure(change);
+    isolate();
+    await pass(DELAY_MS + 1000);
+    assert.equal(viewOf(b).reason, REASON.voided);
+  });
+}
+
+test("without the witness the secondary's answer lets an operator pause", async () => {
+  const { b, witness, configure } = await witnessedPair();
+  witness.a.link = 'silent';
+  await configure({ paused: true });
+  assert.equal(viewOf(b).reason, REASON.paused);
+});
+
+test('a primary without witness and secondary leaves automatic failover only after a suspension', async () => {
+  const { sites, a, witness, configure, isolate, write } = await witnessedPair();
+  witness.b.link = 'down';
+  isolate();
+  await assert.rejects(configure({ mode: 'off' }), /safety -suspend/);
+  assert.equal((await sites.settle(a.send('update', `${DR}/primary/disable`))).status, 503);
+  await a.write(`${DR}/safety/suspend`);
+  assert.equal(await write(a), 200);
+  await configure({ mode: 'off' });
+  await a.write(`${DR}/safety/resume`);
+  assert.equal(await write(a), 200);
+});
+
+for (const path of [
+  'sys/seal',
+  `${DR}/primary/demote`,
+  `${DR}/primary/disable`,
+  `${DR}/primary/revoke-secondary`,
+]) {
+  test(`${path} causes no failover, although the secondary never hears of it`, async () => {
+    const { sites, a, b, cut, isolate, pass } = await witnessedPair();
+    cut();
+    await sites.settle(a.write(path, { id: 'b' }));
+    isolate();
+    await pass(DELAY_MS + 1000);
+    assert.equal(viewOf(b).reason, REASON.voided);
+  });
+}
+
+test('an isolated primary can still be sealed', async () => {
+  const { sites, a, isolate } = await witnessedPair();
+  isolate();
+  await sites.settle(a.write('sys/seal'));
+  assert.equal(a.vault.core.barrier.sealed(), true);
+});
+
+test('only an operator replaces a record that is missing or forged', async () => {
+  const { a, witness, configure, armed, pass, write } = await witnessedPair();
+  const { records } = witness.a;
+  const [name, { value, version }] = [...records][0] ?? assert.fail('no record');
+  records.set(name, { value: value.replace(/"counter":\d+,"id":"./, '"counter":9,"id":"x'), version });
+  await pass(TTL_MS);
+  assert.deepEqual([viewOf(a).reason, await write(a)], [REASON.invalid, 200]);
+  records.clear();
+  await pass(TTL_MS);
+  assert.deepEqual([viewOf(a).reason, records.size], [REASON.missing, 0]);
+  await configure({ mode: 'on' });
+  await armed();
+});
+
+test('a manual promotion of another secondary outlasts the renewals, and a second one is refused', async () => {
+  const { sites, a, b, cut, pass, write } = await witnessedPair();
+  const c = await sites.add('c');
+  await sites.enable(a, c);
+  for (const other of [a, b]) sites.network.cut(other.address, c.address);
+  await pass(TTL_MS + 1000);
+  assert.deepEqual([viewOf(a).reason, await write(a)], [REASON.otherAbsent, 200]);
+  cut();
+  const promoted = c.operate('promote');
+  await sites.until('promoted', () => isPrimary(c));
+  assert.equal(a.vault.core.replication.guard.mayWrite(), false);
+  await sites.settle(promoted);
+  assert.equal(await write(c), 200);
+  await assert.rejects(sites.settle(b.operate('promote')), /the witness names cluster/);
+});
+
+test('a manual promotion without the witness needs the override, whose suspension ends with the first renewal', async () => {
+  const { sites, a, b, witness, write } = await witnessedPair();
+  witness.b.link = 'down';
+  await sites.settle(a.vault.close());
+  await assert.rejects(sites.settle(b.operate('promote')), /without.witness/);
+  assert.equal(viewOf(b).armed, true);
+  await sites.settle(b.operate('promote', { without_witness: true }));
+  assert.deepEqual([await write(b), await b.status('write_lease.state')], [200, 'suspended']);
+  witness.b.link = 'up';
+  await sites.until('held', async () => (await b.status('write_lease.state')) === 'held');
+});
+
+test('a switchover needs no witness, and swaps the pair', async () => {
+  const { sites, a, b, witness, armed, write } = await witnessedPair();
+  witness.a.link = witness.b.link = 'silent';
+  await b.vault.core.replication.storeOperationToken('operation');
+  await sites.settle(b.write(`${DR}/switchover`, {}, 'operation'));
+  assert.equal(await write(b), 200);
+  witness.a.link = witness.b.link = 'up';
+  await armed(b);
+  assert.deepEqual([viewOf(b).settings.secondary, viewOf(a).armed], ['a', true]);
+});

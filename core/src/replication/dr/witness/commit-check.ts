@@ -1,0 +1,58 @@
+/** Whether this node can commit. A commit carries the fencing token, so it also proves, without a clock, that the node is still active. */
+import type { Signal } from '../../../base/env.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { orAborted } from '../../../base/scope.ts';
+import { putJson } from '../../../storage/barrier/json-entry.ts';
+import type { Mode } from '../role.ts';
+import { readRole } from '../role-store.ts';
+import type { WitnessParts } from './parts.ts';
+
+const CHECK_KEY = 'own/replication/dr/commit-check';
+/** An idle primary tries a commit this often. */
+const IDLE_MS = 2000;
+/** Longer than a slow disk or an election of the storage holds up a commit. */
+const STALL_MS = 5000;
+
+/** Rejects unless this is the active node of a cluster whose stored mode is `mode`. */
+export function proveActive({ deps }: WitnessParts, mode: Mode, signal: Signal): Promise<void> {
+  const committed = deps.barrier.transact(async (tx) => {
+    if ((await readRole(tx)).mode !== mode) throw new Fault(`this cluster is no longer a ${mode}`);
+    putJson(tx, CHECK_KEY, deps.env.clock.now());
+  });
+  return orAborted(committed, signal);
+}
+
+export class CommitCheck {
+  readonly #parts: WitnessParts;
+  /** Both are monotonic. */
+  #dueAt = 0;
+  #waitingSince: number | undefined;
+
+  constructor(parts: WitnessParts) {
+    this.#parts = parts;
+  }
+
+  isStalled(): boolean {
+    return this.#waitingSince !== undefined && this.#now() - this.#waitingSince >= STALL_MS;
+  }
+
+  committed(): void {
+    this.#waitingSince = undefined;
+    this.#dueAt = this.#now() + IDLE_MS;
+  }
+
+  /** A failure shows in `isStalled`. */
+  async runIfDue(signal: Signal): Promise<void> {
+    if (this.#now() < this.#dueAt) return;
+    this.#dueAt = this.#now() + IDLE_MS;
+    this.#waitingSince ??= this.#now();
+    await proveActive(this.#parts, 'primary', signal).then(
+      () => this.committed(),
+      () => undefined,
+    );
+  }
+
+  #now(): number {
+    return this.#parts.deps.env.clock.monotonic();
+  }
+}

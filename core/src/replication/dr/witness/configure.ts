@@ -1,0 +1,161 @@
+/**
+ * An operator's change of the settings.
+ *
+ * Invariants
+ *   -  The primary is free when it stores a change, so no permit outlives the settings under which it was given.
+ *   -  The lease is held, and the record says so, before the mode is `on`.
+ *   -  A primary whose lease has lapsed does not turn it off: it may have been replaced. A suspension overrides this.
+ */
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { orAborted, withDeadline } from '../../../base/scope.ts';
+import { goDuration } from '../../../base/time.ts';
+import type { Feature } from '../../../storage/ledger/features.ts';
+import { reasonOf } from '../../skeleton/words.ts';
+import { listSecondaries } from '../known-secondaries.ts';
+import type { WitnessParts } from './parts.ts';
+import type { PrimarySide } from './primary-side.ts';
+import { probeWitness } from './probe.ts';
+import { changed, type FailoverSettings, type SettingsChange, whyUnsafe } from './settings.ts';
+import { REASON, WITNESS_TEXT } from './texts.ts';
+import { ANSWER_MS_MAX } from './timing.ts';
+
+export const FAILOVER_FEATURE: Feature = 'local-auto-failover';
+/** For all calls of the probe. */
+const PROBE_MS_MAX = 15_000;
+
+type Secondary = { readonly id: string; readonly clusterId: string };
+
+export async function configure(
+  parts: WitnessParts,
+  side: PrimarySide,
+  change: SettingsChange,
+): Promise<void> {
+  const { deps, report } = parts;
+  const before = parts.settings();
+  const secondaries = await activatedSecondaries(parts, side);
+  const next = { ...changed(before, change), ...designation(before, change, secondaries) };
+  // A cluster that has outgrown its delay can still be paused and turned off.
+  const isStopping = next.mode === 'off' || change.paused === true;
+  const unsafe = whyUnsafe(next, isStopping ? 0 : (deps.leadership?.electionMs() ?? 0));
+  if (unsafe !== undefined) throw badRequest(unsafe);
+  const repairs = change.mode === before.mode && side.renewer.needsOperator;
+  const setsUp = next.mode !== 'off' && (repairs || needsSetup(before, next));
+  if (!setsUp && isSame(before, next)) return;
+  if (setsUp) await checkWitness(parts, side);
+  side.run();
+  await side.whileDisarmed('its settings are being changed', async (isFree) => {
+    if (!isFree || (next.mode !== 'on' && !parts.guard.mayWrite())) mustBeUnbound(parts);
+    if (setsUp) await setUp(parts, side, { ...next, primaryClusterId: parts.clusterId() }, secondaries);
+    else await store(parts, next);
+  });
+  report('auto-failover-configured', 'info', describe(next));
+  // The change holds either way. A secondary that misses it finds it in the record.
+  await silentAmong(parts, side, parts.guard.following());
+}
+
+/** For a command that could not rule out a takeover. */
+export function mustBeUnbound({ settings, guard }: WitnessParts): void {
+  if (settings().mode === 'on' && guard.suspension()?.reason !== 'operator')
+    throw new Refusal(503, WITNESS_TEXT.notDisarmed);
+}
+
+/** A cluster that has rejoined may have several IDs. The one in use comes first. */
+async function activatedSecondaries(
+  { deps }: WitnessParts,
+  side: PrimarySide,
+): Promise<readonly Secondary[]> {
+  const known = await deps.barrier.read(listSecondaries);
+  const isInUse = ({ id, clusterId }: Secondary) => Number(side.sessionOf(clusterId)?.id === id);
+  return known
+    .flatMap(({ id, usedBy }) => (usedBy === undefined ? [] : [{ id, clusterId: usedBy }]))
+    .sort((a, b) => isInUse(b) - isInUse(a));
+}
+
+function designation(
+  before: FailoverSettings,
+  { secondary, mode = 'off' }: SettingsChange,
+  secondaries: readonly Secondary[],
+): Partial<FailoverSettings> {
+  const as = ({ id, clusterId }: Secondary) => ({ secondary: id, secondaryClusterId: clusterId });
+  if (secondary) {
+    const named = secondaries.find(({ id }) => id === secondary);
+    if (named === undefined) throw badRequest(WITNESS_TEXT.unknownSecondary(secondary));
+    return as(named);
+  }
+  const [first] = secondaries;
+  const isEnrolled = secondaries.some(({ clusterId }) => clusterId === before.secondaryClusterId);
+  if (mode === 'off' || isEnrolled || (before.mode === 'on' && first === undefined))
+    return { secondary: before.secondary };
+  if (first !== undefined && secondaries.every(({ clusterId }) => clusterId === first.clusterId))
+    return as(first);
+  throw badRequest(WITNESS_TEXT.whichSecondary(secondaries.map(({ id }) => id)));
+}
+
+function needsSetup(before: FailoverSettings, next: FailoverSettings): boolean {
+  return (
+    (before.mode !== 'on' && before.mode !== next.mode) ||
+    before.secondaryClusterId !== next.secondaryClusterId
+  );
+}
+
+function isSame(before: FailoverSettings, next: FailoverSettings): boolean {
+  return JSON.stringify(before) === JSON.stringify({ ...next, revision: before.revision });
+}
+
+async function checkWitness({ deps }: WitnessParts, side: PrimarySide): Promise<void> {
+  const { witness, env, barrier, versionGate } = deps;
+  if (witness === undefined) throw badRequest(REASON.noWitness);
+  await barrier.read(async (tx) => versionGate?.().check(tx, FAILOVER_FEATURE));
+  const flaw = await withDeadline(env.timers, PROBE_MS_MAX, 'timed out', (deadline) =>
+    orAborted(probeWitness(witness, env.entropy, deadline), side.signal),
+  ).catch((error: unknown) => REASON.unreachable(reasonOf(error)));
+  if (flaw !== undefined) throw badRequest(flaw);
+}
+
+/** Writes the record anew, and stores the settings once the designated secondary has found it in its own witness. */
+async function setUp(
+  parts: WitnessParts,
+  side: PrimarySide,
+  next: FailoverSettings,
+  secondaries: readonly Secondary[],
+): Promise<void> {
+  const designated = { id: next.secondary, clusterId: next.secondaryClusterId };
+  const confirm = async () => {
+    const silent = await silentAmong(parts, side, [designated, ...secondaries]);
+    if (silent !== undefined) throw badRequest(WITNESS_TEXT.notAnswering(silent.id));
+  };
+  // Renewals pause during `recreate`, so the lease must not depend on them.
+  if (parts.settings().mode === 'on') await confirm();
+  const recordId = await side.renewer.recreate(confirm);
+  const report = () => side.sessionOf(designated.clusterId)?.failover;
+  await parts.guard.until(() => report()?.recordId === recordId, 2 * ANSWER_MS_MAX);
+  const error = report()?.recordId === recordId ? report()?.witnessError : 'it did not respond';
+  if (error) throw badRequest(WITNESS_TEXT.noWitnessAt(designated.id, error));
+  await side.renewer.renewBefore(next, () => store(parts, next));
+}
+
+/** Waits, bounded, until each of `secondaries` has answered a new heartbeat. Resolves with one that has not. */
+async function silentAmong(
+  { deps, guard }: WitnessParts,
+  side: PrimarySide,
+  secondaries: readonly Secondary[],
+): Promise<Secondary | undefined> {
+  const since = deps.env.clock.monotonic();
+  const silent = () => secondaries.find(({ clusterId }) => !side.hasAnswered(clusterId, since));
+  await guard.until(() => silent() === undefined, ANSWER_MS_MAX);
+  return silent();
+}
+
+function store(parts: WitnessParts, autoFailover: FailoverSettings): Promise<void> {
+  const { barrier, versionGate } = parts.deps;
+  return barrier.transact(async (tx) => {
+    if (autoFailover.mode !== 'off') await versionGate?.().use(tx, FAILOVER_FEATURE);
+    await parts.store.amendIn(tx, 'primary', (row) => ({ ...row, autoFailover }));
+  });
+}
+
+function describe({ mode, paused, delayMs, maxLossMs }: FailoverSettings): string {
+  if (mode === 'off') return 'Automatic failover is off.';
+  const terms = `mode ${mode}, delay ${goDuration(delayMs)}, max_loss ${goDuration(maxLossMs)}`;
+  return `Automatic failover ${paused ? 'is paused' : 'was configured'}: ${terms}.`;
+}

@@ -1,0 +1,147 @@
+/** What an armed pair does when a site, the witness or a network link fails. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Sites } from '../../../testing/sites.ts';
+import { DELAY_MS, isPrimary, put, TTL_MS, viewOf, witnessedPair } from './testing/witnessed-pair.ts';
+import { REASON } from './texts.ts';
+
+test('an isolated primary stops before its secondary serves, and the witness alone fences it', async () => {
+  const { sites, a, b, witness, isolate, pass, write, restart } = await witnessedPair();
+  isolate();
+  await pass(TTL_MS);
+  assert.equal(isPrimary(b), false);
+  assert.equal((await a.read('sys/health')).at('write_lease_lapsed'), true);
+  assert.equal(await write(a), 503);
+  assert.equal((await sites.settle(a.read('kv/data/x'))).status, 503);
+  await sites.until('promoted', () => isPrimary(b));
+  assert.equal(await write(b), 200);
+  assert.match(viewOf(b).reason, /cooldown/);
+  assert.equal(viewOf(b).settings.secondaryClusterId, a.vault.core.identity()?.clusterId);
+
+  await restart(b);
+  assert.equal(await write(b), 200);
+  witness.a.link = 'up';
+  await sites.until('fenced', () => a.vault.core.replication.fenced());
+  witness.b.link = 'down';
+  await pass(TTL_MS);
+  assert.equal(await write(b), 503);
+});
+
+test('losing only the witness or only the link fails no request, also with max_loss 0', async () => {
+  const { sites, a, b, witness, cut, pass, write, armed } = await witnessedPair({ maxLossMs: 0 });
+  const faults = {
+    witness: () => [witness.a, witness.b].map((each) => Object.assign(each, { link: 'silent' })),
+    cut,
+    'black hole': () => sites.network.hold(a.address, b.address),
+  };
+  for (const [name, fault] of Object.entries(faults)) {
+    await armed();
+    fault();
+    for (let ms = 0; ms < DELAY_MS + 1000; ms += 500) {
+      assert.deepEqual([await write(a), (await a.read('sys/health')).status], [200, 200], name);
+      await pass(500);
+    }
+    assert.equal(isPrimary(b), false, name);
+    witness.a.link = witness.b.link = 'up';
+    sites.network.heal(a.address, b.address);
+  }
+  assert.equal(viewOf(b).reason, REASON.voided);
+});
+
+test('an isolated primary acknowledges writes for max_loss, also on request workers', async () => {
+  const sites = Object.assign(new Sites(), { workers: { count: 1 } });
+  const { a, isolate, pass, write } = await witnessedPair({ maxLossMs: 1000 }, sites);
+  isolate();
+  assert.equal(await write(a), 200);
+  await pass(1000);
+  assert.equal(await write(a), 504);
+});
+
+test('key material is neither acknowledged nor used until the secondary has it or the primary is free', async () => {
+  const { sites, a, witness, isolate, pass } = await witnessedPair();
+  await a.write('sys/mounts/transit', { type: 'transit' });
+  witness.b.link = 'down';
+  isolate();
+  const created = a.send('update', 'transit/keys/k');
+  await pass(100);
+  const encrypt = () => sites.settle(a.send('update', 'transit/encrypt/k', { plaintext: 'eA==' }));
+  assert.equal((await put(a)).status, 200);
+  assert.deepEqual([(await encrypt()).status, (await created).status], [503, 504]);
+  witness.a.link = 'up';
+  await sites.until('renewed', () => a.vault.core.replication.guard.mayWrite());
+  assert.equal((await encrypt()).status, 200);
+});
+
+test('the secondary claims when the witness returns, although the response to its claim is lost', async () => {
+  const { sites, a, b, witness, pass, write } = await witnessedPair();
+  witness.b.link = 'down';
+  await sites.settle(a.vault.close());
+  await pass(2 * DELAY_MS);
+  witness.b.link = 'mute';
+  await sites.until('claimed', () => viewOf(b).witness?.claim !== undefined);
+  assert.equal(isPrimary(b), false);
+  witness.b.link = 'up';
+  await sites.until('promoted', () => isPrimary(b));
+  assert.equal(await write(b), 200);
+});
+
+test('a claim stops renewals, and a secondary that restarts has no permit and withdraws it', async () => {
+  const { sites, a, b, witness, isolate, pass, write, restart } = await witnessedPair();
+  isolate();
+  witness.b.link = 'mute';
+  await sites.until('claimed', () => viewOf(b).witness?.claim !== undefined);
+  await sites.settle(b.vault.close());
+  witness.a.link = witness.b.link = 'up';
+  await sites.until('seen', () => viewOf(a).reason === REASON.claimed);
+  assert.equal(await write(a), 503);
+  await restart(b);
+  await pass(DELAY_MS + 1000);
+  assert.deepEqual([await write(a), viewOf(b).reason], [200, REASON.noHeartbeat]);
+});
+
+test('a primary that restarts without its witness block serves only on grants', async () => {
+  const { sites, a, b, cut, pass, write, restart } = await witnessedPair();
+  sites.witness = () => undefined;
+  await restart(a);
+  assert.deepEqual([await write(a), viewOf(a).reason], [200, REASON.noWitness]);
+  cut();
+  await pass(DELAY_MS + 1000);
+  assert.deepEqual([await write(a), isPrimary(b)], [503, false]);
+});
+
+test('a primary that cannot commit lets its secondary take over', async () => {
+  const { sites, a, b } = await witnessedPair();
+  a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
+  await sites.until('promoted', () => isPrimary(b));
+  assert.equal(a.vault.core.replication.guard.mayWrite(), false);
+});
+
+test('an old disk that knows nothing of automatic failover is fenced by the witness', async () => {
+  const { sites, a, b, witness, configure, armed, isolate, write, restart } = await witnessedPair({
+    mode: 'off',
+  });
+  const image = a.volume.crashed();
+  await configure({ mode: 'on' });
+  await armed();
+  isolate();
+  await sites.until('promoted', () => isPrimary(b));
+  assert.equal(await write(b), 200);
+  witness.a.link = 'up';
+  await restart(a, image);
+  assert.equal(a.vault.core.replication.fenced(), true);
+});
+
+test('observe mode restricts and promotes nothing, and knows a cut link from an outage', async () => {
+  const { sites, a, b, cut, isolate, armed, pass, write } = await witnessedPair({
+    mode: 'observe',
+    maxLossMs: 0,
+  });
+  cut();
+  await pass(DELAY_MS + 1000);
+  assert.equal(viewOf(b).reason, REASON.voided);
+  sites.network.heal(a.address, b.address);
+  await armed();
+  isolate();
+  await pass(DELAY_MS + 1000);
+  assert.deepEqual([viewOf(b).armed, isPrimary(b), await write(a)], [true, false, 200]);
+});

@@ -1,0 +1,18 @@
+/** What automatic failover needs of the DR layer. */
+import type { DrContext } from '../context.ts';
+import type { SessionView } from '../primary/session-view.ts';
+import type { RoleStore } from '../role-store.ts';
+import type { WriteGuard, WriteGuardDeps } from '../safety/write-guard.ts';
+import type { FailoverSettings } from './settings.ts';
+
+export type WitnessParts = Pick<DrContext, 'deps' | 'log' | 'observer'> & {
+  readonly store: RoleStore;
+  readonly guard: WriteGuard;
+  readonly report: WriteGuardDeps['report'];
+  readonly sessions: () => readonly SessionView[];
+  readonly clusterId: () => string;
+  /** The stored ones, or the defaults. */
+  readonly settings: () => FailoverSettings;
+  /** Runs `work` under the command lock. */
+  readonly command: <T>(work: () => Promise<T>) => Promise<T>;
+};

@@ -1,0 +1,156 @@
+/**
+ * The witness's part in a promotion (rule 8).
+ *
+ * A claim only ends the former primary's renewals. The promoted cluster serves on a renewal of its own, or on the grants of every
+ * other cluster. So of two clusters that are promoted at once, one serves.
+ */
+import type { Signal } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { KnownSecondary } from '../known-secondaries.ts';
+import { failoverIn } from '../rows.ts';
+import { CLOCK_RATE_MAX } from '../safety/settings.ts';
+import type { WitnessClient } from './client.ts';
+import type { WitnessParts } from './parts.ts';
+import { type WitnessRecord, withClaim } from './record.ts';
+import type { SecondarySide } from './secondary-side.ts';
+import { afterPromotion, type FailoverSettings } from './settings.ts';
+import { REASON, WITNESS_TEXT } from './texts.ts';
+import { BRIEF_MS_MAX } from './timing.ts';
+import type { Claim } from './view.ts';
+
+/** Each conflict is a renewal, and those are much further apart than a read and a swap. */
+const CLAIM_ATTEMPTS_MAX = 5;
+
+export type PromotionRequest = {
+  /** Of an automatic failover. */
+  readonly claim?: Claim | undefined;
+  readonly withoutWitness?: boolean | undefined;
+  /** What is known of the primary. `handed-over`: it follows this cluster already. */
+  readonly primary: 'handed-over' | 'demoted' | 'unknown';
+  readonly force: boolean;
+  readonly signal: Signal;
+};
+
+export class WitnessedPromotion {
+  readonly #parts: WitnessParts;
+  readonly #client: WitnessClient;
+  readonly #side: SecondarySide | undefined;
+  readonly #request: PromotionRequest;
+  #record: WitnessRecord | undefined;
+  #mustClaim = false;
+  #isOverridden = false;
+
+  constructor(
+    parts: WitnessParts,
+    client: WitnessClient,
+    side: SecondarySide | undefined,
+    request: PromotionRequest,
+  ) {
+    this.#parts = parts;
+    this.#client = client;
+    this.#side = side;
+    this.#request = request;
+  }
+
+  /** The new primary has to begin with a suspended write lease. */
+  get isOverridden(): boolean {
+    return this.#isOverridden;
+  }
+
+  /** The new epoch must be higher. */
+  get epochCounter(): number {
+    return this.#record?.epoch.counter ?? 0;
+  }
+
+  /** While the secondary still runs, so that a refusal leaves it its permit. */
+  async check(): Promise<void> {
+    const { claim, primary, signal } = this.#request;
+    if (claim !== undefined) return this.#mustHold(claim);
+    if (primary === 'handed-over' || this.#parts.store.role() === 'warm-standby') return;
+    // Also when this cluster believes that it is off: it may have missed the change.
+    const found = await this.#client.read(
+      signal,
+      this.#parts.settings().mode === 'on' ? undefined : BRIEF_MS_MAX,
+    );
+    if (found.kind === 'ok') this.#record = found.record;
+    if (this.#latestSettings()?.mode !== 'on') return;
+    if (found.kind !== 'ok') return this.#doWithout(found.error);
+    this.#mustKnowHolder(found.record);
+    this.#mustClaim = true;
+  }
+
+  /** After the secondary has stopped granting. Resolves when no renewal of another cluster can be running. */
+  async secure(): Promise<void> {
+    const { claim, signal } = this.#request;
+    if (claim !== undefined) return this.#mustHold(claim);
+    if (!this.#mustClaim) return;
+    const { deps, clusterId } = this.#parts;
+    for (let attempt = 0; attempt < CLAIM_ATTEMPTS_MAX; attempt++) {
+      const from = await this.#client.read(signal);
+      if (from.kind !== 'ok') return this.#doWithout(from.error);
+      this.#mustKnowHolder(from.record);
+      const result = await this.#client.swap(
+        from,
+        withClaim(from.record, clusterId(), uuid(deps.env.entropy)),
+        signal,
+      );
+      if (result.kind === 'ok') return this.#awaitRenewal(result.record);
+      if (result.kind !== 'conflict') return this.#doWithout(result.error);
+    }
+    this.#doWithout(REASON.conflict);
+  }
+
+  /** Those of the new primary, which may have `enrolled` the former one. */
+  settings(enrolled: KnownSecondary | undefined): FailoverSettings | undefined {
+    const { deps, clusterId } = this.#parts;
+    const before = this.#latestSettings();
+    if (before === undefined) return undefined;
+    const cooldown = this.#request.claim && { cooldownUntil: deps.env.clock.now() + before.cooldownMs };
+    const after = { ...afterPromotion(before, clusterId()), ...cooldown };
+    return enrolled?.usedBy === after.secondaryClusterId ? { ...after, secondary: enrolled.id } : after;
+  }
+
+  #mustHold(claim: Claim): void {
+    this.#record = this.#side?.recordOf(claim);
+    if (this.#record === undefined) throw badRequest(WITNESS_TEXT.claimEnded);
+  }
+
+  /** A primary that this cluster never followed does not depend on its grants, and would lose all its writes. */
+  #mustKnowHolder(record: WitnessRecord): void {
+    const row = this.#parts.store.row();
+    const isOwnPrimary = row.mode === 'secondary' && row.link?.primaryClusterId === record.holder;
+    if (!isOwnPrimary && !this.#isInHistory(record) && !this.#request.force)
+      throw badRequest(WITNESS_TEXT.replaced(record.holder, record.epoch.counter));
+  }
+
+  #isInHistory({ epoch }: WitnessRecord): boolean {
+    return this.#parts.deps.barrier.ledger.epochs().some(({ id }) => id === epoch.id);
+  }
+
+  #latestSettings(): FailoverSettings | undefined {
+    const own = failoverIn(this.#parts.store.row());
+    const record = this.#record;
+    if (own === undefined || record === undefined) return own ?? record?.settings;
+    const ahead = record.epoch.counter - this.#parts.deps.barrier.ledger.head().epoch.counter;
+    return (ahead || record.settings.revision - own.revision) > 0 ? record.settings : own;
+  }
+
+  async #awaitRenewal(record: WitnessRecord): Promise<void> {
+    const { deps, log, clusterId } = this.#parts;
+    const { primary, signal } = this.#request;
+    this.#record = record;
+    if (this.#isInHistory(record) && (primary === 'demoted' || record.holder === clusterId())) return;
+    const waitMs = Math.ceil(record.settings.ttlMs * CLOCK_RATE_MAX);
+    log.write('info', "the promotion waits for the end of the primary's lease at the witness", {
+      wait_ms: waitMs,
+    });
+    await deps.env.timers.sleep(waitMs, signal);
+  }
+
+  /** A demoted primary renews nothing. Its successor then serves as soon as it follows, or the witness returns. */
+  #doWithout(error: string): void {
+    if (this.#request.withoutWitness) this.#isOverridden = true;
+    else if (this.#request.primary !== 'demoted') throw badRequest(WITNESS_TEXT.needsOverride(error));
+  }
+}

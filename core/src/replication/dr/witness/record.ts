@@ -1,0 +1,80 @@
+/**
+ * The record of a replication set in the witness (docs/formats/witness.md), and who may write over it. Pure.
+ *
+ * Its MAC has the key of the lineage proof. So whoever controls the witness can stop renewals and replay old records, but can
+ * neither fence a primary with an epoch of their own nor change its settings.
+ */
+import { type Bytes, equalConstantTime, toHex, utf8 } from '../../../base/bytes.ts';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
+import type { FailoverSettings } from './settings.ts';
+
+const LABEL = 'holdfast witness v1';
+
+export type WitnessRecord = {
+  readonly setId: string;
+  /** New with each write of an operator. Two sites that read the same ID use the same witness. */
+  readonly id: string;
+  readonly epoch: Epoch;
+  /** Cluster ID of the primary that renewed last. */
+  readonly holder: string;
+  /** Grows with each active node that renews. */
+  readonly term: number;
+  /** Those of the last renewal, which lasts no longer than their `ttlMs`. */
+  readonly settings: FailoverSettings;
+  /** At most one for each cluster. The last one counts, and withdrawing it uncovers the one before. */
+  readonly claims: readonly { readonly clusterId: string; readonly attempt: string }[];
+  /** New with each write, so that no value and no ETag repeats. */
+  readonly nonce: string;
+};
+
+type Mac = (message: Bytes) => Bytes;
+
+export type Primary = {
+  readonly clusterId: string;
+  readonly epochs: readonly Epoch[];
+  /** Undefined until this node has renewed. */
+  readonly term: number | undefined;
+};
+
+/**
+ *   superseded  another cluster was promoted after this one, or beside it
+ *   claimed     another cluster may be about to serve
+ *   forked      the holder has a lower epoch, but one that this cluster did not succeed
+ *   deposed     a later active node, or a clone of this cluster, has renewed
+ */
+export type Standing = 'renewable' | 'superseded' | 'claimed' | 'forked' | 'deposed';
+
+export function encodeRecord(record: WitnessRecord, mac: Mac): string {
+  return signed(JSON.stringify(record), mac);
+}
+
+/** Undefined unless a cluster of this replication set wrote `value`. */
+export function decodeRecord(value: string, setId: string, mac: Mac): WitnessRecord | undefined {
+  const [, json = ''] = value.split('\n');
+  if (!equalConstantTime(utf8(signed(json, mac)), utf8(value))) return undefined;
+  const record: WitnessRecord = JSON.parse(json);
+  return record.setId === setId ? record : undefined;
+}
+
+/** Rule 1: a primary never renews over a claim, a higher epoch or a higher term. */
+export function standingOf(record: WitnessRecord, { clusterId, epochs, term }: Primary): Standing {
+  const isInHistory = epochs.some(({ id }) => id === record.epoch.id);
+  if (!isInHistory && record.epoch.counter >= (epochs.at(-1)?.counter ?? 0)) return 'superseded';
+  const claim = record.claims.at(-1);
+  if (claim !== undefined && claim.clusterId !== clusterId) return 'claimed';
+  if (!isInHistory && claim === undefined) return 'forked';
+  return term !== undefined && record.term > term ? 'deposed' : 'renewable';
+}
+
+export function withClaim(record: WitnessRecord, clusterId: string, attempt: string): WitnessRecord {
+  return { ...record, claims: [...withoutClaim(record, clusterId).claims, { clusterId, attempt }] };
+}
+
+export function withoutClaim(record: WitnessRecord, clusterId: string): WitnessRecord {
+  return { ...record, claims: record.claims.filter((claim) => claim.clusterId !== clusterId) };
+}
+
+function signed(json: string, mac: Mac): string {
+  const message = `${LABEL}\n${json}\n`;
+  return message + toHex(mac(utf8(message)));
+}

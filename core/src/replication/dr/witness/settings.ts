@@ -1,0 +1,94 @@
+/**
+ * The settings of automatic failover. Pure. They are part of the role row, so a snapshot restore leaves them alone. The primary
+ * sends them with every heartbeat, and each secondary stores them before it answers.
+ */
+import { goDuration } from '../../../base/time.ts';
+import {
+  CLOCK_RATE_MAX,
+  WRITE_LEASE_DEFAULTS,
+  WRITE_LEASE_MS_MAX,
+  WRITE_LEASE_MS_MIN,
+} from '../safety/settings.ts';
+
+export const FAILOVER_MODES = ['off', 'observe', 'on'] as const;
+
+type Chosen = {
+  readonly mode: (typeof FAILOVER_MODES)[number];
+  /** The ID under which the designated secondary connected last; '' when there is none. */
+  readonly secondary: string;
+  readonly delayMs: number;
+  readonly maxLossMs: number;
+  readonly ttlMs: number;
+  readonly cooldownMs: number;
+  readonly stopReads: boolean;
+  readonly paused: boolean;
+};
+
+export type SettingsChange = { readonly [name in keyof Chosen]?: Chosen[name] | undefined };
+
+export type FailoverSettings = Chosen & {
+  /** Grows with each change. */
+  readonly revision: number;
+  /** The pair. A cluster keeps its cluster ID when it rejoins under another secondary ID. */
+  readonly primaryClusterId: string;
+  readonly secondaryClusterId: string;
+  /** Unix time in ms before which the pair does not arm; 0 without a cooldown. */
+  readonly cooldownUntil: number;
+};
+
+const DURATION_MS_MAX = 30 * 24 * 3_600_000;
+
+/** `ttlMs` is that of a configured write lease. */
+export function defaultSettings(ttlMs = WRITE_LEASE_DEFAULTS.ttlMs): FailoverSettings {
+  return {
+    mode: 'off',
+    secondary: '',
+    delayMs: 30_000,
+    maxLossMs: 10_000,
+    ttlMs,
+    cooldownMs: 3_600_000,
+    stopReads: true,
+    paused: false,
+    revision: 0,
+    primaryClusterId: '',
+    secondaryClusterId: '',
+    cooldownUntil: 0,
+  };
+}
+
+/** A write of `mode` ends the cooldown, and so does a resume. */
+export function changed(before: FailoverSettings, change: SettingsChange): FailoverSettings {
+  const named = Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined));
+  const endsCooldown = change.mode !== undefined || change.paused === false;
+  return { ...before, ...named, revision: before.revision + 1, ...(endsCooldown && { cooldownUntil: 0 }) };
+}
+
+/** The settings of the promoted cluster `clusterId`. If that was the designated secondary, the pair swaps. */
+export function afterPromotion(before: FailoverSettings, clusterId: string): FailoverSettings {
+  return {
+    ...before,
+    ...(clusterId === before.secondaryClusterId && {
+      secondary: '',
+      secondaryClusterId: before.primaryClusterId,
+    }),
+    primaryClusterId: clusterId,
+    revision: before.revision + 1,
+  };
+}
+
+/** Why these durations cannot be safe. `electionMs` is how long this cluster may be without an active node. */
+export function whyUnsafe(settings: FailoverSettings, electionMs: number): string | undefined {
+  const { delayMs, maxLossMs, ttlMs, cooldownMs } = settings;
+  for (const [name, ms] of Object.entries({ delay: delayMs, max_loss: maxLossMs, cooldown: cooldownMs })) {
+    if (!(ms >= 0 && ms <= DURATION_MS_MAX))
+      return `"${name}" must be between 0s and ${goDuration(DURATION_MS_MAX)}`;
+  }
+  if (!(ttlMs >= WRITE_LEASE_MS_MIN && ttlMs <= WRITE_LEASE_MS_MAX))
+    return `"ttl" must be between ${goDuration(WRITE_LEASE_MS_MIN)} and ${goDuration(WRITE_LEASE_MS_MAX)}`;
+  const leaseMs = Math.round(ttlMs * CLOCK_RATE_MAX);
+  if (delayMs < leaseMs)
+    return `"delay" must be at least ${goDuration(leaseMs)}, the "ttl" of the write lease plus 2%: until then the primary may still acknowledge writes`;
+  if (delayMs < electionMs)
+    return `"delay" must be at least ${goDuration(electionMs)}: a leader election of this cluster can take that long, and must not cause a failover`;
+  return undefined;
+}

@@ -1,0 +1,46 @@
+/** Two whole vaults with a witness, which each reaches over a network link of its own. */
+import { type Site, Sites } from '../../../../testing/sites.ts';
+import type { SettingsChange } from '../settings.ts';
+import { MemoryWitness } from './memory-witness.ts';
+
+export const TTL_MS = 4000;
+export const DELAY_MS = 6000;
+
+export const put = (site: Site) => site.send('update', 'kv/data/x', { data: { v: 1 } });
+export const viewOf = (site: Site) => site.vault.core.replication.witness.view();
+export const isPrimary = (site: Site) => site.vault.core.replication.drMode() === 'primary';
+
+/** Armed, unless the mode is `off`. */
+export async function witnessedPair(change: SettingsChange = {}, sites = new Sites()) {
+  const first = new MemoryWitness();
+  const witness = { a: first, b: first.client(), c: first.client() };
+  sites.witness = (name) => new Map(Object.entries(witness)).get(name);
+  const pair = await Sites.pair({}, sites);
+  const { a, b, clock } = pair;
+  const configure = (next: SettingsChange, site = a) =>
+    sites.settle(site.vault.core.replication.witness.configure(next));
+  const armed = (site = a) => sites.until('armed', () => viewOf(site).armed);
+  const pass = (ms: number) => {
+    const end = clock.monotonic() + ms;
+    return sites.until('the time passes', () => clock.monotonic() >= end);
+  };
+  await configure({ mode: 'on', ttlMs: TTL_MS, delayMs: DELAY_MS, ...change });
+  if (change.mode !== 'off') await armed();
+  return {
+    ...pair,
+    witness,
+    configure,
+    armed,
+    pass,
+    write: async (site: Site) => (await sites.settle(put(site))).status,
+    cut: () => sites.network.cut(a.address, b.address),
+    isolate() {
+      witness.a.link = 'silent';
+      sites.network.cut(a.address, b.address);
+    },
+    async restart(site: Site, image?: Site['volume']) {
+      await sites.settle(site.restart(image));
+      await sites.settle(site.write('sys/unseal', { key: site.keys.unseal }));
+    },
+  };
+}

@@ -1,0 +1,67 @@
+/** Messages about automatic failover. */
+import { utc } from '../../skeleton/words.ts';
+
+const RECREATE = 'write "mode" again while the secondaries are connected';
+
+/** Why the pair is not armed. */
+export const REASON = {
+  off: 'automatic failover is off',
+  paused: 'automatic failover is paused',
+  cooldown: (until: number) =>
+    `the cooldown after an automatic failover lasts until ${utc(until)}; resume to end it`,
+  suspended: 'the write lease is suspended',
+  notPrimary: 'the primary is fenced or demoted',
+  notRunning: 'replication is not running on this node',
+  cannotCommit: 'the primary cannot write to its storage',
+  copy: `this cluster is a restored copy of the primary: ${RECREATE}`,
+
+  noWitness: 'the active node has no "witness" block in its configuration',
+  unreachable: (cause: string) => `the witness is unreachable (${cause})`,
+  missing: `the witness has no record of this replication set: ${RECREATE}`,
+  invalid: `the record in the witness was not written by this replication set: ${RECREATE}`,
+  otherWitness: "its witness does not have the primary's record: both clusters must use the same witness",
+  conflict: 'the record in the witness was changed concurrently',
+  unrenewed: 'the primary has not yet renewed its lease at the witness',
+  superseded: 'the witness names a newer primary',
+  claimed: 'a secondary has claimed the primary role at the witness',
+  forked: `the witness names a primary whose epoch this cluster does not know: stop that cluster, then ${RECREATE}`,
+  deposed: 'another node with the identity of this cluster renews the lease at the witness',
+
+  absent: 'the designated secondary is not connected',
+  otherAbsent: 'another secondary does not grant the write lease',
+  behind: 'the designated secondary has not caught up',
+  lagging: 'the designated secondary lags too far behind for "max_loss"',
+  unready: (why: string) => `the designated secondary is not ready: ${why}`,
+  unconfirmed: 'the designated secondary has not yet confirmed the record in the witness',
+
+  notDesignated: 'this cluster is not the designated secondary',
+  notFollowing: 'this cluster is syncing, or another one was promoted',
+  noHeartbeat:
+    'this node has had no heartbeat from the primary since it became active, so it may lack writes',
+  voided:
+    'the primary has disarmed at the witness since its last heartbeat: it may be serving, and this cluster may lack writes',
+  abandoned: (why: string) => `the promotion failed (${why})`,
+} as const;
+
+export const WITNESS_TEXT = {
+  whichSecondary: (ids: readonly string[]) =>
+    ids.length === 0
+      ? 'automatic failover needs a DR secondary, and this primary has none'
+      : `"secondary" must name one of the DR secondaries: ${ids.join(', ')}`,
+  unknownSecondary: (id: string) => `unknown secondary "${id}": no DR secondary was activated with this ID`,
+  notAnswering: (id: string) =>
+    `DR secondary "${id}" is not connected or not synced, and every secondary must learn of automatic failover: reconnect or revoke it`,
+  noWitnessAt: (id: string, why: string) => `DR secondary "${id}" cannot use the witness: ${why}`,
+  warmStandby: 'a warm standby cannot fail over automatically, because nothing fences its source',
+  notDisarmed:
+    'neither the witness nor the designated secondary confirms that this cluster is still the primary, so the secondary may take over. Nothing was changed. Make sure that it cannot, then run "holdfast operator dr safety -suspend" and try again',
+  stillArmed: (what: string) =>
+    `Automatic failover could not be disarmed, although ${what}. The designated secondary may promote itself: seal it to prevent that.`,
+  needsOverride: (why: string) =>
+    `automatic failover is on, so a promotion must claim the witness, but ${why}. The primary may still be serving. Make sure that it is stopped, then promote with without_witness=true (-without-witness)`,
+  replaced: (clusterId: string, epoch: number) =>
+    `the witness names cluster ${clusterId} as the primary, in epoch ${epoch}, and this cluster has none of its writes. Follow it instead, or stop it and promote with force=true`,
+  overridden:
+    'This cluster was promoted without the witness. The former primary may still be serving, and the write lease is suspended until the witness or that cluster confirms it.',
+  claimEnded: 'the claim was abandoned',
+} as const;

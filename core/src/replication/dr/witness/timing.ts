@@ -1,0 +1,29 @@
+/** The intervals of the protocol. None of them bears on safety, only on how soon a side reacts. */
+import { HEARTBEAT_MS } from '../../../base/limits.ts';
+import type { FailoverSettings } from './settings.ts';
+
+/** Between two looks of a side at its timers. */
+export const TICK_MS = 200;
+/** A secondary that keeps a request waiting for this long is left behind. */
+export const LAG_MS_MIN = 1000;
+/** Requests wait through the beginning of a lapse: a secondary reconnects and grants within this time. */
+export const REGAIN_MS_MAX: number = 3 * HEARTBEAT_MS;
+/** How long a command waits for a heartbeat's round trip or a call to the witness. */
+export const ANSWER_MS_MAX: number = 5 * HEARTBEAT_MS;
+/** The same unless the mode is `on`. */
+export const BRIEF_MS_MAX = 500;
+
+/** Between two renewals, or two reads of the record. */
+export function pollMs({ ttlMs }: FailoverSettings): number {
+  return Math.min(2000, ttlMs / 4);
+}
+
+/** Rule 5. Half of the shortest lease would pass between any two heartbeats. */
+export function silenceMsMax({ ttlMs }: FailoverSettings): number {
+  return Math.max(ttlMs / 2, 1.4 * HEARTBEAT_MS);
+}
+
+/** Rule 5. */
+export function lagMsMax({ maxLossMs }: FailoverSettings): number {
+  return Math.max(maxLossMs / 2, LAG_MS_MIN);
+}

@@ -1,0 +1,41 @@
+/** What the operations layer sees of automatic failover. Times are Unix time in ms, on this node's clock. */
+import type { FailoverSettings } from './settings.ts';
+
+export type WitnessView = {
+  readonly type: string;
+  readonly location: string;
+  /** `unknown` before the first call. `missing` and `invalid` are about the record of this replication set. */
+  readonly state: 'unknown' | 'ok' | 'unreachable' | 'missing' | 'invalid';
+  readonly error: string | undefined;
+  readonly lastContact: number | undefined;
+  /** Cluster IDs. */
+  readonly holder: string | undefined;
+  readonly claim: string | undefined;
+  readonly epoch: number | undefined;
+};
+
+export type FailoverView = {
+  readonly settings: FailoverSettings;
+  /** The designated secondary holds a valid permit. In observe mode it only records what it would do with it. */
+  readonly armed: boolean;
+  /** Empty when armed. */
+  readonly reason: string;
+  readonly cooldownUntil: number | undefined;
+  /** This cluster is the designated secondary. */
+  readonly isDesignated: boolean;
+  /** Undefined without a `witness` block. */
+  readonly witness: WitnessView | undefined;
+  /** On a primary: why the designated secondary cannot use the witness. A permit stays valid meanwhile. */
+  readonly secondaryWitnessError: string | undefined;
+};
+
+/** A claim that the witness has accepted. `promote` takes this very object. */
+export type Claim = {
+  readonly lastGrant: number;
+  readonly claimed: number;
+  readonly delayMs: number;
+  readonly maxLossMs: number;
+};
+
+/** The primary was silent for `delay`. Without an `obstacle` this cluster would have promoted itself. */
+export type Outage = { readonly lastGrant: number; readonly obstacle?: string | undefined };
