@@ -229,6 +229,7 @@ function callOf(
   const flags = parsed.values as Call<Flags>['flags'];
   const given = flags as unknown as HttpFlags;
   const http = ignoresNamespace(found.name) ? withoutNamespace(screen, given, parsed.given) : given;
+  const invocation = { program, command: found.name, given: parsed.given };
   return {
     host,
     terminal: screen,
@@ -238,9 +239,9 @@ function callOf(
     flags,
     field: typeof flags['field'] === 'string' ? flags['field'] : '',
     nonInteractive: flags['non-interactive'] === true,
-    connect: async () => (await import('./client/connect.ts')).connect(host, screen, http, program),
+    connect: async () => (await import('./client/connect.ts')).connect(host, screen, http, invocation),
     connectWithoutToken: async () =>
-      (await import('./client/connect.ts')).connectWithoutToken(host, screen, http, program),
+      (await import('./client/connect.ts')).connectWithoutToken(host, screen, http, invocation),
   };
 }
 

@@ -8,6 +8,24 @@ export type Address = {
   readonly socketPath?: string;
 };
 
+/** A comma before a scheme, at the end, or in the host. Any other belongs to the path of a single address. */
+const LIST = /,\s*(?:\w+:\/\/|$)|^\s*https?:\/\/[^/@]*,[^@]*$/i;
+
+/** One address, or several with commas between them. Blanks, empty items and repeats are dropped. Throws Failure 2. */
+export function parseAddresses(text: string): readonly [Address, ...Address[]] {
+  const items = LIST.test(text) ? text.split(',').map((item) => item.trim()) : [text];
+  const parsed = items.filter((item) => item !== '').map(parseAddress);
+  const [first = parseAddress(text), ...others] = new Map(
+    parsed.map((one) => [addressLabel(one), one]),
+  ).values();
+  return [first, ...others];
+}
+
+/** As -address takes it. */
+export function addressLabel({ url, socketPath }: Address): string {
+  return socketPath === undefined ? url.origin + url.pathname.replace(/\/$/, '') : `unix://${socketPath}`;
+}
+
 /** Throws Failure 2. */
 export function parseAddress(text: string): Address {
   if (text.startsWith('unix://')) {

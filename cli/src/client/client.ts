@@ -6,7 +6,8 @@ import { compactJson } from '../output/json.ts';
 import { mapOf, type Tree, type TreeMap } from '../output/tree.ts';
 import { type Address, requestUrl } from './address.ts';
 import { curlCommand } from './curl.ts';
-import { ApiError } from './errors.ts';
+import { ApiError, Redirected } from './errors.ts';
+import type { AddressList } from './failover/address-list.ts';
 import { NAMESPACE_HEADER, namespacePath } from './namespace.ts';
 import { samplePolicy } from './sample-policy.ts';
 import { parseAnswer, parseSecret, type Secret, saysSomething } from './secret.ts';
@@ -21,6 +22,8 @@ import {
 
 export type ClientSettings = {
   readonly address: Address;
+  /** Of several addresses, it chooses one in place of `address`. */
+  readonly list?: AddressList | undefined;
   readonly transport: TransportSettings;
   readonly token: string;
   /** Sent with every request: namespace, MFA, and those of -header. */
@@ -42,6 +45,8 @@ type Request = {
   readonly headers?: readonly (readonly [string, string])[];
 };
 
+type Upload = { readonly length: number; open(): Readable };
+
 /** A 404 that does not mean "nothing is there". */
 const EXPLAINED = /not in Holdfast|only available in root namespace|\* namespace not found/;
 
@@ -54,7 +59,8 @@ export class Client {
 
   /** As Vault prints it. */
   get addressText(): string {
-    return this.settings.address.url.origin + this.settings.address.url.pathname.replace(/\/$/, '');
+    const { url } = this.settings.list?.current ?? this.settings.address;
+    return url.origin + url.pathname.replace(/\/$/, '');
   }
 
   /** With a trailing slash; '' for the root namespace. */
@@ -68,8 +74,9 @@ export class Client {
     return this.with({ headers: path === '' ? others : [...others, [NAMESPACE_HEADER, path]] });
   }
 
+  /** A new `address` replaces the list too: a token for another server must not reach these. */
   with(change: Partial<ClientSettings>): Client {
-    return new Client({ ...this.settings, ...change });
+    return new Client({ ...this.settings, ...(change.address && { list: undefined }), ...change });
   }
 
   /** For the requests a command makes on the way to its own: sent even when the own one is only to be shown. */
@@ -78,17 +85,22 @@ export class Client {
   }
 
   /** Throws ApiError for every status that is no success, TransportError when there is no answer. */
-  async request(method: string, path: string, options: Request = {}): Promise<Answer> {
-    const prepared = this.prepare(method, path, options);
+  request(method: string, path: string, options: Request = {}): Promise<Answer> {
+    return this.routed(method, path, (address) => this.requestAt(address, method, path, options));
+  }
+
+  private async requestAt(address: Address, method: string, path: string, options: Request): Promise<Answer> {
+    const prepared = this.prepare(address, method, path, options);
     if (this.settings.generate !== undefined) throw new Generated(this.generated(prepared, path, options));
-    let answer = await exchange(this.settings.transport, prepared);
+    // A list does the retries itself, by stricter rules.
+    let answer = await exchange(this.settings.transport, prepared, this.settings.list && { retries: 0 });
     let url = prepared.url;
     if (
       [301, 302, 307].includes(answer.status) &&
       this.settings.followRedirects &&
       answer.location !== undefined
     ) {
-      url = redirected(url, answer.location);
+      url = this.redirected(url, answer.location);
       answer = await exchange(this.settings.transport, { ...prepared, url });
     }
     const healthOfStandby = (answer.status === 429 || answer.status === 473) && path === 'sys/health';
@@ -135,14 +147,19 @@ export class Client {
   /**
    * Sends the file that `open` opens, or receives one: the answer is still to be read. Throws as `request` does.
    */
-  async transfer(
-    method: 'GET' | 'POST',
+  transfer(method: 'GET' | 'POST', path: string, file?: Upload, query: Query = {}): Promise<IncomingMessage> {
+    return this.routed(method, path, (address) => this.transferAt(address, method, path, file, query));
+  }
+
+  private async transferAt(
+    address: Address,
+    method: string,
     path: string,
-    file?: { readonly length: number; open(): Readable },
-    query: Query = {},
+    file: Upload | undefined,
+    query: Query,
   ): Promise<IncomingMessage> {
     const headers = file === undefined ? [] : [['Content-Length', String(file.length)] as const];
-    const prepared = this.prepare(method, path, { headers, query });
+    const prepared = this.prepare(address, method, path, { headers, query });
     if (this.settings.generate !== undefined) throw new Generated(this.generated(prepared, path, {}));
     const { transport, followRedirects } = this.settings;
     let response = await transfer(transport, prepared, file?.open());
@@ -150,12 +167,28 @@ export class Client {
     const { location } = response.headers;
     if ([301, 302, 307].includes(response.statusCode ?? 0) && followRedirects && location !== undefined) {
       response.destroy();
-      url = redirected(url, location);
+      url = this.redirected(url, location);
       response = await transfer(transport, { ...prepared, url }, file?.open());
     }
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
     throw new ApiError(method, url, status, (await answerOf(response)).body, undefined, this.namespace);
+  }
+
+  private routed<T>(method: string, path: string, attempt: (address: Address) => Promise<T>): Promise<T> {
+    const { address, list, generate, transport } = this.settings;
+    if (list === undefined || generate === 'policy') return attempt(address);
+    return list.send({ method, path, retries: transport.maxRetries }, attempt);
+  }
+
+  private redirected(from: string, location: string): string {
+    const to = URL.parse(location, from);
+    if (to === null) throw new RequestError('redirect to an invalid address');
+    if (from.startsWith('https:') && to.protocol !== 'https:') {
+      throw new RequestError('redirect would cause protocol downgrade');
+    }
+    if (this.settings.list !== undefined) throw new Redirected(from, to.toString());
+    return to.toString();
   }
 
   private async secretOrNothing(answer: Promise<Answer>): Promise<Secret | undefined> {
@@ -169,15 +202,15 @@ export class Client {
     }
   }
 
-  private prepare(method: string, path: string, options: Request): Exchange {
+  private prepare(address: Address, method: string, path: string, options: Request): Exchange {
     const query = new URLSearchParams();
     for (const [name, value] of Object.entries(options.query ?? {})) {
       for (const item of typeof value === 'string' ? [value] : value) query.append(name, item);
     }
     return {
       method,
-      url: requestUrl(this.settings.address, path, query),
-      socketPath: this.settings.address.socketPath,
+      url: requestUrl(address, path, query),
+      socketPath: address.socketPath,
       headers: [...this.requestHeaders(method, path), ...(options.headers ?? [])],
       body: options.body === undefined ? undefined : compactJson(options.body),
     };
@@ -214,13 +247,4 @@ export function secretOfError(error: ApiError): Secret | undefined {
   } catch {
     return undefined;
   }
-}
-
-function redirected(from: string, location: string): string {
-  const to = URL.parse(location, from);
-  if (to === null) throw new RequestError('redirect to an invalid address');
-  if (from.startsWith('https:') && to.protocol !== 'https:') {
-    throw new RequestError('redirect would cause protocol downgrade');
-  }
-  return to.toString();
 }

@@ -11,7 +11,7 @@ import { DEFAULT_ADDRESS, type httpFlags, NOT_SET } from '../flags/standard-flag
 import type { Host } from '../host.ts';
 import type { Terminal } from '../terminal.ts';
 import { tokenStore } from '../token-store.ts';
-import { parseAddress } from './address.ts';
+import { parseAddresses } from './address.ts';
 import { Client } from './client.ts';
 import { NAMESPACE_HEADER } from './namespace.ts';
 import { tlsFiles } from './tls-files.ts';
@@ -20,17 +20,26 @@ const TIMEOUT_MS = 60_000;
 
 export type HttpFlags = FlagValues<typeof httpFlags>;
 
+type Invocation = {
+  readonly program: string;
+  readonly command: string;
+  /** Names of the flags on the command line. */
+  readonly given: ReadonlySet<string>;
+};
+
 /** A client with the token of the environment or the token store. Throws Failure 2. */
 export async function connect(
   host: Host,
   terminal: Terminal,
   flags: HttpFlags,
-  program: string,
+  invocation: Invocation,
 ): Promise<Client> {
-  const client = connectWithoutToken(host, terminal, flags, program);
+  const client = await connectWithoutToken(host, terminal, flags, invocation);
   if (client.settings.token !== '') return client;
   try {
-    return client.with({ token: await tokenStore(host, addressOf(flags)).get() });
+    return client.with({
+      token: await tokenStore(host, client.settings.list?.text ?? addressOf(flags)).get(),
+    });
   } catch (error) {
     if (error instanceof Failure) throw error;
     throw new Failure(2, `failed to get token from token helper: ${messageOf(error)}`);
@@ -38,16 +47,17 @@ export async function connect(
 }
 
 /** A client that knows at most the token of the environment: for logging in. */
-export function connectWithoutToken(
+export async function connectWithoutToken(
   host: Host,
   terminal: Terminal,
   flags: HttpFlags,
-  program: string,
-): Client {
+  { program, command, given }: Invocation,
+): Promise<Client> {
   const { env } = host;
   warnOfDefaultAddress(host, terminal, flags);
-  return new Client({
-    address: parseAddress(addressOf(flags)),
+  const addresses = parseAddresses(addressOf(flags));
+  const client = new Client({
+    address: addresses[0],
     transport: {
       tls: tlsFiles({
         caCert: flags['ca-cert'],
@@ -62,7 +72,7 @@ export function connectWithoutToken(
       maxRetries: whole(host, 'MAX_RETRIES') ?? 0,
       timeoutMs: timeout(host),
       proxyEnv: proxies(host),
-      pause: (milliseconds) => sleep(milliseconds),
+      pause: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }),
     },
     token: pastedText(variable(env, 'TOKEN') ?? ''),
     headers: headers(flags),
@@ -70,6 +80,14 @@ export function connectWithoutToken(
     generate: flags['output-curl-string'] ? 'curl' : flags['output-policy'] ? 'policy' : undefined,
     followRedirects: !flags['disable-redirects'],
     program,
+  });
+  if (addresses.length === 1) return client;
+  (await import('./failover/one-server.ts')).checkCommand(addresses, command, given);
+  const { AddressList } = await import('./failover/address-list.ts');
+  // A gateway in front of the servers may need those of -header, but a probe carries no token.
+  const own = [...flags.header].filter(([name]) => !/^(?:x-vault-|authorization$)/i.test(name));
+  return client.with({
+    list: new AddressList(host, addresses, { transport: client.settings.transport, headers: own }),
   });
 }
 

@@ -37,10 +37,24 @@ export class ApiError extends RequestError {
 export class TransportError extends RequestError {
   /** A second try may succeed (false for certificates and protocol mismatches). */
   readonly retryable: boolean;
+  readonly reason: string;
+  /** No connection came about, so the server has not seen the request. */
+  readonly isUnsent: boolean;
 
-  constructor(method: string, url: string, cause: string, retryable: boolean) {
+  constructor(method: string, url: string, cause: string, retryable: boolean, isUnsent = false) {
     super(`${method.slice(0, 1)}${method.slice(1).toLowerCase()} ${JSON.stringify(url)}: ${cause}`);
     this.retryable = retryable;
+    this.reason = cause;
+    this.isUnsent = isUnsent;
+  }
+}
+
+/** One of several addresses sent the client elsewhere. */
+export class Redirected extends RequestError {
+  constructor(from: string, to: string) {
+    super(
+      `${new URL(from).origin} redirects to ${new URL(to).origin}. With several addresses, requests go only to listed nodes of the serving cluster: add its active node to VAULT_ADDR or -address.`,
+    );
   }
 }
 

@@ -5,6 +5,7 @@
 import type { Agent, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isPassingStatus, jittered } from '@holdfast/api/retry';
+import { DialError } from '@holdfast/server/outside/dial';
 import { parseProxy, proxyFor, type Variables } from '@holdfast/server/outside/proxy';
 import { connectionPool, openRequest } from '@holdfast/server/outside/request';
 import type { Trust } from '@holdfast/server/outside/trust';
@@ -43,23 +44,31 @@ export type TransportSettings = {
   readonly proxyEnv: Variables | undefined;
   /** Connections stay open for further exchanges with the same settings. */
   readonly keepsAlive?: true;
-  /** Waits between two tries. */
-  readonly pause: (milliseconds: number) => Promise<void>;
+  /** Waits between two tries. Rejects after `signal`. */
+  readonly pause: (milliseconds: number, signal?: AbortSignal) => Promise<void>;
 };
 
 /** Sends, and sends again as the settings allow. Throws TransportError. */
-export async function exchange(settings: TransportSettings, request: Exchange): Promise<Answer> {
-  const deadline = AbortSignal.timeout(settings.timeoutMs);
+export async function exchange(
+  settings: TransportSettings,
+  request: Exchange,
+  { retries = settings.maxRetries, signal = AbortSignal.timeout(settings.timeoutMs) } = {},
+): Promise<Answer> {
   for (let retry = 0; ; retry += 1) {
-    const last = retry >= settings.maxRetries;
+    const last = retry >= retries;
     try {
-      const answer = await once(settings, request, deadline);
+      const answer = await once(settings, request, signal);
       if (last || !retryable(answer.status)) return answer;
     } catch (error) {
       if (last || !(error instanceof TransportError) || !error.retryable) throw error;
     }
-    await settings.pause(jittered(RETRY_WAIT_MS * (retry + 1), Math.random()));
+    await pauseBeforeRetry(settings, retry);
   }
+}
+
+/** `retry` counts from 0. */
+export function pauseBeforeRetry(settings: TransportSettings, retry: number): Promise<void> {
+  return settings.pause(jittered(RETRY_WAIT_MS * (retry + 1), Math.random()));
 }
 
 function retryable(status: number): boolean {
@@ -108,7 +117,7 @@ async function send<T>(
   else body.on('error', (error) => sent.destroy(error)).pipe(sent);
   return promise.catch((error: unknown) => {
     const [cause, again] = transportCause(error, host, port);
-    throw new TransportError(request.method, request.url, cause, again);
+    throw new TransportError(request.method, request.url, cause, again, error instanceof DialError);
   });
 }
 

@@ -164,7 +164,7 @@ async function unwrapped(client: Client, answer: Secret, open: boolean): Promise
 
 async function store(call: LoginCall, client: Client, secret: Secret, auth: SecretAuth): Promise<boolean> {
   try {
-    await tokenStore(call.host, client.addressText).store(auth.clientToken);
+    await tokenStore(call.host, client.settings.list?.text ?? client.addressText).store(auth.clientToken);
     return true;
   } catch (error) {
     if (error instanceof RequestError) throw error;

@@ -82,7 +82,8 @@ async function checkLogin(call: HelperCall, own: BlockList): Promise<string> {
 async function verify(call: HelperCall, otp: string): Promise<TreeMap> {
   // A request that is only printed would end with 0.
   const client = (await call.connectWithoutToken()).forPreflight().with({ token: '' });
-  if (client.settings.address.url.protocol !== 'https:' && !call.flags.dev)
+  const addresses = client.settings.list?.addresses ?? [client.settings.address];
+  if (addresses.some(({ url }) => url.protocol !== 'https:') && !call.flags.dev)
     throw new Failure(1, 'The helper requires an https address, or -dev.');
   return mapOf(
     (

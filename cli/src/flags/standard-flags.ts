@@ -11,7 +11,7 @@ export const httpFlags = flags({
     kind: 'string',
     env: 'ADDR',
     default: '',
-    usage: `Address of the server. The default is ${DEFAULT_ADDRESS}.`,
+    usage: `Address of the server. The default is ${DEFAULT_ADDRESS}. Of several addresses, separated by commas, the serving cluster with the highest epoch is used.`,
   },
   'agent-address': {
     kind: 'string',

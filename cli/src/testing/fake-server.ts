@@ -15,7 +15,12 @@ export type Asked = {
   readonly body: string;
 };
 
-type Planned = FakeAnswer | ((asked: readonly Asked[]) => FakeAnswer);
+/** `silence` never answers, and `hang-up` closes the connection. */
+type Planned =
+  | FakeAnswer
+  | 'silence'
+  | 'hang-up'
+  | ((asked: readonly Asked[]) => FakeAnswer | Promise<FakeAnswer>);
 
 export type FakeServer = AsyncDisposable & {
   readonly address: string;
@@ -39,7 +44,9 @@ export async function fakeServer(listen: string | number = 0): Promise<FakeServe
     asked.push({ method, path, headers: request.headers, body: Buffer.concat(chunks).toString('utf8') });
     const planned = answers.get(`${method} ${path}`) ?? [];
     const next = planned.length > 1 ? planned.shift() : planned[0];
-    const answer = typeof next === 'function' ? next(asked) : next;
+    if (next === 'silence') return;
+    if (next === 'hang-up') return void request.socket.destroy();
+    const answer = typeof next === 'function' ? await next(asked) : next;
     const { status, body, headers } = answer ?? { status: 404, body: '{"errors":[]}', headers: {} };
     response.writeHead(status, { 'Content-Type': 'application/json', ...headers });
     response.end(body);

@@ -61,6 +61,8 @@ export interface ReplicationControl {
     submitKey(share: Bytes | undefined, remoteAddress: string): Promise<SourceKeyProgress>;
   };
   drMode(): DrMode;
+  /** Of a DR primary or secondary. The data of an initial sync is not yet that of its replication set. */
+  drSetId(): string | undefined;
   /** Learned of a higher or forked epoch of its own set and stopped acknowledging (R8). */
   fenced(): boolean;
   /** Why a fenced cluster serves nobody, and what to do. */

@@ -112,6 +112,10 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       await dr.roles.stop();
     },
     drMode: (): DrMode => dr.state.row().mode,
+    drSetId() {
+      const row = dr.state.row();
+      return row.mode === 'primary' || row.mode === 'secondary' ? row.setId : undefined;
+    },
     fenced: () => dr.state.role() === 'fenced',
     fencedText: () => fencedText(fenceIn(dr.state.row())),
     status: () => status.read(),

@@ -117,6 +117,14 @@ function performanceMode(core: Core): string {
   return core.nodeState() === 'standby' ? performance.mode() : performance.reportedMode();
 }
 
+/** For clients that choose among several addresses. A standby node may not know the latest epoch yet. */
+function epochFields({ replication, barrier }: Core): Json {
+  const setId = replication.drSetId();
+  const epoch = setId === undefined ? undefined : barrier.ledger.epochs().at(-1);
+  if (epoch === undefined) return {};
+  return { replication_dr_set_id: setId, replication_dr_epoch: { counter: epoch.counter, id: epoch.id } };
+}
+
 function healthJson(core: Core, standing: Standing): Json {
   const { state, initialized, sealed, standby, performanceStandby } = standing;
   const open = !sealed;
@@ -129,6 +137,7 @@ function healthJson(core: Core, standing: Standing): Json {
     performance_standby: performanceStandby,
     replication_performance_mode: open ? performanceMode(core) : 'unknown',
     replication_dr_mode: open ? core.replication.drMode() : 'unknown',
+    ...(open && epochFields(core)),
     server_time_utc: Math.floor(core.env.clock.now() / 1000),
     version: core.config.apiLevel,
     enterprise: false,

@@ -3,12 +3,12 @@
  * that each server has told it, and asks those. No token goes to them.
  */
 
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import type { Reported, ReportedStatus } from '@holdfast/api/dr-status';
 import type { Cluster, Sighting, WhoServes } from '@holdfast/api/failover';
 import { utcOf } from '@holdfast/api/time';
 import { sightingOf, whoServes, writersIn } from '@holdfast/api/who-serves';
+import { cachePath, writeCache } from '../../../cache-folder.ts';
 import { parseAddress } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
@@ -24,18 +24,12 @@ const ANSWER_MS_MAX = 2000;
 /** Adds to what is kept for the address of `client`. */
 export function remember(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
   const named = clusters.filter(({ cluster_name, api_address }) => cluster_name !== '' && api_address !== '');
-  if (named.length === 0 || !existsSync(call.host.homeDirectory)) return;
+  if (named.length === 0) return;
   const all = [...recall(call, client), ...named].map(
     ({ cluster_name, cluster_id, api_address }) =>
       [cluster_name, { cluster_name, cluster_id, api_address }] as const,
   );
-  const file = fileOf(call, client);
-  try {
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeFileSync(file, JSON.stringify([...new Map(all).values()]));
-  } catch {
-    // A home folder that cannot be written costs only this hint.
-  }
+  writeCache(call.host, fileOf(call, client), JSON.stringify([...new Map(all).values()]));
 }
 
 /** What the server finds, and what this machine finds where the server gets no answer. Throws when neither knows. */
@@ -144,6 +138,5 @@ function recall(call: BaseCall, client: Client): readonly Cluster[] {
 }
 
 function fileOf({ host }: BaseCall, client: Client): string {
-  const cache = host.env['XDG_CACHE_HOME'] || join(host.homeDirectory, '.cache');
-  return join(cache, 'holdfast', `${encodeURIComponent(client.addressText)}.json`);
+  return cachePath(host, `${client.addressText}.json`);
 }

@@ -146,6 +146,7 @@ export async function systemNode(
     fenced: () => role === 'fenced',
     fencedText: () => fencedText(undefined),
     drMode: () => (role === 'dr-secondary' ? 'secondary' : 'disabled'),
+    drSetId: () => undefined,
     settled: () => undefined,
     health: () => ({ last_wal: barrier.ledger.head().index }),
     async authorizeDrOperation(token) {

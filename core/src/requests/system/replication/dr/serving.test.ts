@@ -14,3 +14,17 @@ test('a cluster tells only its state, and only under its own id', async () => {
   await b.vault.close();
   assert.deepEqual(await said(), { state: 'sealed', epoch: null });
 });
+
+test('sys/health names the replication set and the epoch of the DR status', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await sites.part(a, b);
+  await b.operate('promote');
+  for (const [site, counter] of [
+    [a, 1],
+    [b, 2],
+  ] as const) {
+    const [health, status] = [await site.read('sys/health'), await site.read(`${DR}/status`)];
+    assert.equal(health.at('replication_dr_set_id'), status.at('data.cluster_id'));
+    assert.deepEqual(health.at('replication_dr_epoch'), { counter, id: status.at('data.epoch.id') });
+  }
+});

@@ -1,0 +1,20 @@
+/** Whether a failed request may be sent again. A write may only if it certainly did nothing. */
+import type { RequestError } from '../../failure.ts';
+import { ApiError, decodedErrors, Redirected, TransportError } from '../errors.ts';
+
+/** `elsewhere`: another address may do better. `later`: only time helps. `in-doubt`: a write that may have happened. */
+export type Repeat = 'elsewhere' | 'later' | 'never' | 'in-doubt';
+
+const ON_SECONDARY = 'path disabled in replication DR secondary mode';
+
+export function repeatAfter(error: RequestError, isWrite: boolean): Repeat {
+  const ifUnknown = isWrite ? 'in-doubt' : 'elsewhere';
+  if (error instanceof Redirected) return 'elsewhere';
+  if (error instanceof TransportError) return error.isUnsent ? 'elsewhere' : ifUnknown;
+  if (!(error instanceof ApiError)) return 'never';
+  const [text] = decodedErrors(error.body) ?? [];
+  // The server's own 503 means that the request did not run. A proxy may send one after it has passed the request on.
+  if (error.status === 503 ? text !== undefined : text === ON_SECONDARY) return 'elsewhere';
+  if ([502, 503, 504].includes(error.status)) return ifUnknown;
+  return (isWrite ? [412, 429] : [408, 412, 429, 500]).includes(error.status) ? 'later' : 'never';
+}
