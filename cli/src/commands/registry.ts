@@ -51,6 +51,15 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr': () => import('./operator/dr.ts').then((m) => m.dr),
   'operator dr events': () => import('./operator/dr/history.ts').then((m) => m.drEvents),
   'operator dr lag': () => import('./operator/dr/history.ts').then((m) => m.drLag),
+  'operator dr auto-failover': () => import('./operator/dr/auto-failover.ts').then((m) => m.autoFailover),
+  'operator dr auto-failover configure': () =>
+    import('./operator/dr/auto-failover/configure.ts').then((m) => m.autoFailoverConfigure),
+  'operator dr auto-failover pause': () =>
+    import('./operator/dr/auto-failover/pause.ts').then((m) => m.autoFailoverPause),
+  'operator dr auto-failover resume': () =>
+    import('./operator/dr/auto-failover/resume.ts').then((m) => m.autoFailoverResume),
+  'operator dr auto-failover status': () =>
+    import('./operator/dr/auto-failover/status.ts').then((m) => m.autoFailoverStatus),
   'operator dr backup': () => import('./operator/dr/backup.ts').then((m) => m.backup),
   'operator dr backup configure': () =>
     import('./operator/dr/backup/configure.ts').then((m) => m.backupConfigure),

@@ -1,4 +1,5 @@
 import { command } from '../../../command.ts';
+import { WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 import { runWorkflow, TAKE_OVER_FLAGS, WORKFLOW_FLAGS } from './workflow.ts';
 
 export const drFailover = command({
@@ -25,7 +26,7 @@ Usage: {program} operator dr failover [options]
   If interrupted, run the same command again to resume. It ends with a report,
   which "operator dr report" shows again.
 `,
-  flags: { ...WORKFLOW_FLAGS, ...TAKE_OVER_FLAGS },
+  flags: { ...WORKFLOW_FLAGS, ...TAKE_OVER_FLAGS, ...WITHOUT_WITNESS_FLAG },
   output: ['format'],
   run: (call) => runWorkflow('failover', call),
 });

@@ -1,4 +1,5 @@
 /** `operator dr events`, `lag` and `topology`: what a cluster has seen of its set. None needs a token. */
+import type { Topology } from '@holdfast/api/history';
 import { exactly } from '../../../arguments.ts';
 import type { Client, Query } from '../../../client/client.ts';
 import { command, type ExitCode } from '../../../command.ts';
@@ -6,9 +7,11 @@ import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { goValue } from '../../../output/go-format.ts';
 import { printSecret } from '../../../output/print.ts';
-import { table } from '../../../output/table.ts';
+import { columns, table } from '../../../output/table.ts';
 import { isList, mapOf, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
 import type { Terminal } from '../../../terminal.ts';
+import { plain } from './answers.ts';
+import { autoFailoverRows } from './auto-failover/print.ts';
 
 export const drEvents = command({
   name: 'operator dr events',
@@ -105,6 +108,7 @@ Usage: {program} operator dr topology [options]
               .join(', '),
           ]),
         empty: 'This cluster is not part of a replication set.',
+        footer: (data) => columns(autoFailoverRows(plain<Topology>(data).auto_failover)),
       },
     ),
 });
@@ -113,6 +117,7 @@ type Listing = {
   readonly header: readonly string[];
   readonly rows: (data: TreeMap) => readonly (readonly string[])[];
   readonly empty: string;
+  readonly footer?: (data: TreeMap) => string;
 };
 
 async function show(
@@ -128,6 +133,8 @@ async function show(
   if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);
   const rows = listing.rows(secret.data);
   call.terminal.output(rows.length === 0 ? listing.empty : table([listing.header, ...rows]));
+  const footer = listing.footer?.(secret.data);
+  if (footer) call.terminal.output(`\n${footer}`);
   return 0;
 }
 

@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandStatus, Reported, ReportedStatus } from '@holdfast/api/dr-status';
-import { CHECKS_THAT_REFUSE_PROMOTE } from '@holdfast/api/failover';
+import { CHECKS_THAT_REFUSE_PROMOTE, type Plan } from '@holdfast/api/failover';
 import { utcOf } from '@holdfast/api/time';
 import { splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
@@ -19,10 +19,11 @@ import { askShown } from '../../../input/hidden.ts';
 import { printWarnings } from '../../../output/print.ts';
 import { textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { checksText } from './answers.ts';
+import { askDr, checksText } from './answers.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
 import { makeToken } from './make-token.ts';
 import { failingChecks } from './status.ts';
+import { NEEDS_WITHOUT_WITNESS, WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 
 const SECONDARY = 'sys/replication/dr/secondary';
 
@@ -68,6 +69,7 @@ Usage: {program} operator dr promote [options]
         'Promote even if this cluster is still syncing, was superseded by another cluster, or cannot open any audit device.',
     },
     'primary-cluster-addr': { kind: 'string', usage: 'Cluster address that secondaries connect to.' },
+    ...WITHOUT_WITNESS_FLAG,
     yes: { kind: 'bool', usage: 'If another cluster is active, warn without asking for confirmation.' },
   }),
   async run(call) {
@@ -76,6 +78,7 @@ Usage: {program} operator dr promote [options]
     const status = await readStatus(client);
     sayVerdict(call, status);
     refuseUnlessAllowed(status, call.flags.force);
+    if (!call.flags['without-witness']) await refuseWithoutWitness(client, status);
     sayWhatIsKnown(call, status);
     sayWhatFails(call, status);
     const danger = primaryRuns(status)
@@ -89,6 +92,7 @@ Usage: {program} operator dr promote [options]
     const body = {
       dr_operation_token: token,
       force: call.flags.force,
+      ...(call.flags['without-witness'] && { without_witness: true }),
       ...(address === '' ? {} : { primary_cluster_addr: address }),
     };
     try {
@@ -126,6 +130,14 @@ function refuseUnlessAllowed(status: ReportedStatus, force: boolean): void {
   }
   if (force && isForcible(promote, status)) return;
   throw new Failure(2, wrap(`Error promoting: ${textOf(promote.reason)}`));
+}
+
+/** The same for a witness that the promotion needs and cannot reach. */
+async function refuseWithoutWitness(client: Client, { auto_failover }: ReportedStatus): Promise<void> {
+  if (auto_failover === undefined || auto_failover.witness?.state === 'reachable') return;
+  const { needs } = await orFail('Error promoting', askDr<Plan>(client.forPreflight(), 'failover'));
+  if (needs.includes('without_witness'))
+    throw new Failure(2, wrap(`Error promoting: ${NEEDS_WITHOUT_WITNESS}`));
 }
 
 /** An earlier release does not say so; there only these roles could be forced. */

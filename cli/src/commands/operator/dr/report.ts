@@ -42,7 +42,7 @@ Usage: {program} operator dr report [options] [NUMBER]
     if (call.terminal.format !== 'table') return printData(call.terminal, reports);
     const rows = reports.map((report) => [
       String(report.id),
-      report.command ?? report.verb,
+      `${report.command ?? report.verb}${report.automatic ? ' (automatic)' : ''}`,
       report.state,
       report.summary,
     ]);

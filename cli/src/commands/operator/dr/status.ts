@@ -22,6 +22,7 @@ import { table } from '../../../output/table.ts';
 import { isList, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { checksText } from './answers.ts';
+import { autoFailoverRows } from './auto-failover/print.ts';
 import { clusterOf, orSayWhoServes, remember } from './known-clusters.ts';
 import { rejoinSteps } from './rejoin-steps.ts';
 import { given, givenTime, type Rows } from './rows.ts';
@@ -74,7 +75,9 @@ Usage: {program} operator dr status [options]
     }
     const disabled = data.mode === 'disabled';
     const rows = disabled ? [...summary(data), ...(await leftBehind(client))] : summary(data);
-    call.terminal.output(table([['Key', 'Value'], ...rows, ...safetyRows(data)]));
+    call.terminal.output(
+      table([['Key', 'Value'], ...rows, ...safetyRows(data), ...autoFailoverRows(data.auto_failover)]),
+    );
     const secondaries = data.secondaries ?? [];
     if (secondaries.length > 0)
       call.terminal.output(`\n${table([SECONDARY_HEADER, ...secondaries.map(secondaryRow)])}`);
@@ -88,7 +91,7 @@ Usage: {program} operator dr status [options]
       call.terminal.output(`\n${table([COMMAND_HEADER, ...short])}`);
       if (notes.length > 0) call.terminal.output(`\n${notes.map((note) => wrap(note)).join('\n')}`);
     }
-    if (data.fenced)
+    if (data.fenced && !rejoinsByItself(data))
       call.terminal.output(`\n${rejoinSteps(call.program, client.settings.transport.tls.names)}`);
     return 0;
   },
@@ -160,7 +163,7 @@ function summary(data: ReportedStatus): Rows {
     ['Merkle Root', textOf(data.merkle_root)],
     ...initialCopyRows(data),
     ...strandedRows(data),
-    ...fenceRows(data.fenced),
+    ...fenceRows(data),
     ...given('Last Error', data.last_error),
   ];
 }
@@ -329,13 +332,23 @@ function epochRows(epoch: ReportedStatus['epoch']): Rows {
   return [['Epoch', `${String(epoch.counter)} since WAL ${String(epoch.from_index)}`]];
 }
 
-function fenceRows(fence: ReportedStatus['fenced']): Rows {
+function rejoinsByItself({ auto_failover }: ReportedStatus): boolean {
+  return (auto_failover?.rejoin?.state ?? 'stopped') !== 'stopped';
+}
+
+function fenceRows(data: ReportedStatus): Rows {
+  const fence = data.fenced;
   if (!fence) return [];
   const epoch = fence.epoch;
   const of = epoch ? ` (epoch ${epoch.counter ?? 0})` : '';
   return [
     ['Fenced', `${textOf(fence.reason)}${of}`],
-    ['What To Do', 'demote it, then rejoin it to the new primary with the commands below'],
+    [
+      'What To Do',
+      rejoinsByItself(data)
+        ? 'wait: it rejoins the new primary by itself'
+        : 'demote it, then rejoin it to the new primary with the commands below',
+    ],
   ];
 }
 

@@ -21,6 +21,7 @@ import { makeToken } from './make-token.ts';
 import { printReport } from './report.ts';
 import { drTokenOf, LINE, secretOf } from './secret-flag.ts';
 import { tokenHint } from './token-hint.ts';
+import { NEEDS_WITHOUT_WITNESS, type WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 
 export const WORKFLOW_FLAGS = flags({
   cluster: {
@@ -71,7 +72,7 @@ const OWN_DENIAL = /^(?!.*primary_token).*permission denied/s;
 
 type WorkflowCall = BaseCall & {
   readonly flags: FlagValues<typeof WORKFLOW_FLAGS> &
-    Partial<FlagValues<typeof TAKE_OVER_FLAGS & typeof JOIN_FLAGS>>;
+    Partial<FlagValues<typeof TAKE_OVER_FLAGS & typeof JOIN_FLAGS & typeof WITHOUT_WITNESS_FLAG>>;
 };
 
 export async function runWorkflow(workflow: Workflow, call: WorkflowCall): Promise<ExitCode> {
@@ -87,7 +88,8 @@ export async function runWorkflow(workflow: Workflow, call: WorkflowCall): Promi
   );
   const plan = withWriters(planned, await writers);
   checkName(plan, call.flags.cluster || plan.cluster.cluster_id);
-  const refused = plan.possible === 'no' || (plan.possible === 'force' && !call.flags.force);
+  const refused =
+    plan.possible === 'no' || (plan.possible === 'force' && !call.flags.force) || lacksOverride(call, plan);
   if (call.flags['dry-run']) {
     if (call.terminal.format === 'table')
       call.terminal.output(`${await planText(call, quiet, plan)}\n\n${dryRunText(plan, refused)}`);
@@ -129,6 +131,10 @@ function isBlocker({ obstacles, other }: Plan, cluster: Sighting): boolean {
   );
 }
 
+function lacksOverride({ flags }: WorkflowCall, { needs, possible }: Plan): boolean {
+  return possible !== 'done' && needs.includes('without_witness') && flags['without-witness'] === false;
+}
+
 function isInteractive({ flags, nonInteractive, host }: WorkflowCall): boolean {
   return !flags.yes && flags.cluster === '' && !nonInteractive && host.stdin.isTerminal;
 }
@@ -166,6 +172,7 @@ async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise
     obstacles.length === 0
       ? ''
       : ['Blockers that require -force:', ...obstacles.map((text) => hanging('  - ', text))].join('\n'),
+    lacksOverride(call, plan) ? hanging('Blocker: ', NEEDS_WITHOUT_WITNESS) : '',
     who === undefined ? '' : warningsText(who, plan),
   ];
   return parts.filter((part) => part !== '').join('\n\n');
@@ -174,7 +181,7 @@ async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise
 /** A cluster can be ready to take over while the plan has blockers, so the last line says which counts. */
 function dryRunText({ verb, possible }: Plan, refused: boolean): string {
   const outcome = {
-    yes: 'would start',
+    yes: refused ? 'would be refused, because of the blocker above' : 'would start',
     force: refused ? 'would be refused, because of the blockers above' : 'would start, because of -force',
     no: 'would be refused',
     done: 'is already complete',
@@ -240,6 +247,7 @@ async function fieldsOf(call: WorkflowCall, client: Client, plan: Plan): Promise
   const fields = {
     cluster: plan.cluster.cluster_id,
     force: flags.force,
+    ...(flags['without-witness'] && { without_witness: true }),
     primary_cluster_addr: flags['primary-cluster-addr'],
   };
   if (flags['primary-token'] === undefined) return fields;

@@ -2,7 +2,8 @@ import type { ReplicationCluster, ReplicationLink, ReplicationTopology } from '@
 import { exactly } from '../../../arguments.ts';
 import { lagText } from '../../../client/performance-status.ts';
 import { command } from '../../../command.ts';
-import { table } from '../../../output/table.ts';
+import { columns, table } from '../../../output/table.ts';
+import { autoFailoverRows } from '../dr/auto-failover/print.ts';
 import { printTyped } from './answer.ts';
 
 export const performanceTopology = command({
@@ -24,7 +25,7 @@ Usage: {program} operator performance topology [options]
       call,
       'Error reading the topology',
       (await call.connect()).read('sys/replication/topology'),
-      ({ clusters, links }) => [
+      ({ clusters, links, auto_failover }) => [
         table([['Cluster', 'Performance', 'DR', 'Address', 'Nodes'], ...clusters.map(clusterRow)]),
         links.length === 0
           ? 'This cluster has no replication links.'
@@ -32,6 +33,7 @@ Usage: {program} operator performance topology [options]
               ['Link', 'Primary', 'Secondary', 'Connection', 'Lag'],
               ...links.map((link) => linkRow(link, clusters)),
             ]),
+        columns(autoFailoverRows(auto_failover)),
       ],
     );
     return 0;

@@ -1,0 +1,77 @@
+/** The state of automatic failover: in full for its own commands, and in brief for the status and the topologies. */
+import type { AutoFailoverStatus, WitnessStatus } from '@holdfast/api/auto-failover';
+import type { Reported } from '@holdfast/api/dr-status';
+import { utcOf } from '@holdfast/api/time';
+import type { Secret } from '../../../../client/secret.ts';
+import type { BaseCall, ExitCode } from '../../../../command.ts';
+import { Failure } from '../../../../failure.ts';
+import { durationText } from '../../../../flags/duration.ts';
+import { printSecret, printSecretField, printWarnings } from '../../../../output/print.ts';
+import { table } from '../../../../output/table.ts';
+import { hanging, plain } from '../answers.ts';
+import { awaited, given, type Rows } from '../rows.ts';
+
+export const AUTO_FAILOVER = 'sys/replication/dr/auto-failover';
+
+export async function printAutoFailover(
+  call: BaseCall,
+  failure: string,
+  answer: Promise<Secret | undefined>,
+): Promise<ExitCode> {
+  const { terminal, field } = call;
+  const secret = await awaited(call, failure, answer);
+  if (secret?.data === undefined) throw new Failure(2, `${failure}: this server does not support it`);
+  if (field !== '') return printSecretField(terminal, secret, field);
+  if (terminal.format !== 'table') return printSecret(terminal, secret);
+  printWarnings(terminal, secret);
+  const status = plain<AutoFailoverStatus>(secret.data);
+  terminal.output(table([['Key', 'Value'], ...settingRows(status), ...factRows(status)]));
+  const observed = status.observations.map(({ time, summary }) => hanging(`  ${utcOf(time)}  `, summary));
+  if (observed.length > 0) terminal.output(['\nObservations, newest first:', ...observed].join('\n'));
+  return 0;
+}
+
+/** None on a cluster that does not use it. */
+export function autoFailoverRows(status: Reported<AutoFailoverStatus> | undefined): Rows {
+  if (status === undefined) return [];
+  const { mode, armed, reason, secondary, delay = 0 } = status;
+  const state = armed ? `armed: ${secondary} takes over after ${seconds(delay)}` : `not armed: ${reason}`;
+  return [['Automatic Failover', mode === 'off' ? mode : state], ...factRows(status)];
+}
+
+function settingRows(status: AutoFailoverStatus): Rows {
+  return [
+    ['Mode', status.mode],
+    ['Armed', String(status.armed)],
+    ...given('Reason', status.reason || null),
+    ['Paused', String(status.paused)],
+    ['Secondary', status.secondary],
+    ['Delay', seconds(status.delay)],
+    ['Max Loss', seconds(status.max_loss)],
+    ['Write Lease TTL', seconds(status.ttl)],
+    ['Cooldown', seconds(status.cooldown)],
+    ['Stop Reads', String(status.stop_reads)],
+  ];
+}
+
+function factRows({ witness, last_failover: last, rejoin }: Reported<AutoFailoverStatus>): Rows {
+  return [
+    ['Witness', witness ? `${witness.type} at ${witness.location}` : 'not configured on this node'],
+    ...given('Witness Link', witness && linkText(witness)),
+    ...given(
+      'Last Automatic Failover',
+      last &&
+        `${utcOf(last.time ?? '')}, from ${last.from} to ${last.to} (epoch ${last.epoch}, report ${last.report} on ${last.to})`,
+    ),
+    ...given('Automatic Rejoin', rejoin && [rejoin.state, rejoin.reason].filter(Boolean).join(': ')),
+  ];
+}
+
+function linkText({ state = 'unknown', error, last_contact }: Reported<WitnessStatus>): string {
+  if (state !== 'unreachable') return state;
+  return `UNREACHABLE${last_contact ? ` since ${utcOf(last_contact)}` : ''}: ${error}`;
+}
+
+function seconds(count: number): string {
+  return durationText(count * 1000);
+}

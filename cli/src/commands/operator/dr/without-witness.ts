@@ -1,0 +1,13 @@
+/** The override for a manual promotion that cannot claim the witness. */
+import { flags } from '../../../flags/flag.ts';
+
+export const WITHOUT_WITNESS_FLAG = flags({
+  'without-witness': {
+    kind: 'bool',
+    usage:
+      'Promote although the witness of automatic failover is unreachable. A primary that still reaches it keeps writing (split brain), so stop the primary first.',
+  },
+});
+
+export const NEEDS_WITHOUT_WITNESS =
+  'The witness is unreachable, so this cluster cannot stop a primary that still reaches it (split brain). Make sure that the primary is down, then add -without-witness.';
