@@ -23,7 +23,7 @@ export const ROTATIONS: readonly Rotation[] = [
   // LDAP against Samba, and its import from Vault. openldap.test.ts runs the auth method and the engine in every run.
   { files: testsIn('tests/acceptance/ldap', 'samba import'), days: 2 },
   // Tours of replication and failover in the browser. screens.test.ts opens their pages in every run.
-  { files: testsIn('web/e2e', 'disaster failover from-vault guide mount-filter'), days: 4 },
+  { files: testsIn('web/e2e', 'auto-failover disaster failover from-vault guide mount-filter'), days: 4 },
   // Pages of single engines, auth methods and tasks. screens.test.ts opens them, and daily.test.ts runs their shared forms.
   {
     files: testsIn(

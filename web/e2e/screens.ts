@@ -1288,6 +1288,13 @@ const READY_STANDBY: readonly Screen[] = [
     act: (visitor) => visitor.follow('History').then(() => visitor.see('newest first')),
   },
   {
+    name: 'no-witness',
+    route: '/dr/auto-failover',
+    at: 'dublin',
+    ...STAY,
+    act: (visitor) => visitor.follow('Automatic failover').then(() => visitor.see('needs a witness')),
+  },
+  {
     name: 'no-reports',
     route: '/dr/reports',
     at: 'dublin',

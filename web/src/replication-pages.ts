@@ -29,6 +29,7 @@ export const ENTRY_GROUPS = [
     label: 'Operate',
     entries: [
       'Guided operations',
+      'Automatic failover',
       'Source',
       'Secondaries',
       'Operation Token',
@@ -112,6 +113,7 @@ const DR_EVERY_ROLE: readonly Page[] = [
   { to: '/dr/history', label: 'DR history', entry: 'History' },
   { to: '/dr/operations', label: 'Guided operations', entry: 'Guided operations' },
   ...DR_WORKFLOWS,
+  { to: '/dr/auto-failover', label: 'Automatic failover', entry: 'Automatic failover', warmStandby: false },
   { to: '/dr/source', label: 'Source of the warm standby', entry: 'Source', warmStandby: true },
   { to: '/dr/reports', label: 'Failover reports', entry: 'Reports' },
   { to: '/dr/drills', label: 'Drills', entry: 'Drills', needs: areas('dr', 'drill/') },

@@ -78,6 +78,11 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/dr', screen: 'unsealed', page: fetched(() => import('./pages/dr/readiness.tsx')) },
   { path: '/dr/history', screen: 'unsealed', page: fetched(() => import('./pages/dr/history.tsx')) },
   { path: '/dr/operations', screen: 'unsealed', page: fetched(() => import('./pages/dr/operations.tsx')) },
+  {
+    path: '/dr/auto-failover',
+    screen: 'unsealed',
+    page: fetched(() => import('./pages/dr/auto-failover/auto-failover.tsx')),
+  },
   { path: '/dr/reports', screen: 'unsealed', page: fetched(() => import('./pages/dr/reports.tsx')) },
   { path: '/dr/drills', screen: 'unsealed', page: fetched(() => import('./pages/dr/drills.tsx')) },
   { path: '/dr/doctor', screen: 'unsealed', page: fetched(() => import('./pages/dr/doctor.tsx')) },

@@ -1,5 +1,6 @@
 /** What the server tells anybody about itself, as the pages read it: parsed at the edge, trusted inside. */
 
+import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import {
   type CommandStatus,
@@ -134,6 +135,7 @@ export type DrFacts = {
   readonly lastPromotion: Promotion | undefined;
   readonly strandedSets: number;
   readonly lostWrites: LostWrites | undefined;
+  readonly autoFailover: AutoFailoverStatus | undefined;
   readonly build: string;
   readonly primaryBuild: string;
   readonly lastError: string;
@@ -305,6 +307,8 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
           },
     strandedSets: number(json.stranded_sets) ?? 0,
     lostWrites: parseLostWrites(object(json.lost_writes)),
+    // The server that has this field also served this page, so its type holds.
+    autoFailover: json.auto_failover as AutoFailoverStatus | undefined,
     build: text(json.build),
     primaryBuild: text(json.primary_build),
     lastError: text(json.last_error),

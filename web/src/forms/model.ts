@@ -67,7 +67,7 @@ function shownValue(value: unknown, field: Field): string {
 }
 
 /** `3600` as `1h`: in the largest unit that leaves no rest. */
-function shownDuration(seconds: number): string {
+export function shownDuration(seconds: number): string {
   if (seconds % 3_600 === 0) return `${seconds / 3_600}h`;
   return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }

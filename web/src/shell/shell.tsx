@@ -40,6 +40,10 @@ const NamespaceSwitch = lazy<ComponentType>(() =>
   patiently(() => import('./namespace-switch.tsx')).catch(() => ({ default: NamespaceName })),
 );
 
+const AutoFailoverBanner = lazy<ComponentType>(() =>
+  patiently(() => import('./auto-failover-banner.tsx')).catch(() => ({ default: () => null })),
+);
+
 const LostWritesBanner = lazy<ComponentType>(() =>
   patiently(() => import('./lost-writes-banner.tsx')).catch(() => ({ default: () => null })),
 );
@@ -162,6 +166,11 @@ function Banners() {
       )}
       <ServingNow />
       <PerformanceBanner />
+      {isInRoot && dr?.autoFailover?.last_failover && (
+        <Suspense>
+          <AutoFailoverBanner />
+        </Suspense>
+      )}
       {screen === 'app' && isInRoot && dr?.lostWrites !== undefined && (
         <Suspense>
           <LostWritesBanner />

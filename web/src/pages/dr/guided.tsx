@@ -32,6 +32,7 @@ import { ReplicationFrame } from '../replication/frame.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
 import { Authorise } from './authorise.tsx';
+import { promiseText } from './auto-failover/words.ts';
 import { agreementTo, type Doubt, doubtsAbout, NOBODY_ASKED, unaskedIn, withOwnSightings } from './doubts.ts';
 import { CheckList, StepList } from './findings.tsx';
 import { LostRekeyCard } from './lost-rekey.tsx';
@@ -39,6 +40,7 @@ import { Doubts, Sightings } from './sightings.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useReports } from './use-reports.ts';
 import { WorkflowLinks } from './verdict.tsx';
+import { WithoutWitness, WitnessWarning } from './without-witness.tsx';
 import { type WorkflowTexts, workflowTexts } from './workflows.ts';
 
 const ENDPOINTS: Readonly<Record<Workflow, Endpoint>> = {
@@ -146,6 +148,7 @@ function Steps(props: StepsProps) {
   const [admission, setAdmission] = useState(NO_ADMISSION);
   const isFailover = plan.verb === 'failover';
   const isWarmStandby = useCluster().dr?.source !== undefined;
+  const { autoFailover } = useCluster().dr ?? {};
   const own = useLookout(isFailover);
   const seen = who.data && who.error === undefined ? withOwnSightings(who.data, own) : undefined;
   const doubts =
@@ -169,6 +172,9 @@ function Steps(props: StepsProps) {
         : undefined;
   return (
     <div className="guided">
+      {isFailover && autoFailover?.armed && (
+        <Notice title="Automatic failover is armed.">{promiseText(autoFailover)}</Notice>
+      )}
       <Card title={words.question}>
         {who.loading && <Loading what="Querying the other clusters" />}
         <ErrorNotice error={who.error} title="The other clusters were not queried" />
@@ -180,7 +186,9 @@ function Steps(props: StepsProps) {
             own browser.{' '}
             {isWarmStandby
               ? NO_FENCING
-              : `If ${there} is still serving, it keeps accepting writes until it learns of the failover (split brain).`}
+              : autoFailover?.mode === 'on' && !plan.needs.includes('without_witness')
+                ? `If ${there} is still serving, the witness stops its writes before the promotion.`
+                : `If ${there} is still serving, it keeps accepting writes until it learns of the failover (split brain).`}
           </p>
         )}
         {doubts.length > 0 && (
@@ -248,7 +256,7 @@ function Order({
   waiting,
   run,
   doubts,
-  why,
+  why: lacks,
   fields,
 }: StepsProps & {
   readonly doubts: readonly Doubt[];
@@ -256,6 +264,12 @@ function Order({
   readonly fields: Json;
 }) {
   const force = plan.possible === 'force';
+  const [isOverridden, setOverridden] = useState(false);
+  const lacksWitness = plan.needs.includes('without_witness');
+  const withoutWitness = lacksWitness && isOverridden;
+  const why =
+    lacks ??
+    (lacksWitness && !isOverridden ? 'Restore the witness, or choose to promote without it.' : undefined);
   const label =
     plan.resumes === null ? `${words.order}${force ? ' by force' : ''}` : `Continue the ${plan.verb}`;
   const agree = agreementTo(plan, doubts);
@@ -279,16 +293,26 @@ function Order({
         </Notice>
       )}
       <StepList steps={plan.steps} />
+      {lacksWitness && <WithoutWitness checked={isOverridden} onChange={setOverridden} />}
       <div className="form-actions">
         <RoleButton
           label={label}
-          kind={agree !== undefined ? 'danger' : why === undefined ? 'primary' : 'secondary'}
+          kind={
+            agree !== undefined || withoutWitness ? 'danger' : why === undefined ? 'primary' : 'secondary'
+          }
           why={why}
           title={() => `${words.order}?`}
           confirm={label}
           agree={agree}
           // A load balancer may lead this address to another cluster by now: that one refuses the name.
-          act={() => run({ ...fields, cluster: plan.cluster.cluster_name, force })}
+          act={() =>
+            run({
+              ...fields,
+              cluster: plan.cluster.cluster_name,
+              force,
+              ...(withoutWitness && { without_witness: true }),
+            })
+          }
         >
           {running ? (
             <Journal plan={plan} waiting={waiting} />
@@ -296,6 +320,7 @@ function Order({
             <>
               <Doubts doubts={doubts} />
               {objections}
+              {withoutWitness && <WitnessWarning />}
               <p>{plan.summary}</p>
               <p>{plan.loss}</p>
             </>

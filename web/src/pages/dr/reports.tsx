@@ -11,6 +11,7 @@ import { msText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { StepList } from './findings.tsx';
+import { HooksCard, TimelineCard } from './report-cards.tsx';
 import { useReports } from './use-reports.ts';
 
 const TONES: Readonly<Record<Report['state'], Tone>> = {
@@ -39,11 +40,12 @@ export default function Reports() {
       {shown !== undefined && <OneReport report={shown} />}
       {reports.some((report) => report !== shown) && (
         <Table label="All reports" columns={['Report', 'Started', 'State']}>
-          {reports.map(({ id, command, started, state, current }) => (
+          {reports.map(({ id, command, started, state, current, automatic }) => (
             <tr key={id}>
               <td>
                 <Link href={`/dr/reports?id=${id}`}>
-                  {id}: {command}
+                  {id}: {automatic && 'automatic '}
+                  {command}
                 </Link>
               </td>
               <td>{utcText(started)}</td>
@@ -90,8 +92,10 @@ function OneReport({ report }: { readonly report: Report }) {
         </div>
       </section>
       {report.next.length > 0 && <Next report={report} />}
+      <HooksCard report={report} />
+      {report.auto_failover && <TimelineCard failover={report.auto_failover} />}
       <Card
-        title={`Report ${id}: ${report.command}`}
+        title={`Report ${id}: ${report.automatic ? 'automatic ' : ''}${report.command}`}
         actions={
           <span className="with-action">
             <CopyButton text={report.text} label="Copy report" copied="Report copied!" />
@@ -121,7 +125,7 @@ function OneReport({ report }: { readonly report: Report }) {
 
 /** The server names commands. The pages that do the same stand below them. */
 function Next({
-  report: { verb, state, cluster, other, missing, next, source },
+  report: { verb, state, cluster, other, missing, next, source, automatic },
 }: {
   readonly report: Report;
 }) {
@@ -152,7 +156,7 @@ function Next({
               Recover lost writes on {clusterLabel(other)}
             </UiLink>
           )}
-          {other !== null && verb === 'failover' && !missing?.exact && (
+          {other !== null && verb === 'failover' && !automatic && !missing?.exact && (
             <UiLink address={other.api_address} page="dr/follow">
               When {clusterLabel(other)} is back, rejoin it
             </UiLink>

@@ -12,6 +12,7 @@ import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { countedText, durationText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { Site } from './site.tsx';
+import { Witness } from './witness.tsx';
 
 /** Each act runs on the cluster that it is for. */
 const ACTS = {
@@ -28,6 +29,11 @@ export function TopologyCard() {
   );
   const since = useUnknownSince();
   const first = data?.clusters.find(({ primary }) => primary) ?? data?.clusters[0];
+  // The line from the witness ends at the lowest cluster.
+  const place = ({ this_cluster, cluster_name }: TopologyCluster): number =>
+    data?.auto_failover
+      ? Number(first?.this_cluster ? cluster_name === data.auto_failover.secondary : this_cluster)
+      : 0;
   return (
     <Card
       title={since === undefined ? 'Topology' : `Topology, as of ${since}`}
@@ -42,6 +48,7 @@ export function TopologyCard() {
           <ul>
             {data?.clusters
               .filter((cluster) => cluster !== first)
+              .toSorted((one, other) => place(one) - place(other))
               .map((cluster) => (
                 <li key={cluster.api_address + cluster.cluster_name}>
                   <Line cluster={cluster} />
@@ -49,6 +56,7 @@ export function TopologyCard() {
                 </li>
               ))}
           </ul>
+          <Witness status={data?.auto_failover} isAlone={data?.clusters.length === 1} />
         </div>
       )}
     </Card>

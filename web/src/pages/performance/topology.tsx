@@ -7,6 +7,7 @@ import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { SIGHTING, type Words } from '../../cluster/words.ts';
 import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { Site } from '../dr/site.tsx';
+import { Witness } from '../dr/witness.tsx';
 import { lagText } from './lag-text.ts';
 
 export function ReplicationTopologyCard() {
@@ -33,6 +34,8 @@ function Picture({ topology }: { readonly topology: ReplicationTopology }) {
   const { clusters, links } = topology;
   const linkTo = (at: number) => links.find(({ to }) => to === at);
   const rows = [...clusters.keys()].filter((at) => linkTo(at)?.kind !== 'dr');
+  const own = clusters.findIndex(({ this_cluster }) => this_cluster);
+  const ownRow = rows.includes(own) ? own : linkTo(own)?.from;
   // Without DR links there is room for the performance secondaries beside their primary.
   const beside = links.some(({ kind }) => kind === 'dr') ? 'dr' : 'performance';
   return (
@@ -55,6 +58,12 @@ function Picture({ topology }: { readonly topology: ReplicationTopology }) {
                     </li>
                   ))}
               </ul>
+              {at === ownRow && (
+                <Witness
+                  status={topology.auto_failover}
+                  isAlone={!links.some(({ from, kind }) => from === at && kind === 'dr')}
+                />
+              )}
             </div>
           </li>
         );

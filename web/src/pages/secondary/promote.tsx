@@ -1,5 +1,8 @@
 import { sysReplicationDrSecondaryPromote } from '@holdfast/api/endpoints/sys-replication';
+import { sysReplicationDrFailover } from '@holdfast/api/endpoints/sys-replication-failover';
+import type { Plan } from '@holdfast/api/failover';
 import { call } from '../../api/call.ts';
+import { useAnswer } from '../../api/use-answer.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
@@ -11,6 +14,7 @@ import { useNow } from '../../components/use-now.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { agreementTo, doubtsAbout } from '../dr/doubts.ts';
 import { Doubts } from '../dr/sightings.tsx';
+import { WithoutWitness, WitnessWarning } from '../dr/without-witness.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
 import { Checks } from './checks.tsx';
 import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
@@ -21,8 +25,15 @@ export function Promote() {
   const here = useThisCluster().label;
   const now = useNow();
   const [token, setToken] = useOperationToken();
-  const typed = useTyped('promotion', { address: '', force: false });
+  const typed = useTyped('promotion', { address: '', force: false, withoutWitness: false });
   const who = useWhoServes().data;
+  const plan = useAnswer<Plan>(
+    sysReplicationDrFailover,
+    {},
+    { token: null, everyMs: 3_000, when: dr?.autoFailover !== undefined },
+  );
+  const lacksWitness = plan.data?.needs.includes('without_witness') === true;
+  const withoutWitness = lacksWitness && typed.value.withoutWitness;
   const { address } = typed.value;
   if (dr === undefined) return null;
   const { ifPromoted, serving } = dr;
@@ -61,10 +72,13 @@ export function Promote() {
             help={FORCE[dr.role] ?? ifPromoted.reason}
           />
         )}
+        {lacksWitness && (
+          <WithoutWitness checked={withoutWitness} onChange={member(typed, 'withoutWitness').onChange} />
+        )}
         <div className="form-actions">
           <RoleButton
             label={force ? 'Force promotion' : 'Promote cluster'}
-            kind={force ? 'danger' : 'primary'}
+            kind={force || withoutWitness ? 'danger' : 'primary'}
             why={token === '' ? 'A DR operation token is required.' : whyNot}
             title={(name) => (force ? `Force the promotion of ${name}?` : `Promote ${name}?`)}
             confirm={force ? 'Force promotion' : 'Promote cluster'}
@@ -77,6 +91,7 @@ export function Promote() {
                   dr_operation_token: token,
                   ...(address.trim() !== '' && { primary_cluster_addr: address.trim() }),
                   ...(force && { force }),
+                  ...(withoutWitness && { without_witness: true }),
                 },
                 { token: null },
               );
@@ -89,6 +104,7 @@ export function Promote() {
             }}
           >
             <Situation words={words} />
+            {withoutWitness && <WitnessWarning />}
             {force && <p>{FORCE[dr.role] ?? ifPromoted?.reason}</p>}
             <p>
               {here} then serves clients with everything it holds.

@@ -1,0 +1,25 @@
+/** The state of automatic failover in words. Pure. */
+import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import type { Words } from '../../../cluster/words.ts';
+import { durationText } from '../../../components/time.ts';
+
+export function stateWords({ mode, paused, armed }: AutoFailoverStatus): Words {
+  if (armed) return { text: 'armed', tone: 'success' };
+  if (mode === 'off') return { text: 'off', tone: 'neutral' };
+  if (paused) return { text: 'paused', tone: 'warning' };
+  return mode === 'observe' ? { text: 'observing', tone: 'info' } : { text: 'not armed', tone: 'warning' };
+}
+
+export function promiseText({ secondary, delay, max_loss }: AutoFailoverStatus): string {
+  const loss = max_loss === 0 ? 'no acknowledged write' : `at most ${durationText(max_loss)} of writes`;
+  return `If the primary is lost, ${secondary || 'the secondary'} takes over after ${durationText(delay)} and loses ${loss}.`;
+}
+
+export function isCoolingDown({ armed, last_failover, cooldown }: AutoFailoverStatus, now: number): boolean {
+  return !armed && last_failover !== null && now < Date.parse(last_failover.time) + cooldown * 1000;
+}
+
+/** Of a message of the server. */
+export function sentence(text: string): string {
+  return text === '' || text.endsWith('.') ? text : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}

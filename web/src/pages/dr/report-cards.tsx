@@ -1,0 +1,72 @@
+/** The parts of a report that only some have: why no operator was needed, and how the clients were moved. */
+import './dr.css';
+import type { AutomaticFailover } from '@holdfast/api/auto-failover';
+import type { Report } from '@holdfast/api/failover';
+import type { HookDelivery, PublicAddressCheck } from '@holdfast/api/hooks';
+import type { Words } from '../../cluster/words.ts';
+import { Card } from '../../components/page.tsx';
+import { clockText, countedText, utcText } from '../../components/time.ts';
+import { sentence } from './auto-failover/words.ts';
+import { CHECK_STATE, type Finding, Findings } from './findings.tsx';
+
+const DELIVERY: Readonly<Record<HookDelivery['state'], Words>> = {
+  pending: { text: 'Pending', tone: 'info' },
+  retrying: { text: 'Retrying', tone: 'warning' },
+  delivered: { text: 'Delivered', tone: 'success' },
+  failed: { text: 'Failed', tone: 'danger' },
+  superseded: { text: 'Superseded', tone: 'neutral' },
+};
+
+const ADDRESS: Readonly<Record<PublicAddressCheck['state'], Words>> = {
+  reaches: CHECK_STATE.go,
+  elsewhere: CHECK_STATE.stop,
+  unknown: { text: 'Unknown', tone: 'warning' },
+};
+
+export function TimelineCard({ failover }: { readonly failover: AutomaticFailover }) {
+  return (
+    <Card title="Why it failed over">
+      <p>{sentence(failover.reason)}</p>
+      <ol className="events">
+        {failover.timeline.map(({ time, text }) => (
+          <li key={time + text}>
+            <time dateTime={time}>{clockText(time, Date.parse(time))}</time>
+            <p>{text}</p>
+          </li>
+        ))}
+      </ol>
+    </Card>
+  );
+}
+
+export function HooksCard({ report: { hooks = [], public_address } }: { readonly report: Report }) {
+  const findings = [...hooks.map(ofDelivery), ...(public_address ? [ofAddress(public_address)] : [])];
+  if (findings.length === 0) return null;
+  return (
+    <Card title="Hooks and public address">
+      <Findings findings={findings} />
+    </Card>
+  );
+}
+
+function ofDelivery({ hook, event, epoch, state, attempts, last_attempt, error }: HookDelivery): Finding {
+  const tried =
+    last_attempt === null
+      ? 'Not attempted.'
+      : `${countedText(attempts, 'attempt')}, ${attempts > 1 ? 'the last ' : ''}at ${utcText(last_attempt)}.`;
+  return {
+    state: DELIVERY[state],
+    title: hook,
+    subject: `${event}, epoch ${epoch}`,
+    reason: `${sentence(error ?? '')} ${tried}`,
+  };
+}
+
+function ofAddress({ address, state, summary, checked_at }: PublicAddressCheck): Finding {
+  return {
+    state: ADDRESS[state],
+    title: 'Public address',
+    subject: address,
+    reason: `${summary} Checked at ${utcText(checked_at)}.`,
+  };
+}

@@ -1,0 +1,27 @@
+/** The override for a manual promotion that cannot claim the witness. */
+import { CheckboxField } from '../../components/field.tsx';
+import { Notice } from '../../components/page.tsx';
+
+export function WitnessWarning() {
+  return (
+    <Notice tone="danger" title="The witness is unreachable.">
+      A primary that still reaches it keeps accepting writes after this promotion (split brain).
+    </Notice>
+  );
+}
+
+export function WithoutWitness(props: {
+  readonly checked: boolean;
+  readonly onChange: (checked: boolean) => void;
+}) {
+  return (
+    <>
+      <WitnessWarning />
+      <CheckboxField
+        {...props}
+        label="Promote without the witness"
+        help="First make sure that the primary is down, and stays down."
+      />
+    </>
+  );
+}
