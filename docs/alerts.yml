@@ -121,6 +121,29 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "Synchronous mode and the write lease of {{ $labels.instance }} are still suspended"
+      - alert: HoldfastAutoFailover
+        expr: vault_replication_dr_seconds_since_auto_failover >= 0 < 3600
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} took over automatically, and revoked credentials may be valid again: see 'holdfast operator dr report'"
+      - alert: HoldfastAutoFailoverNotArmed
+        expr: vault_replication_dr_auto_failover_armed == 0
+        for: 10m
+        labels: { severity: warn }
+        annotations:
+          summary: "Automatic failover is not armed on {{ $labels.instance }}: see 'holdfast operator dr auto-failover status'"
+      - alert: HoldfastWitnessUnreachable
+        expr: vault_replication_dr_witness_reachable == 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the witness: the loss of either cluster would now be an outage"
+      - alert: HoldfastHookFailing
+        expr: vault_replication_hook_failing == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The hook {{ $labels.hook }} of {{ $labels.instance }} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'"
       - alert: HoldfastSecondaryTooOld
         expr: vault_replication_dr_check{check="version"} == 2
         for: 5m

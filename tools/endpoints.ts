@@ -36,7 +36,8 @@ const OF_BOTH_KINDS =
   /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|recover|reindex|revived|status|stranded|verdict)/;
 
 /** These only pass their fields on to `replication/` or `backup/`, so the commands of one role or feature share a file. */
-const COMMAND = /(?<=^replication\/\w+\/(?:primary|secondary|backup|drill|lost-rekey|source))\/.*/;
+const COMMAND =
+  /(?<=^replication\/\w+\/(?:primary|secondary|auto-failover|backup|drill|lost-rekey|source))\/.*/;
 
 /**
  * The file of an endpoint's handlers, or the folder (with a slash at its end) for engines and auth methods.

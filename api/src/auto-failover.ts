@@ -32,11 +32,13 @@ export type WitnessStatus = {
   readonly type: string;
   /** Without credentials. */
   readonly location: string;
-  /** From this cluster. `unknown` until the first call has ended. */
+  /** From this cluster. `unknown` until the first call has ended. A missing or invalid record counts as `unreachable`. */
   readonly state: 'reachable' | 'unreachable' | 'unknown';
   /** '' while it is reachable. */
   readonly error: string;
   readonly last_contact: string | null;
+  /** On the primary: the designated secondary reports that it cannot use the witness. */
+  readonly secondary_error?: string;
 };
 
 export type LastFailover = {

@@ -22,6 +22,8 @@ export const CHECK_NAMES = [
   'storage',
   'drill',
   'backup',
+  'witness',
+  'auto-failover',
 ] as const;
 export type CheckName = (typeof CHECK_NAMES)[number];
 /** Vault's promote needs force when one of these fails, and only warns of the others. */

@@ -116,7 +116,8 @@ export const sysReplicationDrDoctor = declare({
   path: 'replication/dr/doctor',
   synopsis: 'Diagnoses the connection from this server to a primary.',
   description: `Accepts the fields of secondary/enable, uses up no token and changes nothing. It checks address, DNS, route, TLS,
-certificate, ALPN, proxies, clock and version. Without fields a DR secondary checks its own primary.`,
+certificate, ALPN, proxies, clock and version. Without fields a DR secondary checks its own primary. A configured
+witness is checked too, on any cluster.`,
   fields: {
     ...DR_OPERATION_TOKEN,
     token: {

@@ -21,6 +21,7 @@ import type { WriteGuard } from './dr/safety/write-guard.ts';
 import type { SourceOptions } from './dr/source/settings.ts';
 import type { AutoFailover } from './dr/witness/auto-failover.ts';
 import type { ConnectOptions } from './link/enroll/unwrap.ts';
+import type { FailoverDriver } from './operations/auto-failover/driver.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
 import type { ClusterHistory } from './operations/history/history.ts';
 import type { PerformanceMonitor } from './operations/performance/monitor.ts';
@@ -44,6 +45,7 @@ export interface ReplicationControl {
   /** The write lease and synchronous mode. */
   readonly guard: WriteGuard;
   readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing'>;
+  readonly autoFailover: Pick<FailoverDriver, 'configure' | 'status' | 'fields'>;
   /** What becomes of clients' requests during a switchover, and after it. */
   readonly forwarding: Forwarding;
   /** This primary has `stop_reads`, and its write lease has lapsed. A standby node tells what the active one has stored. */
@@ -100,6 +102,7 @@ export interface ReplicationControl {
   promote(options: {
     readonly primaryClusterAddr: string;
     readonly force: boolean;
+    readonly withoutWitness?: boolean;
     readonly orderedBy?: string;
   }): Promise<Response>;
   updatePrimary(

@@ -80,6 +80,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     history: operations.history,
     guard: dr.guard,
     witness: dr.witness,
+    autoFailover: operations.autoFailover,
     forwarding: dr.forwarding,
     isOutOfService(ofStandbyNode) {
       const row = dr.state.row();

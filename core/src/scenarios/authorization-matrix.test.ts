@@ -531,6 +531,7 @@ test('the endpoints that ask for sudo are exactly these', () => {
     'read sys/plugins/catalog/{type}',
     'read sys/plugins/catalog/{type}/{name}',
     'read sys/raw/{path...}',
+    'read sys/replication/dr/auto-failover',
     'read sys/replication/dr/backup/config/{name}',
     'read sys/replication/dr/grace',
     'read sys/replication/dr/put-back',
@@ -577,6 +578,9 @@ test('the endpoints that ask for sudo are exactly these', () => {
     'update sys/leases/revoke-prefix/{prefix...}',
     'update sys/raw/{path...}',
     'update sys/remount',
+    'update sys/replication/dr/auto-failover',
+    'update sys/replication/dr/auto-failover/pause',
+    'update sys/replication/dr/auto-failover/resume',
     'update sys/replication/dr/backup/config/{name}',
     'update sys/replication/dr/backup/files',
     'update sys/replication/dr/backup/restore',
@@ -640,7 +644,7 @@ test('the endpoints that ask for a DR operation token are exactly these', () => 
 
 test('the endpoints that a fenced cluster opens to a DR operation token besides its own tokens are exactly these', () => {
   const found = [...declaredOperations()]
-    .filter(([endpoint, operation]) => endpoint.operations[operation]?.onFenced !== undefined)
+    .filter(([endpoint, operation]) => endpoint.operations[operation]?.onFenced === 'dr-operation')
     .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`);
   assert.deepEqual(found.sort(), [
     'update sys/replication/dr/primary/demote',
@@ -648,9 +652,19 @@ test('the endpoints that a fenced cluster opens to a DR operation token besides 
   ]);
 });
 
+test('the endpoints that need a token only on a cluster that serves are exactly these', () => {
+  const found = [...declaredOperations()]
+    .filter(([endpoint, operation]) => {
+      const { onDrSecondary, onFenced } = endpoint.operations[operation] ?? {};
+      return [onDrSecondary, onFenced].includes('unauthenticated');
+    })
+    .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`);
+  assert.deepEqual(found, ['read sys/replication/dr/auto-failover']);
+});
+
 test('the endpoints that a DR secondary opens to a DR operation token alone are exactly these', () => {
   const found = [...declaredOperations()]
-    .filter(([endpoint, operation]) => endpoint.operations[operation]?.onDrSecondary !== undefined)
+    .filter(([endpoint, operation]) => endpoint.operations[operation]?.onDrSecondary === 'dr-operation')
     .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`);
   assert.deepEqual(found.sort(), [
     'read sys/replication/dr/backup/status',

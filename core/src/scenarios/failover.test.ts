@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { testEnv } from '../base/testing/env.ts';
 import type { Json } from '../model/logical/request.ts';
-import { AGREEMENT_KEY } from '../replication/dr/switchover-agreement.ts';
+import { AGREEMENT_KEYS } from '../replication/dr/switchover-agreement.ts';
 import { MemoryNetwork } from '../replication/testing/memory-network.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
 
@@ -173,7 +173,7 @@ test('a switchover that was interrupted after its promise resumes at a new clust
   const cut = () => network.cut(portOf(a), portOf(b));
   let armed = true;
   barrier.ledger.onChange((keys) => {
-    if (armed && keys.includes(AGREEMENT_KEY)) cut();
+    if (armed && keys.includes(AGREEMENT_KEYS.switchover)) cut();
   });
   await assert.rejects(order(b, 'switchover'), /became unreachable/);
   armed = false;

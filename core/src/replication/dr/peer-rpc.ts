@@ -1,11 +1,12 @@
 /**
- * Peer RPC: one request and one response between two clusters, over the cluster port, on behalf of an operator. A workflow
+ * Peer RPC: one request and one response between two clusters, over the cluster port. A workflow
  * therefore needs no network route or CA that replication does not already need.
  *
  * Each message is JSON under AES-256-GCM. Its key is the lineage MAC of a fresh salt, so it is used once and the zero nonce
  * cannot repeat. A stolen certificate can neither read nor forge a message. A response is bound to its request's salt.
  */
 
+import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
 import { type Bytes, concat, EMPTY, text, utf8 } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { CONNECT_MS_MAX, DEMOTE_DRAIN_MS_MAX, REQUESTS_DRAIN_MS_MAX } from '../../base/limits.ts';
@@ -44,6 +45,11 @@ export type PeerRequest =
       /** The target accepts forwarded requests. Release 0.1.0 does not. */
       readonly takesRequests?: true;
     }
+  /** The credentials with which the primary follows the caller after an automatic failover. */
+  | { readonly kind: 'agree-failover'; readonly heir: Peer; readonly activation: ActivationPayload }
+  /** A fenced primary asks whether it may use them. */
+  | { readonly kind: 'rejoin' }
+  | { readonly kind: 'observations'; readonly observations: readonly Observation[] }
   /** The caller has stopped at a rekey that the primary lacks, or an operator has resolved that since. */
   | { readonly kind: 'lost-rekey'; readonly isOpen: boolean; readonly time: number | undefined }
   | { readonly kind: 'carry-rekey'; readonly token: string; readonly carried: CarriedRekey }
@@ -56,6 +62,10 @@ export type PeerResponses = {
   readonly introduce: { readonly self: Peer; readonly epoch: number; readonly peers: readonly Peer[] };
   readonly enroll: { readonly activation: string };
   readonly 'hand-over': null;
+  readonly 'agree-failover': null;
+  /** `refused` continues the name of the cluster that is called. */
+  readonly rejoin: { readonly failover: LastFailover } | { readonly refused: string };
+  readonly observations: null;
   readonly 'lost-rekey': null;
   readonly 'carry-rekey': { readonly lacking: readonly string[] };
   readonly ready: null;

@@ -1,14 +1,31 @@
 /**
- * What the target of a switchover has agreed with its primary: the CA under which it will serve, and that primary's enrolment
- * as its secondary. Every promotion honours it, so the old primary can follow however the switchover ends.
+ * What a secondary has agreed with its primary before it takes over: the CA under which it will serve, and that primary's
+ * enrolment as its secondary.
+ *
+ *   switchover  Every promotion honours it, so the old primary can follow however the switchover ends.
+ *   failover    Made before automatic failover is armed. Only an automatic promotion enrols the old primary.
+ *
+ * Where both exist, they have the same certificates.
  */
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { ActivationPayload } from '../link/enroll/activation.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import type { DrContext } from './context.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
+import { withAddressesOf } from './protocol/dial.ts';
+import { fenceIn, type Link } from './rows.ts';
 
-export const AGREEMENT_KEY = 'own/replication/dr/inheritance';
+export const AGREEMENT_KEYS = {
+  switchover: 'own/replication/dr/inheritance',
+  failover: 'own/replication/dr/failover-agreement',
+} as const;
+/** The primary's half of its failover agreements. */
+const LINKS_KEY = 'own/replication/dr/agreed-links';
+/** The designated secondary, and those before it, which may not have noticed the change. */
+const LINKS_MAX = 4;
+
+type Purpose = keyof typeof AGREEMENT_KEYS;
 
 export type SwitchoverAgreement = {
   /** The agreement holds while this cluster follows the primary with this key. */
@@ -21,16 +38,63 @@ export type SwitchoverAgreement = {
   readonly agreed: number | undefined;
 };
 
-export async function loadAgreement(dr: DrContext): Promise<SwitchoverAgreement | undefined> {
+/** They hold while this cluster is the primary with this server certificate. Newest first. */
+type AgreedLinks = { readonly certificate: string; readonly links: readonly Link[] };
+
+export async function loadAgreement(
+  dr: DrContext,
+  purpose: Purpose = 'switchover',
+): Promise<SwitchoverAgreement | undefined> {
   const row = dr.state.row();
   if (row.mode !== 'secondary') return undefined;
-  const kept = await dr.deps.barrier.read((tx) => getJson<SwitchoverAgreement>(tx, AGREEMENT_KEY));
+  const kept = await dr.deps.barrier.read((tx) => getJson<SwitchoverAgreement>(tx, AGREEMENT_KEYS[purpose]));
   return kept?.primaryPin === row.link?.primaryPin ? kept : undefined;
 }
 
-export function saveAgreement(dr: DrContext, agreement: SwitchoverAgreement | undefined): Promise<void> {
+export function saveAgreement(
+  dr: DrContext,
+  agreement: SwitchoverAgreement | undefined,
+  purpose: Purpose = 'switchover',
+): Promise<void> {
   return dr.deps.barrier.transact(async (tx) => {
-    if (agreement === undefined) tx.delete(AGREEMENT_KEY);
-    else putJson(tx, AGREEMENT_KEY, agreement);
+    if (agreement === undefined) tx.delete(AGREEMENT_KEYS[purpose]);
+    else putJson(tx, AGREEMENT_KEYS[purpose], agreement);
   });
+}
+
+/** A manual promotion takes the certificates too, so that it can tell the old primary why it is not enrolled. */
+export async function agreementAtPromotion(
+  dr: DrContext,
+  isAutomatic: boolean,
+): Promise<(Pick<SwitchoverAgreement, 'authority' | 'server'> & { readonly former?: KnownSecondary }) | undefined> {
+  const switchover = await loadAgreement(dr);
+  if (switchover !== undefined) return switchover;
+  const failover = await loadAgreement(dr, 'failover');
+  return isAutomatic ? failover : failover && { authority: failover.authority, server: failover.server };
+}
+
+/** On the primary: it follows `link` if that cluster replaces it. */
+export function saveAgreedLink(dr: DrContext, link: Link): Promise<void> {
+  return dr.deps.barrier.transact(async (tx) => {
+    const { certificate, links } = await loadLinks(dr, tx);
+    // The successor binds the first package key that it sees, and this cluster may come back from an older disk.
+    const { packageKey } = links.find(({ primaryPin }) => primaryPin === link.primaryPin) ?? link;
+    const others = links.filter(({ primaryClusterId }) => primaryClusterId !== link.primaryClusterId);
+    putJson(tx, LINKS_KEY, { certificate, links: [{ ...link, packageKey }, ...others].slice(0, LINKS_MAX) });
+  });
+}
+
+/** On a fenced primary: the agreed link to its successor, whose nodes may have moved since. */
+export async function agreedLink(dr: DrContext): Promise<Link | undefined> {
+  const { links } = await dr.deps.barrier.read((tx) => loadLinks(dr, tx));
+  const { epoch, successor } = fenceIn(dr.state.row()) ?? {};
+  const link = links.find(({ primaryClusterId }) => epoch === undefined || primaryClusterId === epoch.clusterId);
+  return link && successor ? withAddressesOf(link, successor) : link;
+}
+
+async function loadLinks({ state }: DrContext, tx: ReadTx): Promise<AgreedLinks> {
+  const row = state.row();
+  const certificate = row.mode === 'primary' ? row.server.certificate : '';
+  const stored = await getJson<AgreedLinks>(tx, LINKS_KEY);
+  return stored?.certificate === certificate ? stored : { certificate, links: [] };
 }

@@ -1,10 +1,10 @@
 /** Wires the operations layer on top of `dr/`, and routes the notifications of `dr/` to the components that need them. */
 
 import type { Signal } from '../../base/env.ts';
-import { promote } from '../dr/commands/promote.ts';
 import type { DrObserver } from '../dr/context.ts';
 import type { Dr } from '../dr/dr.ts';
 import type { Performance } from '../performance/performance.ts';
+import { FailoverDriver } from './auto-failover/driver.ts';
 import type { OperationsDeps } from './deps.ts';
 import { FormerPrimaryTracker } from './facts/former-primary.ts';
 import { PeerRegistry } from './facts/peer-registry.ts';
@@ -33,6 +33,7 @@ export type Operations = {
   readonly status: StatusReader;
   readonly locator: PrimaryLocator;
   readonly workflows: Workflows;
+  readonly autoFailover: FailoverDriver;
   readonly reindexer: Reindexer;
   readonly merkle: MerkleChecker;
   readonly monitor: PerformanceMonitor;
@@ -55,7 +56,8 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const scrubber = new Scrubber(dr, merkle);
   const readiness = new ReadinessChecker(dr, { ...deps, performanceListens: () => performance.listens() });
   const gauges = new Gauges(dr, readiness, history);
-  const status = new StatusReader(dr, { peers, readiness, reindexer });
+  const autoFailover: FailoverDriver = new FailoverDriver(dr, readiness, (request) => workflows.run(request));
+  const status = new StatusReader(dr, { peers, readiness, reindexer, autoFailover });
   const locator = new PrimaryLocator(dr, deps.outside, peers, status);
   const workflows = new Workflows({ dr, history, peers, readiness, locator });
   const monitor = new PerformanceMonitor(performance, locator, deps);
@@ -66,6 +68,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     reindexer,
     scrubber,
     readiness,
+    autoFailover,
     gauges,
     monitor,
   ];
@@ -82,6 +85,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     roleStarting() {
       history.sample();
       readiness.roleStarting();
+      autoFailover.roleStarting();
       scrubber.wake();
       if (dr.state.row().mode === 'secondary') peers.refresh();
     },
@@ -92,13 +96,22 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     secondaryGreeted: (hello) => recordFormerPrimaryEnd(dr, hello),
     secondaryRevoked: (clusterId) => peers.forget(clusterId),
     event: (kind, level, text) => history.record(kind, level, text),
-    failoverObstacle: () => undefined,
-    async failOver(claim) {
-      const preflight = async () => ({ warnings: [], record: async () => undefined });
-      await promote(dr, { primaryClusterAddr: '', force: false, claim, preflight });
-    },
-    wouldFailOver: () => undefined,
+    failoverObstacle: () => autoFailover.obstacle(),
+    failOver: (claim) => autoFailover.failOver(claim),
+    wouldFailOver: (outage) => autoFailover.observe(outage),
     handleRpc: createRpcHandler({ dr, peers, readiness }),
   };
-  return { observer, history, peers, readiness, status, locator, workflows, reindexer, merkle, monitor };
+  return {
+    observer,
+    history,
+    peers,
+    readiness,
+    status,
+    locator,
+    autoFailover,
+    workflows,
+    reindexer,
+    merkle,
+    monitor,
+  };
 }

@@ -33,8 +33,8 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
   needs the sudo capability.
 
   The server checks the address, DNS, route, TLS, certificate, ALPN, proxies,
-  clock, version and auto seals. It changes nothing, and the activation token
-  stays valid.
+  clock, version, auto seals and the witness. It changes nothing, and the
+  activation token stays valid.
 
   It accepts the parameters of sys/replication/dr/secondary/enable:
 
@@ -111,6 +111,7 @@ function reportText(report: TreeMap): readonly string[] {
   return [
     port('api', 'API'),
     port('cluster', 'Cluster port'),
+    port('witness', 'Witness'),
     ...(seals.length === 0 ? [] : [`Seals\n${rowsTable(seals, { state: 'State', reason: 'Finding' })}`]),
     [textOf(report.get('summary')), ...remedies, ...sealRemedies].join('\n'),
   ];

@@ -40,7 +40,7 @@ import {
 import { SAFETY_TEXT } from '../safety/texts.ts';
 import { sourceEndOf } from '../source/end.ts';
 import { stepsAfterStandby } from '../source/texts.ts';
-import { AGREEMENT_KEY, loadAgreement } from '../switchover-agreement.ts';
+import { AGREEMENT_KEYS, agreementAtPromotion } from '../switchover-agreement.ts';
 import { TEXT } from '../texts.ts';
 import type { PromotionRequest, WitnessedPromotion } from '../witness/promotion.ts';
 import { WITNESS_TEXT } from '../witness/texts.ts';
@@ -66,7 +66,7 @@ export type PromoteOptions = Pick<PromotionRequest, 'claim' | 'withoutWitness'> 
 /** What is settled before the secondary stops. */
 type Prepared = PromoteOptions & {
   readonly certificates: Certificates;
-  /** After a switchover: the former primary, enrolled as a secondary. */
+  /** After a switchover or an automatic failover: the former primary, enrolled as a secondary. */
   readonly enrolled: KnownSecondary | undefined;
   readonly isPartialSync: boolean;
   readonly witnessed: WitnessedPromotion;
@@ -91,7 +91,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
 
     const row = state.row();
     assert(row.mode === 'secondary', 'only a secondary is promoted');
-    const agreement = await loadAgreement(dr);
+    const agreement = await agreementAtPromotion(dr, options.claim !== undefined);
     const certificates = agreement ?? row.formerPrimary ?? (await createCertificates(deps.env, row.setId));
     const isPartialSync = ledger.repairing();
     const prepared = {
@@ -188,7 +188,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     await prepared.record(tx, promotion, contact);
     await carryAdoption(tx, head.index, prepared.isPartialSync);
     putJson(tx, PROMOTION_KEY, promotion);
-    for (const key of [OPERATION_TOKEN_KEY, CONTACT_KEY, AGREEMENT_KEY]) tx.delete(key);
+    for (const key of [OPERATION_TOKEN_KEY, CONTACT_KEY, ...Object.values(AGREEMENT_KEYS)]) tx.delete(key);
     if (!planned && contact !== undefined) {
       // After a restart the stored contact may be older than the last WAL entry. A snapshot is older than its entry.
       const since = promotion.source?.requested ?? Math.max(contact.complete ?? 0, head.time);

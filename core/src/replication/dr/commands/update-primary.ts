@@ -93,12 +93,12 @@ async function greet(
   return dialled;
 }
 
-/** Checks that `link` leads to a primary that this cluster may follow. `token` is the activation token that it came from. */
+/** Checks that `link` leads to a primary that this cluster may follow. `token` is the activation token that it came from, if any. */
 export async function linkThatAnswers(
   dr: DrContext,
   row: Pick<SecondaryRow, 'setId'>,
   link: Link,
-  token: string,
+  token: string | undefined,
 ): Promise<Link> {
   const { welcome } = await greet(dr, row, link).catch(refuseConnection);
   const { ledger } = dr.deps.barrier;
@@ -117,7 +117,7 @@ export async function linkThatAnswers(
     primaryClusterName: welcome.clusterName,
   };
   if (way === 'strand') {
-    const activation = activationOf(dr, row.setId, token);
+    const activation = token === undefined ? undefined : activationOf(dr, row.setId, token);
     await checkSharesAt(dr, answered, helloTo(dr, row, link), activation).catch(refuseConnection);
   }
   return answered;

@@ -74,7 +74,7 @@ export async function checkSharesAt(
   dr: DrContext,
   link: Link,
   hello: Hello,
-  activation: Activation,
+  activation: Activation | undefined,
 ): Promise<void> {
   const { env, network } = dr.deps;
   await check(dr, link, activation, async (keys) => {

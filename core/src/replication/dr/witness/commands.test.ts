@@ -131,5 +131,5 @@ test('a switchover needs no witness, and swaps the pair', async () => {
   assert.equal(await write(b), 200);
   witness.a.link = witness.b.link = 'up';
   await armed(b);
-  assert.deepEqual([viewOf(b).settings.secondary, viewOf(a).armed], ['a', true]);
+  assert.deepEqual([viewOf(b).settings.secondary, viewOf(a).armed], [await a.status('secondary_id'), true]);
 });

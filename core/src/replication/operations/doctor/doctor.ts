@@ -16,6 +16,7 @@ import { ENROLMENT } from '../../performance/rows.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import type { ReplicationKind } from '../../skeleton/kind.ts';
 import { canWrap, hasAutoSeal } from '../../skeleton/own-seal.ts';
+import { witnessCheck } from '../auto-failover/status.ts';
 import { snapshotOf } from '../facts/snapshot.ts';
 import { ownSealCheck, peerSealChecks } from '../readiness/seal-checks.ts';
 import { type ApiResult, visitApi } from './api-port.ts';
@@ -45,12 +46,16 @@ export type DoctorParts = {
 };
 
 type KnownLink = { readonly setId: string; readonly link: PrimaryLink };
-type Row = Finding & { readonly port: Port; readonly hop: Hop; readonly target: string };
+type Row = Finding & {
+  readonly port: Port | 'witness';
+  readonly hop: Hop | 'record';
+  readonly target: string;
+};
 
 const NO_TARGET = 'the doctor needs an activation token, primary_api_addr or primary_cluster_addr';
-const PORT_NAMES = { api: 'API', cluster: 'cluster port' } as const;
+const PORT_NAMES = { api: "primary's API", cluster: "primary's cluster port", witness: 'witness' } as const;
 /** Hops that concern the primary itself, however it is reached. */
-const OF_PRIMARY: readonly Hop[] = ['role', 'version', 'clock'];
+const OF_PRIMARY: readonly Row['hop'][] = ['role', 'version', 'clock'];
 
 export async function doctor(
   parts: DoctorParts,
@@ -74,7 +79,11 @@ export async function doctor(
   const apiAddress =
     options.primaryApiAddr.trim() || (token ? addressOfJwt(token) : (known?.link.primaryApiAddress ?? ''));
   const given = options.primaryClusterAddr.trim() || known?.link.primaryAddress;
-  if (apiAddress === '' && given === undefined && token === undefined) throw badRequest(NO_TARGET);
+  const witness = mode === 'dr' ? await witnessRows(dr) : [];
+  if (apiAddress === '' && given === undefined && token === undefined) {
+    if (witness.length === 0) throw badRequest(NO_TARGET);
+    return { data: reportOf(witness, await sealChecks(parts, mode)) };
+  }
   if (prober === undefined) throw badRequest('this server has no network to check');
   const { clusterId: ownClusterId } = dr.self.identity('');
   const api: ApiResult =
@@ -113,10 +122,22 @@ export async function doctor(
           ...cluster,
           ...otherAddress(address, known?.link.primaryAddress ?? api.clusterAddress),
         }),
+        ...witness,
       ],
       await sealChecks(parts, mode),
     ),
   };
+}
+
+/** Reads the record of this replication set now. A witness that is not in use yet only warns. */
+async function witnessRows(dr: Dr): Promise<readonly Row[]> {
+  const witness = await dr.witness.checkWitness(dr.state.signal());
+  const view = { ...dr.witness.view(), witness };
+  const isInUse = view.settings.mode !== 'off';
+  if (witness === undefined && !isInUse) return [];
+  const { state, reason, remedy } = witnessCheck(view);
+  const finding = state !== 'go' && isInUse ? stop(reason, remedy) : { state, reason, remedy };
+  return [{ port: 'witness', hop: 'record', target: witness?.location ?? '', ...finding }];
 }
 
 /** Tries this cluster's auto seal now. A cluster that is no secondary yet cannot become one while that fails. */
@@ -224,7 +245,7 @@ function reportOf(hops: readonly Row[], seals: readonly Check[]): Json {
   const failure = hops.find(({ state }) => state === 'stop');
   const warning = hops.find(({ state }) => state === 'warn');
   const where = ({ hop, port, target, reason }: Row) =>
-    `"${hop}" for the primary's ${`${PORT_NAMES[port]} ${target}`.trim()}. ${reason}`;
+    `"${hop}" for the ${`${PORT_NAMES[port]} ${target}`.trim()}. ${reason}`;
   const atSeal = (state: Check['state']) => {
     const found = seals.find((check) => check.state === state);
     return found && `"seal". ${found.reason}`;

@@ -1,5 +1,5 @@
 /** Readiness checks. The API calls their states `go` (pass), `warn` and `stop` (fail). */
-import type { Check, CheckState } from '@holdfast/api/failover';
+import { CHECKS_THAT_REFUSE_PROMOTE, type Check, type CheckState } from '@holdfast/api/failover';
 
 /** The index of a state is the value of its gauge. */
 export const CHECK_STATES: readonly CheckState[] = ['go', 'warn', 'stop'];
@@ -28,6 +28,11 @@ export function stop<Name extends string>(
 
 export function worstOf(checks: readonly Check<string>[]): CheckState {
   return CHECK_STATES.findLast((state) => checks.some((check) => check.state === state)) ?? 'go';
+}
+
+/** Any failed check keeps automatic failover from arming. Once the primary is lost, only these still stop it. */
+export function preventsServing({ name }: Check): boolean {
+  return CHECKS_THAT_REFUSE_PROMOTE.includes(name) || name === 'storage' || name === 'version';
 }
 
 /** One line for each failed check. */

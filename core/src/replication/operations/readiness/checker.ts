@@ -1,4 +1,5 @@
 /** Gathers the inputs of the readiness checks, and owns the background probes that supply them. `readiness.ts` evaluates them. */
+
 import type { Check, Readiness } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
 import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
@@ -11,6 +12,7 @@ import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { sealReportOf } from '../../dr/protocol/seal-report.ts';
 import { OPERATION_TOKEN_KEY } from '../../dr/rows.ts';
 import { stopsReads } from '../../dr/safety/stop-reads.ts';
+import { autoFailoverChecks } from '../auto-failover/status.ts';
 import type { OperationsDeps } from '../deps.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { lastDrill } from '../facts/last-drill.ts';
@@ -77,6 +79,7 @@ export class ReadinessChecker {
       ...(stored && state.role() === 'primary' ? await safetyChecks(guard).catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
       ...(stored ? await keyMaterialChecks(dr, this.#rekeys).catch(() => []) : []),
+      ...(deps.identity() === undefined ? [] : autoFailoverChecks(dr.witness.view(), state.role())),
     ];
     const autoSeal = sealReportOf(deps.seal);
     // The barrier also closes for a moment at the end of an initial sync, which is not a seal.

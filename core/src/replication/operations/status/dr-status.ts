@@ -3,6 +3,7 @@
  * arithmetic: the lag in WAL entries and seconds, what a failover would lose, and which commands are allowed. Pure.
  */
 
+import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type {
   DrStatus,
   EpochStatus,
@@ -73,6 +74,7 @@ export type StatusFacts = Snapshot & {
   readonly knownSecondaries: readonly string[];
   readonly promotion: Promotion | undefined;
   readonly lastCheck: LastCheck | undefined;
+  readonly autoFailover?: AutoFailoverStatus | undefined;
   readonly readiness: Readiness;
   readonly probe: ProbeResults | undefined;
   readonly safety: SafetyStatus;
@@ -130,6 +132,7 @@ function ownFields(facts: StatusFacts) {
       facts.view.source?.serves ? servingOf(facts)?.apiAddress : undefined,
     ),
     verdict: facts.readiness,
+    ...(facts.autoFailover && { auto_failover: facts.autoFailover }),
   };
 }
 

@@ -9,6 +9,8 @@ import { silentMs } from '../../dr/facts/serving.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { knownLost, type Promotion } from '../../dr/rows.ts';
 import type { WriteGuard } from '../../dr/safety/write-guard.ts';
+import { readRecords } from '../auto-failover/records.ts';
+import { autoFailoverGauges } from '../auto-failover/status.ts';
 import { lastPromotion, strandedKept } from '../facts/former-primary.ts';
 import { lagSeconds, shownSeconds } from '../facts/lag.ts';
 import { type Protection, protectionOf } from '../facts/protection.ts';
@@ -19,7 +21,7 @@ import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 import { Tasks } from '../tasks.ts';
 
-type Source = SnapshotSource & Pick<Dr, 'guard'>;
+type Source = SnapshotSource & Pick<Dr, 'guard' | 'witness'>;
 
 export class Gauges {
   readonly #dr: Source;
@@ -52,6 +54,9 @@ export class Gauges {
       durability_required: undefined,
       durability_following: undefined,
       safety_suspended: undefined,
+      auto_failover_armed: undefined,
+      witness_reachable: undefined,
+      seconds_since_auto_failover: undefined,
     });
     this.#publishReadiness(undefined);
   }
@@ -66,6 +71,8 @@ export class Gauges {
     this.#publish(isSecondary ? ofSecondary(snapshot, this.#readiness.host.results()) : NOT_A_SECONDARY);
     this.#publish(ofPrimary(mode === 'primary' ? await this.#protection() : undefined));
     this.#publish(ofPromotion(mode === 'bootstrapping' ? undefined : await deps.barrier.read(lastPromotion)));
+    this.#publish(autoFailoverGauges(this.#dr.witness.view(), snapshot.role));
+    this.#publish({ seconds_since_auto_failover: deps.witness && (await this.#sinceAutoFailover(snapshot)) });
     const readiness = mode === 'disabled' ? undefined : await this.#readiness.current();
     this.#publishReadiness(readiness);
     if (readiness !== undefined) this.#recordChange(readiness);
@@ -74,6 +81,14 @@ export class Gauges {
   async #protection(): Promise<Protection> {
     const ids = (await this.#dr.deps.barrier.read(listSecondaries)).map(({ id }) => id);
     return protectionOf(snapshotOf(this.#dr), ids);
+  }
+
+  /** An age, because a counter that begins at 1 on a newly active node shows no increase. Only the promoted cluster has it. */
+  async #sinceAutoFailover({ ledger, self, now }: Snapshot): Promise<number | undefined> {
+    const { lastFailover } = await readRecords(this.#dr);
+    const epoch = ledger.epochs().find(({ counter }) => counter === lastFailover?.epoch);
+    if (lastFailover === null || epoch?.clusterId !== self.clusterId) return undefined;
+    return Math.max(0, Math.round((now - Date.parse(lastFailover.time)) / 1000));
   }
 
   #recordChange({ can_take_over: can, summary }: Readiness): void {

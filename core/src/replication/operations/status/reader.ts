@@ -6,6 +6,7 @@ import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { buildOf } from '../../link/program.ts';
+import type { FailoverDriver } from '../auto-failover/driver.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { canaryAgeMs } from '../facts/lag.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
@@ -21,6 +22,7 @@ type Parts = {
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
   readonly reindexer: Reindexer;
+  readonly autoFailover: FailoverDriver;
 };
 
 const NOTHING_STORED = { knownSecondaries: [], promotion: undefined, lastCheck: undefined } as const;
@@ -43,6 +45,7 @@ export class StatusReader {
     const stored = mode === 'bootstrapping' ? NOTHING_STORED : await this.#readStored(mode === 'primary');
     const current = await readiness.current();
     const safety = mode === 'primary' ? await safetyStatus(guard) : {};
+    const { auto_failover: autoFailover } = await this.#parts.autoFailover.fields();
     // Facts of the old mode beside the new role would show a replaced primary as active.
     if (state.row().mode !== mode) return this.read();
     return drStatus({
@@ -50,6 +53,7 @@ export class StatusReader {
       ...stored,
       readiness: current,
       safety,
+      autoFailover,
       probe: readiness.host.results(),
       promotionWaitMs: grantor.promotionWaitMs(),
       reindex: reindexer.status(),

@@ -15,6 +15,7 @@ import { savePromotion } from './journal.ts';
 export type DirectPromotion = {
   readonly primaryClusterAddr: string;
   readonly force: boolean;
+  readonly withoutWitness?: boolean;
   readonly orderedBy?: string;
 };
 
@@ -23,7 +24,7 @@ export function promoteDirectly(
   readiness: ReadinessChecker,
   options: DirectPromotion,
 ): Promise<Response> {
-  const { primaryClusterAddr, force, orderedBy = 'an operator' } = options;
+  const { primaryClusterAddr, force, withoutWitness = false, orderedBy = 'an operator' } = options;
   const preflight = async () => {
     const started = dr.deps.env.clock.now();
     const failure = auditFailure((await readiness.host.probeNow()).audit);
@@ -48,7 +49,7 @@ export function promoteDirectly(
       });
     return { warnings: warningsOf(checks, force), record };
   };
-  return promote(dr, { primaryClusterAddr, force, preflight });
+  return promote(dr, { primaryClusterAddr, force, withoutWitness, preflight });
 }
 
 function warningsOf(checks: readonly Check[], force: boolean): readonly string[] {

@@ -38,6 +38,9 @@ export async function enroll(
   request: WorkflowRequest,
   signal: Signal,
 ): Promise<Link> {
+  const agreed = request.automatic?.link;
+  const was = dr.state.row();
+  if (agreed !== undefined && was.mode === 'primary') return linkThatAnswers(dr, was, agreed, undefined);
   const token = request.connect.token || (await requestActivationToken(dr, peers, request, signal));
   const { setId, link } = await resolveToken(dr, { ...request.connect, token });
   const row = dr.state.row();

@@ -10,6 +10,7 @@ import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Hello } from '../../dr/protocol/handshake.ts';
 import { type Peer, PROMOTION_KEY, type Promotion } from '../../dr/rows.ts';
+import type { Claim } from '../../dr/witness/view.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { primaryIn, selfOf } from '../facts/peers.ts';
@@ -38,6 +39,10 @@ export type Run = {
   readonly workflow: Workflow;
   /** This failover was a direct call of Vault's `promote`. */
   readonly byPromote?: true;
+  /** No operator started its latest attempt. */
+  readonly automatic?: true | undefined;
+  /** Of an automatic failover. */
+  readonly claim?: Claim | undefined;
   /** It runs on a warm standby. */
   readonly ofSource?: true | undefined;
   /** ms since 1970. */
@@ -140,6 +145,8 @@ export async function adoptLegacyPromotion(dr: DrContext): Promise<void> {
 /** The run that a repeated request would resume. A later run ends it, and so does any other promotion. */
 export function resumableRun(ledger: Pick<Ledger, 'epochs'>, [latest]: readonly Run[]): Run | undefined {
   if (latest === undefined || latest.finished !== undefined) return undefined;
+  // A claim at the witness is good for one attempt.
+  if (latest.claim !== undefined) return undefined;
   const promotedSince = ledger
     .epochs()
     .some(({ counter, clusterId }) => counter > latest.from.counter && clusterId === latest.self.clusterId);

@@ -10,6 +10,7 @@ import { canCarryOver, presentConflict } from '../../dr/keys/lost-rekey.ts';
 import { lostRekeyText } from '../../dr/keys/texts.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
+import type { FailoverView } from '../../dr/witness/view.ts';
 import { failoverWarning } from '../../performance/dr-commands.ts';
 import { loadRole } from '../../performance/rows.ts';
 import { durationText } from '../../skeleton/words.ts';
@@ -38,6 +39,9 @@ type Situation = Snapshot & {
 
 /** The checks that pass once this cluster has caught up. */
 const DATA_CHECKS: readonly CheckName[] = ['epoch', 'lag'];
+
+export const NO_WITNESS =
+  'This cluster cannot use the witness, where the primary may still renew its write lease. Make sure that the primary is stopped, and set "without_witness" (-without-witness).';
 
 const INTENTS: { readonly [workflow in Workflow]: (self: string, other: string) => string } = {
   failover: (self, other) => `${self} takes over from ${other}.`,
@@ -78,6 +82,8 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
   const refusal = refusalOf(situation);
   if (refusal !== undefined) return { ...idle, possible: 'no', summary: refusal, obstacles: [refusal] };
   const obstacles = midSwitchover ? [] : obstaclesOf(situation);
+  const lacksWitness = needsOverride(situation, dr.witness.view());
+  const waitMs = Math.max(dr.grantor.remainingMs(), dr.witness.promotionWaitMs());
   const ofSource = snapshot.view.source && true;
   const done = { ...(linked && { enroll: 0, join: 0 }), ...resumed?.done };
   return {
@@ -85,12 +91,18 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
     possible: obstacles.length === 0 ? 'yes' : 'force',
     summary: ofSource
       ? `${INTENTS.failover(here, there)} ${SOURCE_TEXT.limits}`
-      : INTENTS[workflow](here, there) + leaseWaitText(situation, dr.grantor.remainingMs()),
+      : INTENTS[workflow](here, there) +
+        leaseWaitText(situation, waitMs) +
+        (lacksWitness ? ` ${NO_WITNESS}` : ''),
     obstacles,
     loss:
       lossOf(situation, rejoins) +
       (rejoins ? await lostRekeyWarning(dr) : await filterWarning(dr, situation)),
-    needs: rejoins ? ['dr_operation_token', 'primary_token'] : ['dr_operation_token'],
+    needs: [
+      'dr_operation_token',
+      ...(rejoins ? ['primary_token' as const] : []),
+      ...(lacksWitness ? ['without_witness' as const] : []),
+    ],
     steps: stepViews({ workflow, ofSource, self, other: primary, done }, 'pending'),
   };
 }
@@ -153,6 +165,12 @@ function obstaclesOf({
   const alive = `link: ${there} is alive and connected: it sent a heartbeat within the last ${durationText(SILENT_MS_MAX)}. Run "switchover", which loses nothing.`;
   const unlinked = writers.filter(({ cluster_id }) => !linked || cluster_id !== primary?.clusterId);
   return [...(linked ? [alive] : []), ...unlinked.map(splitBrainText), ...failuresIn(checks)];
+}
+
+/** By the latest call to the witness. A demoted primary renews nothing there. */
+function needsOverride({ workflow, view }: Situation, { settings, witness }: FailoverView): boolean {
+  if (workflow !== 'failover' || settings.mode !== 'on' || view.contact?.sealed) return false;
+  return witness?.state !== 'ok' && witness?.state !== 'unknown';
 }
 
 function leaseWaitText({ workflow, view, there }: Situation, remainingMs: number): string {

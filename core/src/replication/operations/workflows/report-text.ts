@@ -8,6 +8,7 @@ import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.
 import { clusterView } from '../facts/peers.ts';
 import { sourcePromotion } from '../facts/source.ts';
 import { nameAndAddressOf, nameOf } from '../facts/words.ts';
+import { automaticFailoverOf, automaticRows } from './automatic-text.ts';
 import type { Run } from './journal.ts';
 import { STEPS, stepsOf } from './steps.ts';
 
@@ -17,6 +18,10 @@ export type CurrentState = {
   readonly outdated: string | undefined;
   /** The clusters that do not follow this one yet. */
   readonly absent: readonly Peer[];
+  /** The former primary has not connected since the promotion. */
+  readonly awaitsFormer: boolean;
+  /** What the performance secondaries of this cluster need after a failover. */
+  readonly performanceSteps: readonly string[];
   /** The last contact with the primary, if it is unreachable now. */
   readonly unreachableSince: number | undefined;
   /** Whether stranded writes are kept, or may yet come. */
@@ -60,6 +65,8 @@ export function reportOf(run: Run, present: CurrentState): Report {
     started: rfc3339(run.started),
     finished: timeOrNull(finished),
     ordered_by: run.orderedBy,
+    ...(run.automatic && { automatic: run.automatic }),
+    ...(run.claim && { auto_failover: automaticFailoverOf(run, run.claim) }),
     cluster: clusterView(run.self),
     other: run.other === undefined ? null : clusterView(run.other),
     epoch: run.promotion?.epoch.counter ?? null,
@@ -97,13 +104,13 @@ function summaryOf(run: Run, { state, outdated, unreachableSince }: CurrentState
   if (state === 'waiting')
     return `${self} was catching up with ${other} when the last request ended: ${run.waiting}.`;
   if (run.finished === undefined) return `The ${run.workflow} on ${self} is ${state}.`;
-  const at = utc(run.finished);
+  const at = `${run.automatic ? 'automatically ' : ''}at ${utc(run.finished)}`;
   const since = outdated === undefined ? '' : ` ${outdated}`;
   if (run.promotion !== undefined)
-    return `${self} took over from ${other} at ${at}, in epoch ${run.promotion.epoch.counter}.${since}`;
+    return `${self} took over from ${other} ${at}, in epoch ${run.promotion.epoch.counter}.${since}`;
   const unreachable =
     unreachableSince === undefined ? '' : ` ${other} has been unreachable since ${utc(unreachableSince)}.`;
-  return `${self} became a secondary of ${other} at ${at}.${since || unreachable}`;
+  return `${self} became a secondary of ${other} ${at}.${since || unreachable}`;
 }
 
 function missingOf(run: Run): Missing {
@@ -166,13 +173,16 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
   const { state, outdated, absent, shortfall, shares } = present;
   const command = (words: string) => `"holdfast operator dr ${words}"`;
   if (state === 'waiting' || state === 'interrupted') {
-    return [...(shares && !outdated ? [shares] : []), `Run ${command(run.workflow)} again to continue.`];
+    const again = run.automatic
+      ? `It continues by itself, unless ${command('auto-failover status')} shows that it has stopped.`
+      : `Run ${command(run.workflow)} again to continue.`;
+    return [...(shares && !outdated ? [shares] : []), again];
   }
   if (missing === null || outdated !== undefined) return [];
   const primary = run.promotion === undefined ? run.other : run.self;
   const lost = present.lostWrites && (!missing.exact || missing.records !== 0);
   const formerAbsent = absent.some(({ clusterId }) => clusterId === run.other?.clusterId);
-  const unplanned = run.promotion?.planned === false && formerAbsent;
+  const unplanned = run.promotion?.planned === false && formerAbsent && !run.automatic;
   return [
     shares,
     run.workflow === 'failover' && shortfall,
@@ -180,6 +190,11 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
     ...(run.promotion?.source ? stepsAfterStandby(run.promotion.source.lockedNamespaces) : []),
     unplanned &&
       `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,
+    ...(run.workflow === 'failover' ? present.performanceSteps : []),
+    run.claim &&
+      present.awaitsFormer &&
+      !formerAbsent &&
+      `Bring ${nameOf(run.other)} back. Once it is unsealed, it saves its unreplicated writes and follows this cluster by itself.`,
     ...absent.map(
       (peer) => `Run ${command('follow')} on ${nameAndAddressOf(peer)}, once it is up and unsealed.`,
     ),
@@ -201,6 +216,7 @@ function textOf(run: Run, report: Omit<Report, 'text'>): string {
     [run.workflow === 'follow' ? 'Primary' : 'From', run.other && nameAndAddressOf(run.other)],
     ['Started', utc(run.started)],
     ['Started by', run.orderedBy],
+    ...(run.claim ? automaticRows(run, run.claim) : []),
     ['Downtime', report.gap_ms === null ? undefined : `at most ${took(report.gap_ms)} without writes`],
     ['Missing', report.missing?.summary],
     ['Error', report.error],

@@ -7,6 +7,9 @@ import { lagUnknownSince } from '../../dr/facts/outlook.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { SAFETY_TEXT } from '../../dr/safety/texts.ts';
+import { undecidedFilters } from '../../performance/filters/lost-filters.ts';
+import { loadRole } from '../../performance/rows.ts';
+import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
@@ -30,9 +33,19 @@ export async function readReports(
   const shortfall = await shortfallOf(dr);
   const shares = await readiness.sharesNotice(latest.started);
   const promotion = await dr.deps.barrier.read(lastPromotion);
+  const performanceSteps = await pausedLinks(dr);
   const snapshot = snapshotOf(dr);
+  const awaitsFormer = snapshot.row.mode === 'primary' && snapshot.row.announceTo !== undefined;
   const lostWrites = snapshot.stranded.sets > 0 || lostWritesOf(snapshot, promotion) !== null;
-  const present = { absent, shortfall, shares, lostWrites, unreachableSince: lagUnknownSince(snapshot) };
+  const present = {
+    absent,
+    awaitsFormer,
+    performanceSteps,
+    shortfall,
+    shares,
+    lostWrites,
+    unreachableSince: lagUnknownSince(snapshot),
+  };
   const resumable = resumableRun(snapshot.ledger, runs);
   const stateOf = (run: Run): Report['state'] => {
     if (run.finished !== undefined) return 'done';
@@ -55,6 +68,14 @@ async function notEnrolled({ deps, state }: DrContext, peers: PeerRegistry): Pro
   if (state.role() !== 'primary') return [];
   const enrolled = (await deps.barrier.read(listSecondaries)).map(({ usedBy }) => usedBy);
   return peers.known().filter(({ clusterId }) => !enrolled.includes(clusterId));
+}
+
+async function pausedLinks({ deps, state }: DrContext): Promise<readonly string[]> {
+  if (state.role() !== 'primary' || deps.barrier.ledger.integrity.isDamaged) return [];
+  if ((await deps.barrier.read(loadRole)).mode !== 'primary') return [];
+  return (await deps.barrier.read(undecidedFilters))
+    .filter(({ undecided }) => undecided?.pause)
+    .map(({ id }) => `${PERFORMANCE_TEXT.linkPaused(id)} ${PERFORMANCE_TEXT.decideFilter}`);
 }
 
 async function shortfallOf({ state, guard }: Pick<Dr, 'state' | 'guard'>): Promise<string | undefined> {

@@ -1,13 +1,20 @@
-/** An operator's request to run a workflow. Its tokens are never stored: each attempt supplies them again. */
+/** A request to run a workflow. An operator's tokens are never stored: each attempt supplies them again. */
 
-import type { Workflow } from '@holdfast/api/failover';
+import type { Report, Workflow } from '@holdfast/api/failover';
+import type { Link } from '../../dr/rows.ts';
+import type { Claim } from '../../dr/witness/view.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
+
+/** What takes the place of an operator's tokens: the claim of a failover, or the agreed link of the rejoin after it. */
+type Automatic = { readonly claim?: Claim; readonly link?: Link | undefined };
 
 export type WorkflowRequest = {
   readonly workflow: Workflow;
   /** Name or ID of the intended cluster; '' accepts any. */
   readonly cluster: string;
   readonly force: boolean;
+  readonly withoutWitness: boolean;
+  readonly automatic?: Automatic;
   readonly primaryClusterAddr: string;
   /** A token of the cluster to follow. An activation token in `connect` replaces it. */
   readonly primaryToken: string;
@@ -18,3 +25,30 @@ export type WorkflowRequest = {
   /** Checks the operator's token again, because the role may have changed while the request was queued. */
   readonly authorize: () => Promise<unknown>;
 };
+
+export type RunWorkflow = (request: WorkflowRequest) => Promise<Report>;
+
+/** It overrides nothing. The operator who enabled automatic failover has authorized it. */
+export function automaticRequest(workflow: 'failover' | 'follow', automatic: Automatic): WorkflowRequest {
+  return {
+    workflow,
+    automatic,
+    cluster: '',
+    force: false,
+    withoutWitness: false,
+    primaryClusterAddr: '',
+    primaryToken: '',
+    connect: {
+      token: undefined,
+      primaryApiAddr: '',
+      caFile: '',
+      caPath: '',
+      caCert: '',
+      clientCertPem: '',
+      clientKeyPem: '',
+    },
+    id: '',
+    orderedBy: 'automatic failover',
+    authorize: async () => undefined,
+  };
+}

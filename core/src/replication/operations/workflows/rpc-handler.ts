@@ -3,6 +3,10 @@
  * promotion anyway. An activation token requires a token of this cluster, so a revoked secondary stays out (R23).
  */
 
+import { addObservations, readRecords } from '../auto-failover/records.ts';
+import { saveAgreedLink } from '../../dr/switchover-agreement.ts';
+import { secondaryByPin } from '../../dr/primary/enrolment.ts';
+import { lastPromotion } from '../facts/former-primary.ts';
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -11,7 +15,7 @@ import { demote } from '../../dr/commands/demote.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { noteLostRekey } from '../../dr/keys/carry-over.ts';
-import { findSecondary, listSecondaries } from '../../dr/known-secondaries.ts';
+import { findSecondary } from '../../dr/known-secondaries.ts';
 import {
   askOver,
   type PeerRequest,
@@ -32,6 +36,7 @@ import { nameOf } from '../facts/words.ts';
 import type { WorkflowParts } from './parts.ts';
 
 const PRIMARY = 'sys/replication/dr/primary';
+const UNKNOWN_SECONDARY = 'it does not know this secondary';
 
 type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness'>;
 
@@ -61,6 +66,15 @@ async function dispatch(
       return enroll(dr, request, from);
     case 'hand-over':
       return handOver(parts, request, from, signal);
+    case 'agree-failover':
+      await saveAgreedLink(dr, (await successorIn(dr, request, from)).link);
+      return null;
+    case 'rejoin':
+      return rejoin(dr, from);
+    case 'observations':
+      if ((await callerOf(dr, from)) === undefined) throw badRequest(UNKNOWN_SECONDARY);
+      await addObservations(dr, request.observations);
+      return null;
     case 'lost-rekey':
       await noteLostRekey(dr, peerPin(dr.deps.env, from), request);
       return null;
@@ -118,21 +132,12 @@ async function handOver(
   signal: Signal,
 ): Promise<PeerResponse> {
   const { deps } = dr;
-  const { crypto } = deps.env;
-  const target = peerOf(request.heir);
-  const pin = peerPin(deps.env, from);
-  const known = (await deps.barrier.read(listSecondaries)).find((secondary) => secondary.pin === pin);
-  if (known?.usedBy !== target.clusterId) throw badRequest('it does not know this secondary');
+  const { target, known, link } = await successorIn(dr, request, from);
   // An older secondary cannot tell by itself what it would fail to serve.
   const gap = (await readiness.secondaryVersions()).find(
     ({ subject, state }) => subject === known.id && state === 'stop',
   );
   if (gap !== undefined) throw badRequest(`${gap.reason} ${gap.remedy}`);
-  const link = {
-    ...withAddressesOf(linkOfPayload(crypto, request.activation, crypto.x25519Generate()).link, target),
-    primaryClusterId: target.clusterId,
-    primaryClusterName: target.clusterName,
-  };
   const forwards = request.takesRequests === true && dr.guard.settings.forwardingMs > 0;
   const overlapMs = forwards ? dr.forwarding.overlapMs() : 0;
   // This call verifies the route back, and that the target is still waiting for this request.
@@ -143,4 +148,31 @@ async function handOver(
   const demotion = () => demote(dr, { link, target: known, ...(forwards && { overlapMs }) });
   await (deps.drainRequests?.(demotion) ?? demotion());
   return null;
+}
+
+/** The secondary that offers to take over, and the link by which this cluster would follow it. */
+async function successorIn(dr: DrContext, request: PeerRequestOf<'hand-over' | 'agree-failover'>, from: Connection) {
+  const { crypto } = dr.deps.env;
+  const target = peerOf(request.heir);
+  const known = await callerOf(dr, from);
+  if (known?.usedBy !== target.clusterId) throw badRequest(UNKNOWN_SECONDARY);
+  const link = {
+    ...withAddressesOf(linkOfPayload(crypto, request.activation, crypto.x25519Generate()).link, target),
+    primaryClusterId: target.clusterId,
+    primaryClusterName: target.clusterName,
+  };
+  return { target, known, link };
+}
+
+async function rejoin(dr: DrContext, from: Connection): Promise<PeerResponse> {
+  const { lastFailover } = await readRecords(dr);
+  const promotion = await dr.deps.barrier.read(lastPromotion);
+  if (lastFailover === null || lastFailover.epoch !== promotion?.epoch.counter)
+    return { refused: 'was promoted by an operator' };
+  if ((await callerOf(dr, from)) === undefined) return { refused: 'has revoked this cluster' };
+  return { failover: lastFailover };
+}
+
+function callerOf({ deps }: DrContext, from: Connection) {
+  return secondaryByPin(deps.barrier, peerPin(deps.env, from));
 }

@@ -5,6 +5,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Signal, Timers } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { badRequest, Fault } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { demote } from '../../dr/commands/demote.ts';
 import { type Preflight, promote } from '../../dr/commands/promote.ts';
@@ -21,16 +22,17 @@ import { loadAgreement, type SwitchoverAgreement } from '../../dr/switchover-agr
 import { TEXT } from '../../dr/texts.ts';
 import { listStranded } from '../../skeleton/stranded/set.ts';
 import { reasonOf, walEntries } from '../../skeleton/words.ts';
+import { saveLastFailover } from '../auto-failover/records.ts';
 import { primaryIn } from '../facts/peers.ts';
 import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import { sourceWords } from '../facts/source.ts';
-import { counted } from '../facts/words.ts';
-import { failuresIn } from '../readiness/check.ts';
+import { counted, nameOf } from '../facts/words.ts';
+import { failuresIn, preventsServing } from '../readiness/check.ts';
 import { enroll } from './join.ts';
 import { type Run, type StepName, saveRun } from './journal.ts';
 import type { WorkflowParts } from './parts.ts';
 import type { WorkflowRequest } from './request.ts';
-import { demotePrimary, prepareSwitchover } from './switchover.ts';
+import { demotePrimary, prepareAgreement } from './switchover.ts';
 
 export type StepContext = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness'> & {
   readonly request: WorkflowRequest;
@@ -180,13 +182,14 @@ async function checkStep({ dr, readiness, request }: StepContext, { run }: Progr
   if (await isMidSwitchover(dr, run.workflow)) return {};
   // A cluster that has just rejoined has other audit devices than those that the plan probed.
   if (run.workflow === 'failback') await readiness.host.probeNow();
-  const failures = failuresIn((await readiness.current()).checks);
+  const { checks } = await readiness.current();
+  const failures = failuresIn(request.automatic ? checks.filter(preventsServing) : checks);
   if (failures.length > 0 && !request.force) throw badRequest(TEXT.needsForce(failures));
   return { run: { ...run, skipped: [...new Set([...run.skipped, ...failures])] } };
 }
 
 async function prepareStep({ dr }: StepContext, { run }: Progress): StepResult {
-  return { prepared: await prepareSwitchover(dr, run.primaryClusterAddr ?? '') };
+  return { prepared: await prepareAgreement(dr, run.primaryClusterAddr ?? '') };
 }
 
 async function handOverStep({ dr, readiness, signal }: StepContext, { prepared }: Progress): StepResult {
@@ -265,13 +268,19 @@ async function promoteStep({ dr, request }: StepContext, { run, lastHead }: Prog
       promotion,
       finished: promotion.time,
       completeUntil: promotion.forced ? undefined : contact?.complete,
-      servedUntil: agreed ?? promotion.source?.requested ?? contact?.time,
+      servedUntil: agreed ?? run.claim?.lastGrant ?? promotion.source?.requested ?? contact?.time,
     });
+    if (run.claim === undefined) return;
+    const [from, to] = [nameOf(run.other), nameOf(run.self)];
+    const { time, epoch } = promotion;
+    await saveLastFailover(dr, tx, { time: rfc3339(time), epoch: epoch.counter, from, to, report: run.id });
   };
   await promote(dr, {
     primaryClusterAddr: run.primaryClusterAddr ?? '',
     force: request.force && lastHead === undefined,
     lastHead,
+    claim: request.automatic?.claim,
+    withoutWitness: request.withoutWitness,
     preflight: async () => ({ warnings: [], record }),
   });
   return {};

@@ -41,12 +41,12 @@ import { idFor, nameOf } from '../facts/words.ts';
 /** A demoted primary dials every second; one attempt may hang for as long as connecting may take. */
 const HELLO_MS_MAX: number = CONNECT_MS_MAX + 3000;
 
-/** Does the slow work before the outage begins. */
-export async function prepareSwitchover(
+/** Does the slow work before the outage begins. It stores nothing. */
+export async function prepareAgreement(
   dr: DrContext,
   primaryClusterAddr: string,
 ): Promise<SwitchoverAgreement> {
-  const kept = await loadAgreement(dr);
+  const kept = (await loadAgreement(dr)) ?? (await loadAgreement(dr, 'failover'));
   const { env } = dr.deps;
   const { setId, link } = requireLink(dr);
   const { apiAddress, clusterAddresses } = dr.self.addresses();

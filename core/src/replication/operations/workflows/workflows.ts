@@ -1,6 +1,6 @@
 /**
  * Runs failover, switchover, failback and follow. A workflow runs on the cluster that takes over or rejoins, one at a time,
- * and only within an operator's request: a restart resumes nothing by itself (R12).
+ * and only on the request of an operator or of `auto-failover/`: a restart resumes no promotion (R12).
  *
  *   request ─▶ admit (plan.ts) ─▶ each step (steps.ts), journalled when it ends ─▶ report (reports.ts)
  *
@@ -12,6 +12,7 @@ import { assert } from '../../../base/assert.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { mustAllow } from '../../dr/role.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { TEXT } from '../../dr/texts.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
@@ -20,9 +21,9 @@ import { reasonOf } from '../../skeleton/words.ts';
 import { otherOf, peerOf, selfOf } from '../facts/peers.ts';
 import { type Snapshot, snapshotOf } from '../facts/snapshot.ts';
 import { nameOf } from '../facts/words.ts';
-import { type Run, readRuns, type StepName, saveRun } from './journal.ts';
+import { type Run, readRuns, resumableRun, type StepName, saveRun } from './journal.ts';
 import type { WorkflowParts } from './parts.ts';
-import { planOf } from './plan.ts';
+import { NO_WITNESS, planOf } from './plan.ts';
 import { readReports } from './reports.ts';
 import type { WorkflowRequest } from './request.ts';
 import { awaitLink, type Progress, pollUntil, STEPS, stepsOf } from './steps.ts';
@@ -59,7 +60,7 @@ export class Workflows {
   /** Starts or resumes a run. Refusal 400 when the plan or the other cluster refuses, 503 when a fault interrupts it. */
   run(request: WorkflowRequest): Promise<Report> {
     return this.#oneAtATime.run(async () => {
-      const run = await this.#admit(request);
+      const run = await (request.automatic ? this.#admitAutomatic(request) : this.#admit(request));
       if (run !== undefined) await this.#attempt(request, run);
       const [report] = await this.reports();
       if (report === undefined) throw new Refusal(503, TEXT.bootstrapping);
@@ -83,16 +84,42 @@ export class Workflows {
     checkClusterAddr(request.primaryClusterAddr);
     if (request.id !== '') checkSecondaryId(request.id);
     if (workflow !== 'failover') await awaitLink(dr, workflow, signal);
-    await readiness.host.probeNow();
+    const usesWitness =
+      workflow === 'failover' && !request.withoutWitness && dr.witness.view().settings.mode === 'on';
+    await Promise.all([readiness.host.probeNow(), usesWitness && dr.witness.checkWitness(signal)]);
     const runs = await readRuns(dr);
     const plan = await planOf(this.#parts, workflow, runs);
     if (plan.possible === 'done') return undefined;
     if (plan.possible === 'no') throw badRequest(plan.summary);
     if (plan.possible === 'force' && !request.force) throw badRequest(TEXT.needsForce(plan.obstacles));
+    if (plan.needs.includes('without_witness') && !request.withoutWitness) throw badRequest(NO_WITNESS);
     if (plan.needs.includes('primary_token') && request.primaryToken === '' && !request.connect.token)
       throw badRequest(TEXT.noPrimaryToken);
     await request.authorize();
     return runFor(request, plan, runs, snapshotOf(dr));
+  }
+
+  /**
+   * It needs no plan, which would probe this host and wait for the lost cluster: the steps check the role and the readiness.
+   * As an operator's request, it is in the local record of DR operations before it changes anything (R25).
+   */
+  async #admitAutomatic(request: WorkflowRequest): Promise<Run> {
+    const { dr } = this.#parts;
+    const { workflow } = request;
+    if (dr.state.signal().aborted) throw sealedRefusal();
+    if (workflow === 'failover') mustAllow(dr.state.role(), 'promote');
+    await request.authorize();
+    const runs = await readRuns(dr);
+    const unfinished = resumableRun(dr.deps.barrier.ledger, runs);
+    const resumes = workflow === 'follow' && unfinished?.automatic ? unfinished.id : null;
+    if (resumes === null)
+      await dr.deps.relay?.record({
+        path: `sys/replication/dr/${workflow}`,
+        body: { automatic: true },
+        from: '',
+      });
+    if (dr.state.signal().aborted) throw sealedRefusal();
+    return runFor(request, { resumes, obstacles: [] }, runs, snapshotOf(dr));
   }
 
   async #attempt(request: WorkflowRequest, run: Run): Promise<void> {
@@ -114,7 +141,11 @@ export class Workflows {
     const steps = stepsOf(admitted);
     let progress: Progress = { run: await this.#save(admitted) };
     if (Object.keys(admitted.done).length === 0)
-      this.#announce(admitted, 'begun', `${TITLES[workflow]} started on ${nameOf(admitted.self)}.`);
+      this.#announce(
+        admitted,
+        'begun',
+        `${TITLES[workflow]} started ${admitted.automatic ? 'automatically ' : ''}on ${nameOf(admitted.self)}.`,
+      );
     try {
       for (const step of steps) {
         dr.log.write('debug', `${workflow}: ${step}`);
@@ -143,8 +174,14 @@ export class Workflows {
     return run;
   }
 
-  #announce({ workflow }: Run, stage: 'begun' | 'done' | 'interrupted', text: string): void {
-    const level = stage === 'interrupted' ? 'warn' : 'info';
+  #announce(
+    { workflow, automatic, attempts, claim }: Run,
+    stage: 'begun' | 'done' | 'interrupted',
+    text: string,
+  ): void {
+    // The retries of a rejoin would displace the rest of the history.
+    if (automatic && attempts > 1 && stage !== 'done') return;
+    const level = stage === 'interrupted' || claim !== undefined ? 'warn' : 'info';
     this.#parts.dr.log.write(level, text);
     this.#parts.history.record(`${workflow}-${stage}`, level, text);
   }
@@ -157,7 +194,12 @@ function checkCluster(self: Peer, cluster: string): void {
 }
 
 /** A new run, or the next attempt of the one that the plan resumes. */
-function runFor(request: WorkflowRequest, plan: Plan, runs: readonly Run[], snapshot: Snapshot): Run {
+function runFor(
+  request: WorkflowRequest,
+  plan: Pick<Plan, 'resumes' | 'obstacles'>,
+  runs: readonly Run[],
+  snapshot: Snapshot,
+): Run {
   const before = runs.find(({ id }) => id === plan.resumes);
   return {
     id: (runs[0]?.id ?? 0) + 1,
@@ -169,6 +211,8 @@ function runFor(request: WorkflowRequest, plan: Plan, runs: readonly Run[], snap
     self: peerOf(snapshot.self),
     other: otherOf(snapshot),
     orderedBy: request.orderedBy,
+    automatic: request.automatic && true,
+    claim: request.automatic?.claim,
     ofSource: snapshot.view.source && true,
     primaryClusterAddr: request.primaryClusterAddr || before?.primaryClusterAddr,
     attempts: (before?.attempts ?? 0) + (before?.waiting === undefined ? 1 : 0),

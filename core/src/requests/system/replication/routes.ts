@@ -1,5 +1,6 @@
 /** Every endpoint below sys/replication/. Those that DR and performance replication share are directly in this folder. */
 
+import { autoFailoverRoutes } from './dr/auto-failover.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { doctorRoutes } from './doctor.ts';
 import { backupRoutes } from './dr/backup.ts';
@@ -39,6 +40,7 @@ import { verdictRoutes } from './verdict.ts';
 export const replicationRoutes: readonly Route[] = [
   replicationDrTopologyRoute,
   replicationDrGraceRoute,
+  ...autoFailoverRoutes,
   replicationDrSafetyRoute,
   replicationDrSafetyResumeRoute,
   replicationDrSafetySuspendRoute,

@@ -15,6 +15,7 @@ export const replicationTopologyRoute = systemRoute(sysReplicationTopology, {
       data: {
         clusters: clusters.map((cluster) => (cluster.this_cluster ? { ...cluster, nodes } : cluster)),
         links,
+        ...(await core.replication.autoFailover.fields()),
       },
     };
   },

@@ -17,6 +17,8 @@ export async function witnessedPair(change: SettingsChange = {}, sites = new Sit
   sites.witness = (name) => new Map(Object.entries(witness)).get(name);
   const pair = await Sites.pair({}, sites);
   const { a, b, clock } = pair;
+  // Readiness does not know this engine, so the pair would not arm.
+  await sites.settle(a.send('delete', 'sys/mounts/accounts'));
   const configure = (next: SettingsChange, site = a) =>
     sites.settle(site.vault.core.replication.witness.configure(next));
   const armed = (site = a) => sites.until('armed', () => viewOf(site).armed);

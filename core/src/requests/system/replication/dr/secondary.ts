@@ -65,6 +65,7 @@ export const drSecondaryRoutes = [
       core.replication.promote({
         primaryClusterAddr: fields.primary_cluster_addr,
         force: fields.force,
+        withoutWitness: fields.without_witness,
         orderedBy: orderedBy({ caller, request }),
       }),
   }),

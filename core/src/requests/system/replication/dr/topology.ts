@@ -7,7 +7,10 @@ const read: SystemHandler<typeof sysReplicationDrTopology> = async (context) => 
   checkListener(context);
   const [clusters, nodes] = await Promise.all([context.core.replication.topology(), ownNodes(context.core)]);
   return {
-    data: { clusters: clusters.map((cluster) => (cluster.this_cluster ? { ...cluster, nodes } : cluster)) },
+    data: {
+      clusters: clusters.map((cluster) => (cluster.this_cluster ? { ...cluster, nodes } : cluster)),
+      ...(await context.core.replication.autoFailover.fields()),
+    },
   };
 };
 

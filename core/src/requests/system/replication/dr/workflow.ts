@@ -1,6 +1,6 @@
 /** The handlers that failover, switchover, failback and follow share. */
 
-import { sysReplicationDrFailback } from '@holdfast/api/endpoints/sys-replication-failover';
+import { sysReplicationDrFailback, sysReplicationDrFailover } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Workflow } from '@holdfast/api/failover';
 import { accessQuestion } from '../../../kernel/authorization/access-question.ts';
 import type { SystemContext } from '../../../kernel/core.ts';
@@ -8,13 +8,19 @@ import { connectOptions } from '../connect-options.ts';
 import { checkListener } from '../status.ts';
 import { checkExactParameters } from './exact-parameters.ts';
 
-/** A failback has the fields of all workflows. */
-type Fields = SystemContext<typeof sysReplicationDrFailback>['fields'];
+/** With the fields of all workflows. */
+const ANY_WORKFLOW = {
+  ...sysReplicationDrFailback,
+  fields: { ...sysReplicationDrFailback.fields, ...sysReplicationDrFailover.fields },
+};
+
+type Fields = SystemContext<typeof ANY_WORKFLOW>['fields'];
 type Call = Pick<SystemContext, 'core' | 'request' | 'caller'> & { readonly fields: Partial<Fields> };
 
 const UNSET = {
   cluster: '',
   force: false,
+  without_witness: false,
   primary_cluster_addr: '',
   primary_token: '',
   id: '',
@@ -46,13 +52,14 @@ export function orderedBy({ caller, request }: Pick<Call, 'caller' | 'request'>)
 
 function run(workflow: Workflow, call: Call) {
   const { core, request } = call;
-  checkExactParameters(workflow, sysReplicationDrFailback, request);
+  checkExactParameters(workflow, ANY_WORKFLOW, request);
   const fields = { ...UNSET, ...call.fields };
   const { token, path, body, remoteAddress } = request;
   return core.replication.workflows.run({
     workflow,
     cluster: fields.cluster,
     force: fields.force,
+    withoutWitness: fields.without_witness,
     primaryClusterAddr: fields.primary_cluster_addr,
     primaryToken: fields.primary_token,
     connect: connectOptions(fields, fields.token),
@@ -61,7 +68,7 @@ function run(workflow: Workflow, call: Call) {
     authorize: () =>
       core.replication.authorizeDrOperation(token, path, body, {
         remoteAddress,
-        question: accessQuestion(sysReplicationDrFailback, {}, request),
+        question: accessQuestion(ANY_WORKFLOW, {}, request),
       }),
   });
 }

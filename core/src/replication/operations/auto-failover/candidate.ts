@@ -1,0 +1,120 @@
+/**
+ * Keeps the designated secondary eligible for an automatic failover. Everything that is slow or needs the primary happens here,
+ * before the failure: the readiness checks, and the agreement on the credentials with which that primary will rejoin.
+ */
+
+import type { Check } from '@holdfast/api/failover';
+import { preventsServing } from '../readiness/check.ts';
+import type { Signal } from '../../../base/env.ts';
+import { HEARTBEAT_MS } from '../../../base/limits.ts';
+import { orAborted } from '../../../base/scope.ts';
+import type { Dr } from '../../dr/dr.ts';
+import { askOver } from '../../dr/peer-rpc.ts';
+import type { Link } from '../../dr/rows.ts';
+import { loadAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
+import { reasonOf } from '../../skeleton/words.ts';
+import { selfOf } from '../facts/peers.ts';
+import type { ReadinessChecker } from '../readiness/checker.ts';
+import { Tasks } from '../tasks.ts';
+import { follows } from '../workflows/steps.ts';
+import { prepareAgreement } from '../workflows/switchover.ts';
+import { readRecords } from './records.ts';
+
+/** What is known since this role started. */
+type Knowledge = {
+  failed?: readonly Check[] | undefined;
+  /** What the primary has confirmed, with the stream in which it did. A primary may restart from an older disk. */
+  agreed?: string;
+  observed?: string;
+  agreementError?: string;
+};
+
+export class Candidate {
+  readonly #dr: Dr;
+  readonly #readiness: ReadinessChecker;
+  readonly #tasks: Tasks;
+  #known: Knowledge = {};
+
+  constructor(dr: Dr, readiness: ReadinessChecker) {
+    this.#dr = dr;
+    this.#readiness = readiness;
+    this.#tasks = new Tasks(dr.deps.env);
+  }
+
+  start(sealed: Signal): void {
+    this.#tasks.start(sealed);
+    // A call to a lost primary hangs, which must not delay the checks.
+    this.#tasks.every(HEARTBEAT_MS, {
+      failure: ['debug', 'could not check the readiness for an automatic failover'],
+      run: (signal) => orAborted(this.#check(this.#known), signal),
+    });
+    this.#tasks.every(HEARTBEAT_MS, {
+      failure: ['debug', 'could not prepare an automatic failover with the primary'],
+      run: (signal) => this.#callPrimary(this.#known, signal),
+    });
+  }
+
+  stop(): Promise<void> {
+    return this.#tasks.stop();
+  }
+
+  roleStarting(): void {
+    this.#known = {};
+  }
+
+  /** Why this cluster must not promote itself. Undefined when it is eligible. */
+  obstacle(): string | undefined {
+    const { failed, agreed, agreementError } = this.#known;
+    if (failed === undefined) return 'its readiness has not been checked yet';
+    const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
+    if (first !== undefined) return `its readiness check "${first.name}" fails: ${reasonOf(first.reason)}`;
+    if (agreed !== undefined) return undefined;
+    return `the credentials for a rejoin are not agreed yet${agreementError ? ` (${agreementError})` : ''}`;
+  }
+
+  #isDesignated(): boolean {
+    const { settings, isDesignated } = this.#dr.witness.view();
+    return isDesignated && settings.mode !== 'off';
+  }
+
+  async #check(known: Knowledge): Promise<void> {
+    let checks: readonly Check[] | undefined;
+    try {
+      if (this.#isDesignated()) ({ checks } = await this.#readiness.refreshed());
+    } finally {
+      known.failed = checks?.filter(({ state }) => state === 'stop');
+    }
+  }
+
+  async #callPrimary(known: Knowledge, signal: Signal): Promise<void> {
+    const row = this.#dr.state.row();
+    if (row.mode !== 'secondary' || row.link === undefined || !follows(this.#dr)) return;
+    if (this.#isDesignated()) {
+      await this.#agree(known, row.link, signal).catch((error: unknown) => {
+        known.agreementError = reasonOf(error);
+      });
+    }
+    await this.#sendObservations(known, row.link, signal);
+  }
+
+  /** This side stores the agreement first, so the primary never holds credentials that a promotion would not honour. */
+  async #agree(known: Knowledge, link: Link, signal: Signal): Promise<void> {
+    const dr = this.#dr;
+    const agreement = await prepareAgreement(dr, '');
+    const heir = selfOf(dr);
+    const subject = `${dr.state.view().streamStarted} ${agreement.former.pin} ${heir.clusterAddresses}`;
+    if (subject === known.agreed) return;
+    if ((await loadAgreement(dr, 'failover'))?.former.pin !== agreement.former.pin)
+      await saveAgreement(dr, { ...agreement, agreed: undefined }, 'failover');
+    await askOver(dr.deps, link, { kind: 'agree-failover', heir, activation: agreement.activation }, signal);
+    known.agreed = subject;
+  }
+
+  async #sendObservations(known: Knowledge, link: Link, signal: Signal): Promise<void> {
+    const { observations } = await readRecords(this.#dr);
+    const subject = `${this.#dr.state.view().streamStarted} ${observations[0]?.time}`;
+    if (observations.length === 0 || subject === known.observed) return;
+    await askOver(this.#dr.deps, link, { kind: 'observations', observations }, signal);
+    known.observed = subject;
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Automatic failover as operators see it. `dr/witness/` decides when a promotion is safe. This side decides whether the cluster
+ * is ready (candidate.ts), runs the `failover` workflow, and brings the old primary back (rejoiner.ts).
+ */
+
+import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import type { Signal } from '../../../base/env.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import type { Dr } from '../../dr/dr.ts';
+import type { SettingsChange } from '../../dr/witness/settings.ts';
+import type { Claim, Outage } from '../../dr/witness/view.ts';
+import { utc } from '../../skeleton/words.ts';
+import { otherOf } from '../facts/peers.ts';
+import { snapshotOf } from '../facts/snapshot.ts';
+import { nameOf } from '../facts/words.ts';
+import type { ReadinessChecker } from '../readiness/checker.ts';
+import { Tasks } from '../tasks.ts';
+import { automaticRequest, type RunWorkflow } from '../workflows/request.ts';
+import { Candidate } from './candidate.ts';
+import { addObservations, readRecords } from './records.ts';
+import { Rejoiner } from './rejoiner.ts';
+import { statusOf } from './status.ts';
+
+export class FailoverDriver {
+  readonly #dr: Dr;
+  readonly #run: RunWorkflow;
+  readonly #tasks: Tasks;
+  readonly #candidate: Candidate;
+  readonly #rejoiner: Rejoiner;
+
+  constructor(dr: Dr, readiness: ReadinessChecker, run: RunWorkflow) {
+    this.#dr = dr;
+    this.#run = run;
+    this.#tasks = new Tasks(dr.deps.env);
+    this.#candidate = new Candidate(dr, readiness);
+    this.#rejoiner = new Rejoiner(dr, run);
+  }
+
+  start(sealed: Signal): void {
+    if (this.#dr.deps.witness === undefined) return;
+    for (const part of [this.#tasks, this.#candidate, this.#rejoiner]) part.start(sealed);
+  }
+
+  async stop(): Promise<void> {
+    for (const part of [this.#tasks, this.#candidate, this.#rejoiner]) await part.stop();
+  }
+
+  roleStarting(): void {
+    this.#candidate.roleStarting();
+    this.#rejoiner.roleStarting();
+  }
+
+  /** Refusal 400 for settings that cannot be safe. Then nothing has changed. */
+  async configure(change: SettingsChange): Promise<AutoFailoverStatus> {
+    await this.#dr.witness.configure(change);
+    return this.status();
+  }
+
+  async status(): Promise<AutoFailoverStatus> {
+    const records = await readRecords(this.#dr);
+    const view = this.#dr.witness.view();
+    return statusOf(view, records, view.witness === undefined ? null : this.#rejoiner.status());
+  }
+
+  /** What the DR status and the topologies add. */
+  async fields(): Promise<{ readonly auto_failover?: AutoFailoverStatus }> {
+    const { witness, settings } = this.#dr.witness.view();
+    return witness === undefined && settings.mode === 'off' ? {} : { auto_failover: await this.status() };
+  }
+
+  obstacle(): string | undefined {
+    return this.#candidate.obstacle();
+  }
+
+  async failOver(claim: Claim): Promise<void> {
+    await this.#run(automaticRequest('failover', { claim }));
+  }
+
+  /** Records what mode `on` would have done. */
+  observe({ lastGrant, obstacle }: Outage): void {
+    const snapshot = snapshotOf(this.#dr);
+    const outcome =
+      obstacle === undefined ? 'would have taken over' : `would not have taken over: ${obstacle}`;
+    const observation = {
+      time: rfc3339(snapshot.now),
+      last_contact: rfc3339(lastGrant),
+      would_fail_over: obstacle === undefined,
+      summary: `${nameOf(snapshot.self)} lost contact with ${nameOf(otherOf(snapshot))} at ${utc(lastGrant)}, and ${outcome}.`,
+    };
+    this.#tasks.once({
+      failure: ['error', `could not store an observation: ${observation.summary}`],
+      run: () => addObservations(this.#dr, [observation]),
+    });
+  }
+}

@@ -1,0 +1,53 @@
+/** What a cluster remembers of automatic failover: the last one, and the observations. Both clusters of the pair keep a copy. */
+
+import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { DrContext } from '../../dr/context.ts';
+
+export type Records = {
+  readonly lastFailover: LastFailover | null;
+  /** Newest first. */
+  readonly observations: readonly Observation[];
+};
+
+const RECORDS_KEY = 'own/replication/dr/failover-records';
+/** Every DR status carries them. */
+const OBSERVATIONS_MAX = 20;
+const NONE: Records = { lastFailover: null, observations: [] };
+
+/** Empty during an initial sync, at whose end the barrier closes for a moment. */
+export async function readRecords(dr: DrContext): Promise<Records> {
+  return dr.state.role() === 'bootstrapping' ? NONE : dr.deps.barrier.read((tx) => load(dr, tx));
+}
+
+export async function saveLastFailover(dr: DrContext, tx: Tx, lastFailover: LastFailover): Promise<void> {
+  putJson(tx, RECORDS_KEY, { ...(await load(dr, tx)), setId: setIdOf(dr), lastFailover });
+}
+
+/** Stores those that are new to this cluster, and adds them to its history. */
+export async function addObservations(dr: DrContext, given: readonly Observation[]): Promise<void> {
+  const added = await dr.deps.barrier.transact(async (tx) => {
+    const kept = await load(dr, tx);
+    const isNew = ({ time }: Observation) => !kept.observations.some((one) => one.time === time);
+    const observations = [...given.filter(isNew), ...kept.observations]
+      .toSorted((one, other) => Date.parse(other.time) - Date.parse(one.time))
+      .slice(0, OBSERVATIONS_MAX);
+    if (observations.some(isNew)) putJson(tx, RECORDS_KEY, { ...kept, setId: setIdOf(dr), observations });
+    return observations.filter(isNew);
+  });
+  for (const { summary } of added.toReversed()) {
+    dr.log.write('warn', summary);
+    dr.observer.event('auto-failover-observed', 'warn', summary);
+  }
+}
+
+async function load(dr: DrContext, tx: ReadTx): Promise<Records> {
+  const stored = await getJson<Records & { readonly setId: string }>(tx, RECORDS_KEY);
+  return stored?.setId === setIdOf(dr) ? stored : NONE;
+}
+
+function setIdOf({ state }: DrContext): string {
+  const row = state.row();
+  return row.mode === 'disabled' ? '' : row.setId;
+}

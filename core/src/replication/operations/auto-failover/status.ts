@@ -1,0 +1,94 @@
+/** The state of automatic failover as the API, the readiness checks and the gauges show it. Pure. */
+
+import type { AutoFailoverStatus, RejoinStatus, WitnessStatus } from '@holdfast/api/auto-failover';
+import type { Check } from '@holdfast/api/failover';
+import type { Role } from '../../dr/role.ts';
+import type { FailoverView, WitnessView } from '../../dr/witness/view.ts';
+import { reasonOf, timeOrNull } from '../../skeleton/words.ts';
+import type { GaugeValues } from '../gauges.ts';
+import { go, warn } from '../readiness/check.ts';
+import type { Records } from './records.ts';
+
+const OBSERVING = 'the mode is "observe": a failover would only be recorded';
+const REPAIR = 'Repair the witness, the route to it, or the "witness" block.';
+
+export function statusOf(view: FailoverView, records: Records, rejoin: RejoinStatus | null): AutoFailoverStatus {
+  const { settings, witness } = view;
+  const isObserving = view.armed && settings.mode === 'observe';
+  return {
+    mode: settings.mode,
+    secondary: settings.secondary,
+    delay: settings.delayMs / 1000,
+    max_loss: settings.maxLossMs / 1000,
+    ttl: settings.ttlMs / 1000,
+    cooldown: settings.cooldownMs / 1000,
+    stop_reads: settings.stopReads,
+    paused: settings.paused,
+    armed: view.armed && !isObserving,
+    reason: isObserving ? OBSERVING : view.reason,
+    witness: witness === undefined ? null : witnessStatus(view, witness),
+    last_failover: records.lastFailover,
+    observations: records.observations,
+    rejoin,
+  };
+}
+
+/** They only warn: a manual failover remains possible. */
+export function autoFailoverChecks(view: FailoverView, role: Role): readonly Check[] {
+  const { settings, secondaryWitnessError } = view;
+  if (settings.mode === 'off') return [];
+  const ofSecondary = `The secondary cannot use the witness: ${secondaryWitnessError}.`;
+  return [
+    witnessCheck(view),
+    ...(secondaryWitnessError === undefined ? [] : [warn('witness', settings.secondary, ofSecondary, REPAIR)]),
+    ...(isOfPair(view, role) ? [armedCheck(view)] : []),
+  ];
+}
+
+export function witnessCheck(view: FailoverView): Check {
+  const { witness } = view;
+  if (witness === undefined)
+    return warn('witness', '', 'This node has no witness.', 'Add the "witness" block, and restart the node.');
+  const name = `${witness.type} witness at ${witness.location}`;
+  if (witness.state === 'unknown') return warn('witness', '', `The ${name} has not responded yet.`, REPAIR);
+  const problem = problemOf(view, witness);
+  return problem === undefined
+    ? go('witness', '', `The ${name} is reachable.`)
+    : warn('witness', '', `The ${name} cannot be used: ${problem}.`, REPAIR);
+}
+
+export function autoFailoverGauges(view: FailoverView, role: Role): GaugeValues {
+  const { mode } = view.settings;
+  return {
+    auto_failover_armed: mode === 'on' && isOfPair(view, role) ? view.armed : undefined,
+    witness_reachable: mode === 'off' ? undefined : view.witness?.state === 'ok',
+  };
+}
+
+function armedCheck({ armed, reason, settings }: FailoverView): Check {
+  if (!armed)
+    return warn('auto-failover', '', `Automatic failover is not armed: ${reason}.`, 'Until it is, a failover needs an operator.');
+  return go('auto-failover', '', `Automatic failover is ${settings.mode === 'on' ? 'armed' : 'only observing'}.`);
+}
+
+function isOfPair({ isDesignated }: FailoverView, role: Role): boolean {
+  return role === 'primary' || isDesignated;
+}
+
+function witnessStatus(view: FailoverView, witness: WitnessView): WitnessStatus {
+  const problem = problemOf(view, witness);
+  return {
+    type: witness.type,
+    location: witness.location,
+    state: witness.state === 'unknown' ? 'unknown' : problem === undefined ? 'reachable' : 'unreachable',
+    error: problem ?? '',
+    last_contact: timeOrNull(witness.lastContact),
+    ...(view.secondaryWitnessError !== undefined && { secondary_error: view.secondaryWitnessError }),
+  };
+}
+
+function problemOf({ settings }: FailoverView, { state, error }: WitnessView): string | undefined {
+  // The record is created when automatic failover is enabled.
+  if (state === 'ok' || state === 'unknown' || (state === 'missing' && settings.mode === 'off')) return undefined;
+  return reasonOf(error ?? `the record of this replication set is ${state}`);
+}

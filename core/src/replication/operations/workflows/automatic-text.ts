@@ -1,0 +1,48 @@
+/** What the report of an automatic failover adds: why and when it happened, and how much it can have lost. Pure. */
+
+import type { AutomaticFailover } from '@holdfast/api/auto-failover';
+import { rfc3339 } from '../../../base/time.ts';
+import type { Claim } from '../../dr/witness/view.ts';
+import { durationText, utc } from '../../skeleton/words.ts';
+import { nameOf } from '../facts/words.ts';
+import type { Run } from './journal.ts';
+
+export function automaticFailoverOf(run: Run, claim: Claim): AutomaticFailover {
+  return {
+    reason: causeOf(run, claim),
+    delay: claim.delayMs / 1000,
+    max_loss: claim.maxLossMs / 1000,
+    timeline: timelineOf(run, claim).map(([time, text]) => ({ time: rfc3339(time), text })),
+  };
+}
+
+export function automaticRows(run: Run, claim: Claim): readonly (readonly string[])[] {
+  const bound =
+    claim.maxLossMs === 0
+      ? 'No acknowledged write is lost (max_loss is 0).'
+      : `The acknowledged writes of at most ${durationText(claim.maxLossMs)} (max_loss), and no key material. Credentials that were revoked in that time may be valid again.`;
+  return [
+    ['Cause', causeOf(run, claim)],
+    ...(run.promotion ? [['Loss bound', bound]] : []),
+    ...timelineOf(run, claim).map(([time, text], at) => [
+      at === 0 ? 'Timeline' : '',
+      `${utc(time)}  ${text}`,
+    ]),
+  ];
+}
+
+function causeOf({ self, other }: Run, { delayMs }: Claim): string {
+  return `${nameOf(other)} renewed its write lease neither with ${nameOf(self)} nor at the witness for ${durationText(delayMs)}.`;
+}
+
+function timelineOf(run: Run, { lastGrant, claimed }: Claim): readonly (readonly [number, string])[] {
+  const [self, other] = [nameOf(run.self), nameOf(run.other)];
+  const { promotion } = run;
+  return [
+    [lastGrant, `Last heartbeat of ${other}.`],
+    [claimed, `${self} claimed the primary role at the witness.`],
+    ...(promotion
+      ? [[promotion.time, `${self} was promoted, in epoch ${promotion.epoch.counter}.`] as const]
+      : []),
+  ];
+}

@@ -1,0 +1,40 @@
+/** The rules of automatic failover with their real durations, which promtool evaluates over given series. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { ROOT } from '../../../tools/layers.ts';
+import { needPrometheus } from '../../../tools/need.ts';
+
+/** An alert, its metric, one sample a minute (`_` is none), the minutes at which it fires, and some at which it does not. */
+const CASES = [
+  ['AutoFailover', 'dr_seconds_since_auto_failover', '_ _ 0+60x70', [2, 61], [1, 62]],
+  ['AutoFailover', 'dr_seconds_since_auto_failover', '-1 -1 4 64', [2], [1]],
+  ['AutoFailoverNotArmed', 'dr_auto_failover_armed', '-1x14 0x14 1', [25], [14, 24, 30]],
+  ['WitnessUnreachable', 'dr_witness_reachable', '-1x4 0 1 0 0 0 1', [9], [4, 5, 8, 10]],
+  ['HookFailing', 'hook_failing', '_ 1 1 0', [2], [1, 3]],
+] as const;
+
+test('an automatic failover alerts with its first sample, and the other rules once their cause has lasted', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-rules-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const tests = CASES.map(([alert, metric, values, firing, quiet]) => {
+    const expect = (value: number) => (minute: number) => ({
+      expr: `count(ALERTS{alertname="Holdfast${alert}",alertstate="firing"}) or vector(0)`,
+      eval_time: `${minute}m`,
+      exp_samples: [{ labels: '{}', value }],
+    });
+    return {
+      interval: '1m',
+      input_series: [{ series: `vault_replication_${metric}{instance="b"}`, values }],
+      promql_expr_test: [...firing.map(expect(1)), ...quiet.map(expect(0))],
+    };
+  });
+  const file = join(folder, 'tests.yml');
+  writeFileSync(file, JSON.stringify({ rule_files: [join(ROOT, 'docs/alerts.yml')], tests }));
+  const promtool = join(dirname(needPrometheus()), 'promtool');
+  const { status, stdout, stderr } = spawnSync(promtool, ['test', 'rules', file], { encoding: 'utf8' });
+  assert.equal(status, 0, stdout + stderr);
+});
