@@ -37,7 +37,7 @@ const OF_BOTH_KINDS =
 
 /** These only pass their fields on to `replication/` or `backup/`, so the commands of one role or feature share a file. */
 const COMMAND =
-  /(?<=^replication\/\w+\/(?:primary|secondary|auto-failover|backup|drill|lost-rekey|source))\/.*/;
+  /(?<=^replication\/\w+\/(?:primary|secondary|auto-failover|backup|drill|hooks|lost-rekey|source))\/.*/;
 
 /**
  * The file of an endpoint's handlers, or the folder (with a slash at its end) for engines and auth methods.

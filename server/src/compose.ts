@@ -29,6 +29,7 @@ export type VaultEdges = Pick<
   | 'unwrapAtPrimary'
   | 'prober'
   | 'witness'
+  | 'hookEdge'
   | 'outside'
   | 'openAuditDevice'
   | 'openLocalRecord'

@@ -13,6 +13,7 @@ import type { VaultEdges } from './compose.ts';
 import { CLUSTER_PORT, distinctSockets, parseHostPort } from './config/address.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { multiplierOf } from './config/storage-stanza.ts';
+import { filesOfHook, hookEdge } from './hooks/edge.ts';
 import { NO_CLUSTERING } from './no-clustering.ts';
 import { awsOnDemand } from './outside/aws/on-demand.ts';
 import { createDatabases } from './outside/databases/lanes.ts';
@@ -28,6 +29,7 @@ function ownPaths(config: ServerConfig): readonly string[] {
     storage.kind === 'embedded' ? storage.path : undefined,
     ...sources,
     ...listeners.flatMap(({ tls }) => [tls?.certFile, tls?.keyFile, tls?.clientCaFile]),
+    ...(config.hooks ?? []).flatMap(filesOfHook),
     log.file,
     pidFile,
   ].filter((path) => path !== undefined);
@@ -58,6 +60,7 @@ export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, '
     network: port === undefined ? NO_CLUSTERING : tlsNetwork(port, requests),
     unwrapAtPrimary: unwrapOverHttp(log),
     prober: networkProber(),
+    hookEdge: hookEdge(env, config),
     outside: {
       ...httpOutside,
       aws: awsOnDemand,

@@ -36,6 +36,8 @@ export type VaultDeps = SealDeps & {
   readonly openLocalRecord: (() => Promise<AuditDevice>) | undefined;
   /** Absent where the vault runs no backups and no drills, as in a drill's own copy. */
   readonly backupEdge?: BackupEdge;
+  /** Absent in the isolated copy of a drill or restore test, which runs no hook. */
+  readonly hookEdge?: ReplicationDeps['hookEdge'];
   readonly mustLog?: MustLog;
   /** Absent where log levels cannot be changed. */
   readonly loggers?: Loggers;

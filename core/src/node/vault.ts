@@ -129,6 +129,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     network: deps.network,
     unwrapAtPrimary: deps.unwrapAtPrimary,
     prober: deps.prober,
+    hookEdge: deps.hookEdge,
     witness: deps.witness,
     leadership: leadershipOf(ha),
     loadSourceReader: backupEdge && stream && (() => loadSourceReader(backupEdge, stream)),

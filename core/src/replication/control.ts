@@ -24,6 +24,7 @@ import type { ConnectOptions } from './link/enroll/unwrap.ts';
 import type { FailoverDriver } from './operations/auto-failover/driver.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
 import type { ClusterHistory } from './operations/history/history.ts';
+import type { Hooks } from './operations/hooks/hooks.ts';
 import type { PerformanceMonitor } from './operations/performance/monitor.ts';
 import type { StrandedSurvey } from './operations/stranded-survey.ts';
 import type { Workflows } from './operations/workflows/workflows.ts';
@@ -42,6 +43,7 @@ export interface ReplicationControl {
     readonly history: ClusterHistory;
   };
   readonly history: ClusterHistory;
+  readonly hooks: Pick<Hooks, 'status' | 'test'>;
   /** The write lease and synchronous mode. */
   readonly guard: WriteGuard;
   readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing'>;

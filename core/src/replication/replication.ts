@@ -48,8 +48,11 @@ export type ReplicationDeps = DrDeps & OperationsDeps & NodeDeps & Partial<Pick<
 
 export function createReplication(deps: ReplicationDeps): ReplicationControl & ReplicationLifecycle {
   const logReaders = async () => [...((await deps.logReaders?.()) ?? []), ...(await performance.followers())];
+  const changeRole: DrDeps['changeRole'] = (reason, change) =>
+    deps.changeRole(reason, () => operations.hooks.aroundRoleChange(change));
   const dr = createDr({
     ...deps,
+    changeRole,
     logReaders,
     versionGate: () => versionGate,
     purgeStranded: () => purgeStrandedSets(performance.roles.deps),
@@ -61,6 +64,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   });
   const performance: Performance = new Performance({
     ...deps,
+    changeRole,
     identity: (setId) => dr.self.identity(setId),
     dr: protectionBy(dr),
     versionGate,
@@ -78,6 +82,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     versionGate,
     performanceMonitor: operations.monitor,
     history: operations.history,
+    hooks: operations.hooks,
     guard: dr.guard,
     witness: dr.witness,
     autoFailover: operations.autoFailover,

@@ -18,6 +18,7 @@ import { SAFETY_DEFAULTS, type SafetySettings } from '../replication/dr/safety/s
 import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import { UnwrapRefused } from '../replication/link/enroll/unwrap.ts';
 import type { Prober } from '../replication/operations/doctor/prober.ts';
+import type { HookEdge } from '../replication/operations/hooks/edge.ts';
 import { World } from '../replication/testing/world.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
 import { DURABILITY_HEADER } from '../requests/kernel/durability/await-secondaries.ts';
@@ -60,6 +61,7 @@ export class Sites extends World {
   raft: RaftCluster | undefined;
   backupEdge: BackupEdge | undefined;
   witness: (site: string) => WitnessStore | undefined = () => undefined;
+  hookEdgeOf: ((site: string) => HookEdge) | undefined;
   /** For the sites that are added from now on. */
   workers: WorkersOptions | undefined;
   /** Sites take these in turn, in the order in which they are added. */
@@ -123,6 +125,7 @@ export class Sites extends World {
       ...(this.prober && { prober: this.prober }),
       ...(this.raft && { raft: this.raft }),
       ...(this.backupEdge && { backupEdge: this.backupEdge }),
+      hookEdge: this.hookEdgeOf?.(name),
       handlers: handlersOf([...BACKENDS, accountsBackend]),
       network: this.network.at(`${name}.test:8201`),
       unwrapAtPrimary: async ({ apiAddress, token }) => {

@@ -8,6 +8,7 @@ import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address
 import { fillAddressTemplate } from './address-template.ts';
 import { databaseOf } from './database-stanza.ts';
 import { etcdOf } from './etcd-stanza.ts';
+import { checkHooks } from './hook-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
 import { type Findings, type Placed, placeText } from './place.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
@@ -74,6 +75,8 @@ export function assemble(
   const disableClustering =
     settings.disableClustering?.value ?? settings.storage?.disableClustering?.value ?? false;
   checkListeners(settings.listeners, findings);
+  const { hooks = [] } = settings;
+  checkHooks(hooks, findings);
   if (!disableClustering) checkClusterPorts(settings.listeners, findings);
   const addresses = addressesOf(settings, environment, findings);
   const registration = registrationOf(settings.registration, addresses.apiAddr, environment, findings);
@@ -93,6 +96,7 @@ export function assemble(
     listeners: settings.listeners,
     seals,
     ...addresses,
+    ...(hooks.length > 0 && { hooks }),
     clusterName: settings.clusterName?.value || undefined,
     ui,
     defaultLeaseTtlMs,
@@ -215,7 +219,7 @@ function addressesOf(
   settings: Settings,
   environment: Environment,
   findings: Findings,
-): { readonly apiAddr: string; readonly clusterAddr: string } {
+): Pick<ServerConfig, 'apiAddr' | 'clusterAddr' | 'publicAddr'> {
   const read = (
     variables: readonly string[],
     setting: string,
@@ -250,7 +254,8 @@ function addressesOf(
     api === undefined ? derivedApiAddr(cluster, settings.listeners) : addressText(api, api.protocol);
   // The cluster port always speaks TLS, whatever the address says (Vault rewrites it as well).
   const clusterAddr = cluster === undefined ? derivedClusterAddr(apiAddr) : addressText(cluster, 'https:');
-  return { apiAddr, clusterAddr };
+  const shared = read([], 'public_addr', settings.publicAddr);
+  return { apiAddr, clusterAddr, ...(shared && { publicAddr: addressText(shared, shared.protocol) }) };
 }
 
 /** '' after a mistake. */

@@ -2,6 +2,7 @@
 import type { LockoutConfig } from '@holdfast/core/backends/auth/lockout/settings';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { LogFormat } from '../process/log-line.ts';
+import type { HookConfig } from './hook-stanza.ts';
 import type { ListenerConfig } from './listener-stanza.ts';
 import type { RegistrationConfig } from './registration-stanza.ts';
 import type { ReplicationConfig } from './replication-stanza.ts';
@@ -33,6 +34,10 @@ export type ServerConfig = {
   readonly apiAddr: string;
   /** `https://host:8201`, '' when none. */
   readonly clusterAddr: string;
+  /** The URL at which clients reach whichever cluster is the DR primary. */
+  readonly publicAddr?: string;
+  /** Absent when there are none. */
+  readonly hooks?: readonly HookConfig[];
   readonly clusterName: string | undefined;
   readonly ui: boolean;
   readonly defaultLeaseTtlMs: number;

@@ -10,6 +10,7 @@ import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-li
 import { isOneInterface } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
+import { type HookConfig, readHooks } from './hook-stanza.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
 import { readLockouts } from './lockout-stanza.ts';
 import type { Findings, Placed } from './place.ts';
@@ -36,6 +37,8 @@ export type Settings = {
   readonly multiseal?: Placed<boolean> | undefined;
   readonly apiAddr?: Placed<string> | undefined;
   readonly clusterAddr?: Placed<string> | undefined;
+  readonly publicAddr?: Placed<string> | undefined;
+  readonly hooks?: readonly HookConfig[] | undefined;
   readonly clusterName?: Placed<string> | undefined;
   readonly ui?: Placed<boolean> | undefined;
   readonly defaultLeaseTtlMs?: Placed<number> | undefined;
@@ -136,6 +139,8 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
     multiseal: reader.bool('enable_multiseal'),
     apiAddr: filled(reader.string('api_addr'), findings),
     clusterAddr: filled(reader.string('cluster_addr'), findings),
+    publicAddr: reader.given('public_addr'),
+    hooks: readHooks(reader),
     clusterName: reader.string('cluster_name'),
     ui: reader.bool('ui'),
     defaultLeaseTtlMs: reader.duration('default_lease_ttl'),
@@ -187,7 +192,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings):
   return settings;
 }
 
-/** `later` wins, with Vault's exceptions: listeners and seals add up, switches that are on stay on, TTLs take the longer. */
+/** `later` wins, with Vault's exceptions: listeners, seals and hooks add up, switches that are on stay on, TTLs take the longer. */
 export function mergeSettings(earlier: Settings, later: Settings): Settings {
   const merged = { ...earlier };
   for (const [name, value] of Object.entries(later)) {
@@ -197,6 +202,7 @@ export function mergeSettings(earlier: Settings, later: Settings): Settings {
     ...merged,
     listeners: [...earlier.listeners, ...later.listeners],
     seals: [...(earlier.seals ?? []), ...(later.seals ?? [])],
+    hooks: [...(earlier.hooks ?? []), ...(later.hooks ?? [])],
     multiseal: either(earlier.multiseal, later.multiseal),
     ui: either(earlier.ui, later.ui),
     sharesCredentials: either(earlier.sharesCredentials, later.sharesCredentials),

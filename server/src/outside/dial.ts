@@ -202,7 +202,8 @@ export async function establish<S extends Socket>(
   }
 }
 
-function lookUp(host: string, family: number): Promise<readonly string[]> {
+/** Asks the system's resolver, and never uses an earlier answer. */
+export function lookUp(host: string, family: number): Promise<readonly string[]> {
   return new Promise((resolve, reject) =>
     process
       .getBuiltinModule('node:dns')

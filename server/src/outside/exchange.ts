@@ -8,6 +8,7 @@ import type { HttpReply, StreamReply } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { release } from '../release.ts';
 import { checkedAddresses, hostOf } from './addresses.ts';
+import type { Resolve } from './dial.ts';
 import { proxyFor } from './proxy.ts';
 import { openRequest } from './request.ts';
 import type { Trust } from './trust.ts';
@@ -25,6 +26,8 @@ export type Exchange = {
   readonly isDirect?: boolean;
   /** The address is from the server's own configuration, not from a client, so it may be link-local. */
   readonly isConfigured?: boolean;
+  /** For a configured address, in place of the usual resolver. */
+  readonly resolve?: Resolve;
   /** The deadline of this attempt, beside the caller's signal. */
   readonly msMax?: number;
   /** A unix socket to dial in place of the URL's host. */
@@ -120,7 +123,7 @@ function send(question: Omit<Exchange, 'replyBytesMax'>, signal: AbortSignal): P
   };
   return new Promise((answered, reject) => {
     const proxy = question.isDirect ? undefined : proxyFor(url, process.env);
-    const resolve = question.isConfigured ? undefined : checkedAddresses;
+    const resolve = question.isConfigured ? question.resolve : checkedAddresses;
     const route = { url, tls, proxy, verifiesProxy: true, socketPath, resolve };
     openRequest(route, { method, headers, signal }).on('response', answered).on('error', reject).end(body);
   });

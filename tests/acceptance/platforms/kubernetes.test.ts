@@ -4,11 +4,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { execStanza, runHook } from '../../../server/src/hooks/testing/configured.ts';
 import { POD_FOLDER } from '../../../server/src/outside/pod-files.ts';
 import { discover } from '../../../server/src/raft/discovery/discover.ts';
 import { ClusterNode, type NodeOptions, until } from '../../../tools/cluster/node.ts';
 import { needRoot } from '../../../tools/need.ts';
 import { World } from '../../chaos/world.ts';
+import { example, followsTheHighestEpoch } from '../hook-examples.ts';
 import { follow, type Site, startSite } from '../site.ts';
 import { type Kubernetes, startKubernetes, VAULT } from './kube-apiserver.ts';
 
@@ -152,4 +154,43 @@ users:
   await assert.rejects(find(selector), /credential plugins are not supported/);
   as('token: "hunter2');
   await assert.rejects(find(selector), { message: `kubeconfig ${kubeconfig}: it is neither YAML nor JSON` });
+});
+
+test('the example hook moves a Service to the highest epoch, and its test needs the right to patch', async () => {
+  const services = `/api/v1/namespaces/${VAULT}/services`;
+  const rbac = `/apis/rbac.authorization.k8s.io/v1/namespaces/${VAULT}`;
+  const grant = async (name: string) => {
+    const metadata = { name };
+    await kubernetes.must('POST', `${rbac}/roles`, {
+      metadata,
+      rules: [{ apiGroups: [''], resources: ['services'], verbs: [name] }],
+    });
+    await kubernetes.must('POST', `${rbac}/rolebindings`, {
+      metadata,
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
+      subjects: [{ kind: 'ServiceAccount', name: VAULT, namespace: VAULT }],
+    });
+  };
+  await kubernetes.layAccount(accountOf('hook'));
+  const env = { KUBERNETES_SERVER: kubernetes.server, KUBERNETES_ACCOUNT: accountOf('hook') };
+  const stanzaOf = (name: string, target: string) =>
+    execStanza([process.execPath, example('kubernetes.mjs'), VAULT, name, target], env);
+  const specOf = async (name: string) => (await kubernetes.must('GET', `${services}/${name}`)).spec;
+  await kubernetes.must('POST', services, { metadata: { name: 'pods' }, spec: { ports: [{ port: 8200 }] } });
+  await kubernetes.must('POST', services, {
+    metadata: { name: 'alias' },
+    spec: { type: 'ExternalName', externalName: 'a.test' },
+  });
+
+  const tested = () => runHook(stanzaOf('pods', 'site=a'), { type: 'test' });
+  await grant('get');
+  await until('only the patch is refused', async () => /PATCH: 403/.test((await tested()).output));
+  await grant('patch');
+  await until('the test passes', async () => (await tested()).error === null);
+  await followsTheHighestEpoch(
+    (site) => stanzaOf('pods', `site=${site}`),
+    async () => (await specOf('pods')).selector.site,
+  );
+  await runHook(stanzaOf('alias', 'b.test'));
+  assert.equal((await specOf('alias')).externalName, 'b.test');
 });

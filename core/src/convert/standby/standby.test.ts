@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
+import { HOOK_EVENT_TYPES, type HookEvent } from '@holdfast/api/hooks';
 import { type Bytes, toHex } from '../../base/bytes.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { createRootToken } from '../../model/tokens/create.ts';
@@ -110,6 +111,21 @@ test('the former data stays until a conversion has succeeded', async (t) => {
   await sites.settle(site.write(`${DR}/secondary/disable`));
   assert.equal((await site.read('former/app')).at('data.value'), 'own');
   assert.deepEqual([await stored('own/core/source/'), source.scratches], [[], 0]);
+});
+
+test('hooks learn of the first conversion and of the cut-over, and of no pull', async (t) => {
+  const { sites, site, env, enable, submit, reaches, pulls, failOver } = await apart(t);
+  const events: string[] = [];
+  const run = async ({ type }: HookEvent) => ({ error: null, output: String(events.push(type)) });
+  sites.hookEdgeOf = () => ({ hooks: [{ name: 'all', type: 'exec', events: HOOK_EVENT_TYPES, run }] });
+  await sites.reopen(site);
+  await enable();
+  await submit();
+  await reaches('following');
+  await pulls();
+  await failOver();
+  await env.clock.advance(1000);
+  assert.deepEqual(events, ['dr.follow', 'dr.promote']);
 });
 
 test('a standby reports as a DR secondary, and becomes an ordinary primary', async (t) => {

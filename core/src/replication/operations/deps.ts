@@ -6,6 +6,7 @@ import type { Outside } from '../../base/outside.ts';
 import type { DeviceState } from '../../model/audit/broker.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
 import type { Prober } from './doctor/prober.ts';
+import type { HookEdge } from './hooks/edge.ts';
 
 /** What only the host knows. The status needs no token, so nothing here may name a path on the host. */
 export type HostFacts = {
@@ -25,6 +26,7 @@ export type HostFacts = {
 
 export type OperationsDeps = {
   readonly prober?: Prober | undefined;
+  readonly hookEdge?: HookEdge | undefined;
   readonly outside?: Pick<Outside, 'http'>;
   /** One check for each backup that this cluster runs. */
   readonly backupChecks?: () => readonly Check[];

@@ -12,6 +12,7 @@ import { snapshotOf } from './facts/snapshot.ts';
 import { atStart, changesBetween } from './history/changes.ts';
 import { type ClusterHistory, HistoryRecorder } from './history/history.ts';
 import { observationOf } from './history/observation.ts';
+import { Hooks } from './hooks/hooks.ts';
 import { Healer } from './maintenance/healer.ts';
 import { MerkleChecker } from './maintenance/merkle-check.ts';
 import { Reindexer } from './maintenance/reindex.ts';
@@ -28,6 +29,7 @@ import { Workflows } from './workflows/workflows.ts';
 export type Operations = {
   readonly observer: DrObserver;
   readonly history: ClusterHistory;
+  readonly hooks: Hooks;
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
   readonly status: StatusReader;
@@ -50,6 +52,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     atStart,
   });
   const peers = new PeerRegistry(dr);
+  const hooks = new Hooks(dr, performance, deps.hookEdge);
   const formerPrimary = new FormerPrimaryTracker(dr);
   const merkle = new MerkleChecker(dr, new Healer(dr, performance, deps));
   const reindexer = new Reindexer(dr, performance, merkle);
@@ -59,10 +62,11 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const autoFailover: FailoverDriver = new FailoverDriver(dr, readiness, (request) => workflows.run(request));
   const status = new StatusReader(dr, { peers, readiness, reindexer, autoFailover });
   const locator = new PrimaryLocator(dr, deps.outside, peers, status);
-  const workflows = new Workflows({ dr, history, peers, readiness, locator });
+  const workflows = new Workflows({ dr, history, hooks, peers, readiness, locator });
   const monitor = new PerformanceMonitor(performance, locator, deps);
   const components: readonly Component[] = [
     history,
+    hooks,
     peers,
     formerPrimary,
     reindexer,
@@ -104,6 +108,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   return {
     observer,
     history,
+    hooks,
     peers,
     readiness,
     status,

@@ -1,12 +1,16 @@
 /** `operator dr report`: what a promotion, failover, switchover, failback or follow has done. */
 import type { Report } from '@holdfast/api/failover';
 import { exactly } from '../../../arguments.ts';
+import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { printData } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { askDr } from './answers.ts';
+import { watch } from './long-work.ts';
+
+const HOOKS_WAIT_MS_MAX = 3000;
 
 export const drReport = command({
   name: 'operator dr report',
@@ -59,4 +63,20 @@ export function printReport({ terminal }: BaseCall, report: Report): ExitCode {
   if (terminal.format !== 'table') return printData(terminal, report);
   terminal.output(report.text);
   return 0;
+}
+
+/** The report once its hooks have had their first attempt, if that is soon. The operation has succeeded either way. */
+export async function afterHooks({ host }: BaseCall, client: Client, done: Report): Promise<Report> {
+  if (done.hooks === undefined) return done;
+  const deadline = performance.now() + HOOKS_WAIT_MS_MAX;
+  let report = done;
+  await watch(host, async () => {
+    const read = await askDr<Report>(client, `reports/${done.id}`).catch(() => undefined);
+    // A hook may have pointed this address at another cluster.
+    if (read?.cluster.cluster_id !== done.cluster.cluster_id) return undefined;
+    report = read;
+    const isPending = read.hooks?.some(({ state }) => state === 'pending');
+    return isPending && performance.now() < deadline ? 'Waiting for the hooks...' : undefined;
+  });
+  return report;
 }

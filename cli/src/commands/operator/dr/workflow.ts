@@ -18,7 +18,7 @@ import { wrap } from '../../../output/wrap.ts';
 import { askDr, checksText, hanging } from './answers.ts';
 import { findWhoServes, orSayWhoServes, servingText, writersSeenFromHere } from './known-clusters.ts';
 import { makeToken } from './make-token.ts';
-import { printReport } from './report.ts';
+import { afterHooks, printReport } from './report.ts';
 import { drTokenOf, LINE, secretOf } from './secret-flag.ts';
 import { tokenHint } from './token-hint.ts';
 import { NEEDS_WITHOUT_WITNESS, type WITHOUT_WITNESS_FLAG } from './without-witness.ts';
@@ -104,7 +104,7 @@ export async function runWorkflow(workflow: Workflow, call: WorkflowCall): Promi
       await orFail('Error reading the report', askDr<Report>(quiet, 'reports/latest')),
     );
   if (isInteractive(call)) checkName(plan, await askName(call, plan.cluster.cluster_name));
-  return printReport(call, await execute(call, client, plan));
+  return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan)));
 }
 
 /** If the server returns no status, the plan reports why. */

@@ -3,12 +3,14 @@
 import type { Dr } from '../../dr/dr.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import type { ClusterHistory } from '../history/history.ts';
+import type { Hooks } from '../hooks/hooks.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
 
 export type WorkflowParts = {
   readonly dr: Dr;
   readonly history: ClusterHistory;
+  readonly hooks: Hooks;
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
   readonly locator: PrimaryLocator;

@@ -1,6 +1,7 @@
 /** Renders a run as a report: when it happened, which clusters took part, what is missing, and what to do next. Pure. */
 
 import type { Missing, Report, Step } from '@holdfast/api/failover';
+import type { HookDelivery, PublicAddressCheck } from '@holdfast/api/hooks';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Peer, Promotion } from '../../dr/rows.ts';
 import { stepsAfterStandby } from '../../dr/source/texts.ts';
@@ -30,6 +31,8 @@ export type CurrentState = {
   readonly shortfall: string | undefined;
   /** A rekey that one side lacks, or which key shares apply after one. */
   readonly shares?: string | undefined;
+  readonly hooks: readonly HookDelivery[];
+  readonly publicAddress?: PublicAddressCheck | undefined;
 };
 
 const NOTHING: Missing = {
@@ -51,7 +54,7 @@ const CURRENT_STEP: { readonly [state in Report['state']]: Step['state'] } = {
 };
 
 export function reportOf(run: Run, present: CurrentState): Report {
-  const { state } = present;
+  const { state, hooks, publicAddress } = present;
   const { finished, servedUntil } = run;
   const missing = state === 'done' ? missingOf(run) : null;
   const report = {
@@ -79,6 +82,8 @@ export function reportOf(run: Run, present: CurrentState): Report {
     missing,
     ...(run.promotion?.source && { source: sourcePromotion(run.promotion.source) }),
     steps: stepViews(run, CURRENT_STEP[state]),
+    ...(hooks.length > 0 && { hooks }),
+    ...(publicAddress && { public_address: publicAddress }),
     next: nextOf(run, present, missing),
   };
   return { ...report, text: textOf(run, report) };
@@ -186,7 +191,9 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
   return [
     shares,
     run.workflow === 'failover' && shortfall,
-    run.promotion && `Point clients at ${nameAndAddressOf(run.self)}.`,
+    run.promotion &&
+      present.publicAddress?.state !== 'reaches' &&
+      `Point clients at ${nameAndAddressOf(run.self)}.`,
     ...(run.promotion?.source ? stepsAfterStandby(run.promotion.source.lockedNamespaces) : []),
     unplanned &&
       `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,
@@ -219,6 +226,7 @@ function textOf(run: Run, report: Omit<Report, 'text'>): string {
     ...(run.claim ? automaticRows(run, run.claim) : []),
     ['Downtime', report.gap_ms === null ? undefined : `at most ${took(report.gap_ms)} without writes`],
     ['Missing', report.missing?.summary],
+    ['Public name', report.public_address?.summary],
     ['Error', report.error],
     ...run.skipped.map((skipped) => ['Overridden', skipped]),
   ];
@@ -233,6 +241,12 @@ function textOf(run: Run, report: Omit<Report, 'text'>): string {
     '',
     'Steps',
     ...steps,
+    ...(report.hooks === undefined ? [] : ['', 'Hooks', ...report.hooks.map(hookLine)]),
     ...(next.length === 0 ? [] : ['', 'Next', ...next]),
   ].join('\n');
+}
+
+function hookLine({ state, hook, event, attempts, error }: HookDelivery): string {
+  const details = [event, attempts > 1 && `${attempts} attempts`, error].filter(Boolean);
+  return `  ${state.padEnd(10)} ${hook} (${details.join(', ')})`;
 }

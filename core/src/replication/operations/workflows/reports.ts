@@ -16,6 +16,7 @@ import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { otherOf } from '../facts/peers.ts';
 import { type Snapshot, snapshotOf } from '../facts/snapshot.ts';
 import { nameOf } from '../facts/words.ts';
+import { deliveriesOf, entriesOfRun } from '../hooks/views.ts';
 import { type Run, readRuns, resumableRun } from './journal.ts';
 import type { WorkflowParts } from './parts.ts';
 import { reportOf } from './report-text.ts';
@@ -24,11 +25,16 @@ import { reportOf } from './report-text.ts';
 export async function readReports(
   parts: WorkflowParts,
   runningId: number | undefined,
+  checksAddress: boolean,
 ): Promise<readonly Report[]> {
-  const { dr, peers, readiness } = parts;
+  const { dr, hooks, peers, readiness } = parts;
   const runs = await readRuns(dr);
   const [latest] = runs;
   if (latest === undefined) return [];
+  // In this order, so that the address is checked after each delivery that the report shows.
+  const events = await hooks.entries();
+  const publicAddress =
+    checksAddress && latest.finished !== undefined ? await hooks.publicAddress() : undefined;
   const absent = await notEnrolled(dr, peers);
   const shortfall = await shortfallOf(dr);
   const shares = await readiness.sharesNotice(latest.started);
@@ -60,7 +66,13 @@ export async function readReports(
       at === 0
         ? `This report is out of date: ${roleText(snapshot)}.`
         : `Report ${runs[at - 1]?.id} is newer.`;
-    return reportOf(run, { ...present, state, outdated: isCurrent ? undefined : outdated });
+    const span = { started: run.started, until: runs[at - 1]?.started, epochId: run.promotion?.epoch.id };
+    return reportOf(run, {
+      ...present,
+      state,
+      hooks: deliveriesOf(entriesOfRun(events, span)),
+      ...(isCurrent ? { outdated: undefined, publicAddress } : { outdated }),
+    });
   });
 }
 

@@ -69,9 +69,9 @@ export class Workflows {
     });
   }
 
-  /** Newest first. */
-  reports(): Promise<readonly Report[]> {
-    return readReports(this.#parts, this.#runningId);
+  /** Newest first. The check of the public address may take seconds, so no workflow waits for it. */
+  reports(check?: 'with the public address'): Promise<readonly Report[]> {
+    return readReports(this.#parts, this.#runningId, check !== undefined);
   }
 
   /** The run that the request starts or resumes; undefined when its work is already done. Stores nothing. */

@@ -1,14 +1,15 @@
 /** Every endpoint below sys/replication/. Those that DR and performance replication share are directly in this folder. */
 
-import { autoFailoverRoutes } from './dr/auto-failover.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { doctorRoutes } from './doctor.ts';
+import { autoFailoverRoutes } from './dr/auto-failover.ts';
 import { backupRoutes } from './dr/backup.ts';
 import { drillRoutes } from './dr/drill.ts';
 import { replicationDrFailbackRoute } from './dr/failback.ts';
 import { replicationDrFailoverRoute } from './dr/failover.ts';
 import { replicationDrFollowRoute } from './dr/follow.ts';
 import { replicationDrGraceRoute } from './dr/grace.ts';
+import { hookRoutes } from './dr/hooks.ts';
 import { lostRekeyRoutes } from './dr/lost-rekey.ts';
 import { drPrimaryRoutes } from './dr/primary.ts';
 import { replicationDrReportRoute, replicationDrReportsRoute } from './dr/reports.ts';
@@ -55,6 +56,7 @@ export const replicationRoutes: readonly Route[] = [
   ...drPrimaryRoutes,
   ...drSecondaryRoutes,
   ...drillRoutes,
+  ...hookRoutes,
   ...backupRoutes,
   ...lostRekeyRoutes,
   ...sourceRoutes,

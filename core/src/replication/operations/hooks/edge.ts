@@ -1,0 +1,27 @@
+/** The hooks of the configuration file. The edge makes one attempt; the files beside this one decide when. */
+import type { HookEvent, HookSummary } from '@holdfast/api/hooks';
+import type { Signal } from '../../../base/env.ts';
+import type { HttpReply } from '../../../base/outside.ts';
+
+export type Outcome = {
+  /** Null on success. It is shown without a token, so it names no host or path, and quotes no output. */
+  readonly error: string | null;
+  /** For the log and for authorized callers. */
+  readonly output: string;
+};
+
+export type Hook = HookSummary & {
+  /** Never rejects. It ends at the hook's timeout, and at once when `signal` is aborted. */
+  run(event: HookEvent, signal: Signal): Promise<Outcome>;
+};
+
+export type PublicAddress = {
+  readonly url: string;
+  /** Reads `sys/health` with a new lookup and connection, and without a token. Throws when no response comes in time. */
+  readHealth(signal: Signal): Promise<Pick<HttpReply, 'status' | 'body'>>;
+};
+
+export type HookEdge = {
+  readonly hooks: readonly Hook[];
+  readonly publicAddress?: PublicAddress | undefined;
+};

@@ -1,0 +1,174 @@
+/**
+ * Tells the configured hooks of each role change of this cluster. Without a hook it stores and runs nothing.
+ *
+ *   stored role ─▶ event (role-change.ts) ─▶ journal.ts ─▶ one sender.ts for each hook ─▶ edge.ts
+ */
+import type { HookEvent, HooksStatus, HooksTest, PublicAddressCheck } from '@holdfast/api/hooks';
+import type { Signal } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import type { Dr } from '../../dr/dr.ts';
+import type { Performance } from '../../performance/performance.ts';
+import { Tasks } from '../tasks.ts';
+import type { HookEdge } from './edge.ts';
+import { type Entry, HookJournal } from './journal.ts';
+import { checkPublicAddress } from './public-address.ts';
+import { drRole } from './role-change.ts';
+import { HookSender } from './sender.ts';
+import { deliveriesOf } from './views.ts';
+
+/** For the changes that no command makes, such as a secondary's arrival in a new epoch, and after a failed commit. */
+const RECORD_INTERVAL_MS = 1000;
+
+type EventFacts = Pick<HookEvent, 'id' | 'type' | 'set' | 'epoch' | 'sequence' | 'role'> &
+  Pick<Entry, 'time'>;
+
+export class Hooks {
+  readonly #dr: Dr;
+  readonly #performance: Performance;
+  readonly #edge: HookEdge;
+  readonly #tasks: Tasks;
+  /** Present while this node is active, if it has a hook. */
+  #journal: HookJournal | undefined;
+  #checking: Promise<PublicAddressCheck> | undefined;
+  #isTesting = false;
+
+  readonly #record = {
+    failure: ['error', 'could not journal a role change for the hooks; retrying'],
+    run: async () => {
+      await this.#journal?.record();
+      this.#publish();
+    },
+  } as const;
+
+  constructor(dr: Dr, performance: Performance, edge: HookEdge = { hooks: [] }) {
+    this.#dr = dr;
+    this.#performance = performance;
+    this.#edge = edge;
+    this.#tasks = new Tasks(dr.deps.env);
+  }
+
+  async start(sealed: Signal): Promise<void> {
+    const { hooks } = this.#edge;
+    if (hooks.length === 0) return;
+    const journal = new HookJournal(this.#dr, hooks);
+    this.#journal = journal;
+    // A storage that accepts no writes must not prevent the start. The age of the next events is then unknown.
+    const inherited = await journal.record().then(
+      () => journal.entries().at(-1)?.sequence ?? 0,
+      () => Number.POSITIVE_INFINITY,
+    );
+    const eventOf = (entry: Entry) => this.#eventOf(entry);
+    const parts = { dr: this.#dr, performance: this.#performance, journal, inherited, eventOf };
+    this.#tasks.start(sealed);
+    this.#tasks.every(RECORD_INTERVAL_MS, this.#record);
+    for (const hook of hooks) {
+      const sender = new HookSender(hook, parts);
+      this.#tasks.once({ failure: ['error', 'a hook has stopped'], run: (signal) => sender.run(signal) });
+    }
+  }
+
+  async stop(): Promise<void> {
+    if (this.#journal === undefined) return;
+    const stopped = this.#tasks.stop();
+    this.#journal.changes.wake();
+    this.#journal = undefined;
+    await stopped;
+    this.#dr.deps.env.metrics.withdraw(/^vault\.replication\.hook\./);
+  }
+
+  /** Wraps the commit of each role change. Its event is journalled in the background. */
+  aroundRoleChange<T>(change: () => Promise<T>): Promise<T> {
+    if (this.#journal === undefined) return change();
+    return this.#journal.duringRoleChange(change).finally(() => this.#tasks.once(this.#record));
+  }
+
+  /** Oldest first, with the role change that has just ended. */
+  async entries(): Promise<readonly Entry[]> {
+    // The periodic task reports a failure.
+    await this.#journal?.record().catch(() => undefined);
+    return this.#journal?.entries() ?? [];
+  }
+
+  async status(): Promise<HooksStatus> {
+    return {
+      hooks: this.#edge.hooks.map(({ name, type, events }) => ({ name, type, events })),
+      deliveries: deliveriesOf((await this.entries()).toReversed()),
+      public_address: (await this.publicAddress()) ?? null,
+    };
+  }
+
+  /** Undefined without `public_addr` or DR replication. Callers need no token, so those that overlap share one request. */
+  async publicAddress(): Promise<PublicAddressCheck | undefined> {
+    const { publicAddress } = this.#edge;
+    if (publicAddress === undefined || drRole(this.#dr).role === 'disabled') return undefined;
+    this.#checking ??= checkPublicAddress(this.#dr, publicAddress).finally(() => {
+      this.#checking = undefined;
+    });
+    return this.#checking;
+  }
+
+  /** Sends a test event once to the hook `name`, or to all for ''. It is not journalled. */
+  async test(name: string): Promise<HooksTest> {
+    const { clock, entropy } = this.#dr.deps.env;
+    const chosen = this.#edge.hooks.filter((hook) => name === '' || hook.name === name);
+    if (chosen.length === 0)
+      throw badRequest(`the configuration of the active node has no hook${name && ' of that name'}`);
+    if (this.#isTesting) throw new Refusal(409, 'another test of the hooks is running');
+    const test = { id: uuid(entropy), type: 'test', role: 'test', sequence: 0, time: clock.now() } as const;
+    const event = this.#eventOf({ ...drRole(this.#dr), ...test });
+    const started = clock.monotonic();
+    this.#isTesting = true;
+    try {
+      const results = await Promise.all(
+        chosen.map(async (hook) => {
+          const outcome = await hook.run(event, this.#dr.state.signal());
+          return {
+            hook: hook.name,
+            ok: outcome.error === null,
+            ms: Math.round(clock.monotonic() - started),
+            ...outcome,
+          };
+        }),
+      );
+      return {
+        ok: results.every(({ ok }) => ok),
+        results,
+        public_address: (await this.publicAddress()) ?? null,
+      };
+    } finally {
+      this.#isTesting = false;
+    }
+  }
+
+  /** The addresses are those of the moment: the node that journalled the event may be gone. */
+  #eventOf({ id, type, time, set, epoch, sequence, role }: EventFacts): HookEvent {
+    const { clusterId, clusterName = '', apiAddress, clusterAddresses } = this.#dr.self.identity(set);
+    return {
+      id,
+      type,
+      timestamp: rfc3339(time),
+      set,
+      epoch,
+      sequence,
+      role,
+      cluster_id: clusterId,
+      cluster_name: clusterName,
+      api_address: apiAddress,
+      cluster_addresses: clusterAddresses,
+      public_address: this.#edge.publicAddress?.url ?? '',
+    };
+  }
+
+  #publish(): void {
+    const deliveries = this.#journal?.entries().flatMap((entry) => entry.deliveries) ?? [];
+    for (const { name } of this.#edge.hooks) {
+      const last = deliveries.findLast(
+        ({ hook, state, error }) => hook === name && (state !== 'pending' || error !== null),
+      );
+      const isFailing = last !== undefined && last.state !== 'superseded' && last.error !== null;
+      this.#dr.deps.env.metrics.gauge('vault.replication.hook.failing', Number(isFailing), { hook: name });
+    }
+  }
+}

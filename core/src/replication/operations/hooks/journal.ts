@@ -1,0 +1,134 @@
+/**
+ * The role changes of this cluster and their deliveries, in one row. It is below `own/`, so every node of this cluster has
+ * it and no other cluster does. It is outside `own/replication/`, so an initial sync carries it over.
+ *
+ * Invariants
+ *   -  An event is the difference between the stored role and the role that this row saw last. So a crash or an election after
+ *      the role's commit loses none, and no command has to know of hooks.
+ *   -  The row is brought up to date before a role change, and is not written during one, which may swap the data and its keys.
+ *   -  The commit that records a role also cancels the deliveries that it makes obsolete.
+ */
+import type { HookDelivery, HookEventType, HookSummary } from '@holdfast/api/hooks';
+import { uuid } from '../../../base/ids.ts';
+import { Mutex } from '../../../base/mutex.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { DrContext } from '../../dr/context.ts';
+import { Waiters } from '../../dr/safety/waiters.ts';
+import type { ReplicationKind } from '../../skeleton/kind.ts';
+import { changeBetween, isSameEpoch, type RoleInEpoch, type Roles, readRoles } from './role-change.ts';
+
+const JOURNAL_KEY = 'own/hooks/journal';
+/** As many as there are reports. Only the events of the current epochs are still retried. */
+const EVENTS_MAX = 64;
+
+export type Delivery = Pick<HookDelivery, 'hook' | 'state' | 'attempts' | 'error'> & {
+  /** ms since 1970. */
+  readonly lastAttempt?: number;
+};
+
+export type Entry = RoleInEpoch & {
+  readonly id: string;
+  readonly kind: ReplicationKind;
+  readonly type: HookEventType;
+  readonly sequence: number;
+  /** ms since 1970. */
+  readonly time: number;
+  readonly deliveries: readonly Delivery[];
+};
+
+type Row = { readonly roles: Roles; readonly entries: readonly Entry[] };
+
+export class HookJournal {
+  /** Woken by each commit. */
+  readonly changes: Waiters;
+  readonly #dr: DrContext;
+  readonly #hooks: readonly HookSummary[];
+  readonly #mutex = new Mutex();
+  /** As it is stored: only the active node writes it. */
+  #row: Row | undefined;
+  #roleChanges = 0;
+
+  /** One for each time that a node becomes active. */
+  constructor(dr: DrContext, hooks: readonly HookSummary[]) {
+    this.changes = new Waiters(dr.deps.env.timers);
+    this.#dr = dr;
+    this.#hooks = hooks;
+  }
+
+  /** Oldest first. */
+  entries(): readonly Entry[] {
+    return this.#row?.entries ?? [];
+  }
+
+  /** Journals what has changed. It does not wait for a role change that is under way. */
+  async record(): Promise<void> {
+    if (this.#roleChanges === 0) await this.#mutex.run(() => this.#write());
+  }
+
+  duringRoleChange<T>(change: () => Promise<T>): Promise<T> {
+    this.#roleChanges += 1;
+    return this.#mutex
+      .run(async () => {
+        // Hooks never stop a role change. After a failure the next write journals both changes as one.
+        await this.#write().catch(() => undefined);
+        return change();
+      })
+      .finally(() => {
+        this.#roleChanges -= 1;
+      });
+  }
+
+  update(sequence: number, hook: string, change: (stored: Delivery) => Delivery): Promise<void> {
+    return this.#mutex.run(() =>
+      this.#write((delivery, entry) =>
+        entry.sequence === sequence && delivery.hook === hook ? change(delivery) : delivery,
+      ),
+    );
+  }
+
+  async #write(change?: (delivery: Delivery, entry: Entry) => Delivery): Promise<void> {
+    const { barrier } = this.#dr.deps;
+    this.#row ??= (await barrier.read((tx) => getJson<Row>(tx, JOURNAL_KEY))) ?? { roles: {}, entries: [] };
+    const now = await readRoles(this.#dr, this.#row.roles);
+    const row = this.#withRole(this.#withRole(this.#row, 'dr', now.dr), 'performance', now.performance);
+    if (row === this.#row && change === undefined) return;
+    const entries = row.entries.slice(-EVENTS_MAX).map((entry) => {
+      const settle = (delivery: Delivery): Delivery =>
+        isObsolete(entry, delivery, row.roles[entry.kind]) ? { ...delivery, state: 'superseded' } : delivery;
+      return {
+        ...entry,
+        deliveries: entry.deliveries.map((one) => settle(change?.(settle(one), entry) ?? one)),
+      };
+    });
+    await barrier.transact(async (tx) => putJson(tx, JOURNAL_KEY, { ...row, entries }));
+    this.#row = { ...row, entries };
+    this.changes.wake();
+  }
+
+  #withRole(row: Row, kind: ReplicationKind, now: RoleInEpoch | undefined): Row {
+    const before = row.roles[kind];
+    const roles = { ...row.roles, [kind]: now };
+    if (before === undefined || now === undefined) return before === now ? row : { ...row, roles };
+    const change = changeBetween(before, now);
+    if (change === undefined) return row;
+    const { clock, entropy } = this.#dr.deps.env;
+    const type = `${kind}.${change}` as const;
+    const deliveries = this.#hooks
+      .filter(({ events }) => events.includes(type))
+      .map(({ name }): Delivery => ({ hook: name, state: 'pending', attempts: 0, error: null }));
+    const sequence = (row.entries.at(-1)?.sequence ?? 0) + 1;
+    const entry = { ...now, id: uuid(entropy), kind, type, sequence, time: clock.now(), deliveries };
+    return { roles, entries: [...row.entries, entry] };
+  }
+}
+
+export function isOpen({ state }: Pick<Delivery, 'state'>): boolean {
+  return state === 'pending' || state === 'retrying';
+}
+
+/** A claim to be the primary ends with that role. Any other event gets one attempt, because a switchover outruns it. */
+function isObsolete(entry: Entry, delivery: Delivery, now: RoleInEpoch | undefined): boolean {
+  const isCurrent = now !== undefined && isSameEpoch(entry, now);
+  if (entry.role === 'primary') return isOpen(delivery) && !(isCurrent && now.role === 'primary');
+  return delivery.state === 'retrying' && !isCurrent;
+}

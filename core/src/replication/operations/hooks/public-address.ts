@@ -1,0 +1,47 @@
+/** Where the address that clients use leads now. The result is only shown: nothing acts on it. */
+import type { PublicAddressCheck } from '@holdfast/api/hooks';
+import { type Bytes, text } from '../../../base/bytes.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import type { DrContext } from '../../dr/context.ts';
+import type { PublicAddress } from './edge.ts';
+import { drRole, type RoleInEpoch } from './role-change.ts';
+
+type Finding = readonly [state: PublicAddressCheck['state'], text: string];
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The active node, a standby node and a performance standby. */
+const SERVING_STATUSES = [200, 429, 473];
+
+export async function checkPublicAddress(dr: DrContext, address: PublicAddress): Promise<PublicAddressCheck> {
+  const [state, finding] = await address.readHealth(dr.state.signal()).then(
+    ({ status, body }) => findingOf(drRole(dr), status, fieldsOf(body)),
+    (): Finding => ['unknown', 'did not respond to this server'],
+  );
+  const summary = `${address.url} ${finding}.`;
+  return { address: address.url, state, summary, checked_at: rfc3339(dr.deps.env.clock.now()) };
+}
+
+function fieldsOf(body: Bytes): Fields {
+  try {
+    return Object(JSON.parse(text(body)));
+  } catch {
+    return {};
+  }
+}
+
+function findingOf(own: RoleInEpoch, status: number, health: Fields): Finding {
+  const { sealed, cluster_name: given, replication_dr_mode: mode, replication_dr_set_id: set } = health;
+  if (sealed === true) return ['elsewhere', 'reaches a sealed node'];
+  if (sealed !== false) return ['unknown', `returned HTTP ${status} and no health status`];
+  // Another server wrote the name, and a terminal will show it.
+  const name = typeof given === 'string' && /^[ -~]{1,100}$/.test(given) ? given : 'a cluster';
+  if (mode !== 'primary' || !SERVING_STATUSES.includes(status))
+    return ['elsewhere', `reaches ${name}, which is not a serving DR primary`];
+  const { counter, id }: Fields = Object(health['replication_dr_epoch']);
+  if (typeof counter !== 'number') return ['unknown', `reaches ${name}, which reports no epoch`];
+  if (set !== own.set) return ['elsewhere', `reaches ${name}, the primary of another replication set`];
+  // Two promotions can have one counter. Any cluster but the primary may be behind.
+  return id === own.epochId || (own.role !== 'primary' && counter > own.epoch)
+    ? ['reaches', `reaches ${name}, the primary in epoch ${counter}`]
+    : ['elsewhere', `reaches ${name} in epoch ${counter}, not the primary of epoch ${own.epoch}`];
+}

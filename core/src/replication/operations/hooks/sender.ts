@@ -1,0 +1,143 @@
+/**
+ * Delivers the events of one hook: oldest first, one attempt at a time, at least once. Nothing waits for a sender.
+ *
+ * Invariant: each attempt is committed before it begins. So a node that is no longer active, or a primary that has been fenced,
+ * begins none for its old role.
+ */
+import type { HookEvent } from '@holdfast/api/hooks';
+import type { Signal } from '../../../base/env.ts';
+import { createScope } from '../../../base/scope.ts';
+import type { Dr } from '../../dr/dr.ts';
+import type { Performance } from '../../performance/performance.ts';
+import type { Hook, Outcome } from './edge.ts';
+import { type Delivery, type Entry, type HookJournal, isOpen } from './journal.ts';
+import { HEARTBEAT_AGE_MS_MAX, obstacleToClaim } from './primary-claim.ts';
+
+const BACKOFF_MS_MIN = 1000;
+const BACKOFF_MS_MAX = 30_000;
+/** At least a day, at the longest backoff. */
+const ATTEMPTS_MAX = 3000;
+const CLAIM_POLL_MS = 100;
+/** A first attempt counts as late after so long. It may have waited for the previous event's timeout. */
+const PROMPT_MS_MAX = 60_000;
+/** Longer than the timeout of any hook. */
+const WAIT_MS_MAX = 600_000;
+
+export type SenderParts = {
+  readonly dr: Dr;
+  readonly performance: Performance;
+  readonly journal: HookJournal;
+  /** The events up to this sequence number happened before this node became active. */
+  readonly inherited: number;
+  eventOf(entry: Entry): HookEvent;
+};
+
+type Due = { readonly entry: Entry; readonly delivery: Delivery };
+
+export class HookSender {
+  readonly #hook: Hook;
+  readonly #parts: SenderParts;
+
+  constructor(hook: Hook, parts: SenderParts) {
+    this.#hook = hook;
+    this.#parts = parts;
+  }
+
+  /** Ends when `signal` is aborted and the journal's waiters are woken. */
+  async run(signal: Signal): Promise<void> {
+    const { dr, journal } = this.#parts;
+    while (!signal.aborted) {
+      const due = this.#next();
+      try {
+        if (due !== undefined) await this.#deliver(due, signal);
+        else await journal.changes.until(() => signal.aborted || this.#next() !== undefined, WAIT_MS_MAX);
+      } catch (error) {
+        if (signal.aborted) return;
+        dr.log.write('warn', 'could not journal a hook; retrying', {
+          hook: this.#hook.name,
+          error: String(error),
+        });
+        await dr.deps.env.timers.sleep(BACKOFF_MS_MIN, signal);
+      }
+    }
+  }
+
+  #next(): Due | undefined {
+    for (const entry of this.#parts.journal.entries()) {
+      const delivery = entry.deliveries.find((one) => one.hook === this.#hook.name && isOpen(one));
+      if (delivery !== undefined) return { entry, delivery };
+    }
+    return undefined;
+  }
+
+  /** One attempt, and the backoff after its failure. */
+  async #deliver(due: Due, signal: Signal): Promise<void> {
+    const { dr, journal } = this.#parts;
+    const { entry, delivery } = due;
+    const isOver = () => signal.aborted || this.#next()?.entry.sequence !== entry.sequence;
+    if (entry.role === 'primary') await this.#awaitClaim(due, isOver);
+    if (isOver()) return;
+    const attempts = delivery.attempts + 1;
+    const lastAttempt = dr.deps.env.clock.now();
+    await this.#update(entry, (stored) => (isOpen(stored) ? { ...stored, attempts, lastAttempt } : stored));
+    if (isOver()) return;
+    const outcome = await this.#attempt(entry, signal, () => attempts > 1 && isOver());
+    // The next active node repeats an attempt that was cut short, unless it was superseded.
+    if (outcome === undefined) return;
+    const { error } = outcome;
+    const state = error === null ? 'delivered' : attempts < ATTEMPTS_MAX ? 'retrying' : 'failed';
+    await this.#update(entry, (stored) => ({ ...stored, state, error }));
+    this.#report(due, state, outcome);
+    await journal.changes.until(isOver, Math.min(BACKOFF_MS_MIN * 2 ** (attempts - 1), BACKOFF_MS_MAX));
+  }
+
+  async #awaitClaim({ entry, delivery }: Due, isOver: () => boolean): Promise<void> {
+    const { dr, performance, journal, inherited } = this.#parts;
+    const { clock } = dr.deps.env;
+    const since = clock.monotonic();
+    for (let shown = delivery.error; !isOver(); await journal.changes.until(isOver, CLAIM_POLL_MS)) {
+      const isLate =
+        delivery.attempts > 0 || entry.sequence <= inherited || clock.now() - entry.time > PROMPT_MS_MAX;
+      const error = await obstacleToClaim(dr, performance, entry.kind, isLate ? since : undefined);
+      if (error === undefined) return;
+      if (error === shown || clock.monotonic() - since < HEARTBEAT_AGE_MS_MAX) continue;
+      shown = error;
+      dr.log.write('warn', 'a hook is delayed', { hook: this.#hook.name, event: entry.type, reason: error });
+      await this.#update(entry, (stored) => ({ ...stored, error }));
+    }
+  }
+
+  /** Undefined when it was cancelled. */
+  async #attempt(entry: Entry, signal: Signal, isCancelled: () => boolean): Promise<Outcome | undefined> {
+    const { journal, eventOf } = this.#parts;
+    const attempt = createScope(signal);
+    void journal.changes.until(() => attempt.signal.aborted || isCancelled(), WAIT_MS_MAX).then(attempt.end);
+    try {
+      const outcome = await this.#hook.run(eventOf(entry), attempt.signal);
+      return attempt.signal.aborted ? undefined : outcome;
+    } finally {
+      await attempt.end();
+      journal.changes.wake();
+    }
+  }
+
+  #update({ sequence }: Entry, change: (stored: Delivery) => Delivery): Promise<void> {
+    return this.#parts.journal.update(sequence, this.#hook.name, change);
+  }
+
+  #report({ entry, delivery }: Due, state: Delivery['state'], { error, output }: Outcome): void {
+    const { deps, log, observer } = this.#parts.dr;
+    const hook = this.#hook.name;
+    const fields = { hook, event: entry.type, epoch: entry.epoch, state };
+    deps.env.metrics.increment('vault.replication.hook.attempts', 1, {
+      hook,
+      result: error === null ? 'ok' : 'error',
+    });
+    if (error === null) log.write('info', 'a hook succeeded', fields);
+    else log.write('warn', 'a hook failed', { ...fields, error, output });
+    if (error !== null && state !== delivery.state) {
+      const next = state === 'failed' ? ' It is not retried any more.' : '';
+      observer.event('hook-failed', 'warn', `The hook "${hook}" failed for ${entry.type}: ${error}.${next}`);
+    }
+  }
+}

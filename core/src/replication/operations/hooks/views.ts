@@ -1,0 +1,34 @@
+/** The journal as the status and the reports show it. Pure. */
+import type { HookDelivery } from '@holdfast/api/hooks';
+import { timeOrNull } from '../../skeleton/words.ts';
+import type { Entry } from './journal.ts';
+
+/** A workflow run. `until` is the start of the next one. Times are ms since 1970. */
+type Span = {
+  readonly started: number;
+  readonly until: number | undefined;
+  readonly epochId: string | undefined;
+};
+
+export function deliveriesOf(entries: readonly Entry[]): readonly HookDelivery[] {
+  return entries.flatMap(({ type, epoch, sequence, deliveries }) =>
+    deliveries.map(({ lastAttempt, ...delivery }) => ({
+      ...delivery,
+      event: type,
+      epoch,
+      sequence,
+      last_attempt: timeOrNull(lastAttempt),
+    })),
+  );
+}
+
+/** The promotion that opened `epochId`, or else the events that led to a rejoin. */
+export function entriesOfRun(entries: readonly Entry[], { started, until, epochId }: Span): readonly Entry[] {
+  if (epochId !== undefined)
+    return entries.filter((one) => one.type === 'dr.promote' && one.epochId === epochId);
+  const during = entries.filter(
+    ({ kind, role, time }) =>
+      kind === 'dr' && role === 'secondary' && time >= started && time <= (until ?? time),
+  );
+  return during.slice(0, during.findIndex(({ type }) => type === 'dr.follow') + 1);
+}

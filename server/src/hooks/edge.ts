@@ -1,0 +1,89 @@
+/** The configured hooks and the public address, as core uses them. */
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { messageOf } from '@holdfast/api/values';
+import type { Env } from '@holdfast/core/base/env';
+import { HTTP_REPLY_BYTES_MAX } from '@holdfast/core/base/outside';
+import { createScope } from '@holdfast/core/base/scope';
+import type { Hook, HookEdge, PublicAddress } from '@holdfast/core/replication/operations/hooks/edge';
+import type { HookConfig } from '../config/hook-stanza.ts';
+import { ConfigError, placeText } from '../config/place.ts';
+import type { ServerConfig } from '../config/server-config.ts';
+import { lookUp, type Resolve } from '../outside/dial.ts';
+import { exchange } from '../outside/exchange.ts';
+import { runProgram } from './program.ts';
+import { postEvent, readCredentials } from './webhook.ts';
+
+const HEALTH_MS_MAX = 2000;
+
+/** Throws ConfigError for a secret or a TLS file that cannot be used. */
+export function hookEdge(
+  env: Env,
+  { hooks = [], publicAddr }: Pick<ServerConfig, 'hooks' | 'publicAddr'>,
+): HookEdge {
+  for (const config of hooks) checkFiles(env, config);
+  return {
+    hooks: hooks.map((config) => hookOf(env, config)),
+    publicAddress: publicAddr === undefined ? undefined : publicAddressAt(publicAddr),
+  };
+}
+
+/** Whoever could write to one of these through the API could change what the hook does. A script may be an argument. */
+export function filesOfHook(config: HookConfig): readonly (string | undefined)[] {
+  if (config.type === 'exec') return [config.program, ...config.args.filter(isFile)];
+  const { secret, tls } = config;
+  return ['file' in secret ? secret.file : undefined, tls.caFile, tls.certFile, tls.keyFile];
+}
+
+function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile();
+}
+
+function checkFiles({ log }: Env, config: HookConfig): void {
+  try {
+    if (config.type === 'http') readCredentials(config);
+    else if (config.program.includes('/')) accessSync(config.program, constants.X_OK);
+  } catch (error) {
+    const problem = `${placeText(config.place)}: hook "${config.name}": ${messageOf(error)}`;
+    if (config.type === 'http') throw new ConfigError([problem]);
+    // A program belongs to another package, whose removal must not keep the server down.
+    log.named('replication').write('warn', 'the program of a hook cannot be run', { problem });
+  }
+}
+
+function hookOf({ clock, timers }: Env, config: HookConfig): Hook {
+  const { name, type, events, timeoutMs } = config;
+  const run: Hook['run'] = async (event, cancelled) => {
+    const { signal, end } = createScope(cancelled);
+    timers.sleep(timeoutMs, signal).then(end, () => undefined);
+    const outcome = await (config.type === 'http'
+      ? postEvent(config, event, clock.now(), signal)
+      : runProgram(config, event, signal));
+    const isLate = outcome.error !== null && signal.aborted && !cancelled.aborted;
+    await end();
+    return isLate ? { ...outcome, error: `timed out after ${timeoutMs / 1000} s` } : outcome;
+  };
+  return { name, type, events, run };
+}
+
+/** TLS is not verified: the request carries no secret, and its result is only shown. */
+function publicAddressAt(address: string): PublicAddress {
+  let lookup: Promise<readonly string[]> | undefined;
+  // The usual resolver falls back on its last answer. A lookup that hangs holds a thread, so only one runs.
+  const resolve: Resolve = (host) => {
+    lookup ??= lookUp(host, 0).finally(() => {
+      lookup = undefined;
+    });
+    return lookup;
+  };
+  const request = {
+    method: 'GET',
+    url: new URL(`${address}/v1/sys/health`),
+    headers: { 'cache-control': 'no-cache', 'x-vault-request': 'true' },
+    tls: { skipVerify: true },
+    replyBytesMax: HTTP_REPLY_BYTES_MAX,
+    msMax: HEALTH_MS_MAX,
+    isConfigured: true,
+    resolve,
+  };
+  return { url: address, readHealth: (signal) => exchange(request, signal) };
+}

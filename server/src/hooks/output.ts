@@ -1,0 +1,10 @@
+/** What is kept of a response body or of a program's output. */
+export const OUTPUT_BYTES_MAX = 4096;
+
+/** Without the characters that a terminal would obey. */
+export function outputText(bytes: Buffer): string {
+  return bytes
+    .toString('utf8', 0, OUTPUT_BYTES_MAX)
+    .replace(/[^\P{C}\n]/gu, ' ')
+    .trim();
+}
