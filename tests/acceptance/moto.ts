@@ -24,12 +24,25 @@ export const ALLOW_ALL = JSON.stringify({
   Statement: [{ Effect: 'Allow', Action: '*', Resource: '*' }],
 });
 
+/** moto checks the condition of a PutObject and then writes, without a lock. Two concurrent writes can both win, unlike in S3. */
+const WITH_ATOMIC_PUT = `
+import threading
+from moto.s3.responses import S3Response
+from moto.server import main
+lock, put = threading.Lock(), S3Response.put_object
+def locked(self):
+    with lock:
+        return put(self)
+S3Response.put_object = locked
+main()`;
+
 /** It ends with the test. */
-export async function startMoto(t: Cleanup): Promise<Moto> {
+export async function startMoto(t: Cleanup, { atomicPut = false } = {}): Promise<Moto> {
   const port = await freePort();
   const endpoint = `http://127.0.0.1:${port}`;
   const variables = [`PYTHONPATH=${needMoto()}`, 'MOTO_EC2_LOAD_DEFAULT_AMIS=false'];
-  const server = ['python3', '-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)];
+  const program = atomicPut ? ['-c', WITH_ATOMIC_PUT] : ['-m', 'moto.server'];
+  const server = ['python3', ...program, '-H', '127.0.0.1', '-p', String(port)];
   await new Daemon(t, ['env', ...variables, ...server]).start(
     async () => (await fetch(`${endpoint}/moto-api/`)).ok,
   );

@@ -31,7 +31,7 @@ async function newEtcd(): Promise<number> {
 const [etcd, database, moto] = await Promise.all([
   newEtcd(),
   PostgresqlServer.start({ settings: ['synchronous_commit=off', 'wal_writer_delay=10s'] }),
-  startMoto({ after }),
+  startMoto({ after }, { atomicPut: true }),
 ]);
 after(() => database[Symbol.asyncDispose]());
 assert.ok((await fetch(`${moto.endpoint}/witness`, { method: 'PUT' })).ok);
