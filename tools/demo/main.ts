@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
+import { WitnessBucket } from '../../server/src/witness/testing/bucket.ts';
 import { argumentsOf, type Command, wholeNumber, wrongArgument } from '../arguments.ts';
 import { ClusterNode } from '../cluster/node.ts';
 import { ROOT } from '../layers.ts';
@@ -11,16 +12,18 @@ import { createClusterA } from './cluster-a.ts';
 import { createRegions, showRegions } from './regions.ts';
 import { addData, drill, failOver, loseNode, rejoin, replicate, setUp, shutDown } from './scenes.ts';
 import { Stage } from './stage.ts';
+import { arm, loseSite, regainSite } from './witness.ts';
 
 const COMMAND: Command = {
   name: 'demo',
-  usage: `npm run demo -- [--nodes N | --regions] [--keep]
+  usage: `npm run demo -- [[--nodes N] [--witness] | --regions] [--keep]
 
 Starts two clusters on this machine, enables DR replication, runs a drill, kills the primary, fails over with
 "operator dr failover", rejoins the old primary with "operator dr follow", and cleans up.
 
   --nodes N  makes cluster A a Raft cluster of N nodes (3 or more) with auto-unseal, and kills its active node first.
              Needs etcd on the PATH; on Debian and Ubuntu the demo unpacks the package "etcd-server" if there is none
+  --witness  shows automatic failover: a witness decides, a client carries on, and the old primary follows by itself
   --regions  shows performance replication instead: a secondary in another region, a filter, and a lost primary
   --keep     leaves both clusters running, and prints their addresses and credentials
   --help     this text`,
@@ -29,6 +32,7 @@ Starts two clusters on this machine, enables DR replication, runs a drill, kills
 const {
   keep,
   regions,
+  witness: isAutomatic,
   nodes: many,
 } = argumentsOf(
   COMMAND,
@@ -36,6 +40,7 @@ const {
     parseArgs({
       options: {
         regions: { type: 'boolean', default: false },
+        witness: { type: 'boolean', default: false },
         keep: { type: 'boolean', default: false },
         nodes: { type: 'string', default: '1' },
       },
@@ -43,13 +48,20 @@ const {
 );
 const count = wholeNumber(COMMAND, 'nodes', many, 1);
 if (regions && count > 1) wrongArgument(COMMAND, '--regions and --nodes exclude each other');
+if (regions && isAutomatic) wrongArgument(COMMAND, '--regions and --witness exclude each other');
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-demo-'));
 const stage = new Stage();
 const nodes: ClusterNode[] = [];
+const witness = isAutomatic ? await WitnessBucket.start() : undefined;
+
+async function stopAll(): Promise<void> {
+  await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
+  witness?.[Symbol.dispose]();
+}
 
 async function cleanUp(): Promise<void> {
-  await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
+  await stopAll();
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 }
 
@@ -67,16 +79,23 @@ type Kept = {
 };
 
 async function disasterRecovery(): Promise<Kept> {
-  const [a, ...standbys] = await createClusterA(folder, count);
-  const b = await ClusterNode.create({ name: 'cluster-b', folder: join(folder, 'cluster-b') });
+  const extraConfig = witness?.stanza ?? '';
+  const [a, ...standbys] = await createClusterA(folder, count, extraConfig);
+  const b = await ClusterNode.create({ name: 'cluster-b', folder: join(folder, 'cluster-b'), extraConfig });
   nodes.push(b, a, ...standbys);
   const clusters = await setUp(stage, a, standbys, b);
   const appToken = await addData(stage, clusters);
   await loseNode(stage, clusters);
   await replicate(stage, clusters);
   await drill(stage, clusters, appToken);
-  await failOver(stage, clusters, appToken);
-  await rejoin(stage, clusters);
+  if (witness === undefined) {
+    await failOver(stage, clusters, appToken);
+    await rejoin(stage, clusters);
+  } else {
+    await arm(stage, clusters, witness);
+    await loseSite(stage, clusters, appToken);
+    await regainSite(stage, clusters);
+  }
   if (!keep) await shutDown(clusters);
   return { ...clusters, fronts: [b, a] };
 }
@@ -105,7 +124,10 @@ try {
     );
     for (const node of fronts) console.log(`     Web UI:      ${node.address}/ui/   # ${node.name}`);
     console.log(`     unseal keys: ${keys.join(' ')}`);
-    console.log(`     to stop:     kill ${nodes.map((node) => node.pid).join(' ')}; rm -r ${folder}`);
+    const kill = `kill ${nodes.map((node) => node.pid).join(' ')}; rm -r ${folder}`;
+    console.log(
+      `     to stop:     ${witness ? 'press Ctrl-C; until then this process is the witness' : kill}`,
+    );
     for (const node of nodes) node.release();
   } else {
     await cleanUp();
@@ -113,6 +135,6 @@ try {
 } catch (failure) {
   console.error(`\ndemo: ${messageOf(failure)}`);
   console.error(`demo: logs of both clusters are kept in ${folder}`);
-  await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
+  await stopAll();
   process.exitCode = 1;
 }

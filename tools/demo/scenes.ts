@@ -4,7 +4,7 @@ import { activeOf, type ClusterNode, until } from '../cluster/node.ts';
 import { voterCount } from '../cluster/raft.ts';
 import type { Stage } from './stage.ts';
 
-const SECRETS = 40;
+export const SECRETS = 40;
 const KEY_THRESHOLD = 3;
 const PASSWORD = 'correct horse';
 
@@ -21,13 +21,13 @@ export type Clusters = {
   readonly rootTokenB: string;
 };
 
-async function drStatus(node: ClusterNode): Promise<AnyJson> {
+export async function drStatus(node: ClusterNode): Promise<AnyJson> {
   const answer = await node.call('GET', 'sys/replication/dr/status');
   return answer.status === 200 ? answer.json.data : {};
 }
 
 /** Waits until `secondary` streams and has the same data as `primary`; returns its status. */
-async function inSync(stage: Stage, primary: ClusterNode, secondary: ClusterNode): Promise<AnyJson> {
+export async function inSync(stage: Stage, primary: ClusterNode, secondary: ClusterNode): Promise<AnyJson> {
   const status = await until(`${secondary.name} is in sync`, async () => {
     const [ahead, behind] = await Promise.all([drStatus(primary), drStatus(secondary)]);
     return behind.state === 'stream-wals' && behind.merkle_root === ahead.merkle_root && behind;
@@ -36,15 +36,20 @@ async function inSync(stage: Stage, primary: ClusterNode, secondary: ClusterNode
   return status;
 }
 
-async function writeSecrets(node: ClusterNode, token: string, folder: string): Promise<void> {
+export async function writeSecrets(node: ClusterNode, token: string, folder: string): Promise<void> {
   for (let value = 1; value <= SECRETS; value++) {
     const answer = await node.call('POST', `secret/data/${folder}/${value}`, { data: { value } }, { token });
     if (answer.status !== 200) throw new Error(`write ${value} failed: ${answer.text}`);
   }
 }
 
-/** Throws unless each of the acknowledged `values` can be read. */
-async function verifySecrets(node: ClusterNode, token: string, folder: string, values: readonly number[]) {
+/** Throws unless each of the acknowledged `values` can be read: by default those of `writeSecrets`. */
+export async function verifySecrets(
+  node: ClusterNode,
+  token: string,
+  folder: string,
+  values: readonly number[] = Array.from({ length: SECRETS }, (_, at) => at + 1),
+): Promise<void> {
   for (const value of values) {
     const answer = await node.call('GET', `secret/data/${folder}/${value}`, undefined, { token });
     if (answer.json?.data?.data?.value !== value) throw new Error(`acknowledged write ${value} was lost`);
@@ -237,8 +242,7 @@ export async function failOver(
       stdin: PASSWORD,
     },
   );
-  const written = Array.from({ length: SECRETS }, (_, at) => at + 1);
-  await verifySecrets(b, appToken, 'app', written);
+  await verifySecrets(b, appToken, 'app');
   stage.say(`All ${SECRETS} secrets written before the outage are there. Writing ${SECRETS} more.`);
   stage.record(
     'writes lost (RPO)',
@@ -248,14 +252,16 @@ export async function failOver(
   await writeSecrets(b, appToken, 'after');
 }
 
-export async function rejoin(
-  stage: Stage,
-  { a, standbys, b, keys, rootToken: token }: Clusters,
-): Promise<void> {
-  stage.scene('Restart cluster A and rejoin it as a DR secondary, without a wipe');
+export async function restartA(stage: Stage, { a, standbys, keys }: Clusters): Promise<void> {
   const nodes = [a, ...standbys];
   await Promise.all(nodes.map((node) => node.start()));
   await (standbys.length > 0 ? Promise.all(nodes.map(autoUnsealed)) : unseal(stage, a, keys));
+}
+
+export async function rejoin(stage: Stage, clusters: Clusters): Promise<void> {
+  const { a, b, rootToken: token } = clusters;
+  stage.scene('Restart cluster A and rejoin it as a DR secondary, without a wipe');
+  await restartA(stage, clusters);
   await until('cluster A is fenced', async () => (await drStatus(a)).role === 'fenced');
   stage.say(
     'Cluster A has learned of the promotion and is fenced: it refuses clients, which prevents split brain.',

@@ -11,6 +11,8 @@ type CliOptions = {
   readonly token?: string;
   readonly stdin?: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** In the prompt; the name of the node by default. */
+  readonly host?: string;
   /** Printed after the command, as a shell comment. */
   readonly comment?: string;
   /**
@@ -38,10 +40,10 @@ export class Stage {
 
   /** Prints the command, runs it against `node` and prints its output. Throws when it fails. */
   async cli(node: ClusterNode, args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
-    const { token, stdin, comment, print = 'stdout' } = options;
+    const { token, stdin, comment, host = node.name, print = 'stdout' } = options;
     const command = `holdfast ${args.join(' ')}`;
     const remark = comment === undefined ? '' : paint('2', `   # ${comment}`);
-    console.log(`${paint('33', `${node.name}$`)} ${command}${remark}`);
+    console.log(`${paint('33', `${host}$`)} ${command}${remark}`);
     // The CLI caches the addresses of clusters; they stay out of the user's own cache.
     const env = { ...node.clientEnv(token), XDG_CACHE_HOME: node.folder, ...options.env };
     const result = await runCli(args, { env, ...(stdin !== undefined && { stdin }) });

@@ -126,7 +126,7 @@ function readS3(reader: BlockReader, problem: Problem): WitnessConfig | undefine
     ]);
   try {
     const bucket = mergeSettings({ ...DEFAULTS, storage_type: 'aws-s3' }, Object.fromEntries(given));
-    const location = urlOf(bucket) + (bucket.aws_s3_endpoint && ` at ${bucket.aws_s3_endpoint}`);
+    const location = urlOf(bucket) + (bucket.aws_s3_endpoint && ` (${bucket.aws_s3_endpoint})`);
     return { type: 's3', bucket, location, requestTimeoutMs: REQUEST_TIMEOUT_MS };
   } catch (error) {
     problem(messageOf(error));
