@@ -55,8 +55,12 @@ function play(server: FakeServer, name: string, { epoch = 1, status = 200, healt
 }
 
 /** Pauses between tries take no time, and a probe is never given up. */
-const patient: TransportSettings['pause'] = (_, signal) =>
-  signal ? new Promise(() => {}) : Promise.resolve();
+const patient: TransportSettings['pause'] = (ms, signal) =>
+  signal && ms >= 250 ? new Promise(() => {}) : Promise.resolve();
+
+function givingUpAfter(waitMs: number): typeof patient {
+  return (ms, signal) => patient(ms, ms === waitMs ? undefined : signal);
+}
 
 async function pair(t: TestContext, roleA: Role, roleB: Role) {
   const [a, b] = await Promise.all([fakeServer(), fakeServer()]);
@@ -170,17 +174,15 @@ test('a silent address is given up, and sooner under an exclusive write lease', 
   ] as const) {
     const { a, connect } = await pair(t, {}, { dr: { write_lease: { state: 'held', exclusive } } });
     a.answer(HEALTH, 'silence');
-    assert.equal(
-      await writer(connect({ pause: (ms, signal) => patient(ms, ms === waitMs ? undefined : signal) })),
-      'b',
-    );
+    assert.equal(await writer(connect({ pause: givingUpAfter(waitMs) })), 'b');
   }
 });
 
-test('a command waits out the moment in which both clusters are secondaries', async (t) => {
-  const { b, connect } = await pair(t, SECONDARY, {});
+test('a promotion is noticed while the former primary stays silent', async (t) => {
+  const { a, b, connect } = await pair(t, {}, {});
+  a.answer(HEALTH, 'silence');
   b.answer(STATUS, statusAt(1, { mode: 'secondary' }), statusAt(2));
-  assert.equal(await writer(connect()), 'b');
+  assert.equal(await writer(connect({ pause: givingUpAfter(2000) })), 'b');
 });
 
 test('a later command refuses a lower epoch, until the folder in the error is deleted', async (t) => {

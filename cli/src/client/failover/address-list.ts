@@ -12,20 +12,11 @@ import type { Host } from '../../host.ts';
 import { type Address, addressLabel } from '../address.ts';
 import { pauseBeforeRetry } from '../transport.ts';
 import { areUnrelated, type Choice, choose } from './choose.ts';
-import { highestOf, isLower, SeenEpochs } from './epochs.ts';
+import { isLower, SeenEpochs } from './epochs.ts';
 import { checkWrite } from './one-server.ts';
-import { type OpenNode, type Probe, type ProbeSettings, probe } from './probe.ts';
+import type { OpenNode, ProbeSettings } from './probe.ts';
 import { repeatAfter } from './repeat.ts';
-
-/** For a probe while no address serves. */
-const PROBE_MS_MAX = 5000;
-/** Once one serves, the others have this long to report a higher epoch. TCP repeats a lost SYN after 1 s. */
-const RIVALS_MS_MAX = 2000;
-/** The same under an exclusive write lease, which rules a higher epoch out. It still reveals a wrong list. */
-const RIVALS_UNDER_LEASE_MS_MAX = 250;
-/** For a moment in a switchover, both clusters are secondaries. */
-const ROUNDS_MAX = 8;
-const ROUND_PAUSE_MS = 250;
+import { survey } from './survey.ts';
 
 const IN_DOUBT = 'The request may have been carried out, so it was not repeated.';
 
@@ -81,7 +72,9 @@ export class AddressList {
   async #tryEach<T>(isWrite: boolean, attempt: (address: Address) => Promise<T>): Promise<T> {
     const failures = new Map<Address, RequestError>();
     for (;;) {
-      this.#choice ??= this.#find();
+      this.#choice ??= survey(this.addresses, this.#settings, this.#seen).then((probes) =>
+        choose(probes, this.#seen),
+      );
       const shared = this.#choice;
       const choice = await shared;
       if (choice.kind !== 'serving')
@@ -111,36 +104,5 @@ export class AddressList {
         `${to} became the primary during this command, and may lack what the command wrote to ${from}. Check the result there.`,
       );
     this.#used = node;
-  }
-
-  async #find(): Promise<Choice> {
-    const deadline = performance.now() + Math.min(PROBE_MS_MAX, this.#settings.transport.timeoutMs);
-    for (let round = 1; ; round += 1) {
-      const probes = await this.#probeAll();
-      const choice = choose(probes, this.#seen);
-      const mayChangeSoon = choice.kind === 'none' && probes.some(({ kind }) => kind === 'open');
-      const isLast = round === ROUNDS_MAX || performance.now() + ROUND_PAUSE_MS >= deadline;
-      if (!mayChangeSoon || isLast) return choice;
-      await this.#settings.transport.pause(ROUND_PAUSE_MS);
-    }
-  }
-
-  async #probeAll(): Promise<readonly Probe[]> {
-    const { timeoutMs, pause } = this.#settings.transport;
-    const ended = new AbortController();
-    const end = (): void => ended.abort();
-    // A signal for each waiter: Node warns of more than ten listeners on one.
-    const signal = (): AbortSignal => AbortSignal.any([ended.signal]);
-    const endAfter = (ms: number): void => void pause(ms, signal()).then(end, end);
-    endAfter(Math.min(PROBE_MS_MAX, timeoutMs));
-    const probes = this.addresses.map(async (address) => {
-      const found = await probe(this.#settings, address, signal());
-      if (found.kind !== 'open') return found;
-      this.#seen.note(found.setId, highestOf([found.epoch, found.fencedBy]));
-      if (choose([found], this.#seen).kind === 'serving')
-        endAfter(found.holdsExclusiveLease ? RIVALS_UNDER_LEASE_MS_MAX : RIVALS_MS_MAX);
-      return found;
-    });
-    return Promise.all(probes).finally(end);
   }
 }

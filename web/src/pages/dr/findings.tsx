@@ -63,6 +63,8 @@ const CHECKS: Readonly<Record<CheckName | PerformanceCheckName, string>> = {
   storage: 'Storage',
   drill: 'Drill',
   backup: 'Backup',
+  witness: 'Witness',
+  'auto-failover': 'Automatic failover',
   partial: 'Sync',
   filter: 'Filter',
   mounts: 'Mounts',

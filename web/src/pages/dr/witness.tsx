@@ -25,10 +25,12 @@ export function Witness({
   const isPrimary = useCluster().dr?.role === 'primary' || isAlone;
   const here = useThisCluster().label;
   if (!status?.witness) return null;
-  const { type, location, state, error, last_contact } = status.witness;
+  const { type, location, state, error, last_contact, secondary_error } = status.witness;
+  // A secondary reports its link to the primary, which arms only while that link works.
+  const peerState = secondary_error ? 'unreachable' : isPrimary && status.armed ? 'reachable' : 'unknown';
   const own = <Line from={here} state={state} />;
   const other = !isAlone && (
-    <Line from={isPrimary ? status.secondary || 'the secondary' : 'the primary'} state="unknown" />
+    <Line from={isPrimary ? status.secondary || 'the secondary' : 'the primary'} state={peerState} />
   );
   return (
     <section className="witness" aria-label="Witness">
@@ -44,6 +46,7 @@ export function Witness({
         <p className="site-node">
           <code>{location}</code>
         </p>
+        {secondary_error && state !== 'unreachable' && <p className="help">{secondary_error}</p>}
         {state === 'unreachable' && (
           <p className="help">
             {error}

@@ -58,6 +58,7 @@ function factRows({ witness, last_failover: last, rejoin }: Reported<AutoFailove
   return [
     ['Witness', witness ? `${witness.type} at ${witness.location}` : 'not configured on this node'],
     ...given('Witness Link', witness && linkText(witness)),
+    ...given('Witness Error on Secondary', witness?.secondary_error),
     ...given(
       'Last Automatic Failover',
       last &&
