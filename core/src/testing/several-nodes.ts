@@ -21,6 +21,7 @@ import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import type { Vault } from '../node/vault.ts';
+import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
 import type { HttpAnswer } from '../requests/kernel/answer.ts';
@@ -120,6 +121,7 @@ export class SeveralNodes {
   /** For the nodes that start from now on. */
   workers: WorkersOptions | undefined;
   backupEdge: BackupEdge | undefined;
+  witness: WitnessStore | undefined;
   readonly #prefix: string;
   readonly #network: (address: string) => ReplicationNetwork;
   readonly #unwrapAtPrimary: UnwrapAtPrimary;
@@ -188,6 +190,7 @@ export class SeveralNodes {
     const env: Env = { ...own, clock, timers: { sleep } };
     const leaser = this.#leaserOf(name);
     const seals = this.#seals;
+    const { witness } = this;
     const config = { ...configOf(name), haEnabled: true, ...this.#config };
     const info: NodeInfo = {
       id: name,
@@ -226,6 +229,12 @@ export class SeveralNodes {
         config,
         network: this.#network(`${name}.test:8201`),
         unwrapAtPrimary: this.#unwrapAtPrimary,
+        witness: witness && {
+          type: witness.type,
+          location: witness.location,
+          read: node.through(witness.read.bind(witness)),
+          swap: node.through(witness.swap.bind(witness)),
+        },
         outside: nobodyOutside,
         openAuditDevice: () => node.openAuditDevice(),
         openLocalRecord: undefined,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';
 import type { Json } from '../../model/logical/request.ts';
+import { MemoryWitness } from '../../replication/dr/witness/testing/memory-witness.ts';
 import { UnwrapRefused } from '../../replication/link/enroll/unwrap.ts';
 import { MemoryNetwork } from '../../replication/testing/memory-network.ts';
 import { fileOf, snapshotOf } from '../../replication/testing/snapshot.ts';
@@ -13,7 +14,7 @@ const DR_POLICY = `
 path "sys/replication/dr/secondary/*" { capabilities = ["update", "sudo"] }
 path "sys/seal" { capabilities = ["update", "sudo"] }`;
 
-async function pair({ autoSeals = false } = {}) {
+async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witness?: MemoryWitness } = {}) {
   const env = testEnv();
   const network = new MemoryNetwork(env.timers);
   const clusters: SeveralNodes[] = [];
@@ -33,6 +34,7 @@ async function pair({ autoSeals = false } = {}) {
         return answer.json['data'] as Json;
       },
     });
+    made.witness = witness;
     clusters.push(made);
     return made;
   };
@@ -201,3 +203,64 @@ test('every node unseals itself after the forced restore of another cluster with
   await a.close();
   await b.close();
 });
+
+async function armedPair() {
+  const { a, b } = await pair({ autoSeals: true, witness: new MemoryWitness() });
+  await order(a, 'primary/enable');
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+  b.token = a.token;
+  await assert.rejects(order(a, 'auto-failover', { mode: 'on', ttl: '2s', delay: '3s' }), /leader election/);
+  await order(a, 'auto-failover', { mode: 'on', ttl: '4s', delay: '6s', max_loss: 0 });
+  const armed = () =>
+    a.until('armed', () => a.active()?.vault.core.replication.witness.view().armed === true);
+  const staysSecondary = async () => {
+    await a.env.clock.advance(8000);
+    assert.equal(b.active()?.state, 'dr-secondary');
+  };
+  await armed();
+  return { a, b, armed, staysSecondary };
+}
+
+async function replaceActive(cluster: SeveralNodes): Promise<Node> {
+  const first = cluster.active() as Node;
+  first.pause();
+  await cluster.until('another node is active', () => ![first, undefined].includes(cluster.active()));
+  return first;
+}
+
+test('elections cause no automatic failover, a shutdown does, and the new primary outlasts its own election', async () => {
+  const { a, b, armed, staysSecondary } = await armedPair();
+  for (const cluster of [a, b]) {
+    const deposed = await replaceActive(cluster);
+    await put(a, 'k', '1');
+    await staysSecondary();
+    deposed.resume();
+    await put(a, 'k', '2');
+    await a.env.clock.advance(2000);
+    await armed();
+  }
+  await a.settle(Promise.all(a.nodes.map(({ vault }) => vault.close())));
+  await b.until('promoted', () => b.active()?.state === 'active');
+  await put(b, 'k', '3');
+  await replaceActive(b);
+  await put(b, 'k', '4');
+});
+
+for (const first of ['active', 'standby', 'paused'] as const) {
+  test(`sealing every node causes no automatic failover (first the ${first} one)`, async () => {
+    const { a, armed, staysSecondary } = await armedPair();
+    const active = a.active() as Node;
+    const standbys = a.nodes.filter((node) => node !== active);
+    const seal = async (node: Node) =>
+      assert.equal((await a.settle(a.ask(node, 'update', 'sys/seal'))).status, 204);
+    if (first === 'paused') active.pause();
+    for (const node of { active: [active, ...standbys], standby: [...standbys, active], paused: standbys }[
+      first
+    ]) {
+      if (first !== 'paused') await armed();
+      await seal(node);
+    }
+    await staysSecondary();
+  });
+}

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DR } from '../../../testing/sites.ts';
+import { fileOf, snapshotOf } from '../../testing/snapshot.ts';
 import { MemoryWitness } from './testing/memory-witness.ts';
 import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from './testing/witnessed-pair.ts';
 import { REASON } from './texts.ts';
@@ -132,4 +133,48 @@ test('a switchover needs no witness, and swaps the pair', async () => {
   witness.a.link = witness.b.link = 'up';
   await armed(b);
   assert.deepEqual([viewOf(b).settings.secondary, viewOf(a).armed], [await a.status('secondary_id'), true]);
+});
+
+test('a snapshot restore keeps the settings and the feature, and the pair arms again', async () => {
+  const { sites, a, configure, armed, write } = await witnessedPair({ mode: 'off' });
+  const { core } = a.vault;
+  const file = fileOf(await snapshotOf(core));
+  await configure({ mode: 'on' });
+  await armed();
+  await sites.settle(core.replication.restore({ file, force: false, seal: () => assert.fail('sealed') }));
+  assert.deepEqual([await write(a), core.barrier.ledger.features()], [200, ['local-auto-failover']]);
+  await armed();
+});
+
+test('a rekey waits until the primary is free, and the record stays valid under new keys', async () => {
+  const { sites, a, b, cut, armed, witness, pass } = await witnessedPair();
+  await sites.settle(a.write('sys/rotate'));
+  const begun = await sites.settle(a.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }));
+  cut();
+  await sites.settle(a.write('sys/rekey/update', { nonce: begun.text('nonce'), key: a.keys.unseal }));
+  witness.a.link = 'down';
+  await pass(DELAY_MS + 1000);
+  assert.equal(viewOf(b).reason, REASON.voided);
+  witness.a.link = 'up';
+  sites.network.heal(a.address, b.address);
+  await armed();
+});
+
+test('the permit moves to another secondary, and a cooldown ends with a resume', async () => {
+  const { sites, a, b, configure, armed, isolate, witness } = await witnessedPair();
+  const c = await sites.add('c');
+  await sites.enable(a, c);
+  await configure({ secondary: 'c' });
+  await armed();
+  isolate();
+  sites.network.cut(a.address, c.address);
+  await sites.until('promoted', () => isPrimary(c));
+  assert.equal(viewOf(b).reason, REASON.notDesignated);
+  witness.a.link = 'up';
+  sites.network.heal(a.address, c.address);
+  await sites.inSync(c, a);
+  assert.match(viewOf(c).reason, /cooldown/);
+  await configure({ paused: false }, c);
+  await armed(c);
+  assert.equal(viewOf(a).armed, true);
 });
