@@ -50,7 +50,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
         else await barrier.transact(leave);
       },
     };
-    await dr.witness.leaving(() => change(plan));
+    await dr.witness.onlyIfDisarmed('replication is being disabled', () => change(plan));
     dr.log.write('info', 'this cluster left its replication set', { beside: beside?.clusterId ?? '' });
     return accepted(
       WARNING.disable,

@@ -72,6 +72,7 @@ type Staged = {
   readonly adopt: () => Promise<void>;
 };
 
+const RESTORING = 'the primary is restoring a snapshot';
 const OTHER_KEYS =
   'the snapshot has other unseal keys than this server: restore it with -force (sys/storage/raft/snapshot-force), then unseal with the keys that it was taken under';
 const OTHER_CLUSTER =
@@ -111,7 +112,7 @@ export class Restorer {
         await fill(ledger);
         await putOwn(ledger, [restoreNote(ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
         mustAllow(dr.state.role(), 'restore');
-        await dr.witness.leaving(() => seal(adopt));
+        await dr.witness.onlyIfDisarmed(RESTORING, () => seal(adopt));
       }),
     );
   }
@@ -255,7 +256,7 @@ async function restoreInPlace(
       await barrier.unseal(rootKey);
     },
   };
-  await dr.witness.whileDisarmed('the primary is restoring a snapshot', () => change(plan));
+  await dr.witness.onlyIfDisarmed(RESTORING, () => change(plan));
   log.write('info', 'restored a snapshot', { index: head.index, entries: staged.read.entries });
 }
 
@@ -343,7 +344,7 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
   dr.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {
     entries,
   });
-  await dr.witness.leaving(() => options.seal(staged.adopt));
+  await dr.witness.onlyIfDisarmed(RESTORING, () => options.seal(staged.adopt));
   const { barrier, seal } = dr.deps;
   if (hasAutoSeal(seal)) await seal?.checkNow();
   const next = barrier.sealed() ? '; unseal with the keys that it was taken under' : '';

@@ -2,6 +2,7 @@
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { RekeyGuard } from '../../../storage/seal/ceremonies.ts';
 import type { DrParts } from '../parts.ts';
+import { failoverIn } from '../rows.ts';
 import { Uncovered } from '../safety/write-guard.ts';
 import { BRIEF_WAIT_MS, type Member } from './key-guard.ts';
 import { KEY_TEXT } from './texts.ts';
@@ -27,9 +28,18 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
     );
   }
 
+  /** Until the secondary that may promote itself is heard, or may no longer, or the write lease has lapsed. */
+  async function awaitDesignated(): Promise<void> {
+    const isDesignated = ({ clusterId }: Member) =>
+      clusterId === failoverIn(dr.state.row())?.secondaryClusterId;
+    const mayTakeOver = () => guard.mayWrite() && !guard.isWithinLoss(Number.POSITIVE_INFINITY);
+    while (mayTakeOver() && (await unreachable(true)).some(isDesignated)) await timers.sleep(LOOK_MS);
+  }
+
   return {
     async admit(probes) {
       if (dr.state.row().mode !== 'primary') return [];
+      await awaitDesignated();
       const synchronous = await isSynchronous();
       const absent = await unreachable(probes || synchronous);
       const secondaries = absent.filter(({ isSecondary }) => isSecondary).map(({ name }) => name);

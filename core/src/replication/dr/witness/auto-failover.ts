@@ -99,11 +99,11 @@ export class AutoFailover {
     });
   }
 
-  /** For a command after which this cluster writes without a lease. Refusal 503 while the secondary may take over. */
-  leaving<T>(work: () => Promise<T>): Promise<T> {
+  /** For a command that leaves the replication set, or replaces the data. Refusal 503 while the secondary may take over. */
+  onlyIfDisarmed<T>(what: string, work: () => Promise<T>): Promise<T> {
     const side = this.#armable();
     if (side === undefined) return work();
-    return side.whileDisarmed('the primary is leaving its replication set', (isFree) => {
+    return side.whileDisarmed(what, (isFree) => {
       if (!isFree || !this.#parts.guard.mayWrite()) mustBeUnbound(this.#parts);
       return work();
     });

@@ -178,3 +178,11 @@ test('the permit moves to another secondary, and a cooldown ends with a resume',
   await armed(c);
   assert.equal(viewOf(a).armed, true);
 });
+
+test('an isolated primary refuses a rekey that its secondary would lose', async () => {
+  const { sites, a, isolate } = await witnessedPair();
+  const begun = await sites.settle(a.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }));
+  isolate();
+  const last = a.send('update', 'sys/rekey/update', { nonce: begun.text('nonce'), key: a.keys.unseal });
+  assert.equal((await sites.settle(last)).status, 503);
+});

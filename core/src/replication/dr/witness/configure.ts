@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -  The primary is free when it stores a change, so no permit outlives the settings under which it was given.
- *   -  The lease is held, and the record says so, before the mode is `on`.
+ *   -  Before the mode is `on`, the lease is held, and the record and every secondary say that a promotion must claim.
  *   -  A primary whose lease has lapsed does not turn it off: it may have been replaced. A suspension overrides this.
  */
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -50,7 +50,7 @@ export async function configure(
   });
   report('auto-failover-configured', 'info', describe(next));
   // The change holds either way. A secondary that misses it finds it in the record.
-  await silentAmong(parts, side, parts.guard.following());
+  if (!setsUp || next.mode !== 'on') await silentAmong(parts, side, parts.guard.following());
 }
 
 /** For a command that could not rule out a takeover. */
@@ -131,7 +131,8 @@ async function setUp(
   await parts.guard.until(() => report()?.recordId === recordId, 2 * ANSWER_MS_MAX);
   const error = report()?.recordId === recordId ? report()?.witnessError : 'it did not respond';
   if (error) throw badRequest(WITNESS_TEXT.noWitnessAt(designated.id, error));
-  await side.renewer.renewBefore(next, () => store(parts, next));
+  const commit = () => side.renewer.renewBefore(next, () => store(parts, next));
+  await (next.mode === 'on' ? side.proposing(next, () => confirm().then(commit)) : commit());
 }
 
 /** Waits, bounded, until each of `secondaries` has answered a new heartbeat. Resolves with one that has not. */

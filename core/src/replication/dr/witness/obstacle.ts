@@ -46,7 +46,7 @@ function bySecondaries(facts: ArmingFacts): string | undefined {
   if (facts.anySilentMs >= silenceMsMax(settings)) return REASON.otherAbsent;
   // It may have come back with an old disk.
   if (session.durable === undefined || session.durable < facts.confirmed) return REASON.behind;
-  if (facts.lagMs >= (facts.isAwaited || !isEngaged ? LAG_MS_MIN : lagMsMax(settings))) return REASON.lagging;
+  if (facts.lagMs >= (facts.isAwaited ? LAG_MS_MIN : lagMsMax(settings))) return REASON.lagging;
   const report = session.failover;
   if (report?.obstacle) return REASON.unready(report.obstacle);
   if (isEngaged) return undefined;

@@ -2,6 +2,8 @@
  * Automatic failover on a primary, from the start of its role to its stop. It gathers the facts for `Arming`, and runs the
  * `Renewer`. No heartbeat waits for the witness. On a cluster without settings it runs no task.
  */
+
+import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
@@ -17,6 +19,7 @@ import type { FailoverTerms } from './messages.ts';
 import { obstacleOf } from './obstacle.ts';
 import type { WitnessParts } from './parts.ts';
 import { Renewer, type RenewerDeps } from './renewer.ts';
+import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, TICK_MS } from './timing.ts';
 
@@ -40,6 +43,7 @@ export class PrimarySide implements LeaseWitness {
   /** The commands that keep the pair disarmed. */
   readonly #holds = new Set<{ readonly reason: string }>();
   #backlog: { readonly of: string; readonly entries: Backlog } | undefined;
+  #proposed: FailoverSettings | undefined;
   #isRunning = false;
   #isPolling = false;
   #wasArmed = false;
@@ -105,7 +109,13 @@ export class PrimarySide implements LeaseWitness {
     const settings = this.#parts.settings();
     const isOn = settings.mode === 'on';
     const reason = this.#review() ?? REASON.unconfirmed;
-    const terms = { settings, isAsking: false, permit: '', reason, recordId: this.renewer.record?.id ?? '' };
+    const terms = {
+      settings: this.#proposed ?? settings,
+      isAsking: false,
+      permit: '',
+      reason,
+      recordId: this.renewer.record?.id ?? '',
+    };
     if (!this.#mayAsk()) return { leaseMs: isOn ? undefined : configuredMs, failover: terms };
     const beat = clusterId === settings.secondaryClusterId ? this.#arming.heartbeat(durable) : {};
     const sent = momentOf(deps.env.clock);
@@ -169,6 +179,15 @@ export class PrimarySide implements LeaseWitness {
     } finally {
       this.#holds.delete(hold);
     }
+  }
+
+  /** During `work` the heartbeats carry `settings` that are not yet stored. Only while disarmed. */
+  proposing(settings: FailoverSettings, work: () => Promise<void>): Promise<void> {
+    assert(this.#holds.size > 0, 'no permit is given under proposed settings');
+    this.#proposed = settings;
+    return work().finally(() => {
+      this.#proposed = undefined;
+    });
   }
 
   /** Undefined when the designated secondary has found its permit in the witness. */

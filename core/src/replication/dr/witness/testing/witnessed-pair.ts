@@ -22,10 +22,6 @@ export async function witnessedPair(change: SettingsChange = {}, sites = new Sit
   const configure = (next: SettingsChange, site = a) =>
     sites.settle(site.vault.core.replication.witness.configure(next));
   const armed = (site = a) => sites.until('armed', () => viewOf(site).armed);
-  const pass = (ms: number) => {
-    const end = clock.monotonic() + ms;
-    return sites.until('the time passes', () => clock.monotonic() >= end);
-  };
   await configure({ mode: 'on', ttlMs: TTL_MS, delayMs: DELAY_MS, ...change });
   if (change.mode !== 'off') await armed();
   return {
@@ -33,7 +29,7 @@ export async function witnessedPair(change: SettingsChange = {}, sites = new Sit
     witness,
     configure,
     armed,
-    pass,
+    pass: (ms: number) => clock.advance(ms),
     write: async (site: Site) => (await sites.settle(put(site))).status,
     cut: () => sites.network.cut(a.address, b.address),
     isolate() {
