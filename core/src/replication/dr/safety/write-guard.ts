@@ -424,6 +424,8 @@ export class WriteGuard {
 
   async #reportShortage(): Promise<void> {
     const why = await this.blockage();
+    // Requests still wait, as for the first renewal after a promotion.
+    if (this.isRegaining()) return;
     if ((why !== undefined) === this.#blocked) return;
     this.#blocked = why !== undefined;
     if (why !== undefined) this.#deps.report('writes-blocked', 'error', why);

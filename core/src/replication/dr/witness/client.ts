@@ -5,6 +5,7 @@ import { uuid } from '../../../base/ids.ts';
 import { orAborted, withDeadline } from '../../../base/scope.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import type { WitnessParts } from './parts.ts';
+import { probeWitness } from './probe.ts';
 import { decodeRecord, encodeRecord, type WitnessRecord } from './record.ts';
 import type { WitnessStore } from './store.ts';
 import { REASON } from './texts.ts';
@@ -12,6 +13,8 @@ import type { WitnessView } from './view.ts';
 
 /** A new TLS connection to another continent, and a write there. */
 const CALL_MS_MAX = 3000;
+/** For all calls of the probe. */
+const PROBE_MS_MAX = 15_000;
 
 export type Found = {
   readonly kind: 'ok';
@@ -65,6 +68,14 @@ export class WitnessClient {
     });
     if (written?.kind === 'ok') this.#note(written);
     return written ?? { kind: 'conflict', error: REASON.conflict };
+  }
+
+  /** Tests compare-and-swap with the credentials of this node. Undefined if it works. */
+  probe(signal: Signal): Promise<Failed | { readonly kind: 'flawed'; readonly error: string } | undefined> {
+    return this.#call(signal, PROBE_MS_MAX, async (store, deadline) => {
+      const error = await probeWitness(store, this.#parts.deps.env.entropy, deadline);
+      return error === undefined ? undefined : { kind: 'flawed' as const, error };
+    });
   }
 
   view(): WitnessView | undefined {

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DR } from '../../../testing/sites.ts';
+import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 import { fileOf, snapshotOf } from '../../testing/snapshot.ts';
 import { MemoryWitness } from './testing/memory-witness.ts';
-import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from './testing/witnessed-pair.ts';
 import { REASON } from './texts.ts';
 
 test('settings that cannot be safe are refused with the cause', async () => {
@@ -17,6 +17,8 @@ test('settings that cannot be safe are refused with the cause', async () => {
   witness.a.link = 'up';
   for (const [other, cause] of [
     [undefined, /no "witness" block/],
+    [Object.assign(witness.a.client(), { swap: () => Promise.reject(new Error('denied')) }), /denied/],
+    [Object.assign(witness.a.client(), { swap: async () => 'always' }), /compare-and-swap/],
     [new MemoryWitness(), /the same witness/],
   ] as const) {
     sites.witness = () => other;

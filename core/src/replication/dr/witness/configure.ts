@@ -7,21 +7,16 @@
  *   -  A primary whose lease has lapsed does not turn it off: it may have been replaced. A suspension overrides this.
  */
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { orAborted, withDeadline } from '../../../base/scope.ts';
 import { goDuration } from '../../../base/time.ts';
 import type { Feature } from '../../../storage/ledger/features.ts';
-import { reasonOf } from '../../skeleton/words.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
 import type { PrimarySide } from './primary-side.ts';
-import { probeWitness } from './probe.ts';
 import { changed, type FailoverSettings, type SettingsChange, whyUnsafe } from './settings.ts';
-import { REASON, WITNESS_TEXT } from './texts.ts';
+import { WITNESS_TEXT } from './texts.ts';
 import { ANSWER_MS_MAX } from './timing.ts';
 
 export const FAILOVER_FEATURE: Feature = 'local-auto-failover';
-/** For all calls of the probe. */
-const PROBE_MS_MAX = 15_000;
 
 type Secondary = { readonly id: string; readonly clusterId: string };
 
@@ -103,13 +98,9 @@ function isSame(before: FailoverSettings, next: FailoverSettings): boolean {
 }
 
 async function checkWitness({ deps }: WitnessParts, side: PrimarySide): Promise<void> {
-  const { witness, env, barrier, versionGate } = deps;
-  if (witness === undefined) throw badRequest(REASON.noWitness);
-  await barrier.read(async (tx) => versionGate?.().check(tx, FAILOVER_FEATURE));
-  const flaw = await withDeadline(env.timers, PROBE_MS_MAX, 'timed out', (deadline) =>
-    orAborted(probeWitness(witness, env.entropy, deadline), side.signal),
-  ).catch((error: unknown) => REASON.unreachable(reasonOf(error)));
-  if (flaw !== undefined) throw badRequest(flaw);
+  const failure = await side.client.probe(side.signal);
+  if (failure !== undefined) throw badRequest(failure.error);
+  await deps.barrier.read(async (tx) => deps.versionGate?.().check(tx, FAILOVER_FEATURE));
 }
 
 /** Writes the record anew, and stores the settings once the designated secondary has found it in its own witness. */

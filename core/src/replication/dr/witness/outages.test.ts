@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Sites } from '../../../testing/sites.ts';
-import { DELAY_MS, isPrimary, put, TTL_MS, viewOf, witnessedPair } from './testing/witnessed-pair.ts';
+import { DELAY_MS, isPrimary, put, TTL_MS, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 import { REASON } from './texts.ts';
 
 test('an isolated primary stops before its secondary serves, and the witness alone fences it', async () => {

@@ -33,8 +33,8 @@ export type Asked = {
 
 export class PrimarySide implements LeaseWitness {
   readonly renewer: Renewer;
+  readonly client: WitnessClient;
   readonly #parts: WitnessParts;
-  readonly #client: WitnessClient;
   readonly #scope: Scope;
   readonly #arming = new Arming();
   readonly #commits: CommitCheck;
@@ -55,7 +55,7 @@ export class PrimarySide implements LeaseWitness {
 
   constructor(parts: WitnessParts, client: WitnessClient, scope: Scope, fence: RenewerDeps['fence']) {
     this.#parts = parts;
-    this.#client = client;
+    this.client = client;
     this.#scope = scope;
     this.#commits = new CommitCheck(parts);
     const mayRenew = () => this.#mayAsk();
@@ -301,7 +301,7 @@ export class PrimarySide implements LeaseWitness {
   /** An old disk, or a copy from a snapshot, may not know that automatic failover is on. */
   async #recoverSettings(): Promise<void> {
     const { deps, store } = this.#parts;
-    const found = await this.#client.read(this.signal);
+    const found = await this.client.read(this.signal);
     if (found.kind !== 'ok' || found.record.settings.mode !== 'on') return;
     const { settings, epoch } = found.record;
     const isCurrent = epoch.counter >= deps.barrier.ledger.head().epoch.counter;

@@ -51,6 +51,8 @@ export class SecondarySide {
   #lastGrant: (Moment & { reported?: 'obstacle' | 'failover' }) | undefined;
   #recordId = '';
   #seen: Omit<FailoverReport, 'obstacle'> = { recordId: '', stamp: '', witnessError: '' };
+  /** A probe that found a flaw is repeated only when an operator sets up the record again. */
+  #probed: { readonly recordId: string; readonly flaw: string } | undefined;
   #hasCommitted = false;
   #isRunning = false;
   /** Monotonic. */
@@ -159,8 +161,6 @@ export class SecondarySide {
     const [before, recordId] = [this.#state, this.#recordId];
     this.#polledAt = this.#now();
     const reading = await this.#client.read(this.signal);
-    const stamp = reading.kind === 'ok' ? reading.stamp : this.#seen.stamp;
-    this.#seen = { recordId, stamp, witnessError: errorOf(reading, recordId) };
     // A permit that arrived during the read may be newer than the record.
     if (this.#state === before) {
       if (before.kind === 'permitted' && isVoid(before, reading))
@@ -168,6 +168,22 @@ export class SecondarySide {
       if (this.#now() >= this.#outageAt()) await this.#onOutage(reading);
     }
     if (reading.kind === 'ok') await this.#withdraw(reading);
+    const stamp = reading.kind === 'ok' ? reading.stamp : this.#seen.stamp;
+    this.#seen = {
+      recordId,
+      stamp,
+      witnessError: errorOf(reading, recordId) || (await this.#probe(recordId)),
+    };
+  }
+
+  /** A read proves little: this site may lack the right to write, or have a gateway that drops the condition of a swap. */
+  async #probe(recordId: string): Promise<string> {
+    if (this.#probed !== undefined && (this.#probed.flaw === '' || this.#probed.recordId === recordId))
+      return this.#probed.flaw;
+    const failure = await this.#client.probe(this.signal);
+    if (failure?.kind === 'unreachable') return failure.error;
+    this.#probed = { recordId, flaw: failure?.error ?? '' };
+    return this.#probed.flaw;
   }
 
   async #onOutage(reading: Reading): Promise<void> {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fault } from '../../../base/refusal.ts';
 import { DR, type Site, Sites } from '../../../testing/sites.ts';
-import { DELAY_MS, isPrimary, witnessedPair } from '../../dr/witness/testing/witnessed-pair.ts';
+import { DELAY_MS, isPrimary, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
 const AUTO = `${DR}/auto-failover`;
 

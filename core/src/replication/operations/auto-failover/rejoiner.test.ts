@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DR, type Site } from '../../../testing/sites.ts';
-import { isPrimary, witnessedPair } from '../../dr/witness/testing/witnessed-pair.ts';
+import { isPrimary, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
 const rejoinOf = async (site: Site) => {
   const { rejoin } = await site.vault.core.replication.autoFailover.status();

@@ -1,7 +1,8 @@
 /** Two whole vaults with a witness, which each reaches over a network link of its own. */
-import { type Site, Sites } from '../../../../testing/sites.ts';
-import type { SettingsChange } from '../settings.ts';
-import { MemoryWitness } from './memory-witness.ts';
+
+import type { SettingsChange } from '../replication/dr/witness/settings.ts';
+import { MemoryWitness } from '../replication/dr/witness/testing/memory-witness.ts';
+import { type Site, Sites } from './sites.ts';
 
 export const TTL_MS = 4000;
 export const DELAY_MS = 6000;
