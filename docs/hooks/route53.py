@@ -22,7 +22,7 @@ if event["type"] not in ("dr.promote", "test"):
     sys.exit()
 if record_type not in ("A", "AAAA", "CNAME") or not values:
     sys.exit("usage: route53.py ZONE_ID NAME A|AAAA|CNAME VALUE...")
-route53 = boto3.client("route53")
+route53 = boto3.client("route53", region_name=boto3.Session().region_name or "us-east-1")
 
 
 def record(name, kind, values):
