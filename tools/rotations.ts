@@ -41,7 +41,10 @@ export const ROTATIONS: readonly Rotation[] = [
     days: 3,
   },
   // The same operations as switchover.test.ts, import.test.ts, and the tests of backups and safety, beside other programs.
-  { files: testsIn('tests/acceptance/hosts', 'balancer bucket safety switchover vault-import'), days: 3 },
+  {
+    files: testsIn('tests/acceptance/hosts', 'balancer bucket hooks safety switchover vault-import'),
+    days: 3,
+  },
   // Long stories on several nodes. The life-cycle campaign, raft.test.ts and the tests of members run every day.
   {
     files: testsIn(
