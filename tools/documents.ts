@@ -118,7 +118,7 @@ export function staleTexts(page: string, sources: string): readonly string[] {
 /** Names of settings and environment variables that a source of server/src/config reads. */
 export function settingsOf(source: string): readonly string[] {
   const read = [
-    ...source.matchAll(/\b\w*[rR]eader\??\.\w+\(\s*'([a-z]\w+)'|\btelemetry\?\.\w+\('(\w+)'/g),
+    ...source.matchAll(/\b\w*[rR]eader\??\.(?!finish\()\w+\(\s*'([a-z]\w+)'|\btelemetry\?\.\w+\('(\w+)'/g),
   ].map((found) => (found[1] ?? found[2]) as string);
   const tables = [...source.matchAll(/IGNORED: Readonly<Record<string, string>> = \{([\s\S]*?)\n\};/g)];
   const ignored = tables.flatMap((table) =>
