@@ -4,7 +4,6 @@
  */
 
 import type { Check } from '@holdfast/api/failover';
-import { preventsServing } from '../readiness/check.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
@@ -14,6 +13,7 @@ import type { Link } from '../../dr/rows.ts';
 import { loadAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { selfOf } from '../facts/peers.ts';
+import { preventsServing } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { Tasks } from '../tasks.ts';
 import { follows } from '../workflows/steps.ts';
@@ -27,6 +27,7 @@ type Knowledge = {
   agreed?: string;
   observed?: string;
   agreementError?: string;
+  wasFollowing?: boolean;
 };
 
 export class Candidate {
@@ -80,7 +81,12 @@ export class Candidate {
   async #check(known: Knowledge): Promise<void> {
     let checks: readonly Check[] | undefined;
     try {
-      if (this.#isDesignated()) ({ checks } = await this.#readiness.refreshed());
+      if (!this.#isDesignated()) return;
+      const { wasFollowing } = known;
+      known.wasFollowing = follows(this.#dr);
+      // A manual promotion probes the host first. Here the delay has time for that.
+      if (wasFollowing && !known.wasFollowing) await this.#readiness.host.probeNow();
+      ({ checks } = await this.#readiness.refreshed());
     } finally {
       known.failed = checks?.filter(({ state }) => state === 'stop');
     }

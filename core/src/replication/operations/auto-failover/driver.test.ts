@@ -79,7 +79,16 @@ test('the report of an automatic failover has its cause, timeline and loss bound
   await armed();
   isolate();
   await sites.until('b takes over', () => isPrimary(b));
-  await pass(1000);
+  await pass(6000);
+  const { metrics, log } = sites.env;
+  assert.ok(
+    metrics.measurements.some(({ name, value }) => name.endsWith('since_auto_failover') && value >= 0),
+  );
+  assert.ok(
+    log.lines.some(
+      ({ message, fields }) => message === 'DR operation' && fields['path'] === `${DR}/failover`,
+    ),
+  );
   const report = await sites.settle(b.read(`${DR}/reports/latest`));
   assert.partialDeepStrictEqual(report.at('data'), {
     verb: 'failover',
@@ -99,18 +108,21 @@ test('the report of an automatic failover has its cause, timeline and loss bound
   );
 });
 
-test('a secondary that fails a readiness check is not armed, and does not take over', async () => {
-  const { sites, a, b, isolate, pass } = await witnessedPair();
+test('a secondary that fails a readiness check does not take over, and is not armed again', async () => {
+  const { sites, a, b, witness, isolate, pass } = await witnessedPair();
   const nothing = async () => undefined;
   sites.openAuditDevice = async () => ({ write: nothing, reopen: nothing, close: nothing });
   await sites.settle(a.write('sys/audit/file', { type: 'file', options: { file_path: '/audit.log' } }));
   sites.openAuditDevice = () => Promise.reject(new Fault('no such directory'));
-  await sites.until('disarmed', async () =>
-    /readiness check "audit"/.test(String(await stateOf(a, 'reason'))),
-  );
+  await sites.inSync(a, b);
   isolate();
   await pass(2 * DELAY_MS);
   assert.equal(isPrimary(b), false);
+  witness.a.link = 'up';
+  sites.network.heal(a.address, b.address);
+  await sites.until('a knows why', async () =>
+    /readiness check "audit"/.test(String(await stateOf(a, 'reason'))),
+  );
 });
 
 test('observe mode records what it would have done, on both clusters and across restarts', async () => {

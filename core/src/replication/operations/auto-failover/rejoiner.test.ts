@@ -1,8 +1,14 @@
 /** The old primary after an automatic failover, through whole vaults. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { testEnv } from '../../../base/testing/env.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { SeveralNodes } from '../../../testing/several-nodes.ts';
 import { DR, type Site } from '../../../testing/sites.ts';
 import { isPrimary, witnessedPair } from '../../../testing/witnessed-pair.ts';
+import { MemoryWitness } from '../../dr/witness/testing/memory-witness.ts';
+import { MemoryNetwork } from '../../testing/memory-network.ts';
 
 const rejoinOf = async (site: Site) => {
   const { rejoin } = await site.vault.core.replication.autoFailover.status();
@@ -106,4 +112,84 @@ test('the agreed credentials serve a switchover too, after which the pair arms a
   await takesOver(a);
   heal();
   await rejoined(b);
+});
+
+test('the new primary may change its keys while the old one is away', async () => {
+  const { sites, a, b, isolate, heal, takesOver, rejoined, restart } = await pair();
+  isolate();
+  await takesOver(b);
+  await sites.settle(b.write('sys/rotate'));
+  const started = await sites.settle(b.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }));
+  const share = { key: a.keys.unseal, nonce: started.text('nonce') };
+  const rekeyed = await sites.settle(b.write('sys/rekey/update', share));
+  await restart(a);
+  heal();
+  await rejoined(a);
+  a.keys = { ...a.keys, unseal: rekeyed.text('keys.0') };
+  await restart(a);
+  await sites.inSync(b, a);
+});
+
+test('a rejoin that a restart interrupts finishes its report, and an old disk rejoins again', async () => {
+  const { sites, a, b, isolate, heal, takesOver, rejoined, restart } = await pair();
+  isolate();
+  await takesOver(b);
+  const image = a.volume.crashed();
+  heal();
+  await sites.until('a is demoted', () => !isPrimary(a));
+  isolate();
+  await restart(a);
+  assert.equal((await a.read(`${DR}/reports/latest`)).at('data.state'), 'interrupted');
+  heal();
+  await rejoined(a);
+  await restart(a, image);
+  await rejoined(a);
+});
+
+test('other nodes than those that made the agreement finish the rejoin', async (t) => {
+  const env = testEnv();
+  const network = new MemoryNetwork(env.timers);
+  const witness = new MemoryWitness();
+  const begin = async (prefix: string, store: MemoryWitness) => {
+    const cluster = new SeveralNodes({ env, prefix, network: (address) => network.at(address) });
+    t.after(() => cluster.close());
+    cluster.witness = store;
+    await cluster.begin(2);
+    return cluster;
+  };
+  const [a, b] = [await begin('a', witness), await begin('b', witness.client())];
+  const activeOf = (cluster: SeveralNodes) => cluster.active() ?? assert.fail('no active node');
+  const replicationOf = (cluster: SeveralNodes) => cluster.active()?.vault.core.replication;
+  const post = async (cluster: SeveralNodes, path: string, body: Json = {}) => {
+    const { status, json } = await cluster.settle(
+      cluster.call(activeOf(cluster), 'update', `${DR}/${path}`, body),
+    );
+    assert.equal(status, 200, String(json['errors']));
+    return json['data'] as Json;
+  };
+  const links = (change: 'cut' | 'heal') => {
+    for (const one of a.nodes)
+      for (const other of b.nodes) network[change](`${one.name}.test:8201`, `${other.name}.test:8201`);
+  };
+  await post(a, 'primary/enable');
+  const key = await post(b, 'secondary/generate-public-key');
+  await post(b, 'secondary/enable', await post(a, 'primary/secondary-token', { id: 'b', ...key }));
+  await b.until('b streams', async () => (await replicationOf(b)?.status())?.state === 'stream-wals');
+  await post(a, 'auto-failover', { mode: 'on' });
+  await a.until('armed', () => replicationOf(a)?.witness.view().armed === true);
+  b.keys = a.keys;
+  for (const node of b.nodes) await b.unseal(node);
+
+  witness.link = 'down';
+  links('cut');
+  await b.until('b takes over', () => b.active()?.state === 'active');
+  witness.link = 'up';
+  await a.until('a is fenced', () => a.active()?.state === 'fenced');
+  for (const cluster of [a, b]) await cluster.settle(activeOf(cluster).vault.close());
+  links('heal');
+  await a.until(
+    'a has rejoined',
+    async () => (await replicationOf(a)?.workflows.reports())?.[0]?.state === 'done',
+  );
+  assert.deepEqual([activeOf(a).name, activeOf(a).state, activeOf(b).name], ['a2', 'dr-secondary', 'b2']);
 });

@@ -17,6 +17,7 @@ import type { OperationsDeps } from '../deps.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { lastDrill } from '../facts/last-drill.ts';
 import { storedPeerList } from '../facts/peer-registry.ts';
+import { promotionWaitMs } from '../facts/promotion-wait.ts';
 import { snapshotOf } from '../facts/snapshot.ts';
 import { warn } from './check.ts';
 import { FormatCensus } from './format-census.ts';
@@ -95,7 +96,7 @@ export class ReadinessChecker {
       otherChecks: [...checks, ...(this.#backupChecks?.() ?? []), ...(this.#raftChecks?.() ?? [])],
       quorumTime: stored?.seal && deps.keyProofs?.timeOf(stored.seal.nonce),
       autoSeal,
-      promotionWaitMs: dr.grantor.promotionWaitMs() ?? 0,
+      promotionWaitMs: promotionWaitMs(dr) ?? 0,
       isOutOfService: stopsReads(guard),
     });
   }

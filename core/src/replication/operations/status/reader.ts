@@ -10,6 +10,7 @@ import type { FailoverDriver } from '../auto-failover/driver.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { canaryAgeMs } from '../facts/lag.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
+import { promotionWaitMs } from '../facts/promotion-wait.ts';
 import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import { treeStatus } from '../facts/tree-status.ts';
 import type { Reindexer } from '../maintenance/reindex.ts';
@@ -17,7 +18,7 @@ import type { ReadinessChecker } from '../readiness/checker.ts';
 import { drStatus } from './dr-status.ts';
 import { safetyStatus } from './safety-status.ts';
 
-type Source = SnapshotSource & Pick<Dr, 'guard' | 'grantor'>;
+type Source = SnapshotSource & Pick<Dr, 'guard' | 'grantor' | 'witness'>;
 type Parts = {
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
@@ -37,7 +38,7 @@ export class StatusReader {
   }
 
   async read(): Promise<DrStatus> {
-    const { deps, state, guard, grantor } = this.#dr;
+    const { deps, state, guard } = this.#dr;
     const { peers, readiness, reindexer } = this.#parts;
     const { mode } = state.row();
     if (mode === 'disabled') return { mode };
@@ -55,7 +56,7 @@ export class StatusReader {
       safety,
       autoFailover,
       probe: readiness.host.results(),
-      promotionWaitMs: grantor.promotionWaitMs(),
+      promotionWaitMs: promotionWaitMs(this.#dr),
       reindex: reindexer.status(),
       peers: peers.known(),
       software: buildOf(deps.config),

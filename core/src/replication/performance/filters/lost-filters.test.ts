@@ -76,7 +76,6 @@ test('a filter that a DR failover has lost stays in effect until an operator dec
   assert.match(written.text('warnings'), /No DR secondary is connected/);
   assert.match(warnings, /paths filters/);
   assert.deepEqual([await undecided(spare), await undecided(b)], [['b'], ['b']]);
-  assert.match((await spare.read(`${DR}/reports/latest`)).text('data.next'), /secondary "b" is paused/);
   assert.deepEqual((await spare.read(`${FILTER}/b`)).at('data.undecided.previous'), deny());
   const checks = (await spare.read(`${PERFORMANCE}/verdict`)).rows('data.checks', 'name', 'subject', 'state');
   assert.ok(checks.includes('filter b warn'));
@@ -102,6 +101,7 @@ test('a failover pauses the link to a secondary that was away, which keeps its d
     [false, ['eu/', 'kv/'], 'idle'],
   );
   assert.deepEqual([await undecided(spare), await statusOf(spare, 'paused_secondaries')], [['b'], ['b']]);
+  assert.match((await spare.read(`${DR}/reports/latest`)).text('data.next'), /secondary "b" is paused/);
   assert.match((await b.send('update', 'kv/x', { value: 'x' })).text('errors'), /has paused/);
   const stopsOlderVersions = () => spare.vault.core.barrier.ledger.features().includes('local-paused-links');
   assert.equal(stopsOlderVersions(), true);

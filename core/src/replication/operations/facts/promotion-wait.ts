@@ -1,0 +1,12 @@
+import type { Dr } from '../../dr/dr.ts';
+
+/** How long a manual promotion would wait for the primary's write lease, granted here or renewed at the witness. Undefined without one. */
+export function promotionWaitMs({
+  grantor,
+  witness,
+  state,
+}: Pick<Dr, 'grantor' | 'witness' | 'state'>): number | undefined {
+  const granted = grantor.promotionWaitMs();
+  const renewed = state.view().contact?.sealed ? 0 : witness.promotionWaitMs();
+  return renewed === 0 ? granted : Math.max(granted ?? 0, renewed);
+}
