@@ -72,7 +72,7 @@ groups:
         expr: vault_core_fenced == 1
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} is fenced because another cluster was promoted: rejoin it with 'holdfast operator dr follow'"
+          summary: "{{ $labels.instance }} is fenced because another cluster was promoted: unless that was automatic, rejoin it with 'holdfast operator dr follow'"
       - alert: HoldfastPrimaryUnprotected
         expr: vault_replication_dr_protected == 0
         for: 2m

@@ -8,7 +8,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { DrParts } from '../parts.ts';
 import type { Hello } from '../protocol/handshake.ts';
-import { type FencedState, fenceIn, type Peer, type Succession } from '../rows.ts';
+import { type FencedState, failoverIn, fenceIn, type Peer, type Succession } from '../rows.ts';
 import { fencedRefusal, fencedText, fenceOf, withSuccessor } from './fence.ts';
 import type { Threat } from './threat.ts';
 
@@ -24,6 +24,9 @@ type State =
   | { readonly kind: 'open' }
   | { readonly kind: 'raising'; readonly stored: Promise<void> }
   | { readonly kind: 'fenced'; readonly stored: Promise<void> };
+
+const MAY_REJOIN =
+  'this cluster is fenced, because another one was promoted. After an automatic failover it rejoins by itself: see "holdfast operator dr auto-failover status"';
 
 export class ClusterFencer {
   readonly #parts: DrParts;
@@ -97,7 +100,8 @@ export class ClusterFencer {
 
   async #raise(fence: FencedState, from: Peer): Promise<void> {
     const { deps, log, store } = this.#parts;
-    log.write('error', fencedText(fence), {
+    const mayRejoin = fence.reason === 'epoch' && failoverIn(store.row())?.mode === 'on';
+    log.write('error', mayRejoin ? MAY_REJOIN : fencedText(fence), {
       ...(fence.successor !== undefined && { primary: fence.successor.apiAddress }),
       reported_by: from.apiAddress || from.clusterId,
     });

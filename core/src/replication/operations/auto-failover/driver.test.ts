@@ -108,6 +108,15 @@ test('the report of an automatic failover has its cause, timeline and loss bound
   );
 });
 
+test('with max_loss 0 the report warns of no loss', async () => {
+  const { sites, b, isolate } = await witnessedPair({ maxLossMs: 0 });
+  isolate();
+  await sites.until('b takes over', () => isPrimary(b));
+  const text = (await sites.settle(b.read(`${DR}/reports/latest`))).text('data.text');
+  assert.match(text, /Missing +No acknowledged writes/);
+  assert.doesNotMatch(text, /may be missing|revived|valid again/);
+});
+
 test('a secondary that fails a readiness check does not take over, and is not armed again', async () => {
   const { sites, a, b, witness, isolate, pass } = await witnessedPair();
   const nothing = async () => undefined;

@@ -1,12 +1,11 @@
 /** Gathers the inputs of `dr/status` and `sys/health`. It only reads. */
 
-import type { DrStatus, TreeStatus } from '@holdfast/api/dr-status';
+import type { CommonStatus, DrStatus, TreeStatus } from '@holdfast/api/dr-status';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { buildOf } from '../../link/program.ts';
-import type { FailoverDriver } from '../auto-failover/driver.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { canaryAgeMs } from '../facts/lag.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
@@ -23,7 +22,7 @@ type Parts = {
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
   readonly reindexer: Reindexer;
-  readonly autoFailover: FailoverDriver;
+  readonly autoFailover: { fields(): Promise<Pick<CommonStatus, 'auto_failover'>> };
 };
 
 const NOTHING_STORED = { knownSecondaries: [], promotion: undefined, lastCheck: undefined } as const;

@@ -162,6 +162,12 @@ function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Mis
   const records = Math.max(0, end - lastIndex);
   const range = records > 0 && { records, from_index: lastIndex + 1, to_index: end };
   const which = `${walEntries(records)} of ${other}, ${records === 1 ? 'at index' : `from index ${lastIndex + 1} to`} ${end}`;
+  if (run.claim?.maxLossMs === 0 && (range || !exact)) {
+    const unacknowledged = exact
+      ? `Exactly ${which}, for which no client had a confirmation.`
+      : `${other} saves any unacknowledged ones as a stranded set when it rejoins.`;
+    return { ...base, ...range, summary: `No acknowledged writes. ${unacknowledged}` };
+  }
   if (exact) return range ? { ...base, ...range, summary: `Exactly ${which}.` } : base;
   const known = range
     ? `At least ${which}.`
@@ -185,7 +191,7 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
   }
   if (missing === null || outdated !== undefined) return [];
   const primary = run.promotion === undefined ? run.other : run.self;
-  const lost = present.lostWrites && (!missing.exact || missing.records !== 0);
+  const lost = present.lostWrites && (missing.exact ? missing.records !== 0 : run.claim?.maxLossMs !== 0);
   const formerAbsent = absent.some(({ clusterId }) => clusterId === run.other?.clusterId);
   const unplanned = run.promotion?.planned === false && formerAbsent && !run.automatic;
   return [
