@@ -92,6 +92,8 @@ test('a lost rekey stops the rejoin, which continues once the key shares are cho
   const { sites, a, b, isolate, heal, takesOver, shows, rejoined } = await pair();
   const started = await sites.settle(a.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }));
   isolate();
+  // An isolated primary refuses the rekey otherwise.
+  await sites.settle(a.write(`${DR}/safety/suspend`));
   await sites.settle(
     a.send('update', 'sys/rekey/update', { key: a.keys.unseal, nonce: started.text('nonce') }),
   );
@@ -178,7 +180,7 @@ test('other nodes than those that made the agreement finish the rejoin', async (
   await post(a, 'auto-failover', { mode: 'on' });
   await a.until('armed', () => replicationOf(a)?.witness.view().armed === true);
   b.keys = a.keys;
-  for (const node of b.nodes) await b.unseal(node);
+  for (const node of b.nodes.slice(1)) await b.unseal(node);
 
   witness.link = 'down';
   links('cut');
