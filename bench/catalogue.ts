@@ -1,6 +1,7 @@
 /** Every measurement by its name, in groups. */
 
 import type { Measurement } from './measurement.ts';
+import { linkCuts, siteLosses } from './measurements/auto-failover.ts';
 import { bulkheads } from './measurements/bulkheads.ts';
 import { catchUp } from './measurements/catch-up.ts';
 import { certificates } from './measurements/certificates.ts';
@@ -74,6 +75,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     namespaces,
     secondaries,
   },
+  witness: { 'site-losses': siteLosses, 'link-cuts': linkCuts },
   context: { vault, etcd, floors, syncs },
   parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };

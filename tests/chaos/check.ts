@@ -1,11 +1,11 @@
 /** Compares what clients were told with what clusters hold. Every complaint is a sentence; none means all is well. */
 
-import type { AnyJson } from '../../tools/cluster/api.ts';
+import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { inSync, operationToken, promote, type Site } from '../acceptance/site.ts';
 import type { Event, History } from './history.ts';
 import type { Tally } from './tally.ts';
-import { Wire } from './wire.ts';
+import { type Wire, wireTo } from './wire.ts';
 
 const PARALLEL = 16;
 const SHOWN_MAX = 5;
@@ -57,21 +57,21 @@ async function each<T>(items: readonly T[], work: (item: T) => Promise<void>): P
   await Promise.all(Array.from({ length: PARALLEL }, worker));
 }
 
+/** A busy machine may cost a node its lease: its 503 then asks for another try, and tells nothing of the data. */
+export function settledAnswer(wire: Wire, ...call: Parameters<Wire['call']>): Promise<Answer> {
+  return until(`an answer to ${call[1]}`, async () => {
+    const answer = await wire.call(...call);
+    return !(answer.status === 503 && /try again|not active/.test(answer.text)) && answer;
+  });
+}
+
 /**
  * Reads back every event of `events` on `site`, which must be an active cluster. Throws Broken for a value that
  * nobody wrote.
  */
 export async function holdingsOf(site: Asked, events: readonly Event[]): Promise<Holdings> {
-  const wire = new Wire({
-    address: new URL(site.node.address).host,
-    caFile: site.node.tls.caFile,
-  });
-  // A busy machine may cost a node its lease: its 503 then asks for another try, and tells nothing of the data.
-  const read = (path: string, token: string) =>
-    until(`an answer to ${path}`, async () => {
-      const answer = await wire.call('GET', path, token);
-      return !(answer.status === 503 && /try again|not active/.test(answer.text)) && answer;
-    });
+  const wire = wireTo(site.node);
+  const read = (path: string, token: string) => settledAnswer(wire, 'GET', path, token);
   const missing: string[] = [];
   const present: string[] = [];
   const deadTokens: string[] = [];

@@ -12,11 +12,13 @@ import { SCENARIOS } from './scenarios.ts';
 
 /** The seed of a run; another one every day, so that landings see more than one story. */
 const SEED = Number(process.env['CHAOS_SEED'] ?? TODAY);
-const FAULTS = 18;
+const FAULTS = 19;
 /** In CI a scenario with at least this many rounds runs a third of them. */
 const LONG_ROUNDS = 12;
 /** They run in CI every day; the others take turns. */
-const DAILY = ['raft', 'kill', 'failover'];
+const DAILY = ['raft', 'kill', 'failover', 'witness'];
+/** In CI each case of a scenario runs once in this many days. */
+const CASE_DAYS = 14;
 
 const DEFAULT_SET = SCENARIOS.filter(({ onRequest }) => onRequest === undefined);
 const IN_TURN = shareOf(
@@ -34,8 +36,11 @@ describe('chaos with real processes', { concurrency: 2 }, () => {
       full,
       full >= LONG_ROUNDS ? Math.ceil(full / 3) : full,
     );
+    const cases = scenario.cases ? shareOf(`cases of chaos scenario ${name}`, scenario.cases, CASE_DAYS) : [];
+    const deferred = scenario.cases?.filter((one) => !cases.includes(one)) ?? [];
     it(`${name} x ${rounds} (${covers}): ${about}`, async (t) => {
-      const { held, line } = await runScenario(scenario, SEED, rounds);
+      const { held, line } = await runScenario({ ...scenario, cases }, SEED, rounds);
+      if (deferred.length > 0) t.diagnostic(`left out today: ${deferred.join(', ')}`);
       t.diagnostic(line);
       assert.ok(held, line);
     });

@@ -27,7 +27,7 @@ export type Report = {
   readonly events: readonly Event[];
 };
 
-const CLIENTS = 'cli';
+export const CLIENTS = 'cli';
 const MAIN = fileURLToPath(new URL('inside-main.ts', import.meta.url));
 
 /** Makes a network of `servers` and a host for clients, and runs the `inside` of `scenario` on that host. */
@@ -44,8 +44,9 @@ export async function runInside(
   const order: Order = { scenario, seed, workers, prefix: lan.prefix, hosts, words, reportFile };
   const [program = '', ...args] = lan.enter(CLIENTS);
   const child = spawn(program, [...args, process.execPath, MAIN, JSON.stringify(order)], {
-    stdio: ['ignore', 'ignore', 'pipe'],
+    stdio: ['ignore', 'pipe', 'pipe'],
   });
+  child.stdout.pipe(process.stderr);
   const closed = new Promise<number | null>((resolve) => child.once('close', resolve));
   world.after(async () => {
     child.kill('SIGTERM');

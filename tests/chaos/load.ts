@@ -36,7 +36,7 @@ const OPEN_LOOP_WAITING_MAX = 64;
  * What an answer says about the effect. Refusals come before a commit; 500 and 502 say that something broke,
  * which may be the answer's way back.
  */
-function outcomeOf(answer: Answer): Outcome {
+export function outcomeOf(answer: Answer): Outcome {
   if (answer.status >= 200 && answer.status < 300) return 'acknowledged';
   return answer.status < 500 || answer.status === 503 ? 'refused' : 'unknown';
 }

@@ -9,12 +9,13 @@ import { SCENARIOS } from './scenarios.ts';
 
 const COMMAND: Command = {
   name: 'chaos',
-  usage: `npm run chaos -- [--scenario NAME]... [--rounds N] [--seed S] [--workers N] [--history FILE]
+  usage: `npm run chaos -- [--scenario NAME]... [--case NAME]... [--rounds N] [--seed S] [--workers N] [--history FILE]
 
 Faults on real processes: servers are killed, paused, cut off, starved and corrupted while clients write. Every
 acknowledgement is kept, and compared afterwards with what both clusters and the stranded sets hold.
 
   --scenario NAME  may be given more than once; without it every scenario of a landing runs
+  --case NAME      only this case of the scenario; may be given more than once
   --rounds N       how often the heart of a scenario is repeated; as in a landing by default
   --seed S         the same seed makes the same decisions; 1 by default
   --workers N      request workers of each server; 0 leaves that to it. By default 2, with every fourth seed
@@ -29,9 +30,10 @@ are missing are installed by apt-get when root runs it, and named otherwise.`,
 const LIST_COLUMN = 20;
 
 function list(): string {
-  const rows = SCENARIOS.map(({ name, covers, about, rounds, onRequest }) => {
+  const rows = SCENARIOS.map(({ name, covers, about, rounds, onRequest, cases }) => {
     const when = onRequest === undefined ? `${rounds} a landing` : `on request: ${onRequest}`;
-    return `${name.padEnd(LIST_COLUMN)} ${covers}\n${' '.repeat(LIST_COLUMN)} ${about} (${when})`;
+    const lines = [covers, `${about} (${when})`, ...(cases ? [`cases: ${cases.join(', ')}`] : [])];
+    return `${name.padEnd(LIST_COLUMN)} ${lines.join(`\n${' '.repeat(LIST_COLUMN)} `)}`;
   });
   const absent = ABSENT.map(({ row, why }) => `${`no ${row}`.padEnd(LIST_COLUMN)} ${why}`);
   return [...rows, ...absent].join('\n');
@@ -49,6 +51,13 @@ function chosen(names: readonly string[]): readonly Scenario[] {
   );
 }
 
+function narrowed(scenario: Scenario, cases: readonly string[]): Scenario {
+  const unknown = cases.find((name) => !scenario.cases?.includes(name));
+  if (unknown !== undefined)
+    wrongArgument(COMMAND, `scenario ${scenario.name} has no case ${unknown}; --list names the cases`);
+  return cases.length === 0 ? scenario : { ...scenario, cases };
+}
+
 const {
   scenario: names,
   history,
@@ -59,6 +68,7 @@ const {
     parseArgs({
       options: {
         scenario: { type: 'string', multiple: true, default: [] },
+        case: { type: 'string', multiple: true, default: [] },
         seed: { type: 'string', default: '1' },
         rounds: { type: 'string' },
         workers: { type: 'string' },
@@ -77,7 +87,7 @@ if (asked.list) {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => endAll().finally(() => process.exit(130)));
   }
-  for (const scenario of chosen(names)) {
+  for (const scenario of chosen(names).map((one) => narrowed(one, asked.case))) {
     const { held, line, world } = await runScenario(scenario, seed, rounds ?? scenario.rounds, workers);
     console.log(line);
     if (!held) process.exitCode = 1;

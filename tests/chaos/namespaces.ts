@@ -20,6 +20,8 @@ export class Lan {
   /** First part of the names of the namespaces, by which `known` finds them again. */
   readonly prefix: string;
   readonly #hosts = new Map<string, Host>();
+  /** Each partition has a table of its own, so that several can overlap. */
+  #partitions = 0;
 
   private constructor(prefix: string) {
     this.prefix = prefix;
@@ -82,8 +84,9 @@ export class Lan {
     const far = others.filter((other) => other !== name).map((other) => this.address(other));
     const chain = (hook: string, side: string) =>
       `chain ${side}s { type filter hook ${hook} priority 0; ip ${side} { ${far} } drop; }`;
-    this.#nft(name, `table inet parted {\n${chain('input', 'saddr')}\n${chain('postrouting', 'daddr')}\n}`);
-    return () => this.#nft(name, 'delete table inet parted');
+    const table = `table inet parted${++this.#partitions}`;
+    this.#nft(name, `${table} {\n${chain('input', 'saddr')}\n${chain('postrouting', 'daddr')}\n}`);
+    return () => this.#nft(name, `delete ${table}`);
   }
 
   /** `percent` of the packets that reach host `name` from `from` are dropped. */

@@ -24,13 +24,16 @@ export async function runScenario(
   scenario: Scenario,
   seed: number,
   rounds: number,
-  workers: number = (seed + SCENARIOS.indexOf(scenario)) % RUNS_PER_WORKERS === 0 ? WORKERS : 0,
+  workers: number = (seed + SCENARIOS.findIndex(({ name }) => name === scenario.name)) % RUNS_PER_WORKERS ===
+  0
+    ? WORKERS
+    : 0,
 ): Promise<Result> {
   const world = new World(seed, scenario.withoutWorkers === undefined ? workers : 0);
   const served = world.workers === 0 ? '' : `, ${world.workers} workers`;
   live.add(world);
   const begun = performance.now();
-  const story = await scenario.run(world, rounds).then(
+  const story = await scenario.run(world, rounds, scenario.cases ?? []).then(
     (notes) => ({ held: true, word: 'ok    ', notes }),
     (error: unknown) => {
       if (error instanceof Broken) world.tally.differences += error.complaints;

@@ -9,12 +9,14 @@ export type Scenario = {
   readonly about: string;
   /** Rounds of a landing. */
   readonly rounds: number;
+  /** Its parts that can run alone. `run` gets those of the scenario that `runScenario` was given. */
+  readonly cases?: readonly string[];
   /** Not for every landing; why. */
   readonly onRequest?: string;
   /** Its servers never get request workers; why. */
   readonly withoutWorkers?: string;
   /** `rounds` repeats the heart of it on one stage. What it counts is in the tally of the world. */
-  readonly run: (world: World, rounds: number) => Promise<string>;
+  readonly run: (world: World, rounds: number, cases: readonly string[]) => Promise<string>;
   /** The part that `runInside` starts on a network of namespaces, with the words that it was given. */
   readonly inside?: (world: World, lan: Lan, words: readonly string[]) => Promise<string>;
 };

@@ -34,12 +34,18 @@ import { stormScenario } from './scenarios/storm.ts';
 import { switchoverScenario } from './scenarios/switchover.ts';
 import { tlsRotationScenario, tlsStrangersScenario } from './scenarios/tls.ts';
 import { upgradeScenario } from './scenarios/upgrade.ts';
+import { witnessRaftScenario, witnessScenario } from './scenarios/witness.ts';
+import { linkCutScenario, siteLossScenario } from './scenarios/witness-agent.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   nodesScenario,
   raftScenario,
   raftDebianScenario,
   raftPowerScenario,
+  witnessScenario,
+  witnessRaftScenario,
+  siteLossScenario,
+  linkCutScenario,
   killScenario,
   switchoverScenario,
   failoverScenario,

@@ -16,6 +16,8 @@ export class Tally {
   comparisons = 0;
   /** What did not hold. */
   differences = 0;
+  /** What each round has measured, for a benchmark. */
+  samples: Readonly<Record<string, number>>[] = [];
   readonly #counted = new Map<History, number>();
 
   /** Notes that every acknowledgement of `history` was looked up. */

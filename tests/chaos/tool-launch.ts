@@ -14,22 +14,12 @@ export function withFewFiles(files: number): Launch {
  */
 export function withSyncFaults(inject: string, logFile: string): Launch {
   needPrograms('strace');
+  return { prefix: ['strace', '-D', '-qq', '--seccomp-bpf', ...syncFaultFlags(inject, logFile)] };
+}
+
+export function syncFaultFlags(inject: string, logFile: string): readonly string[] {
   const calls = 'fsync,fdatasync';
-  return {
-    prefix: [
-      'strace',
-      '-D',
-      '-f',
-      '-qq',
-      '--seccomp-bpf',
-      '-o',
-      logFile,
-      '-e',
-      `trace=${calls}`,
-      '-e',
-      `inject=${calls}:${inject}`,
-    ],
-  };
+  return ['-f', '-o', logFile, '-e', `trace=${calls}`, '-e', `inject=${calls}:${inject}`];
 }
 
 /** The wall clock is what `file` says (`+3600`); monotonic clocks are left alone. */

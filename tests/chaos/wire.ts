@@ -9,6 +9,8 @@ export type WireOptions = {
   readonly caFile: string;
   /** Time for an answer, ms; by default longer than any machine takes. */
   readonly timeoutMs?: number;
+  /** Further calls wait for a connection; 32 by default. */
+  readonly socketsMax?: number;
 };
 
 const ANSWER_MS_MAX = 120_000;
@@ -19,7 +21,11 @@ export class Wire {
 
   constructor(options: WireOptions) {
     this.#options = options;
-    this.#agent = new Agent({ ca: readFileSync(options.caFile), keepAlive: true, maxSockets: 32 });
+    this.#agent = new Agent({
+      ca: readFileSync(options.caFile),
+      keepAlive: true,
+      maxSockets: options.socketsMax ?? 32,
+    });
   }
 
   /** Rejects when there is no answer within the time. */
@@ -71,6 +77,13 @@ export class Wire {
   close(): void {
     this.#agent.destroy();
   }
+}
+
+export function wireTo(
+  node: { readonly address: string; readonly tls: { readonly caFile: string } },
+  timeoutMs: number = ANSWER_MS_MAX,
+): Wire {
+  return new Wire({ address: new URL(node.address).host, caFile: node.tls.caFile, timeoutMs });
 }
 
 function parsed(text: string): Answer['json'] {

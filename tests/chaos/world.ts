@@ -83,6 +83,11 @@ export class World implements Cleanup {
     return stop;
   }
 
+  /** Progress of a long scenario. */
+  say(progress: string): void {
+    console.log(`${process.uptime().toFixed(0).padStart(5)} s  ${progress}`);
+  }
+
   /** An empty folder that is removed at the end. */
   folder(name: string): string {
     const path = mkdtempSync(join(tmpdir(), `holdfast-chaos-${name}-`));

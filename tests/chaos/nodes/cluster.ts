@@ -3,7 +3,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { unseal } from '../../acceptance/nodes/cluster.ts';
 import type { Site } from '../../acceptance/site.ts';
 import type { Lan } from '../namespaces.ts';
-import { Wire } from '../wire.ts';
+import { type Wire, wireTo } from '../wire.ts';
 import type { World } from '../world.ts';
 
 export const NODE_HOSTS: readonly string[] = ['n1', 'n2', 'n3'];
@@ -29,9 +29,7 @@ export class Cluster {
     this.world = world;
     this.lan = lan;
     this.sites = sites;
-    this.#wires = sites.map(
-      ({ node }) => new Wire({ address: new URL(node.address).host, caFile: node.tls.caFile }),
-    );
+    this.#wires = sites.map(({ node }) => wireTo(node));
     world.after(async () => {
       for (const wire of this.#wires) wire.close();
     });

@@ -1,0 +1,293 @@
+/** What can happen to a pair with automatic failover, and the right outcome. A is the primary, and B its DR secondary. */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Workflow } from '@holdfast/api/failover';
+import { unseal } from '../../acceptance/nodes/cluster.ts';
+import { sealStatus } from '../../acceptance/nodes/raft-cluster.ts';
+import { DR } from '../../acceptance/switchover-load.ts';
+import { CLIENTS } from '../inside.ts';
+import type { Episode, Script } from './episode.ts';
+import type { Settings } from './pair.ts';
+import { poll } from './poll.ts';
+import type { RaftSite } from './raft-site.ts';
+
+export type Case = Script & { readonly settings?: Partial<Settings> };
+
+/** Short, yet a server may be starved for 3 s without losing its lease. `max_loss` stops A before its lease does. */
+export const SETTINGS: Settings = { ttl: 8, delay: 9, max_loss: 4 };
+/** A slow machine needs this long to restart a site. */
+const RESTART = { delay: 25 };
+const NO_LOSS = { max_loss: 0 };
+/** Above the lag at which A disarms with `NO_LOSS`, and below etcd's election timeout. */
+const SLOW_SYNC_MS = 1100;
+
+export const CASES: readonly Case[] = [
+  { name: 'a-killed', ending: 'failover', play: killA },
+  { name: 'a-isolated', ending: 'failover', strands: true, play: isolateA },
+  { name: 'a-isolated-no-loss', ending: 'failover', settings: NO_LOSS, play: isolateA },
+  { name: 'a-paused', ending: 'failover', play: pauseA },
+  { name: 'a-and-witness-down', ending: 'failover', play: killAAndWitness },
+  { name: 'manual-failover', ending: 'manual failover', play: failOverByCommand },
+  { name: 'claim-races-renewal', ending: 'either', play: race },
+  { name: 'b-claims-and-dies', ending: 'no failover', play: killClaimant },
+  { name: 'claim-overridden', ending: 'no failover', play: overrideClaim },
+  { name: 'switchover', ending: 'switchover', play: switchOver },
+  { name: 'witness-down', ending: 'no failover', play: killWitness },
+  { name: 'b-killed', ending: 'no failover', play: killB },
+  { name: 'link-cut', ending: 'no failover', play: cutLink },
+  { name: 'link-cut-no-loss', ending: 'no failover', settings: NO_LOSS, play: cutLink },
+  { name: 'witness-down-b-slow', ending: 'no failover', settings: NO_LOSS, play: slowBWithoutWitness },
+  { name: 'witness-returns-first', ending: 'no failover', play: (run) => leaveAAlone(run, 'witness') },
+  { name: 'b-returns-first', ending: 'no failover', play: (run) => leaveAAlone(run, 'b') },
+  { name: 'a-disarms-and-dies', ending: 'no failover', play: killDisarmedA },
+  { name: 'both-restart', ending: 'no failover', play: restartBoth },
+  { name: 'b-old-disk', ending: 'no failover', play: rollBackB },
+  { name: 'election', ending: 'no failover', settings: RESTART, play: killActiveNode },
+  { name: 'a-restarts', ending: 'no failover', settings: RESTART, play: restartA },
+  { name: 'rolling-restart', ending: 'no failover', settings: RESTART, play: restartEachNode },
+  { name: 'a-sealed', ending: 'no failover', play: sealA },
+  { name: 'clients-cut', ending: 'no failover', play: cutClients },
+  { name: 'observe', ending: 'no failover', play: killObservedA },
+  { name: 'pause', ending: 'no failover', play: killAInPause },
+];
+
+async function killA(run: Episode): Promise<void> {
+  await run.a.kill();
+  await run.takeover();
+  await run.expect([run.b], 'all', () => run.a.start().then(() => run.pair.armed()));
+}
+
+function isolateA(run: Episode): Promise<void> {
+  run.pair.isolatePrimary();
+  return replaceA(run, () => run.pair.heal());
+}
+
+/** The requests of the pause wait in A's sockets, and it resumes where nobody can tell it of the failover. */
+function pauseA(run: Episode): Promise<void> {
+  run.a.signal('SIGSTOP');
+  run.pair.isolatePrimary();
+  return run.expect([run.a], 'none', () =>
+    replaceA(run, async () => {
+      run.a.signal('SIGCONT');
+      await run.traffic.refusedBy(run.a.name);
+      run.pair.heal();
+    }),
+  );
+}
+
+async function replaceA(run: Episode, repair: () => Promise<void> | void): Promise<void> {
+  await run.outlastLease();
+  await run.expect([run.a], 'none', async () => {
+    await run.takeover();
+    await repair();
+    await run.pair.armed();
+  });
+}
+
+async function killAAndWitness(run: Episode): Promise<void> {
+  await Promise.all([run.a.kill(), run.pair.witness.kill()]);
+  await run.expect([run.b], 'none', () => run.outlastDelay());
+  await run.pair.witness.start();
+  await run.takeover();
+  await run.a.start();
+}
+
+/** A still serves on renewals, and only the witness can stop it. */
+async function failOverByCommand(run: Episode): Promise<void> {
+  run.pair.cut(run.b, run.a);
+  await run.pair.witness.nextWrite();
+  await command(run, run.b, 'failover');
+  await run.takeover();
+  run.pair.heal();
+  const { rootToken, node } = await run.b.active();
+  await command(run, run.a, 'follow', { primary_token: rootToken, ca_file: node.tls.caFile });
+}
+
+/** The calls of both sites wait in the sockets of the paused witness. */
+async function race(run: Episode): Promise<void> {
+  run.pair.witness.signal('SIGSTOP');
+  run.pair.cut(run.b, run.a);
+  await sleep(run.settings.delay * 1000);
+  run.pair.witness.signal('SIGCONT');
+  await run.traffic.servedBy(run.a.name, run.b.name);
+  await run.outlastLease();
+  run.pair.heal();
+}
+
+/** A slow disk holds B between its claim and its promotion. When it returns, it withdraws the claim. */
+async function killClaimant(run: Episode, whileDown?: () => Promise<void>): Promise<void> {
+  run.pair.isolatePrimary();
+  const [repair] = await Promise.all([run.b.slowDisks(SLOW_SYNC_MS), run.pair.witness.nextWrite()]);
+  await run.b.kill();
+  await repair();
+  run.pair.heal();
+  await run.expect([run.a], 'none', () => run.outlastLease());
+  await whileDown?.();
+  await run.b.start();
+}
+
+function overrideClaim(run: Episode): Promise<void> {
+  return killClaimant(run, async () => {
+    await run.pair.ask('POST', `${DR}/safety/suspend`, {});
+    await run.traffic.servedBy(run.a.name);
+  });
+}
+
+async function switchOver(run: Episode): Promise<void> {
+  await run.expect([run.a], 'all', () => command(run, run.b, 'switchover'));
+  await run.expect([run.b], 'all', () =>
+    Promise.all([run.outlastDelay(), run.traffic.refusedBy(run.a.name)]),
+  );
+}
+
+function killWitness(run: Episode): Promise<void> {
+  return run.undisturbed(async () => {
+    await run.pair.witness.kill();
+    await run.outlastDelay();
+    await run.a.reports('the outage', ({ witness }) => witness.state === 'unreachable');
+    const { checks } = (await run.pair.ask('GET', `${DR}/verdict`)).data;
+    const warnings = checks.filter(({ state }: { readonly state: string }) => state === 'warn');
+    assert.match(JSON.stringify(warnings), /witness/);
+    await run.pair.witness.start();
+  });
+}
+
+function killB(run: Episode): Promise<void> {
+  return run.undisturbed(async () => {
+    await run.b.kill();
+    await run.outlastDelay();
+    await run.b.start();
+  });
+}
+
+function cutLink(run: Episode): Promise<void> {
+  return run.undisturbed(async () => {
+    run.pair.cut(run.b, run.a);
+    await run.outlastDelay();
+    run.pair.heal();
+  });
+}
+
+function slowBWithoutWitness(run: Episode): Promise<void> {
+  return run.undisturbed(async () => {
+    await run.pair.witness.kill();
+    const repair = await run.b.slowDisks(SLOW_SYNC_MS);
+    await run.outlastDelay();
+    await repair();
+    await run.pair.witness.start();
+  });
+}
+
+async function leaveAAlone(run: Episode, returning: 'witness' | 'b'): Promise<void> {
+  const [first, second] = returning === 'b' ? [run.b, run.pair.witness] : [run.pair.witness, run.b];
+  await Promise.all([first.kill(), second.kill()]);
+  await run.outlastLease();
+  await run.expect([run.a], 'none', async () => {
+    await run.traffic.refusedBy(run.a.name);
+    await sleep(1000);
+  });
+  await first.start();
+  await run.traffic.servedBy(run.a.name);
+  await second.start();
+}
+
+async function killDisarmedA(run: Episode): Promise<void> {
+  run.pair.cut(run.b, run.a);
+  await run.pair.witness.nextWrite();
+  await run.traffic.servedBy(run.a.name);
+  await run.a.kill();
+  run.pair.heal();
+  await leaveBAlone(run);
+}
+
+async function restartBoth(run: Episode, whileDown?: () => void): Promise<void> {
+  await Promise.all([run.a.kill(), run.b.kill()]);
+  whileDown?.();
+  await run.b.start();
+  await leaveBAlone(run);
+}
+
+/** The copy is that of an armed secondary. */
+async function rollBackB(run: Episode): Promise<void> {
+  await run.b.kill();
+  const rollBack = run.b.copyDisks();
+  await run.b.start();
+  await run.pair.armed();
+  await restartBoth(run, rollBack);
+}
+
+/** A is down. B must say why it does not take over. */
+async function leaveBAlone(run: Episode): Promise<void> {
+  await run.outlastDelay();
+  await run.b.reports('why it is not armed', ({ armed, reason }) => !armed && reason !== '');
+  await run.a.start();
+}
+
+/** A single node elects itself after its restart. */
+async function killActiveNode(run: Episode): Promise<void> {
+  await run.a.kill([await run.a.active()]);
+  if (run.a.nodes.length > 1) await run.outlastDelay().then(() => run.a.start());
+  else await Promise.all([run.outlastDelay(), run.a.start()]);
+}
+
+async function restartA(run: Episode): Promise<void> {
+  await run.a.stop();
+  await Promise.all([run.outlastDelay(), run.a.start()]);
+}
+
+/** In the order of an upgrade: the secondary first, and on each site the active node last. */
+async function restartEachNode(run: Episode): Promise<void> {
+  for (const site of [run.b, run.a]) {
+    const active = await site.active();
+    for (const node of [...site.nodes.filter((other) => other !== active), active]) {
+      await site.stop([node]);
+      await site.start();
+      await run.pair.armed();
+    }
+  }
+}
+
+/** Each node that takes over is sealed in its turn. */
+async function sealA(run: Episode): Promise<void> {
+  await poll('every node is sealed', async () => {
+    for (const node of run.a.nodes) await node.call('PUT', 'sys/seal');
+    const states = await Promise.all(run.a.nodes.map(sealStatus));
+    return states.every(({ sealed }) => sealed);
+  });
+  await run.expect([run.a, run.b], 'none', () => run.outlastDelay());
+  await Promise.all(run.a.nodes.map(unseal));
+}
+
+async function cutClients(run: Episode): Promise<void> {
+  run.pair.cut({ hosts: [CLIENTS] }, run.a);
+  await run.expect([run.a, run.b], 'none', () => run.outlastDelay());
+  run.pair.heal();
+}
+
+async function killObservedA(run: Episode): Promise<void> {
+  await run.pair.ask('POST', `${DR}/auto-failover`, { mode: 'observe' });
+  const [before] = (await run.b.reports('the new mode', ({ mode }) => mode === 'observe')).observations;
+  await run.a.reports('that it would be armed', ({ reason }) => reason.includes('would only be recorded'));
+  await run.a.kill();
+  await run.outlastDelay();
+  await run.b.reports(
+    'that it would have failed over',
+    ({ observations: [last] }) => last?.would_fail_over && last.time !== before?.time,
+  );
+  await run.a.start();
+  await run.pair.arm(run.settings);
+}
+
+async function killAInPause(run: Episode): Promise<void> {
+  await run.pair.ask('POST', `${DR}/auto-failover/pause`, {});
+  await run.a.kill();
+  await leaveBAlone(run);
+  await run.pair.ask('POST', `${DR}/auto-failover/resume`, {});
+}
+
+async function command({ pair }: Episode, site: RaftSite, name: Workflow, body = {}): Promise<void> {
+  const { data } = await (await site.active()).must('POST', `${DR}/${name}`, body, {
+    token: pair.operatorToken,
+  });
+  assert.equal(data.state, 'done');
+}

@@ -1,0 +1,104 @@
+/** Open-loop clients that never retry: a request that hangs delays no other. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@holdfast/api/values';
+import type { Answer } from '../../../tools/cluster/api.ts';
+import { outcomeOf } from '../load.ts';
+import type { Wire } from '../wire.ts';
+import type { World } from '../world.ts';
+import type { Request } from './judge.ts';
+import { poll } from './poll.ts';
+
+/** The way of one client into the pair. */
+export type Entrance = {
+  /** Used in turn. */
+  readonly wires: readonly Wire[];
+  readonly token: string;
+  siteOf(answer: Answer | undefined): string;
+};
+
+export const READ_PATH = 'secret/data/constant';
+export const ANSWER_MS_MAX = 30_000;
+const INTERVAL_MS = 200;
+/** No multiple of the number of nodes, so that each node gets every kind. */
+const KINDS = ['write', 'key', 'write', 'read', 'write'] as const;
+
+export class Traffic {
+  /** In the order of their responses. */
+  readonly requests: Request[] = [];
+  readonly #name: string;
+  readonly #entrances: readonly Entrance[];
+  readonly #pending: Promise<void>[] = [];
+  readonly #stopSending: () => Promise<void>;
+
+  /** `name` is part of every path. */
+  constructor(world: World, name: string, entrances: readonly Entrance[]) {
+    this.#name = name;
+    this.#entrances = entrances;
+    let turn = 0;
+    this.#stopSending = world.beside(async () => {
+      for (const entrance of entrances) this.#pending.push(this.#send(entrance, turn));
+      turn += 1;
+      await sleep(INTERVAL_MS);
+    });
+  }
+
+  /** Waits until one of `sites` has served a whole cycle of requests that are sent from now on. */
+  async servedBy(...sites: readonly string[]): Promise<void> {
+    const views = sites.map((site) => this.#fromNow(site));
+    const isServed = (requests: readonly Request[]) =>
+      requests.slice(-KINDS.length).filter(({ outcome }) => outcome === 'acknowledged').length ===
+      KINDS.length;
+    await poll(
+      () => `${sites.join(' or ')} serves: ${views.map((since) => since().at(-1)?.answer)}`,
+      async () => views.some((since) => isServed(since())),
+    );
+  }
+
+  async refusedBy(site: string): Promise<void> {
+    const since = this.#fromNow(site);
+    await poll(`${site} refuses a request`, async () => since().some(({ outcome }) => outcome === 'refused'));
+  }
+
+  /** Ends when every request has its outcome. */
+  async stop(): Promise<void> {
+    await this.#stopSending();
+    await Promise.all(this.#pending);
+    for (const wire of this.#entrances.flatMap(({ wires }) => wires)) wire.close();
+  }
+
+  #fromNow(site: string): () => readonly Request[] {
+    const nowMs = performance.now();
+    return () => this.requests.filter((request) => request.site === site && request.sentMs > nowMs);
+  }
+
+  async #send({ wires, token, siteOf }: Entrance, turn: number): Promise<void> {
+    const kind = KINDS[turn % KINDS.length] ?? 'write';
+    const subject = `${this.#name}-${this.#pending.length}`;
+    const { method, path, body } = {
+      write: { method: 'POST', path: `secret/data/${subject}`, body: { data: { value: subject } } },
+      // The first encryption creates the key.
+      key: { method: 'POST', path: `transit/encrypt/${subject}`, body: { plaintext: btoa(subject) } },
+      read: { method: 'GET', path: READ_PATH, body: undefined },
+    }[kind];
+    const sentMs = performance.now();
+    let failure = '';
+    const answer = await wires[turn % wires.length]
+      ?.call(method, path, token, body)
+      .catch((error: unknown) => {
+        failure = messageOf(error);
+        return undefined;
+      });
+    const outcome = answer === undefined ? 'unknown' : outcomeOf(answer);
+    if (answer !== undefined && outcome !== 'acknowledged')
+      failure = `${answer.status} ${answer.text.trim()}`;
+    const times = { sentMs, answeredMs: performance.now() };
+    this.requests.push({
+      kind,
+      subject,
+      site: siteOf(answer),
+      ...times,
+      outcome,
+      answer: answer?.json.data?.ciphertext ?? failure,
+    });
+  }
+}
