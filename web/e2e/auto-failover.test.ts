@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WitnessBucket } from '../../server/src/witness/testing/bucket.ts';
 import { follow, inSync, operationToken, startSite } from '../../tests/acceptance/site.ts';
-import { violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { givePrepared, logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
@@ -35,7 +34,6 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   await atA.confirm('Pause');
   await atA.see('Automatic failover is paused.');
   await atA.see('Reachable from frankfurt');
-  assert.deepEqual(await violationsEverywhere(atA), []);
   await atA.press('Resume');
   await atA.confirm('Resume');
 

@@ -6,7 +6,7 @@ import type { HookDelivery, PublicAddressCheck } from '@holdfast/api/hooks';
 import type { Words } from '../../cluster/words.ts';
 import { Card } from '../../components/page.tsx';
 import { clockText, countedText, utcText } from '../../components/time.ts';
-import { sentence } from './auto-failover/words.ts';
+import { lossText } from './auto-failover/words.ts';
 import { CHECK_STATE, type Finding, Findings } from './findings.tsx';
 
 const DELIVERY: Readonly<Record<HookDelivery['state'], Words>> = {
@@ -26,7 +26,9 @@ const ADDRESS: Readonly<Record<PublicAddressCheck['state'], Words>> = {
 export function TimelineCard({ failover }: { readonly failover: AutomaticFailover }) {
   return (
     <Card title="Why it failed over">
-      <p>{sentence(failover.reason)}</p>
+      <p>
+        {failover.reason} The failover lost {lossText(failover.max_loss)}.
+      </p>
       <ol className="events">
         {failover.timeline.map(({ time, text }) => (
           <li key={time + text}>
@@ -58,7 +60,7 @@ function ofDelivery({ hook, event, epoch, state, attempts, last_attempt, error }
     state: DELIVERY[state],
     title: hook,
     subject: `${event}, epoch ${epoch}`,
-    reason: `${sentence(error ?? '')} ${tried}`,
+    reason: error === null ? tried : `${tried} Error: ${error}.`,
   };
 }
 

@@ -49,11 +49,11 @@ const STATES: Readonly<Record<WriteLease['state'] | Durability['state'], Words>>
 };
 
 export function SafetyCard() {
-  const { screen } = useCluster();
+  const { screen, dr } = useCluster();
   const { data = {}, again } = useAnswer<Safety>(sysReplicationDrStatus, {}, { token: null, everyMs: 2_000 });
   const { write_lease: lease, durability, safety_suspended: suspended, promotion_wait_ms: waitMs } = data;
   const findings = [
-    ...(lease ? [ofLease(lease)] : []),
+    ...(lease ? [ofLease(lease, dr?.autoFailover?.mode === 'on')] : []),
     ...(durability ? [ofDurability(durability)] : []),
     ...(waitMs ? [ofGrant(waitMs)] : []),
   ];
@@ -91,8 +91,12 @@ function secondaries(count: number): string {
   return countedText(count, 'secondary', 'secondaries');
 }
 
-function ofLease({ state, require_secondaries, ttl_ms, granted_by }: WriteLease): Finding {
-  const reason = `Writes stop after ${msText(ttl_ms)} without a lease renewal from ${secondaries(require_secondaries)}. Granted by: ${listText(granted_by) || 'none'}.`;
+function ofLease(
+  { state, require_secondaries, ttl_ms, granted_by }: WriteLease,
+  hasWitness: boolean,
+): Finding {
+  const isRenewed = hasWitness && state === 'held' && granted_by.length < require_secondaries;
+  const reason = `Writes stop after ${msText(ttl_ms)} without a lease renewal from ${secondaries(require_secondaries)}${hasWitness ? ' or the witness' : ''}. Granted by: ${isRenewed ? 'the witness' : listText(granted_by) || 'none'}.`;
   return { state: STATES[state], title: 'Write lease', reason };
 }
 

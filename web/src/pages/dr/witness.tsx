@@ -6,7 +6,7 @@ import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Tag } from '../../components/page.tsx';
-import { stateWords } from './auto-failover/words.ts';
+import { sentence, stateWords } from './auto-failover/words.ts';
 
 const LINKS = {
   reachable: { look: 'up', text: 'Reachable', tone: 'success' },
@@ -46,10 +46,10 @@ export function Witness({
         <p className="site-node">
           <code>{location}</code>
         </p>
-        {secondary_error && state !== 'unreachable' && <p className="help">{secondary_error}</p>}
+        {secondary_error && state !== 'unreachable' && <p className="help">{sentence(secondary_error)}</p>}
         {state === 'unreachable' && (
           <p className="help">
-            {error}
+            {sentence(error)}
             {last_contact !== null && (
               <span className="block">
                 Last contact <Ago time={last_contact} />

@@ -53,6 +53,9 @@ export function PrimaryOutage() {
   return (
     <Notice tone={contact.kind === 'demoted' ? 'warning' : 'danger'} title={contactTitle(dr, contact, here)}>
       <p>{WHAT_NOW[contact.kind]}</p>
+      {dr.autoFailover?.armed && (
+        <p>Automatic failover is armed: if the primary is lost, this cluster takes over by itself.</p>
+      )}
     </Notice>
   );
 }

@@ -82,7 +82,9 @@ export function safetyRows(status: ReportedStatus): [string, string][] {
 function leaseText(lease: Reported<WriteLeaseStatus>): string {
   const state = textOf(lease.state);
   if (state === 'unneeded') return 'unneeded: no secondary could be promoted';
-  const by = textsOf(lease.granted_by).join(', ') || 'no secondary';
+  const grants = textsOf(lease.granted_by);
+  // Only a witness keeps the lease held without any grant.
+  const by = grants.join(', ') || (state === 'held' ? 'the witness' : 'no secondary');
   const terms = `${numberOf(lease.require_secondaries)} required, ttl ${durationText(numberOf(lease.ttl_ms))}`;
   const refused = lease.stop_reads === true ? 'reads and writes' : 'writes';
   return `${state === 'lapsed' ? `LAPSED, ${refused} are refused` : state}: granted by ${by} (${terms})`;

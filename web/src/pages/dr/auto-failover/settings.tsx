@@ -22,7 +22,7 @@ const LABELS = {
   max_loss: 'Maximum loss (RPO)',
   ttl: 'Write lease TTL',
   cooldown: 'Cooldown',
-  stop_reads: 'Stop reads without a write lease',
+  stop_reads: 'Stop reads',
 };
 
 const DURATIONS = ['delay', 'max_loss', 'ttl', 'cooldown'] as const;

@@ -13,7 +13,6 @@ import { refresh } from '../../../cluster/watch.ts';
 import { ButtonLink } from '../../../components/button.tsx';
 import { ActionButton } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/page.tsx';
-import { useNow } from '../../../components/use-now.ts';
 import { isCoolingDown, promiseText, sentence, stateWords } from './words.ts';
 
 type Props = { readonly status: AutoFailoverStatus };
@@ -21,7 +20,6 @@ type Props = { readonly status: AutoFailoverStatus };
 export function StateBanner({ status }: Props) {
   const { screen } = useCluster();
   const since = useUnknownSince();
-  const now = useNow();
   const { text, tone } = stateWords(status);
   const { mode, paused, rejoin } = status;
   const mayChange = screen === 'app' && mode !== 'off';
@@ -35,7 +33,7 @@ export function StateBanner({ status }: Props) {
           {explanation(status)}
         </p>
         <div className="form-actions">
-          {mayChange && (paused || isCoolingDown(status, now)) && <Resume status={status} />}
+          {mayChange && (paused || isCoolingDown(status)) && <Resume status={status} />}
           {mayChange && !paused && <Pause />}
           {screen === 'login' && <ButtonLink to="/login">Log in</ButtonLink>}
           {rejoin?.state === 'stopped' && (

@@ -11,12 +11,16 @@ export function stateWords({ mode, paused, armed }: AutoFailoverStatus): Words {
 }
 
 export function promiseText({ secondary, delay, max_loss }: AutoFailoverStatus): string {
-  const loss = max_loss === 0 ? 'no acknowledged write' : `at most ${durationText(max_loss)} of writes`;
-  return `If the primary is lost, ${secondary || 'the secondary'} takes over after ${durationText(delay)} and loses ${loss}.`;
+  return `If the primary is lost, ${secondary || 'the secondary'} takes over after ${durationText(delay)} and loses ${lossText(max_loss)}.`;
 }
 
-export function isCoolingDown({ armed, last_failover, cooldown }: AutoFailoverStatus, now: number): boolean {
-  return !armed && last_failover !== null && now < Date.parse(last_failover.time) + cooldown * 1000;
+export function lossText(maxLoss: number): string {
+  return maxLoss === 0 ? 'no acknowledged write' : `at most ${durationText(maxLoss)} of writes`;
+}
+
+/** Only the server knows whether an operator has ended it early. */
+export function isCoolingDown({ reason }: AutoFailoverStatus): boolean {
+  return reason.includes('cooldown');
 }
 
 /** Of a message of the server. */
