@@ -56,7 +56,7 @@ function settingRows(status: AutoFailoverStatus): Rows {
 
 function factRows({ witness, last_failover: last, rejoin }: Reported<AutoFailoverStatus>): Rows {
   return [
-    ['Witness', witness ? `${witness.type} (${witness.location})` : 'not configured on this node'],
+    ['Witness', witness ? `${witness.type} at ${witness.location}` : 'not configured on this node'],
     ...given('Witness Link', witness && linkText(witness)),
     ...given('Witness Error on Secondary', witness?.secondary_error),
     ...given(
