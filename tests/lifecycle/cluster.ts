@@ -18,6 +18,8 @@ export type ClusterOptions = {
   readonly isRaft: boolean;
   readonly seal: string;
   readonly software: Software;
+  /** Configuration that no release knows. */
+  readonly newStanzas: string;
   create(name: string): Promise<Server>;
 };
 
@@ -39,6 +41,7 @@ export class Cluster {
   drToken: string | undefined;
   /** Whether a step had stopped half or more of the members since the last `takeErrors`. */
   #hadOutage = false;
+  readonly #newStanzas: string;
   readonly #create: ClusterOptions['create'];
 
   constructor(options: ClusterOptions) {
@@ -46,6 +49,7 @@ export class Cluster {
     this.isRaft = options.isRaft;
     this.seal = options.seal;
     this.software = options.software;
+    this.#newStanzas = options.newStanzas;
     this.#create = options.create;
   }
 
@@ -100,7 +104,7 @@ export class Cluster {
 
   async start(server: Server): Promise<void> {
     server.configure(
-      this.seal,
+      this.seal + (this.software.isReleased ? '' : this.#newStanzas),
       this.upgrades === 0 ? '' : `autopilot_upgrade_version = "100.${this.upgrades}.0"`,
     );
     server.node.launch = { ...server.node.launch, program: this.software.program };

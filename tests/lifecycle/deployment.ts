@@ -1,5 +1,6 @@
 /** The clusters of a run in their present roles, and what their operator keeps: tokens, a snapshot and a backup. */
 import assert from 'node:assert/strict';
+import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import { operationToken } from '../acceptance/site.ts';
 import type { Random } from '../chaos/random.ts';
 import type { World } from '../chaos/world.ts';
@@ -8,6 +9,7 @@ import type { Cluster, Software } from './cluster.ts';
 import { ABSENT, type Checkpoint, type Holding } from './model.ts';
 import { eventually, type Server } from './server.ts';
 import type { Shape } from './shapes.ts';
+import type { ThirdSite } from './third-site.ts';
 
 export const DR = 'sys/replication/dr';
 export const PERFORMANCE = 'sys/replication/performance';
@@ -22,7 +24,7 @@ export type Saved = {
 
 type Parts = Pick<
   Deployment,
-  'world' | 'shape' | 'folder' | 'software' | 'clients' | 'primary' | 'other' | 'performance'
+  'world' | 'shape' | 'folder' | 'software' | 'clients' | 'primary' | 'other' | 'performance' | 'thirdSite'
 >;
 
 export class Deployment {
@@ -36,6 +38,9 @@ export class Deployment {
   /** The DR secondary, or the former primary while it is down. */
   other: Cluster;
   readonly performance: Cluster | undefined;
+  readonly thirdSite: ThirdSite | undefined;
+  /** The settings of automatic failover that were written. */
+  autoFailover: Partial<AutoFailoverStatus> | undefined;
   batchToken = '';
   /** The mounts that the paths filter keeps from the performance secondary. */
   withheld: readonly string[] = [];
@@ -57,6 +62,7 @@ export class Deployment {
     this.primary = parts.primary;
     this.other = parts.other;
     this.performance = parts.performance;
+    this.thirdSite = parts.thirdSite;
   }
 
   get secondary(): Cluster | undefined {

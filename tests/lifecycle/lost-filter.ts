@@ -9,7 +9,12 @@ const FILTER = `${PERFORMANCE}/primary/paths-filter/us`;
 const MOUNT = 'regional';
 
 /** Kills the performance secondary, and waits until the DR secondary knows that. Whether `loseFilter` will bring it back. */
-export async function loseWitness({ primary, other, performance, withheld }: Deployment): Promise<boolean> {
+export async function losePerformanceSecondary({
+  primary,
+  other,
+  performance,
+  withheld,
+}: Deployment): Promise<boolean> {
   if (performance === undefined || withheld.includes(MOUNT)) return false;
   const statusOf = async (cluster: Cluster, kind: string) =>
     (await (await cluster.active()).must('GET', `${kind}/status`, undefined, { token: '' })).data;

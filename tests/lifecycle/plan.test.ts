@@ -21,6 +21,12 @@ test('impossible pairs follow from the preconditions', () => {
     'failover > switchover': 'there is no DR secondary',
     'failover > failover': 'there is no DR secondary',
     'failover > put-back': 'the cluster with the stranded writes is down',
+    'failover > arm': 'there is no DR secondary',
+    'arm > follow': 'no former primary is down',
+    'failover > witness-outage': 'there is no DR secondary',
+    'witness-outage > follow': 'no former primary is down',
+    'failover > lose-site': 'there is no DR secondary',
+    'lose-site > follow': 'no former primary is down',
     'follow > follow': 'no former primary is down',
     'put-back > put-back': 'no writes are stranded',
   });

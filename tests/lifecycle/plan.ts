@@ -116,6 +116,7 @@ function startOf({ nodes, release }: Shape): Situation {
     nodes: nodes.start,
     otherNodes: nodes.start,
     hasSecondary: true,
+    isAutomatic: false,
     hasSnapshot: false,
     hasBackup: false,
     stranded: 'none',

@@ -7,6 +7,7 @@ import { messageOf } from '@holdfast/api/values';
 import { ROOT } from '../../tools/layers.ts';
 import { Random } from '../chaos/random.ts';
 import { World } from '../chaos/world.ts';
+import { checkArmed } from './auto-failover.ts';
 import { checkChroot } from './chroot.ts';
 import type { Deployment } from './deployment.ts';
 import { finalCheck, remainingSteps } from './final-check.ts';
@@ -16,6 +17,8 @@ import { checkRegionalLogin } from './regional-login.ts';
 import { checkRetained } from './retained.ts';
 import { prepare, type Start, setUp } from './setup.ts';
 import type { Move } from './step.ts';
+import { arm } from './steps/arm.ts';
+import { startThirdSite } from './third-site.ts';
 
 /** Each is two storage entries. */
 export const SECRETS = 1000;
@@ -51,7 +54,8 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
   let stage = 'setup';
   let completed = 0;
   try {
-    const deployment = await prepare(world, folder, run);
+    const thirdSite = run.moves.some(({ step }) => step === arm) ? await startThirdSite(world) : undefined;
+    const deployment = await prepare(world, folder, run, thirdSite);
     const perform = async (name: string, explains: readonly RegExp[], action: () => Promise<void>) => {
       stage = name;
       const start = performance.now();
@@ -77,10 +81,15 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
     for (const step of remainingSteps(deployment)) await take({ step, seed: 1 });
     await perform('final check', [], () => finalCheck(deployment));
   } catch (error) {
+    // Without its `arm`, the replay would have another configuration.
+    const last = Math.max(
+      completed,
+      run.moves.findIndex(({ step }) => step === arm),
+    );
     const report = [
       `FAILED in ${stage}, after ${completed} of ${run.moves.length} steps: ${messageOf(error)}`,
       `Logs and data: ${folder}`,
-      `Replay (add --shrink to shorten it): ${replayCommand({ ...run, moves: run.moves.slice(0, completed + 1) })}`,
+      `Replay (add --shrink to shorten it): ${replayCommand({ ...run, moves: run.moves.slice(0, last + 1) })}`,
     ];
     return { completed, failure: { stage, report: report.join('\n') } };
   } finally {
@@ -104,6 +113,9 @@ async function checkAndWork(deployment: Deployment, random: Random): Promise<voi
   await checkRetained(deployment);
   await checkRegionalLogin(deployment);
   await checkChroot(deployment);
+  await checkArmed(deployment);
+  for (const cluster of [primary, deployment.secondary])
+    if (cluster) await deployment.thirdSite?.checkHooks(cluster);
 }
 
 function unexplained(deployment: Deployment, explains: readonly RegExp[]): readonly string[] {

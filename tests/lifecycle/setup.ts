@@ -18,6 +18,7 @@ import { migrate } from './migration.ts';
 import { setUpRegionalLogin } from './regional-login.ts';
 import { Server } from './server.ts';
 import type { Shape } from './shapes.ts';
+import type { ThirdSite } from './third-site.ts';
 
 const ADMIN = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
 /** Up to nine nodes share one machine. At the default timing they would start elections that no step has caused. */
@@ -35,6 +36,7 @@ export async function prepare(
   world: World,
   folder: string,
   { shape, secrets, build }: Start,
+  thirdSite: ThirdSite | undefined,
 ): Promise<Deployment> {
   const { authority } = await writeTlsFiles(folder);
   const software = { program: buildOf(world, build).program, isReleased: false };
@@ -46,7 +48,7 @@ export async function prepare(
     HOLDFAST_REQUEST_WORKERS: world.seed % 4 === 0 ? '2' : '1',
   };
   const extraConfig = world.seed % 3 === 0 ? 'disable_performance_standby = false' : '';
-  const cluster = async (name: string, type: Shape['storage']): Promise<Cluster> => {
+  const cluster = async (name: string, type: Shape['storage'], newStanzas = ''): Promise<Cluster> => {
     const storage = await startStorage(world, type);
     const options = {
       cluster: name,
@@ -62,6 +64,7 @@ export async function prepare(
       isRaft: type === 'raft',
       seal: (shape.seal ?? world.random.pick(['shamir', 'auto'])) === 'auto' ? staticSeal() : '',
       software: first,
+      newStanzas,
       async create(id) {
         const node = await ClusterNode.create({ ...options, name: id, folder: join(folder, id) });
         world.after(() => node.retire());
@@ -77,9 +80,10 @@ export async function prepare(
     shape,
     folder,
     software,
+    thirdSite,
     clients: new Clients(shape, secrets),
-    primary: await cluster('a', shape.storage),
-    other: await cluster('b', shape.storage),
+    primary: await cluster('a', shape.storage, thirdSite?.stanzas),
+    other: await cluster('b', shape.storage, thirdSite?.stanzas),
     performance: shape.performance === undefined ? undefined : await cluster('p', 'raft'),
   });
 }

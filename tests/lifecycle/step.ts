@@ -9,6 +9,8 @@ export type Situation = {
   readonly otherNodes: number;
   /** False between a failover and the next `follow`, while the former primary is down. */
   readonly hasSecondary: boolean;
+  /** Automatic failover is on. */
+  readonly isAutomatic: boolean;
   readonly hasSnapshot: boolean;
   readonly hasBackup: boolean;
   /** The writes that the last restore or failover lost. */

@@ -1,5 +1,6 @@
 /** Every step that a run can take. */
 import type { Step } from './step.ts';
+import { arm } from './steps/arm.ts';
 import { backup } from './steps/backup.ts';
 import { changeFilter } from './steps/change-filter.ts';
 import { damageMember } from './steps/damage-member.ts';
@@ -8,6 +9,7 @@ import { follow } from './steps/follow.ts';
 import { hungTenant } from './steps/hung-tenant.ts';
 import { join } from './steps/join.ts';
 import { kill } from './steps/kill.ts';
+import { loseSite } from './steps/lose-site.ts';
 import { migrateSeal } from './steps/migrate-seal.ts';
 import { moveMount } from './steps/move-mount.ts';
 import { putBack } from './steps/put-back.ts';
@@ -24,6 +26,7 @@ import { snapshot } from './steps/snapshot.ts';
 import { stepDown } from './steps/step-down.ts';
 import { switchover } from './steps/switchover.ts';
 import { upgrade } from './steps/upgrade.ts';
+import { witnessOutage } from './steps/witness-outage.ts';
 
 export const STEPS: readonly Step[] = [
   join,
@@ -49,5 +52,8 @@ export const STEPS: readonly Step[] = [
   failover,
   follow,
   putBack,
+  arm,
+  witnessOutage,
+  loseSite,
   upgrade,
 ];

@@ -1,5 +1,5 @@
 /** The primary dies, often with writes that the DR secondary lacks, and that one takes over. */
-import { loseFilter, loseWitness } from '../lost-filter.ts';
+import { loseFilter, losePerformanceSecondary } from '../lost-filter.ts';
 import type { Step } from '../step.ts';
 import { obstacleToTakeover } from './switchover.ts';
 
@@ -17,7 +17,7 @@ export const failover: Step = {
     const { primary, other, clients } = deployment;
     const replicated = clients.model.checkpoint();
     const isBehind = random.chance(0.6);
-    const isUnseen = isBehind && random.chance(0.5) && (await loseWitness(deployment));
+    const isUnseen = isBehind && random.chance(0.5) && (await losePerformanceSecondary(deployment));
     if (isBehind) {
       await other.stop('SIGKILL');
       await clients.work(await primary.active(), random);

@@ -1,14 +1,19 @@
 /** The former primary returns, is fenced, and becomes the DR secondary. */
 import assert from 'node:assert/strict';
+import type { Cluster } from '../cluster.ts';
 import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
+
+export function fencingOf({ name }: Cluster): RegExp {
+  return new RegExp(`^${name}-.* this cluster is fenced(?::|, because) another .* was promoted`);
+}
 
 export const follow: Step = {
   name: 'follow',
   obstacle: ({ hasSecondary }) => hasSecondary && 'no former primary is down',
   effect: ({ stranded }) => ({ hasSecondary: true, stranded: stranded === 'none' ? 'none' : 'reachable' }),
   explains: ({ other, hasRestoredKeys }) => [
-    new RegExp(`^${other.name}-.* this cluster is fenced: another cluster .* was promoted`),
+    fencingOf(other),
     ...(hasRestoredKeys ? [new RegExp(`^${other.name}-.* The rekey of .* never reached`)] : []),
   ],
   async run(deployment) {

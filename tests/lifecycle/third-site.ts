@@ -1,0 +1,67 @@
+/** What the DR pair reaches outside of both sites: the witness, and the receiver of its hooks. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import type { HookEvent } from '@holdfast/api/hooks';
+import { WitnessBucket } from '@holdfast/server/witness/testing/bucket';
+import type { World } from '../chaos/world.ts';
+import type { Cluster } from './cluster.ts';
+import { eventually } from './server.ts';
+
+export type ThirdSite = {
+  readonly witness: WitnessBucket;
+  /** For each node of the DR pair. */
+  readonly stanzas: string;
+  /** The events of `cluster` have arrived in order, and the last one has its present role and epoch. */
+  checkHooks(cluster: Cluster): Promise<void>;
+};
+
+export async function startThirdSite(world: World): Promise<ThirdSite> {
+  const witness = await WitnessBucket.start();
+  const events: HookEvent[] = [];
+  const receiver = createServer((request, response) =>
+    text(request).then(
+      (body) => {
+        events.push(JSON.parse(body));
+        response.end();
+      },
+      // A step has killed the sender.
+      () => response.destroy(),
+    ),
+  );
+  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  world.after(async () => {
+    receiver.close().closeAllConnections();
+    witness[Symbol.dispose]();
+  });
+  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+  /** Roles that were taken under a release, which has no hooks. */
+  const unannounced = new Map<Cluster, string>();
+  return {
+    witness,
+    stanzas: `\n${witness.stanza}\nhook "http" {\n  url = "${url}"\n  secret = "the life-cycle campaign"\n  events = ["dr.*"]\n}\n`,
+    checkHooks: (cluster) =>
+      eventually(async () => {
+        const { mode, epoch } = await (await cluster.active()).drStatus();
+        const role = `${mode} in epoch ${epoch?.counter}`;
+        if (cluster.software.isReleased) unannounced.set(cluster, mode);
+        const own = events.filter(({ cluster_name }) => cluster_name === cluster.name);
+        const last = own.at(-1);
+        if (last === undefined && unannounced.get(cluster) === mode) return;
+        const history = own
+          .map((event) => `${event.sequence}: ${event.type} in epoch ${event.epoch}`)
+          .join(', ');
+        const isOrdered = own.every((event, at) =>
+          own
+            .slice(0, at)
+            .every((earlier) => earlier.sequence <= event.sequence && earlier.epoch <= event.epoch),
+        );
+        assert.ok(
+          isOrdered && `${last?.role} in epoch ${last?.epoch}` === role,
+          `${cluster.name} is ${role}, but its hook received ${history}`,
+        );
+      }),
+  };
+}
