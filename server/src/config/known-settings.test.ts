@@ -468,7 +468,7 @@ test('settings that public configurations often misplace are warned about, as in
 });
 
 test('storage that is refused names the way to raft and to the import', () => {
-  const way = /is not supported: .*use storage "raft", and copy the data .* "holdfast operator import"/;
+  const way = /is not supported: .*use storage "raft", and restore the data .* "holdfast operator import"/;
   for (const type of ['consul', 'dynamodb', 'gcs']) {
     assert.throws(() => read(`storage "${type}" {}\nlistener "tcp" { tls_disable = true }`), way, type);
   }
