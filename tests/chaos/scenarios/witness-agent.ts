@@ -97,6 +97,7 @@ async function loseSite(stage: Stage, round: number): Promise<string> {
   const [how, inject] = LOSSES[round % LOSSES.length] ?? KILL;
   const name = `${pair.primary.name} ${how}`;
   let lostMs = 0;
+  let repairedMs = 0;
   const evidence = await Episode.run(stage, SHORTEST, {
     name,
     ending: 'failover',
@@ -106,6 +107,7 @@ async function loseSite(stage: Stage, round: number): Promise<string> {
       lostMs = performance.now();
       await inject(pair);
       await run.takeover();
+      repairedMs = performance.now();
       pair.heal();
       await run.a.start();
     },
@@ -113,6 +115,11 @@ async function loseSite(stage: Stage, round: number): Promise<string> {
   const failed = evidence.requests.filter(({ outcome }) => outcome !== 'acknowledged');
   const firstWriteS = (takeoverMs(evidence) - lostMs) / 1000;
   const lastFailureS = (Math.max(lostMs, ...failed.map(({ sentMs }) => sentMs)) - lostMs) / 1000;
+  const late = failed.filter(({ sentMs }) => sentMs > repairedMs);
+  if (late.length > 0)
+    world.say(
+      `${late.length} requests failed during the rejoin: ${late.at(-1)?.answer}; see ${pair.keepEvidence(evidence)}`,
+    );
   const stranded = lostOf(evidence).length;
   world.tally.samples.push({ firstWriteS, lastFailureS, stranded });
   return `${name}: first write after ${firstWriteS.toFixed(1)} s, last failure after ${lastFailureS.toFixed(1)} s, ${stranded} writes stranded`;
