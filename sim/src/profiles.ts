@@ -2,6 +2,16 @@
 
 import type { Workflow } from '@holdfast/api/failover';
 import { PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '@holdfast/core/base/limits';
+import {
+  everyElection,
+  inTurn,
+  MAINTENANCES,
+  ONE_LOSSES,
+  SITE_LOSSES,
+  UNARMED_LOSSES,
+} from './actors/auto-failover/episodes.ts';
+import { RACES_OF_THREE, RACES_OF_TWO, race } from './actors/auto-failover/races.ts';
+import { storm, stormWithOldDisk } from './actors/auto-failover/storm.ts';
 import { interruptedCatchUp } from './actors/backlog.ts';
 import { backUp, restoreElsewhere } from './actors/backup.ts';
 import { CANARY } from './actors/client.ts';
@@ -119,6 +129,22 @@ const GUIDED: Partial<Scenario> = {
   thinkMs: 300,
 };
 
+const WITNESSED: Partial<Scenario> = {
+  faults: {},
+  commands: {},
+  witness: true,
+  // With minutes of skew a secondary is not ready.
+  skewMs: 5000,
+  clusters: 2,
+  seeks: true,
+  tenants: 0,
+  clients: 1,
+  thinkMs: 500,
+  latencyMs: 20,
+  commitMs: 2,
+};
+const WITNESSED_NODES: Partial<Scenario> = { ...WITNESSED, nodes: 3, thinkMs: 800, readDelayChance: 0 };
+
 const TENANTS: Partial<Scenario> = {
   ...QUIET,
   faults: { crash: 9000 },
@@ -161,6 +187,16 @@ function crashedLedgers(kind: Crashed, what: string): Profile {
     scenario: { ...LEDGERS, clients: kind === 'large' ? 0 : 1, thinkMs: 500, raftLogBytesMax: 64_000_000 },
     worlds,
     story: (world, random) => crashAtSteps(world, random, kind),
+  };
+}
+
+function racesAtWitness(races: typeof RACES_OF_TWO, clusters: number): Profile {
+  const worlds = Object.keys(races).length;
+  return {
+    about: `narrow races of automatic failover between ${clusters} clusters: ${worlds} seeds in a row try each`,
+    scenario: { ...WITNESSED, clusters, clients: 0 },
+    worlds,
+    story: (world, random) => race(world, random, races),
   };
 }
 
@@ -1203,6 +1239,56 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     worlds: 50,
     story: crashFailover,
   },
+  witness: {
+    about: 'an armed pair loses one part, is maintained, and then loses each site in turn',
+    scenario: { ...WITNESSED, keys: 'uses' },
+    story: inTurn(ONE_LOSSES, MAINTENANCES, SITE_LOSSES, SITE_LOSSES),
+  },
+  'witness-unarmed': {
+    about: 'the primary is lost in the modes observe and off, during a pause and during the cooldown',
+    scenario: WITNESSED,
+    worlds: UNARMED_LOSSES.length,
+    story: inTurn(UNARMED_LOSSES),
+  },
+  'witness-storm': {
+    about: 'sites, links and the witness fail together, while settings change and an operator promotes',
+    scenario: { ...WITNESSED, keys: 'uses' },
+    worlds: 24,
+    story: inTurn([storm], [storm]),
+  },
+  'witness-old-disk': {
+    about: 'in such a storm either site is set back to an old disk',
+    scenario: WITNESSED,
+    worlds: FEW_WORLDS,
+    story: stormWithOldDisk,
+  },
+  'witness-three': {
+    about: 'automatic failover beside a second DR secondary',
+    scenario: { ...WITNESSED, clusters: 3 },
+    worlds: FEW_WORLDS,
+    story: inTurn(ONE_LOSSES.toReversed(), SITE_LOSSES, [storm]),
+  },
+  'witness-nodes': {
+    about: 'automatic failover between two sites of three nodes over a database',
+    scenario: WITNESSED_NODES,
+    worlds: FEW_WORLDS,
+    story: inTurn(MAINTENANCES, ONE_LOSSES, SITE_LOSSES, [storm]),
+  },
+  'witness-raft': {
+    about: 'the same with Raft storage, and standby nodes that serve reads',
+    scenario: { ...WITNESSED_NODES, store: 'raft', standbyReads: true },
+    worlds: FEW_WORLDS,
+    story: inTurn(MAINTENANCES, ONE_LOSSES, SITE_LOSSES, [storm]),
+  },
+  'witness-elections': {
+    about:
+      "the primary's active Raft node dies, is paused, is cut off and steps down, under the shortest delay",
+    scenario: { ...WITNESSED_NODES, store: 'raft', clients: 0 },
+    worlds: FEW_WORLDS,
+    story: everyElection,
+  },
+  'witness-races': racesAtWitness(RACES_OF_TWO, 2),
+  'witness-races-three': racesAtWitness(RACES_OF_THREE, 3),
   performance: {
     about:
       'a performance primary and a filtered secondary, each with a DR secondary, under a random half of all faults',
@@ -1250,7 +1336,8 @@ export function scenarioOf(seed: number, profile = 'swarm', setup: Setup = setup
 export async function runStory(world: World, actors: Actors): Promise<void> {
   await setUp(world);
   actors.clients();
-  actors.faults();
+  // A story with a witness decides itself when a lost site returns.
+  if (!world.scenario.witness) actors.faults();
   const story = PROFILES[world.scenario.profile]?.story;
   if (story === undefined) {
     void runOperator(world);

@@ -9,7 +9,7 @@ import { playSet } from './actors/performance/story.ts';
 import { loseAll } from './actors/raft/stories.ts';
 import { settle } from './actors/settle.ts';
 import { runTenant } from './actors/tenant/tenant.ts';
-import { INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
+import { FAILOVER_INVARIANTS, INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
 import { R30 } from './checkers/r30-no-nonce-is-used-twice.ts';
 import { PROFILES, runStory } from './profiles.ts';
 import { Environment, type Violation } from './world/environment.ts';
@@ -116,7 +116,7 @@ async function drPlot(environment: Environment): Promise<Plot> {
   const { scenario } = environment;
   const world = new World(environment, ['a', 'b', 'c', 'd'].slice(0, scenario.clusters));
   await world.build();
-  world.watch([...INVARIANTS, ...RAFT_INVARIANTS]);
+  world.watch([...INVARIANTS, ...RAFT_INVARIANTS, ...(scenario.witness ? FAILOVER_INVARIANTS : [])]);
   const clients = () => {
     for (let i = 0; i < scenario.clients; i++) void runClient(world, i);
     for (let i = 0; i < (scenario.tenants ?? 0); i++) void runTenant(world, i);

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
+import { FAILOVER_INVARIANTS, INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
 import { MUTANTS } from './mutants/all.ts';
 import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
 import { knownKills } from './mutants/kill.ts';
@@ -14,7 +14,7 @@ import { runScenario } from './run.ts';
 import { keptSeeds } from './seeds.ts';
 import type { Scenario } from './world/scenario.ts';
 
-const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS, ...RAFT_INVARIANTS];
+const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS, ...RAFT_INVARIANTS, ...FAILOVER_INVARIANTS];
 
 /** The hash of its trace. */
 async function mustHold(scenario: Scenario): Promise<string> {
@@ -72,6 +72,12 @@ test('keys are used only when confirmed, and a lost rekey stops the rejoin', asy
   for (const profile of ['synchronous-keys', 'lost-rekey']) await mustHold(scenarioOf(1, profile));
 });
 
+test('an armed pair fails over in both directions, and the former primary follows', async () => {
+  const { violations, faults } = await runScenario(scenarioOf(3, 'witness'));
+  assert.deepEqual(violations, [], 'npm run sim -- --seed 3 --profile witness');
+  assert.equal(faults['automatic failover'], 2);
+});
+
 test('four clusters with both kinds of link forward writes and converge, and standby nodes serve reads', async () => {
   for (const [profile, seed, event] of [
     ['performance-dr', 2, 'forwarded write'],
@@ -83,9 +89,9 @@ test('four clusters with both kinds of link forward writes and converge, and sta
   }
 });
 
-test('every invariant from R1 to R48 is watched', () => {
+test('every invariant from R1 to R54 is watched', () => {
   const watched = ALL_INVARIANTS.map(({ id }) => id);
-  const expected = Array.from({ length: 48 }, (_, i) => `R${i + 1}`);
+  const expected = Array.from({ length: 54 }, (_, i) => `R${i + 1}`);
   assert.deepEqual(watched, expected);
 });
 

@@ -41,7 +41,7 @@ async function restartTheFallen(world: Fleet): Promise<void> {
   }
 }
 
-async function strike(world: Fleet, random: Random, kind: FaultKind): Promise<void> {
+export async function strike(world: Fleet, random: Random, kind: FaultKind): Promise<void> {
   const { machines, network } = world;
   const machine = random.pick(machines);
   const other = random.pick(machines.filter((each) => each !== machine));

@@ -3,6 +3,7 @@
  * together within a bounded time (R16). Nobody is asked to read minds: the operator does what the product's own
  * texts say.
  */
+import { shown } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { heal } from './faults.ts';
@@ -117,7 +118,9 @@ async function establishPrimary(world: World, end: number): Promise<Machine | un
       // With force also when it knows of a successor: nobody is a primary any more.
       const role = (await successor.vault?.core.replication.status().catch(() => undefined))?.['role'];
       const force = world.history.standing(successor.name)?.repairing === true || role === 'replaced';
-      await promote(world, successor, force);
+      const { reply } = await promote(world, successor, force);
+      // The same when only the witness knows of one.
+      if (reply && shown(reply).includes('the witness names')) await promote(world, successor, true);
     } else {
       const alone = newest(inMode('disabled'));
       if (alone !== undefined) await enablePrimary(world, alone);

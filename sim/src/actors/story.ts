@@ -2,6 +2,7 @@
 
 import { KV_MOUNTS } from '../world/image.ts';
 import type { Machine } from '../world/machine.ts';
+import type { Operation } from '../world/operations.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { demote, modeOf, promote, updatePrimary } from './operator.ts';
@@ -50,10 +51,10 @@ export async function interruptedRejoin(world: World, random: Random, ownEpoch: 
   await world.scheduler.sleep(random.between(500, 3000));
 }
 
-export async function writeSecret(world: World, on: Machine, subject: string, value: string): Promise<void> {
+export function writeSecret(world: World, on: Machine, subject: string, value: string): Promise<Operation> {
   const path = `${KV_MOUNTS.one}/${subject}`;
   const token = on.rootTokens[0];
-  await world.operations.call('put', on, {
+  return world.operations.call('put', on, {
     operation: 'update',
     path,
     body: { value },

@@ -4,6 +4,7 @@ import type { Frame } from '@holdfast/core/replication/performance/protocol/fram
 import type { Reply } from '../world/api.ts';
 import type { Phase } from '../world/environment.ts';
 import type { Commit, Standing } from '../world/history.ts';
+import type { HookCall } from '../world/hook-receiver.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Order } from '../world/outside.ts';
 import type { PerformanceSet } from '../world/performance-set.ts';
@@ -60,6 +61,7 @@ export interface Checker {
   audited?(machine: Machine, line: string): void;
   /** The server outside has carried out an order. */
   ordered?(order: Order): void;
+  hooked?(call: HookCall): void;
   booted?(machine: Machine, problem: string | undefined): void;
   phaseEnded?(phase: Phase): void | Promise<void>;
 }

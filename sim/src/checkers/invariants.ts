@@ -49,6 +49,12 @@ import { R45 } from './r45-one-performance-primary-per-epoch.ts';
 import { R46 } from './r46-a-member-stores-one-commit.ts';
 import { R47 } from './r47-a-majority-has-the-data.ts';
 import { R48 } from './r48-the-members-converge.ts';
+import { R49 } from './r49-two-sites-never-both-serve.ts';
+import { R50 } from './r50-one-loss-fails-no-request.ts';
+import { R51 } from './r51-the-loss-is-bounded.ts';
+import { R52 } from './r52-maintenance-causes-no-failover.ts';
+import { R53 } from './r53-the-pair-recovers-by-itself.ts';
+import { R54 } from './r54-hooks-follow-the-roles.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -94,3 +100,6 @@ export const INVARIANTS: readonly Invariant[] = [
 export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43, R44, R45];
 
 export const RAFT_INVARIANTS: readonly Invariant[] = [R46, R47, R48];
+
+/** Of worlds with a witness. */
+export const FAILOVER_INVARIANTS: readonly Invariant[] = [R49, R50, R51, R52, R53, R54];

@@ -1,6 +1,9 @@
 /** Where stored keys are, by what is on the disks. */
+import type { Json, Request } from '@holdfast/core/model/logical/request';
+import { KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { USE_KEYRING } from '@holdfast/core/storage/barrier/envelope';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
+import { dataOf, type Reply } from '../world/api.ts';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -18,7 +21,9 @@ const ACTIVE_TERM_AT = 17;
 
 /** The active term, when what is being sealed is a keyring. */
 export function activeTermIn(aad: Uint8Array, plaintext: Uint8Array): number | undefined {
-  return aad[0] === USE_KEYRING ? Buffer.from(plaintext).readUInt32BE(ACTIVE_TERM_AT) : undefined;
+  // The associated data of a peer RPC may begin with the same byte.
+  const isKeyring = aad[0] === USE_KEYRING && plaintext.length >= ACTIVE_TERM_AT + 4;
+  return isKeyring ? Buffer.from(plaintext).readUInt32BE(ACTIVE_TERM_AT) : undefined;
 }
 
 /** Counts the machines that have had a record. One may confirm it and begin to follow another primary before an answer leaves. */
@@ -36,4 +41,40 @@ export function watchHolders(world: World) {
     world.machines.filter((other) => other !== machine && (fact === undefined || hasHeld(other, fact)))
       .length;
   return { committed, besides };
+}
+
+type KeyWatch = Required<Pick<Checker, 'sealed' | 'committed'>> & {
+  /** The record with the key that an answer rests on. */
+  keyOf(machine: Machine, request: Request, reply: Reply): Fact | undefined;
+};
+
+export function watchKeys(world: World): KeyWatch {
+  /** The record of each rotation of the keyring, by its machine and term. */
+  const rotations = new Map<string, Fact | undefined>();
+
+  /** The term that each machine has last rotated to. */
+  const newest = new Map<string, number>();
+
+  function keyOf(machine: Machine, { path }: Request, reply: Reply): Fact | undefined {
+    const [, version] = /^vault:v(\d+):/.exec(String(dataOf(reply)['ciphertext'])) ?? [];
+    if (version !== undefined)
+      return lastWrite(world, machine, `kv:version/${path.split('/').at(-1)}/${version}`);
+    const token = reply.kind === 'answered' && (reply.body['auth'] as Json | undefined)?.['client_token'];
+    if (typeof token !== 'string' || !token.startsWith('hvb.')) return undefined;
+    return rotations.get(`${machine.name} ${Buffer.from(token.slice(4), 'base64url').readUInt32BE()}`);
+  }
+
+  return {
+    keyOf,
+    sealed(machine, _key, _nonce, aad, plaintext) {
+      const term = activeTermIn(aad, plaintext);
+      if (term !== undefined) newest.set(machine.name, term);
+    },
+    committed(commit) {
+      for (const fact of commit.fresh) {
+        if (!fact.record.ops.some(({ key }) => key === KEYRING_KEY)) continue;
+        rotations.set(`${fact.origin} ${newest.get(fact.origin)}`, fact);
+      }
+    },
+  };
 }

@@ -1,5 +1,6 @@
+import type { Promotion } from '../world/failover-book.ts';
 import { EPOCHS_KEY } from '../world/history.ts';
-import type { Command } from '../world/world.ts';
+import type { Command, World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /**
@@ -18,11 +19,14 @@ const OPENING: readonly string[] = [
 
 export const R12: Invariant = {
   id: 'R12',
-  sentence: 'Only an operator command starts an epoch, and each command starts at most one.',
+  sentence:
+    'An epoch starts only by an operator command, one for each, or on the designated secondary while automatic failover is on, not paused and past its cooldown.',
   watch: (world) => {
     const used = new Set<Command>();
     return {
       committed({ disk, fresh }) {
+        const automatic = world.failovers.automaticIn(fresh);
+        if (automatic !== undefined) return checkAutomatic(world, automatic);
         const machine = world.machine(disk.name);
         for (const { record, index } of fresh) {
           if (!record.ops.some(({ key }) => key === EPOCHS_KEY)) continue;
@@ -44,3 +48,16 @@ export const R12: Invariant = {
     };
   },
 };
+
+function checkAutomatic(world: World, { to }: Promotion): void {
+  const { failovers } = world;
+  const violate = (why: string) => world.violate('R12', `${to.name} promoted itself ${why}`);
+  // No world lasts as long as the cooldown, so only an operator ends it.
+  const previous = failovers.promotions.at(-2);
+  const rearmed = failovers.changes.findLast(({ settings }) => settings.mode || settings.paused === false);
+  if (!['a', 'b'].includes(to.name)) violate('although it is not the designated secondary');
+  else if (!failovers.possible('mode').includes('on')) violate('while the mode is not on');
+  else if (!failovers.possible('paused').includes(false)) violate('during a pause');
+  else if (previous?.isAutomatic && (rearmed?.begun ?? 0) < previous.fact.time)
+    violate('during the cooldown');
+}

@@ -15,6 +15,7 @@ export const R20: Invariant = {
       (['slow-disk', 'pause', 'swizzle'] as const).some((kind) => faults[kind] !== undefined) ||
       world.scenario.profile === 'zombie-primary' ||
       world.scenario.safety !== undefined ||
+      world.scenario.witness ||
       (world.scenario.nodes ?? 1) > 1;
     return {
       sent(from, to, connection) {

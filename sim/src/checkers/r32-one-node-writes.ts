@@ -14,6 +14,7 @@ const LOOK_MS = 100;
 const ROLE_CHANGES: readonly string[] = [
   'promote',
   'demote',
+  'follow',
   'disable',
   'update-primary',
   'enable-secondary',

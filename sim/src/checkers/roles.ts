@@ -11,6 +11,7 @@ const LEADS_TO: Readonly<Record<string, readonly Mode[]>> = {
   'enable-secondary': ['bootstrapping', 'secondary', 'disabled'],
   promote: ['primary'],
   failover: ['primary'],
+  'auto-failover': ['primary'],
   switchover: ['primary', 'secondary'],
   failback: ['primary', 'secondary'],
   follow: ['secondary'],

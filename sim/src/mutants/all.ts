@@ -1,5 +1,6 @@
 /** All mutants: by the floor that they are in, and those of a judge. */
 
+import { AUTO_FAILOVER_MUTANTS } from '../../mutants/auto-failover.ts';
 import { BARRIER_MUTANTS } from '../../mutants/barrier.ts';
 import { BY_HAND_MUTANTS } from '../../mutants/by-hand.ts';
 import { CACHE_MUTANTS } from '../../mutants/caches.ts';
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...NODE_MUTANTS,
   ...RAFT_MUTANTS,
   ...SAFETY_MUTANTS,
+  ...AUTO_FAILOVER_MUTANTS,
   ...KEY_MUTANTS,
   ...SEAL_MUTANTS,
   ...PERFORMANCE_MUTANTS,

@@ -17,12 +17,14 @@ import { directLibraries } from '@holdfast/server/libraries/direct';
 import { apiRequest, dataOf, type Reply, replyOf, succeeded } from './api.ts';
 import { simCrypto } from './crypto.ts';
 import type { SimDisk } from './disk.ts';
+import type { HookReceiver } from './hook-receiver.ts';
 import { machineOf, type SimNetwork } from './network.ts';
 import { MachineClock, Process, timeOf } from './process.ts';
 import { Random } from './random.ts';
 import { handled, startWorkers, type WorkerParts, type WorkerSettings } from './request-workers.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimSeal } from './seal.ts';
+import type { SimWitness } from './witness.ts';
 
 export type MachineWatch = {
   log(machine: Machine, level: string, subsystem: string, message: string, fields: Json): void;
@@ -47,6 +49,8 @@ export type MachineOptions = {
   readonly safety?: Partial<SafetySettings> | undefined;
   readonly seal?: SimSeal | undefined;
   readonly workers?: (WorkerSettings & Pick<WorkerParts, 'mayDie'>) | undefined;
+  readonly witness?: SimWitness | undefined;
+  readonly receiver?: HookReceiver | undefined;
   readonly watch: MachineWatch;
   readonly peer: (name: string) => Machine | undefined;
   readonly outside: (process: Process) => Outside;
@@ -264,6 +268,8 @@ export class Machine {
         });
       },
       outside: this.options.outside(process),
+      witness: this.options.witness?.seenFrom(this.name, process),
+      hookEdge: this.options.receiver?.seenFrom(this.name, process),
       handlers: handlersOf(SIM_BACKENDS),
       openAuditDevice: async () => {
         await new Promise<void>((opened) => process.after(AUDIT_OPEN_MS, opened));

@@ -51,13 +51,18 @@ export class Process {
 
 /** 2024-01-01T00:00:00Z, when every world begins. */
 const BEGIN_MS = 1_704_067_200_000;
+/** Keeps a timer from firing a rounding error before its deadline. */
+const ROUNDING_MS = 1e-6;
 
-/** The wall clock of one machine: it outlives its processes. */
+/** The clocks of one machine: they outlive its processes. */
 export class MachineClock {
   readonly #scheduler: Scheduler;
   /** What the machine shows beyond the true time, ms. */
   offset: number;
   #frozenAt: number | undefined;
+  #rate = 1;
+  /** The true time, and this machine's, when the rate last changed. */
+  #since = { trueMs: 0, ownMs: 0 };
 
   constructor(scheduler: Scheduler, offset: number) {
     this.#scheduler = scheduler;
@@ -65,7 +70,23 @@ export class MachineClock {
   }
 
   now(): number {
-    return Math.floor(this.#frozenAt ?? BEGIN_MS + this.#scheduler.now + this.offset);
+    return Math.floor(this.#frozenAt ?? BEGIN_MS + this.elapsedMs() + this.offset);
+  }
+
+  /** Since the world began, by this machine's oscillator. */
+  elapsedMs(): number {
+    return this.#since.ownMs + (this.#scheduler.now - this.#since.trueMs) * this.#rate;
+  }
+
+  /** How long it really takes until this machine has counted `ms`. */
+  trueMs(ms: number): number {
+    return this.#rate === 1 ? ms : ms / this.#rate + ROUNDING_MS;
+  }
+
+  /** From now on its wall clock, monotonic clock and new timers run `rate` times as fast as the true time. */
+  drift(rate: number): void {
+    this.#since = { trueMs: this.#scheduler.now, ownMs: this.elapsedMs() };
+    this.#rate = rate;
   }
 
   jump(ms: number): void {
@@ -94,7 +115,7 @@ export function timeOf(process: Process, clock: MachineClock): { clock: Clock; t
         scheduler.cancel(event);
         reject(signal?.reason);
       };
-      const event = process.after(ms, () => {
+      const event = process.after(clock.trueMs(ms), () => {
         signal?.removeEventListener('abort', abort);
         if (signal?.aborted) reject(signal.reason);
         else resolve();
@@ -102,7 +123,7 @@ export function timeOf(process: Process, clock: MachineClock): { clock: Clock; t
       signal?.addEventListener('abort', abort, { once: true });
     });
   return {
-    clock: { now: () => clock.now(), monotonic: () => 1000 + scheduler.now },
+    clock: { now: () => clock.now(), monotonic: () => 1000 + clock.elapsedMs() },
     timers: { sleep },
   };
 }

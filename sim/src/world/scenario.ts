@@ -98,6 +98,8 @@ export type Scenario = {
   readonly seals?: true;
   /** Synchronous mode and the write lease, on every cluster. */
   readonly safety?: Partial<SafetySettings>;
+  /** Whether every node has a witness and a hook. The story turns automatic failover on. */
+  readonly witness?: true;
   /**
    * A performance replication set instead of one DR replication set: the number of clusters in each region. The first region
    * is the primary, and the last has a filter.

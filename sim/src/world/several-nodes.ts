@@ -75,6 +75,7 @@ export class SeveralNodes extends Machine {
   protected readonly random: Random;
   readonly #standbyReads: boolean;
   #runs = 0;
+  #staysSealed = false;
 
   constructor(
     options: MachineOptions,
@@ -144,6 +145,7 @@ export class SeveralNodes extends Machine {
   override calm(): void {
     super.calm();
     this.database.calm();
+    this.#staysSealed = false;
     for (const node of this.nodes.values()) if (node.process.paused) node.process.resume();
     if (this.up) for (const name of this.names) this.startNode(name);
   }
@@ -175,6 +177,19 @@ export class SeveralNodes extends Machine {
 
   async stepDown(): Promise<void> {
     await this.call('update', 'sys/step-down', { token: this.rootTokens[0] });
+  }
+
+  /** An operator seals one node after the other, in any order. Nobody unseals them until `calm`. */
+  async sealAll(): Promise<void> {
+    const { scheduler } = this.options;
+    const open = () => [...this.nodes.values()].filter(({ isOpen }) => isOpen);
+    this.#staysSealed = true;
+    for (; open().length > 0; await scheduler.sleep(this.random.pick([50, 4000]))) {
+      const request = apiRequest(`seal-${scheduler.now}`, 'update', 'sys/seal', {
+        token: this.rootTokens[0],
+      });
+      await this.#run(this.random.pick(open()), request);
+    }
   }
 
   /** What a client hears who reads at the node `name`. */
@@ -239,7 +254,7 @@ export class SeveralNodes extends Machine {
   /** Somebody unseals what is sealed, as long as the cluster is to run. */
   async #unsealAll(run: number): Promise<void> {
     while (run === this.#runs) {
-      for (const { vault, process } of [...this.nodes.values()]) {
+      for (const { vault, process } of this.#staysSealed ? [] : [...this.nodes.values()]) {
         if (vault === undefined || process.paused || vault.core.nodeState() !== 'sealed') continue;
         await Promise.race([
           this.unseal(vault).catch(() => undefined),

@@ -7,8 +7,10 @@ import { transmissionOf } from '../checkers/frames.ts';
 import { type Reply, shown, succeeded } from './api.ts';
 import { SimDisk } from './disk.ts';
 import type { Environment, Violation } from './environment.ts';
+import { FailoverBook } from './failover-book.ts';
 import { FolderDisk } from './folder-disk.ts';
 import { type Commit, type Fact, History, type Standing } from './history.ts';
+import { HookReceiver } from './hook-receiver.ts';
 import { imageOf } from './image.ts';
 import { Machine, type MachineOptions } from './machine.ts';
 import { certificateName, type NetworkWatch, type SimNetwork } from './network.ts';
@@ -20,6 +22,7 @@ import type { Scenario } from './scenario.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SimSeal } from './seal.ts';
 import type { SeveralNodes } from './several-nodes.ts';
+import { SimWitness } from './witness.ts';
 
 const STACK_FRAMES = /(?:\n +at [^\n]*)+/g;
 
@@ -83,6 +86,10 @@ export class World {
   readonly audited: Set<string> = new Set();
   /** What waits for the moment at which the answer to a request leaves its process, by the request's id. */
   readonly answers: Map<string, (reply: Reply) => void> = new Map();
+  /** Nodes reach these two only in a scenario with `witness`. */
+  readonly witness: SimWitness;
+  readonly receiver: HookReceiver;
+  readonly failovers: FailoverBook = new FailoverBook(this);
   readonly #names: readonly string[];
   readonly #streams: string;
   readonly #checkers: Checker[] = [];
@@ -101,6 +108,15 @@ export class World {
     this.#names = names;
     this.#streams = streams;
     this.operations = new Operations(this);
+    this.witness = new SimWitness(environment, this.random('witness'));
+    this.receiver = new HookReceiver(this.random('hooks'), (call) => {
+      this.note(
+        call.site,
+        `hook ${call.event.type} of epoch ${call.event.epoch}${call.isTaken ? '' : ' is lost'}`,
+      );
+      this.#each((checker) => checker.hooked?.(call));
+    });
+    if (this.scenario.witness) this.observe(this.failovers);
     this.accounts = new AccountServer(this.scheduler, this.random('accounts'), (order) => {
       this.note('accounts', `${order.verb} ${order.user} for ${order.from}`);
       this.#each((checker) => checker.ordered?.(order));
@@ -210,6 +226,8 @@ export class World {
         safety: scenario.safety,
         seal: scenario.seals && new SimSeal(this.random(`seal/${name}`)),
         workers: scenario.workers && { ...scenario.workers, mayDie: () => this.#killsWorker(name) },
+        witness: scenario.witness && this.witness,
+        receiver: scenario.witness && this.receiver,
         peer: (other) => this.environment.machines.find((each) => each.name === other),
         outside: (process) => this.accounts.seenFrom(process),
         watch: {

@@ -1,0 +1,238 @@
+/** Races that are too narrow for chance. Each begins with an idle, armed pair that may lose nothing: `a` is its primary. */
+import type { Frame } from '@holdfast/core/replication/dr/protocol/frames';
+import { frameIn } from '../../checkers/frames.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { Random } from '../../world/random.ts';
+import type { Leg } from '../../world/witness.ts';
+import type { World } from '../../world/world.ts';
+import { promote, until } from '../operator.ts';
+import { cut, three, two } from '../story.ts';
+import {
+  acknowledges,
+  configure,
+  cutLinks,
+  driftApart,
+  enable,
+  isolate,
+  outlastDelay,
+  recover,
+  type Story,
+} from './pair.ts';
+
+type Races = Readonly<Record<string, Story>>;
+
+/** The default. It outlasts a call to the witness that times out. */
+const TTL_MS = 10_000;
+
+export const RACES_OF_TWO: Races = {
+  async 'a manual promotion follows a renewal, whose response is slow'(world) {
+    const [a, b] = two(world);
+    cutLinks(world, a);
+    await world.scheduler.sleep(TTL_MS / 2);
+    const release = await holdSwap(world, a, 'reply');
+    world.scheduler.after(2000, release);
+    await promote(world, b);
+    await recover(world);
+  },
+  async 'the link returns during a claim'(world) {
+    const [a, b] = two(world);
+    // The silent connection outlasts this delay.
+    await configure(world, { ttlMs: 6000, delayMs: 7000 });
+    await recover(world);
+    world.failovers.begin('faults', 'a short isolation');
+    isolate(world, a);
+    const release = await holdSwap(world, b, 'reply');
+    cut(world, a, b, true);
+    await world.scheduler.sleep(2500);
+    cutLinks(world, a);
+    world.scheduler.after(200, release);
+    await writeAndWait(world, a);
+  },
+  async 'a renewal times out, and lands after the claim'(world) {
+    const [a] = two(world);
+    cutLinks(world, a);
+    world.witness.obstruct({ site: a.name, verb: 'swap' }, () => world.scheduler.sleep(1.2 * TTL_MS));
+    await writeAndWait(world, a);
+  },
+  async 'the answer to a heartbeat without a permit arrives after a permit has left'(world) {
+    const [a, b] = two(world);
+    await configure(world, { paused: true });
+    world.network.link(a.name, b.name).latencyMs = 1400;
+    await world.scheduler.sleep(3000);
+    void configure(world, { paused: false });
+    await nextFrame(world, 'sent', hasPermit);
+    await nextFrame(world, 'delivered', ({ kind }) => kind === 'grant');
+    world.network.setUp(b.name, a.name, false);
+    await nextFrame(world, 'delivered', hasPermit);
+    isolate(world, a);
+    await writeAndWait(world, a);
+  },
+  async 'the secondary returns with an old disk, and the primary dies at its first permit'(world) {
+    const [a, b] = two(world);
+    await setBack(world, b);
+    await Promise.all([b.boot(), nextFrame(world, 'delivered', hasPermit).then(() => isolate(world, a))]);
+    await writeAndWait(world, a);
+  },
+  async 'the secondary returns with an old disk, and the primary is gone'(world) {
+    const [a, b] = two(world);
+    await setBack(world, b);
+    isolate(world, a);
+    await b.boot();
+    await writeAndWait(world, a);
+  },
+  async 'the secondary claims, and dies'(world) {
+    const [a, b] = two(world);
+    isolate(world, a);
+    await holdSwap(world, b, 'reply');
+    b.crash(true);
+    await recover(world);
+  },
+  async 'a claim lands after it was abandoned'(world) {
+    const [a, b] = two(world);
+    isolate(world, a);
+    const release = await holdSwap(world, b, 'request');
+    world.witness.obstruct({ site: b.name, verb: 'swap' });
+    cut(world, a, b, true);
+    await world.scheduler.sleep(8000);
+    release();
+    cutLinks(world, a);
+    world.witness.calm();
+    await writeAndWait(world, a);
+  },
+  async 'a renewal overtakes a claim'(world) {
+    const [a, b] = two(world);
+    cutLinks(world, a);
+    const reconnect = world.witness.obstruct({ site: a.name }, () => Promise.reject(new Error('no route')));
+    const release = await holdSwap(world, b, 'request');
+    reconnect();
+    world.scheduler.after(2500, release);
+    await writeAndWait(world, a);
+  },
+  async 'an isolated primary restarts, and is paused'(world) {
+    const [a] = two(world);
+    isolate(world, a);
+    a.crash(false);
+    await a.boot();
+    await configure(world, { paused: true });
+    await writeAndWait(world, a);
+  },
+  async 'the primary is lost during an outage of the witness'(world) {
+    world.witness.obstruct({});
+    await world.scheduler.sleep(TTL_MS);
+    world.failovers.primary.crash(true);
+    await outlastDelay(world);
+    world.witness.calm();
+    await mustFailOver(world, 'the witness has returned');
+  },
+  async 'the disk of the primary hangs'(world) {
+    const [a] = two(world);
+    Object.assign(a.disk.knobs, { slowChance: 1, slowMs: 10_000_000 });
+    await world.scheduler.sleep(TTL_MS);
+    void until(world, 2 * TTL_MS, () => world.failovers.primary !== a).then(() => a.crash(true));
+    await mustFailOver(world, 'its primary cannot commit');
+  },
+  async 'the former primary returns with a disk from before the failover'(world) {
+    const [a] = two(world);
+    await setBack(world, a);
+    await outlastDelay(world);
+    cutLinks(world, a);
+    await a.boot();
+    await acknowledges(world, a);
+    await recover(world);
+  },
+};
+
+/** After these the pair is another one, so the liveness phase brings the clusters together. */
+export const RACES_OF_THREE: Races = {
+  async 'the other secondary is promoted while the designated one grants the lease'(world) {
+    const [a, , c] = three(world);
+    world.witness.obstruct({ site: a.name });
+    cutLinks(world, c);
+    await promote(world, c);
+    await writeEverywhere(world);
+  },
+  async 'the other secondary is promoted during a claim'(world, random) {
+    const [a, b, c] = three(world);
+    a.crash(true);
+    cutLinks(world, c);
+    const release = await holdSwap(world, b, 'reply');
+    world.scheduler.after(random.pick([50, 1000]), release);
+    await promote(world, c);
+    await writeEverywhere(world);
+  },
+  async 'the other secondary is promoted after a failover'(world) {
+    const [a, b, c] = three(world);
+    a.crash(true);
+    cutLinks(world, c);
+    await outlastDelay(world);
+    await world.scheduler.sleep(1000);
+    isolate(world, b);
+    await promote(world, c);
+    await writeEverywhere(world);
+  },
+};
+
+/** The seeds go through `races` in turn. */
+export async function race(world: World, random: Random, races: Races): Promise<void> {
+  const all = Object.entries(races);
+  const [what = '', story] = all[(world.scenario.seed - 1) % all.length] ?? [];
+  await enable(world, random, { ttlMs: TTL_MS, maxLossMs: 0 });
+  driftApart(world);
+  world.failovers.begin('faults', what);
+  await story?.(world, random);
+  world.witness.calm();
+}
+
+/** If `primary` acknowledges this write, which cannot reach the secondary, no failover may follow. */
+async function writeAndWait(world: World, primary: Machine): Promise<void> {
+  await Promise.all([acknowledges(world, primary), outlastDelay(world)]);
+  await recover(world);
+}
+
+async function writeEverywhere(world: World): Promise<void> {
+  for (const machine of [...world.machines, ...world.machines]) await acknowledges(world, machine);
+}
+
+async function mustFailOver(world: World, why: string): Promise<void> {
+  if (!(await outlastDelay(world))) world.violate('R53', `the secondary does not take over, although ${why}`);
+  await world.scheduler.sleep(1000);
+  await recover(world);
+}
+
+/** Leaves `machine` down, with a disk that lacks an acknowledged write. */
+async function setBack(world: World, machine: Machine): Promise<void> {
+  const image = machine.disk.snapshot();
+  await acknowledges(world, world.failovers.primary);
+  machine.crash(false);
+  machine.disk.restore(image);
+  world.rolledBack.add(machine.name);
+}
+
+/** Resolves when the next swap of `site` is on that way, with a function that lets it go on. */
+function holdSwap({ witness }: World, site: Machine, way: Leg['way']): Promise<() => void> {
+  return new Promise((caught) => {
+    const end = witness.obstruct({ site: site.name, verb: 'swap', way }, () => {
+      end();
+      return new Promise<void>((release) => caught(release));
+    });
+  });
+}
+
+function nextFrame(
+  world: World,
+  event: 'sent' | 'delivered',
+  matches: (frame: Frame) => boolean,
+): Promise<void> {
+  return new Promise((resolve) => {
+    world.observe({
+      [event](_from: string, _to: string, _connection: number, bytes: Uint8Array) {
+        const frame = frameIn(bytes);
+        if (frame !== undefined && matches(frame)) resolve();
+      },
+    });
+  });
+}
+
+function hasPermit(frame: Frame): boolean {
+  return frame.kind === 'pong' && Boolean(frame.failover?.permit);
+}

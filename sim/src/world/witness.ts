@@ -1,0 +1,108 @@
+/** The witness at a third site. Its compare-and-swap is linearizable; every fault is on the way there or back. */
+import { toHex, utf8 } from '@holdfast/core/base/bytes';
+import type { Signal } from '@holdfast/core/base/env';
+import type { Versioned, WitnessStore } from '@holdfast/core/replication/dr/witness/store';
+import { sha256 } from '@holdfast/server/crypto/symmetric';
+import type { Environment } from './environment.ts';
+import type { Process } from './process.ts';
+import type { Random } from './random.ts';
+
+/** One direction of one call. */
+export type Leg = {
+  readonly site: string;
+  readonly node: string;
+  readonly verb: 'read' | 'swap';
+  readonly way: 'request' | 'reply';
+};
+
+/** The message goes on when the result resolves. If it rejects, the call fails. */
+export type Obstacle = () => Promise<unknown>;
+
+export const LOST: Obstacle = () => new Promise(() => undefined);
+
+type Rule = { readonly legs: Partial<Leg>; readonly obstacle: Obstacle };
+
+const ONE_WAY_MS_MAX = 10;
+
+export class SimWitness {
+  readonly #environment: Environment;
+  readonly #random: Random;
+  readonly #records = new Map<string, Versioned>();
+  readonly #rules = new Set<Rule>();
+  #swaps = 0;
+
+  constructor(environment: Environment, random: Random) {
+    this.#environment = environment;
+    this.#random = random;
+  }
+
+  /** Puts `obstacle` in the way of every message that matches `legs`. The result removes it. */
+  obstruct(legs: Partial<Leg>, obstacle: Obstacle = LOST): () => void {
+    const rule = { legs, obstacle };
+    this.#rules.add(rule);
+    return () => void this.#rules.delete(rule);
+  }
+
+  wipe(): void {
+    this.#records.clear();
+  }
+
+  calm(): void {
+    this.#rules.clear();
+  }
+
+  seenFrom(site: string, process: Process): WitnessStore {
+    const call = <T>(verb: Leg['verb'], signal: Signal, run: () => T) =>
+      this.#call({ site, node: process.name, verb }, process, signal, run);
+    return {
+      type: 's3',
+      location: 'witness.sim',
+      read: (name, signal) => call('read', signal, () => this.#records.get(name)),
+      swap: (name, expected, value, signal) =>
+        call('swap', signal, () => this.#swap(process.name, name, expected, value)),
+    };
+  }
+
+  /** A version is a hash of the content, as on S3: the weakest kind, since it repeats when the content does. */
+  #swap(node: string, name: string, expected: string | undefined, value: string): string | undefined {
+    const wins = this.#records.get(name)?.version === expected;
+    this.#environment.note('witness', `swap ${++this.#swaps} of ${node} ${wins ? 'wins' : 'conflicts'}`);
+    if (!wins) return undefined;
+    const version = toHex(sha256(utf8(value))).slice(0, 16);
+    this.#records.set(name, { value, version });
+    return version;
+  }
+
+  /** A request that has left takes effect even if its sender gives up or dies. */
+  #call<T>(call: Omit<Leg, 'way'>, process: Process, signal: Signal, run: () => T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (signal.aborted) return reject(signal.reason);
+      const abort = () => reject(signal.reason);
+      const settle = (how: () => void) =>
+        process.deliver(() => {
+          signal.removeEventListener('abort', abort);
+          how();
+        });
+      signal.addEventListener('abort', abort, { once: true });
+      this.#travel({ ...call, way: 'request' })
+        .then(run)
+        .then((result) => this.#travel({ ...call, way: 'reply' }).then(() => result))
+        .then(
+          (result) => settle(() => resolve(result)),
+          (error: unknown) => settle(() => reject(error)),
+        );
+    });
+  }
+
+  async #travel(leg: Leg): Promise<void> {
+    const rules = [...this.#rules].filter(({ legs }) => matches(legs, leg));
+    await this.#environment.scheduler.sleep(this.#random.between(1, ONE_WAY_MS_MAX));
+    for (const { obstacle } of rules) await obstacle();
+  }
+}
+
+function matches(legs: Partial<Leg>, leg: Leg): boolean {
+  return (['site', 'node', 'verb', 'way'] as const).every(
+    (field) => (legs[field] ?? leg[field]) === leg[field],
+  );
+}
