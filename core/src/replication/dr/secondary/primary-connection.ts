@@ -26,7 +26,7 @@ const PINGS_MAX: number = (2 * LINK_SILENCE_MS_MAX) / HEARTBEAT_MS;
 
 export type PingFacts = Omit<Ping, 'kind' | 'sequence' | 'time'>;
 
-/** The reader awaits each call, so no two run at once. */
+/** The reader awaits each call, so no two run at once. With automatic failover, `onPong` may run during `onRecords`. */
 export interface FrameHandler {
   pingFacts(): PingFacts;
   /** Called before each frame is handled, with the connection's total so far. */
@@ -50,6 +50,10 @@ export class PrimaryConnection {
   readonly #batch = new RecordBatch();
   /** When each unanswered ping was sent. A pong that is queued behind WAL entries may arrive after the next ping. */
   readonly #pings = new Map<number, number>();
+  /** With automatic failover a slow disk must not hold up the grants. The reader then goes on until the next batch is full. */
+  #readsAhead = false;
+  /** The commits beside the reader. After a failure it stays, so that nothing more is applied. */
+  #applying: Promise<void> | undefined;
   #ended: Promise<void> = Promise.resolve();
 
   constructor(env: Env, channel: Channel, handler: FrameHandler, parent: Signal) {
@@ -113,9 +117,27 @@ export class PrimaryConnection {
       this.#batch.add(frame);
       if (!this.#batch.isFull && this.#session.connection.hasFrame()) return;
     }
+    if (frame.kind === 'pong') this.#readsAhead = (frame.failover?.settings.mode ?? 'off') !== 'off';
+    if (this.#readsAhead && (frame.kind === 'pong' || (frame.kind === 'records' && !this.#batch.isFull))) {
+      this.#applyBesideReader();
+      return frame.kind === 'pong' ? this.#dispatch(frame) : undefined;
+    }
+    if (this.#applying !== undefined) await this.#applying;
     const records = this.#batch.take();
     if (records !== undefined) await this.#dispatch(records);
     if (frame.kind !== 'records') await this.#dispatch(frame);
+  }
+
+  #applyBesideReader(): void {
+    let records = this.#applying === undefined ? this.#batch.take() : undefined;
+    if (records === undefined) return;
+    const applyAll = async () => {
+      for (; records !== undefined; records = this.#batch.take()) await this.#dispatch(records);
+      this.#applying = undefined;
+    };
+    const applying = applyAll();
+    this.#applying = applying;
+    this.#session.spawn(() => applying);
   }
 
   async #dispatch(frame: Frame): Promise<void> {

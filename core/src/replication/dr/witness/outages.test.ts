@@ -145,3 +145,18 @@ test('observe mode restricts and promotes nothing, and knows a cut link from an 
   await pass(DELAY_MS + 1000);
   assert.deepEqual([viewOf(b).armed, isPrimary(b), await write(a)], [true, false, 200]);
 });
+
+test('without the witness, a secondary whose disk hangs still grants, and its answer frees the primary', async () => {
+  const { sites, a, b, witness, pass, write } = await witnessedPair({ maxLossMs: 0 });
+  const { ledger } = b.vault.core.barrier;
+  const [apply, disk] = [ledger.apply.bind(ledger), Promise.withResolvers<void>()];
+  ledger.apply = (records) => disk.promise.then(() => apply(records));
+  witness.a.link = witness.b.link = 'down';
+  for (let ms = 0; ms < 2 * TTL_MS; ms += 1000) {
+    assert.equal(await write(a), 200);
+    await pass(1000);
+  }
+  assert.equal(a.vault.core.barrier.ledger.head().index - ledger.head().index, 8);
+  disk.resolve();
+  await sites.inSync(a, b);
+});
