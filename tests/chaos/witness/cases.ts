@@ -18,8 +18,8 @@ export const SETTINGS: Settings = { ttl: 8, delay: 9, max_loss: 4 };
 /** A slow machine needs this long to restart a site. */
 const RESTART = { delay: 25 };
 const NO_LOSS = { max_loss: 0 };
-/** Above the lag at which A disarms with `NO_LOSS`, and below etcd's election timeout. */
-const SLOW_SYNC_MS = 1100;
+/** Two of them make A disarm with `NO_LOSS`. Beyond 1 s a Raft cluster may not commit at all (docs/high-availability.md). */
+const SLOW_SYNC_MS = 700;
 
 export const CASES: readonly Case[] = [
   { name: 'a-killed', ending: 'failover', play: killA },
@@ -172,7 +172,9 @@ function slowBWithoutWitness(run: Episode): Promise<void> {
   return run.undisturbed(async () => {
     await run.pair.witness.kill();
     const repair = await run.b.slowDisks(SLOW_SYNC_MS);
+    await run.a.reports('that it has disarmed', ({ armed }) => !armed);
     await run.outlastDelay();
+    await run.outlastLease();
     await repair();
     await run.pair.witness.start();
   });
