@@ -276,7 +276,8 @@ test('the standby of OpenBao follows a root rotation and a rekey, passes a drill
     'the late write arrives',
     async () => (await standby.drStatus()).source.snapshot.raft_index >= raft_applied_index,
   );
-  await setTimeout(1500);
+  // A further snapshot has to show that the writes have ended.
+  await setTimeout(4000);
   await insist(source, 'sys/seal', {});
   const { written_after, summary } = await switchover;
   assert.equal(written_after, 'no', summary);

@@ -10,11 +10,11 @@ import { ROLE_KEY } from '../../replication/dr/rows.ts';
 import { SOURCE_PREFIX } from '../../replication/dr/source/rows.ts';
 import { formatOfEntry } from '../../storage/barrier/json-entry.ts';
 import { TestKeyService } from '../../storage/seal/testing/key-service.ts';
+import { FIRST, SECOND, SourceCluster } from '../../testing/convert/source-cluster.ts';
 import { accepted, TokenSource } from '../../testing/convert/token-source.ts';
 import { SealedSites } from '../../testing/sealed-sites.ts';
 import { type Answer, DR } from '../../testing/sites.ts';
 import { TestVault } from '../source/testing/vault.ts';
-import { FIRST, SECOND, SourceCluster } from './testing/source-cluster.ts';
 
 const OPERATOR = 'hvs.the-operation-token';
 

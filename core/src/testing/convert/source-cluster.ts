@@ -1,15 +1,15 @@
 /** A Vault cluster with a KV mount, behind the endpoints that a warm standby calls. */
 import assert from 'node:assert/strict';
-import type { BackupEdge } from '../../../backup/deps.ts';
-import { type Bytes, text, utf8 } from '../../../base/bytes.ts';
-import type { Env } from '../../../base/env.ts';
-import type { StreamQuestion, StreamReply } from '../../../base/outside.ts';
-import { Fault } from '../../../base/refusal.ts';
-import type { ArchiveFile } from '../../../storage/archive/archive.ts';
-import { memoryEngine } from '../../../storage/engine/memory.ts';
-import type { KeyWrapper } from '../../../storage/seal/key-wrapper.ts';
-import { type TestMount, TestSource } from '../../../testing/convert/source.ts';
-import { memoryFile, TestVault } from '../../source/testing/vault.ts';
+import type { BackupEdge } from '../../backup/deps.ts';
+import { type Bytes, text, utf8 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import type { StreamQuestion, StreamReply } from '../../base/outside.ts';
+import { Fault } from '../../base/refusal.ts';
+import { memoryFile, TestVault } from '../../convert/source/testing/vault.ts';
+import type { ArchiveFile } from '../../storage/archive/archive.ts';
+import { memoryEngine } from '../../storage/engine/memory.ts';
+import type { KeyWrapper } from '../../storage/seal/key-wrapper.ts';
+import { type TestMount, TestSource } from './source.ts';
 
 export const [FIRST, SECOND] = ['https://one.test:8200', 'https://two.test:8200'];
 
