@@ -55,7 +55,10 @@ test('every metric of the alert rules and of the page for operators is there, on
   const pages = [read('docs/alerts.yml'), replicationMetrics];
   // A lone node runs no etcd, and an idle one no workers: nodes/alerts.test.ts looks for those metrics. These have no hooks.
   const named = new Set(
-    pages.flatMap((page) => page.match(/\bvault_(?!autopilot_|raft_|etcd_|core_worker_|replication_hook_)[a-z_A-Z]+/g) ?? []),
+    pages.flatMap(
+      (page) =>
+        page.match(/\bvault_(?!autopilot_|raft_|etcd_|core_worker_|replication_hook_)[a-z_A-Z]+/g) ?? [],
+    ),
   );
   assert.ok(named.size >= 12);
   const namesAt = async (port: number): Promise<readonly string[]> => {

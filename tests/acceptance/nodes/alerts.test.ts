@@ -27,7 +27,11 @@ const MIB = 1024 * 1024;
 const BACKUP = 'sys/replication/dr/backup/config/daily';
 const listenerConfig = 'telemetry { unauthenticated_metrics_access = true }';
 /** They exist only with their feature, whose tests read them. */
-const OPTIONAL = ['holdfast_service_registration_healthy', 'vault_core_worker_failures', 'vault_replication_hook_failing'];
+const OPTIONAL = [
+  'holdfast_service_registration_healthy',
+  'vault_core_worker_failures',
+  'vault_replication_hook_failing',
+];
 
 async function scrape(site: Site): Promise<string> {
   return (await site.call('GET', 'sys/metrics?format=prometheus', undefined, { token: '' })).text;

@@ -66,7 +66,9 @@ export function saveAgreement(
 export async function agreementAtPromotion(
   dr: DrContext,
   isAutomatic: boolean,
-): Promise<(Pick<SwitchoverAgreement, 'authority' | 'server'> & { readonly former?: KnownSecondary }) | undefined> {
+): Promise<
+  (Pick<SwitchoverAgreement, 'authority' | 'server'> & { readonly former?: KnownSecondary }) | undefined
+> {
   const switchover = await loadAgreement(dr);
   if (switchover !== undefined) return switchover;
   const failover = await loadAgreement(dr, 'failover');
@@ -88,7 +90,9 @@ export function saveAgreedLink(dr: DrContext, link: Link): Promise<void> {
 export async function agreedLink(dr: DrContext): Promise<Link | undefined> {
   const { links } = await dr.deps.barrier.read((tx) => loadLinks(dr, tx));
   const { epoch, successor } = fenceIn(dr.state.row()) ?? {};
-  const link = links.find(({ primaryClusterId }) => epoch === undefined || primaryClusterId === epoch.clusterId);
+  const link = links.find(
+    ({ primaryClusterId }) => epoch === undefined || primaryClusterId === epoch.clusterId,
+  );
   return link && successor ? withAddressesOf(link, successor) : link;
 }
 

@@ -12,7 +12,11 @@ import type { Records } from './records.ts';
 const OBSERVING = 'the mode is "observe": a failover would only be recorded';
 const REPAIR = 'Repair the witness, the route to it, or the "witness" block.';
 
-export function statusOf(view: FailoverView, records: Records, rejoin: RejoinStatus | null): AutoFailoverStatus {
+export function statusOf(
+  view: FailoverView,
+  records: Records,
+  rejoin: RejoinStatus | null,
+): AutoFailoverStatus {
   const { settings, witness } = view;
   const isObserving = view.armed && settings.mode === 'observe';
   return {
@@ -40,7 +44,9 @@ export function autoFailoverChecks(view: FailoverView, role: Role): readonly Che
   const ofSecondary = `The secondary cannot use the witness: ${secondaryWitnessError}.`;
   return [
     witnessCheck(view),
-    ...(secondaryWitnessError === undefined ? [] : [warn('witness', settings.secondary, ofSecondary, REPAIR)]),
+    ...(secondaryWitnessError === undefined
+      ? []
+      : [warn('witness', settings.secondary, ofSecondary, REPAIR)]),
     ...(isOfPair(view, role) ? [armedCheck(view)] : []),
   ];
 }
@@ -67,8 +73,17 @@ export function autoFailoverGauges(view: FailoverView, role: Role): GaugeValues 
 
 function armedCheck({ armed, reason, settings }: FailoverView): Check {
   if (!armed)
-    return warn('auto-failover', '', `Automatic failover is not armed: ${reason}.`, 'Until it is, a failover needs an operator.');
-  return go('auto-failover', '', `Automatic failover is ${settings.mode === 'on' ? 'armed' : 'only observing'}.`);
+    return warn(
+      'auto-failover',
+      '',
+      `Automatic failover is not armed: ${reason}.`,
+      'Until it is, a failover needs an operator.',
+    );
+  return go(
+    'auto-failover',
+    '',
+    `Automatic failover is ${settings.mode === 'on' ? 'armed' : 'only observing'}.`,
+  );
 }
 
 function isOfPair({ isDesignated }: FailoverView, role: Role): boolean {
@@ -89,6 +104,7 @@ function witnessStatus(view: FailoverView, witness: WitnessView): WitnessStatus 
 
 function problemOf({ settings }: FailoverView, { state, error }: WitnessView): string | undefined {
   // The record is created when automatic failover is enabled.
-  if (state === 'ok' || state === 'unknown' || (state === 'missing' && settings.mode === 'off')) return undefined;
+  if (state === 'ok' || state === 'unknown' || (state === 'missing' && settings.mode === 'off'))
+    return undefined;
   return reasonOf(error ?? `the record of this replication set is ${state}`);
 }

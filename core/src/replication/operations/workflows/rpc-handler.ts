@@ -3,10 +3,6 @@
  * promotion anyway. An activation token requires a token of this cluster, so a revoked secondary stays out (R23).
  */
 
-import { addObservations, readRecords } from '../auto-failover/records.ts';
-import { saveAgreedLink } from '../../dr/switchover-agreement.ts';
-import { secondaryByPin } from '../../dr/primary/enrolment.ts';
-import { lastPromotion } from '../facts/former-primary.ts';
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -24,13 +20,17 @@ import {
   type RpcHandler,
   reply,
 } from '../../dr/peer-rpc.ts';
+import { secondaryByPin } from '../../dr/primary/enrolment.ts';
 import { withAddressesOf } from '../../dr/protocol/dial.ts';
+import { saveAgreedLink } from '../../dr/switchover-agreement.ts';
 import { peerPin } from '../../link/dial.ts';
 import { linkOfPayload } from '../../link/enroll/activation.ts';
 import { parsePublicKey } from '../../link/enroll/public-key.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { Connection } from '../../link/network.ts';
 import { reasonOf } from '../../skeleton/words.ts';
+import { addObservations, readRecords } from '../auto-failover/records.ts';
+import { lastPromotion } from '../facts/former-primary.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
 import { nameOf } from '../facts/words.ts';
 import type { WorkflowParts } from './parts.ts';
@@ -151,7 +151,11 @@ async function handOver(
 }
 
 /** The secondary that offers to take over, and the link by which this cluster would follow it. */
-async function successorIn(dr: DrContext, request: PeerRequestOf<'hand-over' | 'agree-failover'>, from: Connection) {
+async function successorIn(
+  dr: DrContext,
+  request: PeerRequestOf<'hand-over' | 'agree-failover'>,
+  from: Connection,
+) {
   const { crypto } = dr.deps.env;
   const target = peerOf(request.heir);
   const known = await callerOf(dr, from);

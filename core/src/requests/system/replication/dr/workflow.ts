@@ -1,6 +1,9 @@
 /** The handlers that failover, switchover, failback and follow share. */
 
-import { sysReplicationDrFailback, sysReplicationDrFailover } from '@holdfast/api/endpoints/sys-replication-failover';
+import {
+  sysReplicationDrFailback,
+  sysReplicationDrFailover,
+} from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Workflow } from '@holdfast/api/failover';
 import { accessQuestion } from '../../../kernel/authorization/access-question.ts';
 import type { SystemContext } from '../../../kernel/core.ts';
