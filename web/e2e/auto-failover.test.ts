@@ -22,12 +22,11 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   await atA.see('Automatic failover is off.');
   await atA.press('Edit');
   await atA.page.getByRole('radio', { name: /^On/ }).check();
-  await atA.fill('Delay', '4s');
+  await atA.fill('Delay', '1s');
   await atA.fill('Maximum loss (RPO)', '0');
   await atA.press('Save');
   assert.match(await atA.alert.innerText(), /delay.*ttl/s);
-  await atA.page.getByText('More options').click();
-  await atA.fill('Write lease TTL', '3s');
+  await atA.fill('Delay', '4s');
   await atA.press('Save');
   await atA.see('Saved.');
   await atA.press('Pause');

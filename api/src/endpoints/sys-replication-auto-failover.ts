@@ -15,7 +15,8 @@ it is false. On a DR secondary and on a fenced primary a read needs no token.`,
       type: 'string',
       name: true,
       choices: AUTO_FAILOVER_MODES,
-      description: '"off", "observe" (only record what would have happened) or "on".',
+      description:
+        '"off", "observe" (only record what would have happened) or "on". Setting it, even to the same value, ends a cooldown. "off" also ends a pause.',
     },
     secondary: {
       type: 'string',
@@ -34,7 +35,7 @@ it is false. On a DR secondary and on a fenced primary a read needs no token.`,
     ttl: {
       type: 'duration',
       description:
-        'How long an isolated primary keeps writing. Initially the TTL of a configured write lease, or 10s.',
+        'How long an isolated primary keeps writing. Until you set it: the TTL of a configured write lease, or the longest that the delay allows, up to 10s.',
     },
     cooldown: {
       type: 'duration',

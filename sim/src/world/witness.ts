@@ -11,7 +11,8 @@ import type { Random } from './random.ts';
 export type Leg = {
   readonly site: string;
   readonly node: string;
-  readonly verb: 'read' | 'swap';
+  /** `check` is a cluster's test write, which a story must not take for a renewal or a claim. */
+  readonly verb: 'read' | 'swap' | 'check';
   readonly way: 'request' | 'reply';
 };
 
@@ -59,7 +60,9 @@ export class SimWitness {
       location: 'witness.sim',
       read: (name, signal) => call('read', signal, () => this.#records.get(name)),
       swap: (name, expected, value, signal) =>
-        call('swap', signal, () => this.#swap(process.name, name, expected, value)),
+        call(name.startsWith('check-') ? 'check' : 'swap', signal, () =>
+          this.#swap(process.name, name, expected, value),
+        ),
     };
   }
 

@@ -212,6 +212,10 @@ async function armedPair() {
   b.token = a.token;
   await assert.rejects(order(a, 'auto-failover', { mode: 'on', ttl: '2s', delay: '3s' }), /leader election/);
   await order(a, 'auto-failover', { mode: 'on', ttl: '4s', delay: '6s', max_loss: 0 });
+  await assert.rejects(
+    order(a, 'auto-failover', { paused: true, ttl: '2s', delay: '3s' }),
+    /leader election/,
+  );
   const armed = () =>
     a.until('armed', () => a.active()?.vault.core.replication.witness.view().armed === true);
   const staysSecondary = async () => {

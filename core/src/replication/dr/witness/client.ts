@@ -2,17 +2,17 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
-import { orAborted, withDeadline } from '../../../base/scope.ts';
+import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import type { WitnessParts } from './parts.ts';
 import { probeWitness } from './probe.ts';
 import { decodeRecord, encodeRecord, type WitnessRecord } from './record.ts';
-import type { WitnessStore } from './store.ts';
+import { CALL_MS_MAX, type WitnessStore } from './store.ts';
 import { REASON } from './texts.ts';
 import type { WitnessView } from './view.ts';
 
-/** A new TLS connection to another continent, and a write there. */
-const CALL_MS_MAX = 3000;
+/** From a successful write to the next test write. */
+const WRITE_CHECK_MS = 60_000;
 /** For all calls of the probe. */
 const PROBE_MS_MAX = 15_000;
 
@@ -37,9 +37,19 @@ export class WitnessClient {
   readonly #parts: WitnessParts;
   #last: Reading | undefined;
   #lastContact: number | undefined;
+  #writeError: string | undefined;
+  /** Monotonic. */
+  #checkAt = Number.NEGATIVE_INFINITY;
+  #isChecking = false;
+  #reported: Reading['kind'] = 'ok';
 
   constructor(parts: WitnessParts) {
     this.#parts = parts;
+  }
+
+  /** Why the last write failed. A successful read does not clear it. */
+  get writeError(): string | undefined {
+    return this.#writeError;
   }
 
   async read(signal: Signal, msMax = CALL_MS_MAX): Promise<Reading> {
@@ -67,22 +77,42 @@ export class WitnessClient {
       return version === undefined ? undefined : found(record, version);
     });
     if (written?.kind === 'ok') this.#note(written);
+    if (written !== undefined) this.#noteWrite(written.kind === 'ok' ? undefined : written.error);
     return written ?? { kind: 'conflict', error: REASON.conflict };
   }
 
   /** Tests compare-and-swap with the credentials of this node. Undefined if it works. */
-  probe(signal: Signal): Promise<Failed | { readonly kind: 'flawed'; readonly error: string } | undefined> {
-    return this.#call(signal, PROBE_MS_MAX, async (store, deadline) => {
+  async probe(
+    signal: Signal,
+  ): Promise<Failed | { readonly kind: 'flawed'; readonly error: string } | undefined> {
+    const failure = await this.#call(signal, PROBE_MS_MAX, async (store, deadline) => {
       const error = await probeWitness(store, this.#parts.deps.env.entropy, deadline);
       return error === undefined ? undefined : { kind: 'flawed' as const, error };
     });
+    if (failure === undefined) this.#noteWrite(undefined);
+    return failure;
+  }
+
+  /**
+   * Call it after each poll. An armed pair only reads, and would not notice a full witness or a withdrawn permission. So each
+   * cluster writes a record of its own in the background, which voids no permit.
+   */
+  checkWritesIfDue(scope: Scope): void {
+    const { deps, log, settings } = this.#parts;
+    if (this.#isChecking || this.#last?.kind !== 'ok' || settings().mode === 'off') return;
+    if (this.#writeError === undefined && deps.env.clock.monotonic() < this.#checkAt) return;
+    scope.run(
+      (signal) => this.#checkWrites(signal),
+      (error) =>
+        log.write('warn', 'could not test a write to the witness; retrying', { error: String(error) }),
+    );
   }
 
   view(): WitnessView | undefined {
     const store = this.#parts.deps.witness;
     if (store === undefined) return undefined;
-    const last = this.#last;
-    const record = last?.kind === 'ok' ? last.record : undefined;
+    const last = this.#health();
+    const record = this.#last?.kind === 'ok' ? this.#last.record : undefined;
     return {
       type: store.type,
       location: store.location,
@@ -120,11 +150,45 @@ export class WitnessClient {
     }
   }
 
+  async #checkWrites(signal: Signal): Promise<void> {
+    const { deps, clusterId } = this.#parts;
+    const name = `check-${clusterId()}`;
+    this.#isChecking = true;
+    const result = await this.#call(signal, 2 * CALL_MS_MAX, async (store, deadline) => {
+      const stored = await store.read(name, deadline);
+      return store.swap(name, stored?.version, uuid(deps.env.entropy), deadline);
+    }).finally(() => {
+      this.#isChecking = false;
+    });
+    // A conflict proves nothing, and leaves the check due.
+    if (result !== undefined) this.#noteWrite(typeof result === 'string' ? undefined : result.error);
+  }
+
+  #health(): Reading | undefined {
+    const error = this.#writeError;
+    return this.#last?.kind === 'ok' && error !== undefined ? { kind: 'unreachable', error } : this.#last;
+  }
+
   #note(reading: Reading): void {
-    const { deps, report, settings } = this.#parts;
-    const before = this.#last?.kind ?? 'ok';
+    const { deps, settings } = this.#parts;
     this.#last = reading;
     if (reading.kind !== 'unreachable') this.#lastContact = deps.env.clock.now();
+    // No write would ever clear it.
+    if (settings().mode === 'off') this.#writeError = undefined;
+    this.#reportChange();
+  }
+
+  #noteWrite(error: string | undefined): void {
+    this.#writeError = error && REASON.unwritable(error);
+    if (error === undefined) this.#checkAt = this.#parts.deps.env.clock.monotonic() + WRITE_CHECK_MS;
+    this.#reportChange();
+  }
+
+  #reportChange(): void {
+    const { report, settings } = this.#parts;
+    const [before, reading] = [this.#reported, this.#health()];
+    if (reading === undefined) return;
+    this.#reported = reading.kind;
     if (reading.kind === before || settings().mode === 'off') return;
     if (reading.kind === 'ok') report('witness-up', 'info', 'The witness is available again.');
     else report('witness-down', 'warn', `The witness is unavailable: ${reading.error}.`);

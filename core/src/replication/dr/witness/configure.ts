@@ -30,7 +30,7 @@ export async function configure(
   const secondaries = await activatedSecondaries(parts, side);
   const next = { ...changed(before, change), ...designation(before, change, secondaries) };
   // A cluster that has outgrown its delay can still be paused and turned off.
-  const isStopping = next.mode === 'off' || change.paused === true;
+  const isStopping = (next.mode === 'off' || change.paused === true) && next.delayMs === before.delayMs;
   const unsafe = whyUnsafe(next, isStopping ? 0 : (deps.leadership?.electionMs() ?? 0));
   if (unsafe !== undefined) throw badRequest(unsafe);
   const repairs = change.mode === before.mode && side.renewer.needsOperator;
@@ -68,18 +68,18 @@ async function activatedSecondaries(
 
 function designation(
   before: FailoverSettings,
-  { secondary, mode = 'off' }: SettingsChange,
+  { secondary, mode }: SettingsChange,
   secondaries: readonly Secondary[],
 ): Partial<FailoverSettings> {
   const as = ({ id, clusterId }: Secondary) => ({ secondary: id, secondaryClusterId: clusterId });
   if (secondary) {
     const named = secondaries.find(({ id }) => id === secondary);
-    if (named === undefined) throw badRequest(WITNESS_TEXT.unknownSecondary(secondary));
-    return as(named);
+    if (named !== undefined) return as(named);
+    if (mode !== 'off') throw badRequest(WITNESS_TEXT.unknownSecondary(secondary));
   }
   const [first] = secondaries;
   const isEnrolled = secondaries.some(({ clusterId }) => clusterId === before.secondaryClusterId);
-  if (mode === 'off' || isEnrolled || (before.mode === 'on' && first === undefined))
+  if (mode === undefined || mode === 'off' || isEnrolled || (before.mode === 'on' && first === undefined))
     return { secondary: before.secondary };
   if (first !== undefined && secondaries.every(({ clusterId }) => clusterId === first.clusterId))
     return as(first);

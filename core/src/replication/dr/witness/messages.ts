@@ -19,6 +19,7 @@ export const FAILOVER_TERMS = struct({
     primaryClusterId: text,
     secondaryClusterId: text,
     cooldownUntil: whole,
+    isTtlChosen: flag,
   }),
   /** Without it the heartbeat counts as none: the secondary keeps its permit, and its delay runs. */
   isAsking: flag,

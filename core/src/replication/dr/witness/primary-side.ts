@@ -281,6 +281,7 @@ export class PrimarySide implements LeaseWitness {
     await this.renewer.poll().finally(() => {
       this.#isPolling = false;
     });
+    this.client.checkWritesIfDue(this.#scope);
     if (this.renewer.error === REASON.conflict) this.#pollAt = 0;
     this.#review();
     guard.wake();

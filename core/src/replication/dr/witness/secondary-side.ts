@@ -172,8 +172,10 @@ export class SecondarySide {
     this.#seen = {
       recordId,
       stamp,
-      witnessError: errorOf(reading, recordId) || (await this.#probe(recordId)),
+      witnessError:
+        errorOf(reading, recordId) || (await this.#probe(recordId)) || (this.#client.writeError ?? ''),
     };
+    this.#client.checkWritesIfDue(this.#scope);
   }
 
   /** A read proves little: this site may lack the right to write, or have a gateway that drops the condition of a swap. */

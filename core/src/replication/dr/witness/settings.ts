@@ -34,18 +34,20 @@ export type FailoverSettings = Chosen & {
   readonly secondaryClusterId: string;
   /** Unix time in ms before which the pair does not arm; 0 without a cooldown. */
   readonly cooldownUntil: number;
+  /** By an operator, or by a configured write lease. Until then `ttlMs` follows `delayMs`. */
+  readonly isTtlChosen: boolean;
 };
 
 const DURATION_MS_MAX = 30 * 24 * 3_600_000;
 
 /** `ttlMs` is that of a configured write lease. */
-export function defaultSettings(ttlMs = WRITE_LEASE_DEFAULTS.ttlMs): FailoverSettings {
+export function defaultSettings(ttlMs?: number): FailoverSettings {
   return {
     mode: 'off',
     secondary: '',
     delayMs: 30_000,
     maxLossMs: 10_000,
-    ttlMs,
+    ttlMs: ttlMs ?? WRITE_LEASE_DEFAULTS.ttlMs,
     cooldownMs: 3_600_000,
     stopReads: true,
     paused: false,
@@ -53,14 +55,24 @@ export function defaultSettings(ttlMs = WRITE_LEASE_DEFAULTS.ttlMs): FailoverSet
     primaryClusterId: '',
     secondaryClusterId: '',
     cooldownUntil: 0,
+    isTtlChosen: ttlMs !== undefined,
   };
 }
 
-/** A write of `mode` ends the cooldown, and so does a resume. */
+/** A write of `mode` ends the cooldown, and so does a resume. `off` also ends a pause. */
 export function changed(before: FailoverSettings, change: SettingsChange): FailoverSettings {
   const named = Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined));
   const endsCooldown = change.mode !== undefined || change.paused === false;
-  return { ...before, ...named, revision: before.revision + 1, ...(endsCooldown && { cooldownUntil: 0 }) };
+  const isTtlChosen = before.isTtlChosen || change.ttlMs !== undefined;
+  return {
+    ...before,
+    ...named,
+    revision: before.revision + 1,
+    isTtlChosen,
+    ...(!isTtlChosen && { ttlMs: ttlMsFor(change.delayMs ?? before.delayMs) }),
+    ...(endsCooldown && { cooldownUntil: 0 }),
+    ...(change.mode === 'off' && { paused: false }),
+  };
 }
 
 /** The settings of the promoted cluster `clusterId`. If that was the designated secondary, the pair swaps. */
@@ -86,9 +98,16 @@ export function whyUnsafe(settings: FailoverSettings, electionMs: number): strin
   if (!(ttlMs >= WRITE_LEASE_MS_MIN && ttlMs <= WRITE_LEASE_MS_MAX))
     return `"ttl" must be between ${goDuration(WRITE_LEASE_MS_MIN)} and ${goDuration(WRITE_LEASE_MS_MAX)}`;
   const leaseMs = Math.round(ttlMs * CLOCK_RATE_MAX);
+  const advice = ttlMs > WRITE_LEASE_MS_MIN ? '. Raise "delay", or lower "ttl"' : '';
   if (delayMs < leaseMs)
-    return `"delay" must be at least ${goDuration(leaseMs)}, the "ttl" of the write lease plus 2%: until then the primary may still acknowledge writes`;
+    return `"delay" must be at least ${goDuration(leaseMs)}, the "ttl" of the write lease plus 2%: until then the primary may still acknowledge writes${advice}`;
   if (delayMs < electionMs)
     return `"delay" must be at least ${goDuration(electionMs)}: a leader election of this cluster can take that long, and must not cause a failover`;
   return undefined;
+}
+
+/** The most whole seconds that are safe with this delay, between the shortest lease and the default one. */
+function ttlMsFor(delayMs: number): number {
+  const safeMs = 1000 * Math.floor(delayMs / Math.round(1000 * CLOCK_RATE_MAX));
+  return Math.max(WRITE_LEASE_MS_MIN, Math.min(safeMs, WRITE_LEASE_DEFAULTS.ttlMs));
 }

@@ -6,6 +6,9 @@
  */
 import type { Signal } from '../../../base/env.ts';
 
+/** A new TLS connection to another continent, and a write there. */
+export const CALL_MS_MAX = 3000;
+
 /** A version is opaque. No value is ever written twice, so a hash of the value will do. */
 export type Versioned = { readonly value: string; readonly version: string };
 

@@ -17,6 +17,7 @@ export const REASON = {
 
   noWitness: 'the active node has no "witness" block in its configuration',
   unreachable: (cause: string) => `the witness is unreachable (${cause})`,
+  unwritable: (why: string) => `the last write failed: ${why}`,
   missing: `the witness has no record of this replication set: ${RECREATE}`,
   invalid: `the record in the witness was not written by this replication set: ${RECREATE}`,
   otherWitness: "its witness does not have the primary's record: both clusters must use the same witness",

@@ -25,7 +25,8 @@ const SETTINGS = flags({
   mode: {
     kind: 'string',
     nonEmpty: true,
-    usage: '"off", "observe" (only record what would have happened) or "on".',
+    usage:
+      '"off", "observe" (only record what would have happened) or "on". Setting it, even to the same value, ends a cooldown. "off" also ends a pause.',
   },
   secondary: {
     kind: 'string',
@@ -40,7 +41,7 @@ const SETTINGS = flags({
     kind: 'duration',
     nonEmpty: true,
     usage:
-      'How long an isolated primary keeps writing. Initially the TTL of a configured write lease, or 10s.',
+      'How long an isolated primary keeps writing. Until you set it: the TTL of a configured write lease, or the longest that the delay allows, up to 10s.',
   },
 });
 

@@ -10,7 +10,7 @@ export class MemoryWitness implements WitnessStore {
   readonly type = 'memory';
   readonly location = 'memory';
   /** `silent` drops the requests, and `mute` the responses to swaps. */
-  link: 'up' | 'down' | 'silent' | 'mute' = 'up';
+  link: 'up' | 'down' | 'silent' | 'mute' | 'read-only' = 'up';
   readonly #contents: Contents;
 
   constructor(contents: Contents = { records: new Map(), writes: 0 }) {
@@ -38,6 +38,7 @@ export class MemoryWitness implements WitnessStore {
     signal: Signal,
   ): Promise<string | undefined> {
     await this.#reach(signal);
+    if (this.link === 'read-only') throw new Fault('no space');
     const version =
       this.records.get(name)?.version === expected ? String(++this.#contents.writes) : undefined;
     if (version !== undefined) this.records.set(name, { value, version });
