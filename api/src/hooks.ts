@@ -1,5 +1,8 @@
 /** What a hook receives on a role change, and what the server reports of its hooks. Times are RFC 3339. */
 
+/** The longest `timeout` of a hook. */
+export const HOOK_TIMEOUT_MS_MAX = 300_000;
+
 export const HOOK_EVENT_TYPES = [
   'dr.enable',
   'dr.promote',

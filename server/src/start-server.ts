@@ -243,10 +243,10 @@ export async function startServer(options: {
         reloadListeners(listeners, next, log);
         workers?.reload();
         log.setLevel(next.log.level);
-        if (next.requestWorkers !== config.requestWorkers)
-          log.write('warn', 'changing request_workers requires a restart');
-        if (!isDeepStrictEqual(next.witness, config.witness))
-          log.write('warn', 'changing the witness requires a restart');
+        for (const [name, of] of Object.entries(NEEDS_RESTART)) {
+          if (!isDeepStrictEqual(of(next), of(config)))
+            log.write('warn', `changing ${name} requires a restart`);
+        }
         config = { ...config, ...reloadable(next) };
         seals.reload(next.seals);
         void vault.core.seal.checkNow();
@@ -262,6 +262,14 @@ export async function startServer(options: {
     stop: closeAll,
   };
 }
+
+/** A reload warns when one of these has changed. A hook that has only moved in its file is the same. */
+const NEEDS_RESTART: Readonly<Record<string, (config: ServerConfig) => unknown>> = {
+  request_workers: ({ requestWorkers }) => requestWorkers,
+  'the witness': ({ witness }) => witness,
+  'the hooks': ({ hooks = [] }) => hooks.map((hook) => ({ ...hook, place: undefined })),
+  public_addr: ({ publicAddr }) => publicAddr,
+};
 
 /** What SIGHUP may change; all else stays as it was at the start. */
 function reloadable(next: ServerConfig): Pick<ServerConfig, 'log' | 'unauthenticatedAccess' | 'sanitized'> {

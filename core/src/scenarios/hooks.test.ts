@@ -170,6 +170,23 @@ for (const outage of ['partitioned', 'restarted']) {
   });
 }
 
+for (const end of ['a restart', '15 minutes']) {
+  test(`a switchover's promotion is retried without the former primary, but not after ${end}`, async () => {
+    const { sites, a, b } = await pair('b/dns');
+    sites.faults.set('b/all', 'fails');
+    await sites.run(b, 'switchover');
+    await sites.inSync(b, a);
+    await sites.settle(a.vault.close());
+    assert.equal(await sites.received('b/dns'), '');
+    sites.faults.delete('b/dns');
+    assert.equal(await sites.received('b/dns', 10_000), 'dr.promote 2');
+    await (end === 'a restart' ? sites.restart(b) : sites.env.clock.advance(900_000));
+    sites.faults.clear();
+    assert.doesNotMatch(await sites.received('b/all', 35_000), /promote/);
+    assert.match(String(await deliveries(b, 'error')), /waiting for the secondary/);
+  });
+}
+
 test('a primary that hears from its secondary repeats its claim', async () => {
   const { sites, a } = await pair('a/all');
   sites.faults.clear();

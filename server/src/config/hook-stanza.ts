@@ -1,5 +1,5 @@
 /** The `hook` stanzas. No message quotes a URL, a header, a variable or a secret. */
-import { HOOK_EVENT_TYPES, type HookEventType } from '@holdfast/api/hooks';
+import { HOOK_EVENT_TYPES, HOOK_TIMEOUT_MS_MAX, type HookEventType } from '@holdfast/api/hooks';
 import { isObject } from '@holdfast/api/values';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { BlockReader } from './block-reader.ts';
@@ -36,7 +36,6 @@ type Refuse = (message: string) => undefined;
 
 const HOOKS_MAX = 16;
 const TIMEOUT_MS = { http: 10_000, exec: 30_000 } as const;
-const TIMEOUT_MS_MAX = 300_000;
 
 const NAME = /^[a-z\d][\w.-]{0,63}$/i;
 const MAPS = {
@@ -53,7 +52,8 @@ export function readHooks(file: BlockReader): readonly HookConfig[] {
     const name = reader.given('name')?.value ?? type;
     if (!NAME.test(name)) refuse('"name" must have up to 64 letters, digits, ".", "-" and "_"');
     const timeoutMs = reader.duration('timeout')?.value ?? TIMEOUT_MS[type];
-    if (timeoutMs === 0 || timeoutMs > TIMEOUT_MS_MAX) refuse('"timeout" must be above 0 and at most "5m"');
+    if (timeoutMs === 0 || timeoutMs > HOOK_TIMEOUT_MS_MAX)
+      refuse('"timeout" must be above 0 and at most "5m"');
     const events = readEvents(reader, refuse);
     const target = type === 'http' ? readHttp(reader, refuse) : readExec(reader, refuse);
     reader.finish('refuse');

@@ -42,7 +42,6 @@ test('a mistake stops the start, and its message has no secret', () => {
     ['witness "postgresql" {}', /"connection_url" is required/],
     ['witness "s3" {}', /aws_s3_bucket must be/],
     [`${ETCD}\n${S3}`, /only one witness/],
-    [plus(ETCD, 'ha_enabled = true'), /does not apply to a witness/],
     [plus(S3, 'zebra = "hunter2"'), /unknown setting "zebra"/],
     [ETCD.replace('//a', '//u:hunter2@a'), /must be URLs/],
     [POSTGRESQL.replace('/db', '/db?sslmode=yes'), /"sslmode" must be/],
@@ -68,4 +67,20 @@ test("a witness on the storage's server is warned of, and one in its table is re
     () => read(plus(POSTGRESQL, 'table = "vault_kv_store"'), {}, storageOf(POSTGRESQL)),
     /also the storage/,
   );
+});
+
+test('a database that is named after the user is not shown', () => {
+  assert.equal(read(POSTGRESQL.replace('/db', '')).witness?.location, 'a:5432,b:1/holdfast_witness');
+});
+
+test('copied settings without effect only warn', () => {
+  for (const [stanza, warning] of [
+    [plus(ETCD, 'ha_enabled = true'), /"ha_enabled".*does not apply/],
+    [plus(POSTGRESQL, 'max_parallel = 4'), /"max_parallel".*does not apply/],
+    [plus(S3, 'storage_type = "aws-s3"\nretain = 7'), /"retain".*does not apply/],
+    [plus(ETCD, 'request_timeout = "5s"'), /fails after 3 s/],
+  ] as const)
+    assert.match(read(stanza).warnings.join(), warning);
+  for (const stanza of [ETCD, plus(ETCD, 'request_timeout = "3s"')])
+    assert.doesNotMatch(read(stanza).warnings.join(), /witness/);
 });

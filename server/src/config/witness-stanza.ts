@@ -5,6 +5,7 @@
 import { messageOf } from '@holdfast/api/values';
 import { DEFAULTS, mergeSettings, type Settings, urlOf } from '@holdfast/core/backup/settings';
 import { didYouMean } from '@holdfast/core/base/suggest';
+import { CALL_MS_MAX } from '@holdfast/core/replication/dr/witness/store';
 import { hostPortText } from './address.ts';
 import { BlockReader } from './block-reader.ts';
 import { parseDatabaseAddress } from './database-address.ts';
@@ -28,7 +29,7 @@ export type WitnessConfig = {
 
 type Problem = (text: string) => void;
 
-/** As the default of etcd's `request_timeout`. */
+/** As the default of etcd's `request_timeout`. Callers give up sooner, but a connection that opens late serves the next call. */
 const REQUEST_TIMEOUT_MS = 5000;
 
 const READERS = new Map([
@@ -41,6 +42,8 @@ const READERS = new Map([
 const INAPPLICABLE = [
   ...['ha_enabled', 'ha_table', 'lock_timeout', 'maintenance', 'quota_backend_bytes'],
   ...['max_parallel', 'max_idle_connections', 'max_connect_retries', 'storage_type', 'file_prefix'],
+  ...['max_receive_size', 'max_send_size', 'transaction_max_parallel'],
+  ...['interval', 'increment_interval', 'verify_interval', 'retain', 'local_max_space'],
 ];
 
 export function readWitness(root: BlockReader): Placed<WitnessConfig> | undefined {
@@ -58,7 +61,13 @@ export function readWitness(root: BlockReader): Placed<WitnessConfig> | undefine
   }
   const reader = new BlockReader(file, block.body, ` in witness "${type}"`, findings);
   const value = read(reader, (text) => findings.problem(place, `witness "${type}": ${text}`));
-  for (const name of INAPPLICABLE) reader.refused(name, 'it does not apply to a witness');
+  if (value?.type === 'etcd' && reader.plain('request_timeout') && value.requestTimeoutMs > CALL_MS_MAX) {
+    findings.warning(
+      place,
+      `witness "etcd": a call fails after ${CALL_MS_MAX / 1000} s, even with a longer "request_timeout"`,
+    );
+  }
+  for (const name of INAPPLICABLE) reader.ignored(name, 'it does not apply to a witness');
   reader.finish('refuse');
   return value && { value, place };
 }
@@ -102,7 +111,9 @@ function readPostgresql(reader: BlockReader, problem: Problem): WitnessConfig | 
   }
   try {
     const address = parseDatabaseAddress(url, { PGAPPNAME: 'holdfast witness' });
-    const location = `${address.hosts.map(hostPortText).join(',')}/${address.database}/${table}`;
+    // By default the database has the name of the user.
+    const database = address.database === address.user ? [] : [address.database];
+    const location = [address.hosts.map(hostPortText).join(','), ...database, table].join('/');
     return {
       type: 'postgresql',
       address,

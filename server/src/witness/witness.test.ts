@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/memory-witness';
+import { parseConfig } from '../config/load.ts';
 import { Faults } from '../outside/testing/faults.ts';
 import { listening } from '../outside/testing/proxies.ts';
 import { systemEntropy } from '../process/world.ts';
 import { bucketStanza, WitnessBucket } from './testing/bucket.ts';
 import { testContract, testServer, witnessOf } from './testing/contract.ts';
+import { Witness } from './witness.ts';
 
 const { signal } = new AbortController();
 const memory = new MemoryWitness();
@@ -59,5 +61,27 @@ test('a witness that never responds is opened, and each call ends by itself', as
   ]) {
     const store = await witnessOf(t, stanza, 50);
     await assert.rejects(store.swap('set', undefined, 'first', signal), /within|in time/);
+  }
+});
+
+test('an error names no user, key ID or ARN', async () => {
+  const postgresql = 'witness "postgresql" { connection_url = "postgres://a.b@127.0.0.1:1/db" }';
+  const s3 = shared.stanza.replace(/aws_access_key_id *= *"[^"]*"/, 'aws_access_key_id = "own"');
+  for (const [stanza, message] of [
+    [postgresql, 'Passwort-Authentifizierung für Benutzer »<a.b>« fehlgeschlagen'],
+    [postgresql, 'role "<pooled>" is not permitted to log in'],
+    [s3, 'User: <arn:aws:sts::123456789012:assumed-role/a/b> is not authorized to perform: s3:PutObject'],
+    [s3, 'unknown: <own>, <ASIAIOSFODNN7EXAMPLE>, <vault@project.example.com>'],
+  ] as const) {
+    const text = `${stanza}\nstorage "inmem" {}\nlistener "tcp" { tls_disable = true }`;
+    const config = parseConfig([{ file: 'c.hcl', text }], {}).witness ?? assert.fail('no witness');
+    const fail = () => Promise.reject(new Error(message.replace(/[<>]/g, '')));
+    const store = new Witness(config, () => ({
+      read: fail,
+      swap: fail,
+      remove: fail,
+      close: () => undefined,
+    }));
+    await assert.rejects(store.read('set', signal), { message: message.replace(/<.*?>/g, '[redacted]') });
   }
 });

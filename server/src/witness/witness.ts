@@ -10,6 +10,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
 import type { Versioned, WitnessStore } from '@holdfast/core/replication/dr/witness/store';
 import type { WitnessConfig } from '../config/witness-stanza.ts';
+import { withoutIdentities } from './redact.ts';
 
 /** Calls under way, including those that their callers have abandoned. */
 const CALLS_MAX = 16;
@@ -29,7 +30,7 @@ export interface Session {
 export class Witness implements WitnessStore {
   readonly type: string;
   readonly location: string;
-  readonly #timeoutMs: number;
+  readonly #config: WitnessConfig;
   readonly #newSession: () => Session;
   readonly #busy = new Set<Session>();
   #idle: Session | undefined;
@@ -38,7 +39,7 @@ export class Witness implements WitnessStore {
   constructor(config: WitnessConfig, newSession: () => Session) {
     this.type = config.type;
     this.location = config.location;
-    this.#timeoutMs = config.requestTimeoutMs;
+    this.#config = config;
     this.#newSession = newSession;
   }
 
@@ -77,14 +78,16 @@ export class Witness implements WitnessStore {
   }
 
   async #run<T>(session: Session, work: (session: Session) => Promise<T>, signal: Signal): Promise<T> {
-    const deadline = AbortSignal.timeout(Math.ceil(this.#timeoutMs) + GRACE_MS);
+    const { requestTimeoutMs } = this.#config;
+    const deadline = AbortSignal.timeout(Math.ceil(requestTimeoutMs) + GRACE_MS);
     let hasAnswered = true;
     try {
       return await orAborted(work(session), deadline);
     } catch (error) {
       // A swap that was withheld has left its connection in good order.
       hasAnswered = signal.aborted && error === signal.reason;
-      throw new Fault(deadline.aborted ? `no response within ${this.#timeoutMs / 1000} s` : messageOf(error));
+      if (deadline.aborted) throw new Fault(`no response within ${requestTimeoutMs / 1000} s`);
+      throw new Fault(withoutIdentities(messageOf(error), this.#config));
     } finally {
       const isOpen = this.#busy.delete(session) && !this.#isClosed;
       if (isOpen && hasAnswered && this.#idle === undefined) this.#idle = session;

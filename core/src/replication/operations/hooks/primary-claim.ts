@@ -1,7 +1,7 @@
 /**
  * Whether this cluster may tell a hook that it is the primary. One that was down or partitioned may have been replaced without
  * knowing it, and its event would draw the clients back. So a late event needs evidence: an exclusive write lease, or a new
- * heartbeat from each secondary that could have been promoted. A newly promoted cluster has no secondary to wait for.
+ * heartbeat from each secondary that could have been promoted. After a failover there is no secondary to wait for.
  */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { Dr } from '../../dr/dr.ts';

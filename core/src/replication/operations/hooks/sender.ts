@@ -20,6 +20,8 @@ const ATTEMPTS_MAX = 3000;
 const CLAIM_POLL_MS = 100;
 /** A first attempt counts as late after so long. It may have waited for the previous event's timeout. */
 const PROMPT_MS_MAX = 60_000;
+/** No attempt at a promotion of this process is late for so long: the former primary is often shut down after a switchover. */
+const PROMOTED_MS_MAX = 900_000;
 /** Longer than the timeout of any hook. */
 const WAIT_MS_MAX = 600_000;
 
@@ -96,8 +98,12 @@ export class HookSender {
     const { clock } = dr.deps.env;
     const since = clock.monotonic();
     for (let shown = delivery.error; !isOver(); await journal.changes.until(isOver, CLAIM_POLL_MS)) {
-      const isLate =
-        delivery.attempts > 0 || entry.sequence <= inherited || clock.now() - entry.time > PROMPT_MS_MAX;
+      const ageMs = clock.now() - entry.time;
+      const isPrompt =
+        entry.type === `${entry.kind}.promote`
+          ? ageMs <= PROMOTED_MS_MAX
+          : delivery.attempts === 0 && ageMs <= PROMPT_MS_MAX;
+      const isLate = entry.sequence <= inherited || !isPrompt;
       const error = await obstacleToClaim(dr, performance, entry.kind, isLate ? since : undefined);
       if (error === undefined) return;
       if (error === shown || clock.monotonic() - since < HEARTBEAT_AGE_MS_MAX) continue;

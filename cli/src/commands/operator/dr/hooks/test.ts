@@ -1,5 +1,5 @@
 /** `operator dr hooks test`: runs the hooks without a role change. */
-import type { HooksTest } from '@holdfast/api/hooks';
+import { HOOK_TIMEOUT_MS_MAX, type HooksTest } from '@holdfast/api/hooks';
 import { atMostOne } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { orFail } from '../../../../failure.ts';
@@ -30,9 +30,14 @@ Usage: {program} operator dr hooks test [options] [NAME]
   async run(call) {
     const name = atMostOne(call.args, '0-1');
     const client = await withOperationToken(await call.connect(), call);
+    const { transport } = client.settings;
+    // A retry would run the hooks again.
+    const patient = client.with({
+      transport: { ...transport, timeoutMs: transport.timeoutMs + HOOK_TIMEOUT_MS_MAX, maxRetries: 0 },
+    });
     const tested = await explained(
       client,
-      orFail('Error testing the hooks', askDr<HooksTest>(client, 'hooks/test', { name })),
+      orFail('Error testing the hooks', askDr<HooksTest>(patient, 'hooks/test', { name })),
     );
     if (call.terminal.format === 'table') call.terminal.output(resultText(tested));
     else printData(call.terminal, tested);
