@@ -180,7 +180,8 @@ for (const end of ['a restart', '15 minutes']) {
     assert.equal(await sites.received('b/dns'), '');
     sites.faults.delete('b/dns');
     assert.equal(await sites.received('b/dns', 10_000), 'dr.promote 2');
-    await (end === 'a restart' ? sites.restart(b) : sites.env.clock.advance(900_000));
+    if (end === 'a restart') await sites.restart(b);
+    else sites.env.clock.setNow(sites.env.clock.now() + 900_000);
     sites.faults.clear();
     assert.doesNotMatch(await sites.received('b/all', 35_000), /promote/);
     assert.match(String(await deliveries(b, 'error')), /waiting for the secondary/);
