@@ -99,6 +99,10 @@ async function failOverByCommand(run: Episode): Promise<void> {
   await command(run, run.b, 'failover');
   await run.takeover();
   run.pair.heal();
+  await poll(
+    () => 'A is fenced',
+    async () => Boolean((await run.a.status())?.fenced),
+  );
   const { rootToken, node } = await run.b.active();
   await command(run, run.a, 'follow', { primary_token: rootToken, ca_file: node.tls.caFile });
 }
