@@ -21,7 +21,7 @@ it is false. On a DR secondary and on a fenced primary a read needs no token.`,
     secondary: {
       type: 'string',
       name: true,
-      description: 'ID of the DR secondary that takes over. Optional if there is only one.',
+      description: 'ID or cluster name of the DR secondary that takes over. Optional if there is only one.',
     },
     delay: {
       type: 'duration',

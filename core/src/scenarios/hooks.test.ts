@@ -237,3 +237,16 @@ test('a test on a secondary needs an operation token, claims no role and is not 
   assert.equal((await b.send('update', `${DR}/hooks/test`, { name: 'other' }, TOKEN)).status, 400);
   assert.deepEqual(await deliveries(b, 'event'), ['dr.follow']);
 });
+
+test('a batch token with the policy of the manual tests the hooks of a secondary', async () => {
+  const { sites, a, b } = await pair();
+  await a.write('sys/policy/hooks', {
+    policy: 'path "sys/replication/dr/hooks/test" { capabilities = ["update", "sudo"] }',
+  });
+  const created = await sites.settle(
+    a.write('auth/token/create-orphan', { type: 'batch', policies: ['hooks'] }),
+  );
+  await sites.inSync(a, b);
+  const tested = await sites.settle(b.write(`${DR}/hooks/test`, {}, created.text('auth.client_token')));
+  assert.equal(tested.at('data.ok'), true);
+});

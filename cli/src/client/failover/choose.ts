@@ -10,6 +10,7 @@ export type Choice =
   | { readonly kind: 'none' | 'conflict'; readonly message: string };
 
 const ONE_SERVER = 'To reach one server whatever its state, give only its address in -address.';
+const PENDING = 'A failover may be pending: try again, or set VAULT_MAX_RETRIES to keep trying.';
 const ONE_SET = 'List only the nodes of one cluster and of its DR secondaries.';
 const OWN_TOKENS = 'A performance secondary has its own tokens and leases, so it needs a list of its own.';
 
@@ -26,7 +27,8 @@ export function choose(probes: readonly Probe[], seen: SeenEpochs): Choice {
     return refusal('conflict', 'the addresses belong to different replication sets', ...advice);
   }
   const serving = open.filter(({ problem }) => problem === undefined);
-  if (serving.length === 0) return refusal('none', 'no cluster serves at these addresses', ONE_SERVER);
+  if (serving.length === 0)
+    return refusal('none', 'no cluster serves at these addresses', PENDING, ONE_SERVER);
   const setId = open.find((one) => one.setId !== '')?.setId ?? '';
   const highest = seen.highest(setId);
   const unknown = serving.filter((one) => one.hasDr && one.setId === '');

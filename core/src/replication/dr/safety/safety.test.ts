@@ -130,7 +130,7 @@ test('a lapsed lease comes back with its secondary, and a demotion ends it at on
   const { sites, a, b, clock } = await Sites.pair(LEASE);
   await a.send('delete', 'sys/mounts/accounts');
   await sites.part(a, b);
-  assert.match(String(await b.status('verdict.summary')), /A promotion waits/);
+  assert.match(String(await b.status('verdict.summary')), /A manual failover waits/);
   await clock.advance(10_000);
   assert.match((await a.read(`${DR}/events`)).rows('data.events', 'kind').join(), /writes-blocked/);
   sites.network.heal(a.address, b.address);

@@ -18,7 +18,7 @@ import { ANSWER_MS_MAX } from './timing.ts';
 
 export const FAILOVER_FEATURE: Feature = 'local-auto-failover';
 
-type Secondary = { readonly id: string; readonly clusterId: string };
+type Secondary = { readonly id: string; readonly clusterId: string; readonly name?: string | undefined };
 
 export async function configure(
   parts: WitnessParts,
@@ -62,7 +62,9 @@ async function activatedSecondaries(
   const known = await deps.barrier.read(listSecondaries);
   const isInUse = ({ id, clusterId }: Secondary) => Number(side.sessionOf(clusterId)?.id === id);
   return known
-    .flatMap(({ id, usedBy }) => (usedBy === undefined ? [] : [{ id, clusterId: usedBy }]))
+    .flatMap(({ id, usedBy }) =>
+      usedBy === undefined ? [] : [{ id, clusterId: usedBy, name: side.sessionOf(usedBy)?.clusterName }],
+    )
     .sort((a, b) => isInUse(b) - isInUse(a));
 }
 
@@ -72,18 +74,25 @@ function designation(
   secondaries: readonly Secondary[],
 ): Partial<FailoverSettings> {
   const as = ({ id, clusterId }: Secondary) => ({ secondary: id, secondaryClusterId: clusterId });
+  const ids = secondaries.map(({ id }) => id);
   if (secondary) {
-    const named = secondaries.find(({ id }) => id === secondary);
+    const named =
+      secondaries.find(({ id }) => id === secondary) ??
+      onlyCluster(secondaries.filter(({ name }) => name === secondary));
     if (named !== undefined) return as(named);
-    if (mode !== 'off') throw badRequest(WITNESS_TEXT.unknownSecondary(secondary));
+    if (mode !== 'off') throw badRequest(WITNESS_TEXT.unknownSecondary(secondary, ids));
   }
-  const [first] = secondaries;
   const isEnrolled = secondaries.some(({ clusterId }) => clusterId === before.secondaryClusterId);
-  if (mode === undefined || mode === 'off' || isEnrolled || (before.mode === 'on' && first === undefined))
+  if (mode === undefined || mode === 'off' || isEnrolled || (before.mode === 'on' && ids.length === 0))
     return { secondary: before.secondary };
-  if (first !== undefined && secondaries.every(({ clusterId }) => clusterId === first.clusterId))
-    return as(first);
-  throw badRequest(WITNESS_TEXT.whichSecondary(secondaries.map(({ id }) => id)));
+  const only = onlyCluster(secondaries);
+  if (only !== undefined) return as(only);
+  throw badRequest(WITNESS_TEXT.whichSecondary(ids));
+}
+
+/** The first, if all are IDs of one cluster. */
+function onlyCluster([first, ...others]: readonly Secondary[]): Secondary | undefined {
+  return others.every(({ clusterId }) => clusterId === first?.clusterId) ? first : undefined;
 }
 
 function needsSetup(before: FailoverSettings, next: FailoverSettings): boolean {

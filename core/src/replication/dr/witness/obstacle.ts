@@ -48,6 +48,8 @@ function bySecondaries(facts: ArmingFacts): string | undefined {
   if (session.durable === undefined || session.durable < facts.confirmed) return REASON.behind;
   if (facts.lagMs >= (facts.isAwaited ? LAG_MS_MIN : lagMsMax(settings))) return REASON.lagging;
   const report = session.failover;
+  // Its report is older than the settings.
+  if (report?.obstacle === REASON.notDesignated) return REASON.arming;
   if (report?.obstacle) return REASON.unready(report.obstacle);
   if (isEngaged) return undefined;
   if (!session.connected) return REASON.absent;

@@ -206,7 +206,8 @@ export class PrimarySide implements LeaseWitness {
     const reason = this.whyNotArmed();
     if (this.#wasArmed === (reason === undefined)) return;
     this.#wasArmed = reason === undefined;
-    if (this.#wasArmed) report('auto-failover-armed', 'info', 'Automatic failover is armed.');
+    const state = this.#parts.settings().mode === 'on' ? 'armed' : 'only observing';
+    if (this.#wasArmed) report('auto-failover-armed', 'info', `Automatic failover is ${state}.`);
     else report('auto-failover-disarmed', 'warn', `Automatic failover is not armed: ${reason}.`);
   }
 

@@ -33,6 +33,7 @@ export const REASON = {
   behind: 'the designated secondary has not caught up',
   lagging: 'the designated secondary lags too far behind for "max_loss"',
   unready: (why: string) => `the designated secondary is not ready: ${why}`,
+  arming: 'the pair is arming, which takes a few seconds',
   unconfirmed: 'the designated secondary has not yet confirmed the record in the witness',
 
   notDesignated: 'this cluster is not the designated secondary',
@@ -49,7 +50,8 @@ export const WITNESS_TEXT = {
     ids.length === 0
       ? 'automatic failover needs a DR secondary, and this primary has none'
       : `"secondary" must name one of the DR secondaries: ${ids.join(', ')}`,
-  unknownSecondary: (id: string) => `unknown secondary "${id}": no DR secondary was activated with this ID`,
+  unknownSecondary: (id: string, ids: readonly string[]) =>
+    `unknown secondary "${id}": no DR secondary was activated with this ID. Valid IDs: ${ids.join(', ') || 'none'}`,
   notAnswering: (id: string) =>
     `DR secondary "${id}" is not connected or not synced, and every secondary must learn of automatic failover: reconnect or revoke it`,
   noWitnessAt: (id: string, why: string) => `DR secondary "${id}" cannot use the witness: ${why}`,

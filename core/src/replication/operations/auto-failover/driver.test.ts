@@ -32,7 +32,7 @@ test('a write changes the fields that it names, and a refused one changes nothin
     [{ delay: 'soon' }, /invalid duration/],
     [{ max_loss: '-1s' }, /negative/],
     [{ max_loss: '' }, /"max_loss" is empty/],
-    [{ secondary: 'paris' }, /unknown secondary/],
+    [{ secondary: 'paris' }, /unknown secondary.*Valid IDs: b/],
     [{ maxloss: 1 }, /no parameter maxloss/],
   ] as const) {
     const refused = await sites.settle(a.send('update', AUTO, { cooldown: 1, ...body }));
@@ -58,6 +58,15 @@ test('a write changes the fields that it names, and a refused one changes nothin
   assert.deepEqual(await checksOf(a), ['witness go', 'auto-failover warn']);
   await sites.settle(a.write(`${AUTO}/resume`));
   await armed();
+});
+
+test('a cluster name designates its secondary, and the response does not deny that', async () => {
+  const { sites, a, b } = await witnessedPair({ mode: 'off' });
+  const secondary = String(await b.status('cluster_name'));
+  assert.notEqual(secondary, 'b');
+  const written = await sites.settle(a.write(AUTO, { mode: 'on', secondary }));
+  assert.equal(written.at('data.secondary'), 'b');
+  assert.doesNotMatch(written.text('data.reason'), /not the designated/);
 });
 
 test('a primary whose lease has lapsed shows its state, and turns it off only after a suspension', async () => {
@@ -101,7 +110,10 @@ test('the report of an automatic failover has its cause, timeline and loss bound
     report.text('data.text'),
     /automatically.*Cause.*may be valid again.*Timeline.*claimed.*promoted/s,
   );
-  assert.match(report.text('data.next'), /follows this cluster by itself.*dr follow" on .*c\.test/);
+  assert.match(
+    report.text('data.next'),
+    /follows this cluster by itself.*dr follow" on .*c\.test.*auto-failover resume/,
+  );
   assert.partialDeepStrictEqual(await stateOf(b), { armed: false, last_failover: { epoch: 2, report: 1 } });
   assert.ok(
     (await b.read(`${DR}/events`)).rows('data.events', 'kind', 'level').includes('failover-done warn'),
@@ -152,6 +164,7 @@ test('observe mode records what it would have done, on both clusters and across 
     await sites.until('a has the record', async () => (await outcomes(a)) === expected);
   }
   assert.equal(isPrimary(b), false);
+  assert.doesNotMatch(JSON.stringify((await a.read(`${DR}/events`)).json), /is armed/);
 });
 
 for (const command of ['failover', 'secondary/promote']) {

@@ -100,7 +100,7 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
   const { contact, source } = view;
   const wait =
     promotionWaitMs > 0
-      ? ` A promotion waits ${durationText(promotionWaitMs)} for the end of the write lease.`
+      ? ` A manual failover waits ${durationText(promotionWaitMs)} for the end of the write lease; a switchover or failback does not.`
       : '';
   const failed = checks.find(({ state }) => state === 'stop');
   const behind = missingRecords(snapshot);

@@ -31,6 +31,8 @@ export type CurrentState = {
   readonly shortfall: string | undefined;
   /** A rekey that one side lacks, or which key shares apply after one. */
   readonly shares?: string | undefined;
+  /** While the cooldown keeps automatic failover from arming. */
+  readonly cooldownUntil?: number | undefined;
   readonly hooks: readonly HookDelivery[];
   readonly publicAddress?: PublicAddressCheck | undefined;
 };
@@ -214,6 +216,8 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
     lost && `Revoke the revived credentials with ${command('revived -revoke')} on ${nameOf(primary)}.`,
     lost && `Put the missing writes back with ${command('put-back')} on ${nameOf(primary)}.`,
     lost && `Then drop each stranded set with ${command('stranded -drop')} on the cluster that keeps it.`,
+    present.cooldownUntil &&
+      `Automatic failover is not armed before ${utc(present.cooldownUntil)}. To end this cooldown, run ${command('auto-failover resume')} on ${nameOf(primary)}.`,
     run.workflow === 'follow' && `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,
   ].filter((line) => typeof line === 'string');
 }

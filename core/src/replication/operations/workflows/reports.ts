@@ -43,7 +43,9 @@ export async function readReports(
   const snapshot = snapshotOf(dr);
   const awaitsFormer = snapshot.row.mode === 'primary' && snapshot.row.announceTo !== undefined;
   const lostWrites = snapshot.stranded.sets > 0 || lostWritesOf(snapshot, promotion) !== null;
+  const { settings, cooldownUntil } = dr.witness.view();
   const present = {
+    cooldownUntil: settings.mode === 'on' ? cooldownUntil : undefined,
     absent,
     awaitsFormer,
     performanceSteps,

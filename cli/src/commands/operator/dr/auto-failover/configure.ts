@@ -30,7 +30,7 @@ const SETTINGS = flags({
   },
   secondary: {
     kind: 'string',
-    usage: 'ID of the DR secondary that takes over. Optional if there is only one.',
+    usage: 'ID or cluster name of the DR secondary that takes over. Optional if there is only one.',
   },
   'stop-reads': {
     kind: 'optional-bool',
