@@ -203,8 +203,8 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-seal-does-not-disarm',
     file: 'replication/dr/witness/auto-failover.ts',
-    find: "this.whileDisarmed('an operator is sealing the primary', seal)",
-    replace: 'seal()',
+    find: 'if (!this.#mayBeArmed()) return seal();',
+    replace: 'return seal();',
     breaks: 'an emergency seal of the primary opens its secondary',
     profile: 'witness',
   },

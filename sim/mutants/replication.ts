@@ -156,7 +156,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'revoked-and-back-again',
     file: 'replication/dr/commands/revoke-secondary.ts',
-    find: 'await dr.deps.barrier.transact((tx) => removeSecondary(tx, options.id));',
+    find: 'await removeSecondary(tx, options.id);',
     replace: 'void removeSecondary;',
     breaks: 'a revoked secondary can reconnect',
     profile: 'revoked-secondary',

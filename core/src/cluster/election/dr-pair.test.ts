@@ -42,7 +42,7 @@ async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witne
   const b = make('b');
   await a.begin();
   await b.begin();
-  return { a, b };
+  return { a, b, network };
 }
 
 /** The nodes of `cluster` that stand by, or all of them when none is active. */
@@ -205,7 +205,8 @@ test('every node unseals itself after the forced restore of another cluster with
 });
 
 async function armedPair() {
-  const { a, b } = await pair({ autoSeals: true, witness: new MemoryWitness() });
+  const witness = new MemoryWitness();
+  const { a, b, network } = await pair({ autoSeals: true, witness });
   await order(a, 'primary/enable');
   await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
   await inSync(a, b);
@@ -223,7 +224,7 @@ async function armedPair() {
     assert.equal(b.active()?.state, 'dr-secondary');
   };
   await armed();
-  return { a, b, armed, staysSecondary };
+  return { a, b, network, witness, armed, staysSecondary };
 }
 
 async function replaceActive(cluster: SeveralNodes): Promise<Node> {
@@ -268,3 +269,30 @@ for (const first of ['active', 'standby', 'paused'] as const) {
     await staysSecondary();
   });
 }
+
+test('a leader does not arm again in the time in which a sealed standby may have cost it the quorum', async () => {
+  const { a, staysSecondary } = await armedPair();
+  await a.settle(a.ask(standby(a), 'update', 'sys/seal'));
+  await a.settle(a.ask(standby(a), 'update', 'sys/seal'));
+  await a.env.clock.advance(2500);
+  await a.settle((a.active() as Node).vault.close());
+  await staysSecondary();
+});
+
+test('a standby that is sealed without the witness says that the pair is still armed', async () => {
+  const { a, witness } = await armedPair();
+  const node = standby(a);
+  witness.link = 'down';
+  assert.equal((await a.settle(a.ask(node, 'update', 'sys/seal'))).status, 204);
+  assert.match(JSON.stringify(node.log.lines), /could not be disarmed/);
+});
+
+test('without the witness, the secondary leaves a silent leader in time to grant to the next', async () => {
+  const { a, b, network, witness } = await armedPair();
+  const first = a.active() as Node;
+  witness.link = 'down';
+  for (const { name } of b.nodes) network.hold(`${first.name}.test:8201`, `${name}.test:8201`);
+  network.balance(`${first.name}.test:8201`, undefined);
+  await replaceActive(a);
+  await put(a, 'k', '1');
+});

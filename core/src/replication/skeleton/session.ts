@@ -43,6 +43,8 @@ export class Session<F extends AnyFrame> {
   readonly connection: Connection;
   /** Aborted at the end of the session. */
   readonly signal: Signal;
+  /** Applies from the next frame on. */
+  silenceMsMax: number = LINK_SILENCE_MS_MAX;
   readonly #env: Env;
   readonly #channel: FrameChannel<F>;
   readonly #peer: (typeof PEERS)['primary'];
@@ -146,7 +148,7 @@ export class Session<F extends AnyFrame> {
   async #receive(): Promise<F | undefined> {
     const { clock } = this.#env;
     this.#reader = { kind: 'waiting', since: clock.monotonic() };
-    const frame = await this.#channel.receiveWithin(LINK_SILENCE_MS_MAX);
+    const frame = await this.#channel.receiveWithin(this.silenceMsMax);
     this.#reader = { kind: 'busy' };
     if (frame !== undefined) this.#lastHeardMonotonic = clock.monotonic();
     return frame;

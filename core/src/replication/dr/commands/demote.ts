@@ -17,6 +17,7 @@ import type { Plan } from '../plan.ts';
 import { mustAllow } from '../role.ts';
 import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
+import { withRivals } from '../witness/settings.ts';
 
 /** A demotion that follows `link` from the same commit on. Without a `target` the cluster must be fenced. */
 export type Onward = {
@@ -36,6 +37,7 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
     const primary = dr.roles.primary();
     if (primary === undefined) throw sealedRefusal();
     await checkOnward(dr, onward);
+    if (onward?.target) dr.witness.checkSuccessor(onward.target);
     let behind: readonly string[] = [];
     const plan: Plan = {
       transition: 'demote',
@@ -81,7 +83,9 @@ function secondaryRow(
   onward: Onward | undefined,
   now: number,
 ): SecondaryRow {
-  const { setId, authority, server, fence, copied, autoFailover, formerSecondaries = [] } = was;
+  const { setId, authority, server, fence, copied, formerSecondaries = [] } = was;
+  const promotable = enrolled.flatMap(({ proves, usedBy }) => (proves && usedBy ? [usedBy] : []));
+  const autoFailover = was.autoFailover && withRivals(was.autoFailover, promotable);
   const announceTo = was.original ?? was.announceTo;
   if (onward === undefined) {
     const secondaries = [...enrolled, ...formerSecondaries].slice(0, SECONDARIES_MAX);

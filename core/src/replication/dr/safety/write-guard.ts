@@ -69,6 +69,8 @@ export class WriteGuard {
   #promotable: readonly string[] | undefined;
   /** A suspension ahead of a maintenance lasts until the secondaries have gone and come back. */
   #awaitsOutage = false;
+  /** Renewals at the witness go on during such a maintenance, so they do not end its suspension. */
+  #awaitsGrants = false;
   #blocked = false;
   #ending = false;
   /** Monotonic. Until then a synchronous write waits for the demoted primary, rather than use the suspension. */
@@ -281,6 +283,7 @@ export class WriteGuard {
   /** The suspension with which a promotion begins; undefined when it needs none. */
   async suspensionAtPromotion(planned: boolean): Promise<Suspension | undefined> {
     this.#awaitsOutage = false;
+    this.#awaitsGrants = false;
     const { suspendOnPromotion, durability } = this.settings;
     if (!suspendOnPromotion || (durability === 0 && (await this.mostWanted()) === 0)) return undefined;
     if (planned) this.#expectedUntil = this.#deps.env.clock.monotonic() + PATIENCE_MS;
@@ -291,7 +294,8 @@ export class WriteGuard {
   async suspend(mounts: readonly string[] = []): Promise<void> {
     if (!this.#isPrimary()) throw badRequest(TEXT.notPrimary);
     if (!this.guardsAll && (await this.mostWanted()) === 0) throw badRequest(SAFETY_TEXT.nothingToSuspend);
-    this.#awaitsOutage = await this.#isCovered();
+    this.#awaitsGrants = await this.#isCovered(false);
+    this.#awaitsOutage = await this.#isCovered(true);
     await this.#store({
       reason: 'operator',
       time: this.#deps.env.clock.now(),
@@ -349,7 +353,7 @@ export class WriteGuard {
     if (this.suspension() === undefined || this.#ending) return;
     this.#ending = true;
     try {
-      if (!(await this.#isCovered())) this.#awaitsOutage = false;
+      if (!(await this.#isCovered(this.#awaitsGrants))) this.#awaitsOutage = false;
       else if (!this.#awaitsOutage) await this.resume();
     } finally {
       this.#ending = false;
@@ -402,10 +406,10 @@ export class WriteGuard {
     return length < wanted ? SAFETY_TEXT.tooFew(length, wanted) : undefined;
   }
 
-  async #isCovered(): Promise<boolean> {
+  async #isCovered(byGrants: boolean): Promise<boolean> {
     const wanted = await this.mostWanted();
     const { required = 0, grants: running = [], remainingMs = 0 } = this.lease() ?? {};
-    if (this.#failover()) return this.#caughtUp() >= wanted && remainingMs > 0;
+    if (this.#failover() && !byGrants) return this.#caughtUp() >= wanted && remainingMs > 0;
     return this.#caughtUp() >= Math.max(wanted, required) && running.length >= required;
   }
 

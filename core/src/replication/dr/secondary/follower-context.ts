@@ -14,6 +14,7 @@ import type { LeaseGrantor } from '../safety/lease-grantor.ts';
 import type { SecondarySide } from '../witness/secondary-side.ts';
 import type { Divergences } from './divergences.ts';
 import type { KeyringReloader } from './keyring-reloader.ts';
+import type { Redial } from './redial.ts';
 import type { StoredLink } from './stored-link.ts';
 import type { SecondaryTracker } from './tracker.ts';
 
@@ -51,5 +52,6 @@ export type FollowerContext = Omit<FollowerDeps, 'link' | 'saveLink'> & {
   readonly log: Log;
   readonly link: StoredLink;
   readonly keyring: KeyringReloader;
+  readonly redial: Redial;
   readonly divergences: Divergences;
 };

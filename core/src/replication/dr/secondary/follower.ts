@@ -9,12 +9,13 @@ import { Follower } from '../../skeleton/follower.ts';
 import type { Next } from '../../skeleton/reconnect.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
-import { DrRefusal, dialPrimary } from '../protocol/dial.ts';
+import { DrRefusal } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { proven } from '../protocol/lineage-proof.ts';
 import { Divergences } from './divergences.ts';
 import type { FollowerContext, FollowerDeps } from './follower-context.ts';
 import { KeyringReloader } from './keyring-reloader.ts';
+import { Redial } from './redial.ts';
 import { StoredLink } from './stored-link.ts';
 import type { SecondaryView } from './view.ts';
 import { WalReceiver } from './wal-receiver.ts';
@@ -30,6 +31,7 @@ export class DrFollower extends Follower<WalReceiver> {
       log: deps.env.log.named('replication'),
       link: new StoredLink(link, saveLink),
       keyring: new KeyringReloader(deps.env, deps.barrier, link.packageKey),
+      redial: new Redial(deps.env, deps.network),
       divergences: new Divergences(),
     };
   }
@@ -58,19 +60,20 @@ export class DrFollower extends Follower<WalReceiver> {
   }
 
   protected override async connect(signal: Signal): Promise<WalReceiver> {
-    const { env, barrier, network, identity, link, tracker } = this.#context;
+    const { env, barrier, redial, identity, link, tracker } = this.#context;
     tracker.connecting();
     await orAborted(this.#applyInbox(), signal);
     const hello = proven(barrier, helloOf(env, identity, link.current.secondaryId, 'follow', barrier.ledger));
     const helloMonotonic = env.clock.monotonic();
-    const dialled = await dialPrimary(env, network, link.current, hello, signal);
+    const dialled = await redial.dial(link.current, hello, signal);
     return new WalReceiver(this.#context, dialled, helloMonotonic, signal);
   }
 
   protected override disconnected(error: unknown): Next {
     if (error instanceof NotConverging) return this.#halt(error);
     if (error instanceof Divergence) return this.#diverged(error);
-    const { tracker, succeeded } = this.#context;
+    const { tracker, succeeded, redial } = this.#context;
+    redial.disconnected(error);
     const refusal = error instanceof DrRefusal ? error : undefined;
     tracker.disconnected(error, refusedAs(refusal));
     if (refusal?.successor !== undefined) succeeded(refusal.successor);

@@ -79,6 +79,10 @@ export class PrimaryConnection {
     this.#ended.catch(() => undefined);
   }
 
+  limitSilence(ms: number): void {
+    this.#session.silenceMsMax = ms;
+  }
+
   /** Closes the connection and waits for its tasks. */
   async close(): Promise<void> {
     this.#session.close();

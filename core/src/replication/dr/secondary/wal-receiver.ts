@@ -148,6 +148,7 @@ export class WalReceiver implements Receiver, FrameHandler {
 
   async onPong(pong: Pong, roundTripMs: number): Promise<boolean> {
     const { env, tracker, keyProofs, succeeded, link, grantor, witness } = this.#context;
+    this.#connection.limitSilence(this.#context.redial.silenceMsMax(pong.failover?.settings));
     tracker.measured(roundTripMs, pong.time);
     this.#announced.add(pong.head.index, {
       primaryTime: pong.time,

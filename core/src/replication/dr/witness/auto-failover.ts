@@ -2,6 +2,7 @@
 import type { Signal } from '../../../base/env.ts';
 import { badRequest, sealedRefusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
+import type { KnownSecondary } from '../known-secondaries.ts';
 import type { LeaseWitness } from '../safety/lease-witness.ts';
 import { CLOCK_RATE_MAX } from '../safety/settings.ts';
 import { TEXT } from '../texts.ts';
@@ -14,7 +15,10 @@ import type { RenewerDeps } from './renewer.ts';
 import { SecondarySide } from './secondary-side.ts';
 import type { SettingsChange } from './settings.ts';
 import { REASON, WITNESS_TEXT } from './texts.ts';
+import { SWAP_ATTEMPTS_MAX } from './timing.ts';
 import type { FailoverView, WitnessView } from './view.ts';
+
+const SEALING = 'an operator is sealing the primary';
 
 export class AutoFailover {
   readonly #parts: WitnessParts;
@@ -89,38 +93,67 @@ export class AutoFailover {
   }
 
   /** For a command that the secondary must not take for an outage. If the pair cannot be disarmed, it warns and goes on. */
-  whileDisarmed<T>(what: string, work: () => Promise<T>): Promise<T> {
+  whileDisarmed<T>(what: string, work: (isFree: boolean) => Promise<T>): Promise<T> {
     const side = this.#armable();
-    if (side === undefined) return work();
+    if (side === undefined) return work(!this.#mayBeArmed());
     return side.whileDisarmed(what, (isFree) => {
-      if (!isFree && this.#parts.settings().mode === 'on')
-        this.#parts.report('auto-failover-still-armed', 'error', WITNESS_TEXT.stillArmed(what));
-      return work();
+      if (!isFree) this.#reportStillArmed(what);
+      return work(isFree);
     });
+  }
+
+  /** Before a switchover. Beside a third cluster the target serves only once it has written the record. */
+  checkSuccessor({ id, usedBy = '' }: KnownSecondary): void {
+    const side = this.#parts.settings().mode === 'on' ? this.#primary() : undefined;
+    const error = side?.sessionOf(usedBy)?.failover?.witnessError;
+    if (error && side?.grantors().some((clusterId) => clusterId !== usedBy))
+      throw badRequest(WITNESS_TEXT.noWitnessAt(id, error));
   }
 
   /** For a command that leaves the replication set, or replaces the data. Refusal 503 while the secondary may take over. */
   onlyIfDisarmed<T>(what: string, work: () => Promise<T>): Promise<T> {
     const side = this.#armable();
     if (side === undefined) return work();
-    return side.whileDisarmed(what, (isFree) => {
-      if (!isFree || !this.#parts.guard.mayWrite()) mustBeUnbound(this.#parts);
+    return side.whileDisarmed(what, async (isFree) => {
+      if (!isFree || !(await side.confirmLease())) mustBeUnbound(this.#parts);
       return work();
     });
   }
 
   /** An emergency seal must not open the secondary. Every wait is bounded. */
   async sealing(seal: () => Promise<void>): Promise<void> {
-    if (this.#primary() === undefined && this.#mayBeArmed()) await this.#voidPermit();
-    return this.whileDisarmed('an operator is sealing the primary', seal);
+    if (!this.#mayBeArmed()) return seal();
+    const sealAfter = (isDisarmed: boolean) => {
+      if (!isDisarmed) this.#reportStillArmed(SEALING);
+      return seal();
+    };
+    const side = this.#primary();
+    if (side === undefined || this.#parts.deps.leadership?.isCertain() === false)
+      return sealAfter(await this.#voidPermit());
+    return side.whileDisarmed(SEALING, async (isFree) =>
+      sealAfter(isFree || (this.#client.view()?.state === 'ok' && (await this.#voidPermit()))),
+    );
   }
 
-  /** On a standby node, which may be the last one that could take over. An active node that lives just arms again. */
-  async #voidPermit(): Promise<void> {
+  /** For a node that cannot renew, whose seal may leave the cluster without an active node. False if the secondary may take over. */
+  async #voidPermit(): Promise<boolean> {
     const { signal } = createScope();
-    const from = await this.#client.read(signal);
-    if (from.kind === 'ok' && from.record.holder === this.#parts.deps.identity()?.clusterId)
-      await this.#client.swap(from, from.record, signal);
+    for (let attempt = 0; attempt < SWAP_ATTEMPTS_MAX; attempt++) {
+      const from = await this.#client.read(signal);
+      if (from.kind !== 'ok') return from.kind !== 'unreachable';
+      if (from.record.holder !== this.#parts.deps.identity()?.clusterId) return true;
+      const { kind } = await this.#client.swap(from, { ...from.record, sealing: true }, signal);
+      if (kind !== 'conflict') return kind === 'ok' && from.record.claims.length === 0;
+    }
+    return false;
+  }
+
+  /** Only the active node has a history. */
+  #reportStillArmed(what: string): void {
+    const { settings, report, log } = this.#parts;
+    if (settings().mode !== 'on') return;
+    if (this.#primary() === undefined) log.write('error', WITNESS_TEXT.stillArmed(what));
+    else report('auto-failover-still-armed', 'error', WITNESS_TEXT.stillArmed(what));
   }
 
   #mayBeArmed(): boolean {

@@ -188,3 +188,76 @@ test('an isolated primary refuses a rekey that its secondary would lose', async 
   const last = a.send('update', 'sys/rekey/update', { nonce: begun.text('nonce'), key: a.keys.unseal });
   assert.equal((await sites.settle(last)).status, 503);
 });
+
+test('a suspension ahead of maintenance lasts until the secondary has gone and come back', async () => {
+  const { sites, a, b, cut, pass } = await witnessedPair();
+  await a.write(`${DR}/safety/suspend`);
+  await pass(TTL_MS);
+  cut();
+  await pass(3 * TTL_MS);
+  assert.equal(await a.status('write_lease.state'), 'suspended');
+  sites.network.heal(a.address, b.address);
+  await pass(TTL_MS);
+  assert.equal(await a.status('write_lease.state'), 'held');
+});
+
+for (const [path, body] of [
+  ['auto-failover', { mode: 'off' }],
+  ['primary/disable', {}],
+] as const) {
+  test(`${path} does not end the write lease while a promotion waits for it`, async () => {
+    const { sites, a, b, cut, pass, write } = await witnessedPair();
+    cut();
+    await pass(TTL_MS);
+    const promoted = b.operate('promote');
+    await sites.until('claimed', () => viewOf(b).witness?.claim !== undefined);
+    assert.equal((await sites.settle(a.send('update', `${DR}/${path}`, body))).status, 503);
+    await sites.settle(promoted);
+    assert.deepEqual([await write(a), await write(b)], [503, 200]);
+  });
+}
+
+test('a new primary needs the grant of a third cluster until the witness has its epoch', async () => {
+  const { sites, a, b, witness, pass, write } = await witnessedPair();
+  const c = await sites.add('c');
+  await sites.enable(a, c);
+  for (const other of [a, b]) sites.network.cut(other.address, c.address);
+  witness.b.link = 'down';
+  await pass(TTL_MS);
+  await b.vault.core.replication.storeOperationToken('operation');
+  const switchover = () => sites.settle(b.send('update', `${DR}/switchover`, { force: true }, 'operation'));
+  assert.match(JSON.stringify((await switchover()).json), /cannot use the witness/);
+  assert.equal(await write(a), 200);
+
+  witness.b.link = 'up';
+  await pass(TTL_MS);
+  witness.b.link = 'silent';
+  await switchover();
+  await sites.settle(c.operate('promote'));
+  assert.deepEqual([isPrimary(b), await write(b), await write(c)], [true, 503, 200]);
+});
+
+test('a revoked secondary stays a grantor only while it may have a permit, and a rebuilt one takes its place', async () => {
+  const { sites, a, b, witness, configure, armed, isolate, pass, write, restart } = await witnessedPair({
+    maxLossMs: 0,
+  });
+  await sites.enable(a, await sites.add('c'));
+  await armed();
+  witness.b.link = 'down';
+  isolate();
+  await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
+  assert.equal(await write(a), 503);
+  witness.a.link = witness.b.link = 'up';
+  await sites.settle(b.vault.close());
+  await pass(2 * TTL_MS);
+  assert.match(viewOf(a).reason, /revoked/);
+  witness.a.link = 'down';
+  await restart(a);
+  assert.equal(await write(a), 200);
+
+  witness.a.link = 'up';
+  sites.network.heal(a.address, b.address);
+  await sites.enable(a, await sites.add('b'));
+  await configure({ mode: 'on' });
+  await armed();
+});

@@ -4,7 +4,7 @@
  * Invariants
  *   -  The primary is free when it stores a change, so no permit outlives the settings under which it was given.
  *   -  Before the mode is `on`, the lease is held, and the record and every secondary say that a promotion must claim.
- *   -  A primary whose lease has lapsed does not turn it off: it may have been replaced. A suspension overrides this.
+ *   -  Only a new renewal or new grants let it leave `on`: a promotion may be under way. A suspension overrides this.
  */
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
@@ -39,7 +39,7 @@ export async function configure(
   if (setsUp) await checkWitness(parts, side);
   side.run();
   await side.whileDisarmed('its settings are being changed', async (isFree) => {
-    if (!isFree || (next.mode !== 'on' && !parts.guard.mayWrite())) mustBeUnbound(parts);
+    if (!isFree || (next.mode !== 'on' && !(await side.confirmLease()))) mustBeUnbound(parts);
     if (setsUp) await setUp(parts, side, { ...next, primaryClusterId: parts.clusterId() }, secondaries);
     else await store(parts, next);
   });
@@ -85,6 +85,8 @@ function designation(
   const isEnrolled = secondaries.some(({ clusterId }) => clusterId === before.secondaryClusterId);
   if (mode === undefined || mode === 'off' || isEnrolled || (before.mode === 'on' && ids.length === 0))
     return { secondary: before.secondary };
+  const rebuilt = secondaries.find(({ id }) => id === before.secondary);
+  if (rebuilt !== undefined) return as(rebuilt);
   const only = onlyCluster(secondaries);
   if (only !== undefined) return as(only);
   throw badRequest(WITNESS_TEXT.whichSecondary(ids));

@@ -1,8 +1,11 @@
 /** What automatic failover adds to the heartbeats. An empty text stands for none. */
-import { flag, number, type Of, oneOf, shown, struct, text, whole } from '../../link/frames/fields.ts';
+import { SECONDARIES_MAX } from '../../../base/limits.ts';
+import { flag, list, number, type Of, oneOf, shown, struct, text, whole } from '../../link/frames/fields.ts';
 import { FAILOVER_MODES } from './settings.ts';
 
 const REASON = shown(300);
+/** The secondaries of a primary, and those of the one before it. */
+const RIVALS_MAX = 2 * SECONDARIES_MAX;
 
 /** In a pong. A permit holds only under the settings beside it. */
 export const FAILOVER_TERMS = struct({
@@ -20,6 +23,7 @@ export const FAILOVER_TERMS = struct({
     secondaryClusterId: text,
     cooldownUntil: whole,
     isTtlChosen: flag,
+    rivals: list(RIVALS_MAX, text),
   }),
   /** Without it the heartbeat counts as none: the secondary keeps its permit, and its delay runs. */
   isAsking: flag,

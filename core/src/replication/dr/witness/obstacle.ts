@@ -11,6 +11,8 @@ export type ArmingFacts = {
   readonly isSuspended: boolean;
   readonly isEngaged: boolean;
   readonly witness: { readonly stamp: string | undefined; readonly error: string | undefined };
+  /** The designated secondary is enrolled, and has finished its first copy. */
+  readonly isEnrolled: boolean;
   /** The designated secondary's latest. */
   readonly session: SessionView | undefined;
   /** Since the last heartbeat that it answered; and the longest such time of all secondaries. */
@@ -42,6 +44,7 @@ function byWitness({ witness, isEngaged }: ArmingFacts): string | undefined {
 
 function bySecondaries(facts: ArmingFacts): string | undefined {
   const { settings, session, isEngaged } = facts;
+  if (!facts.isEnrolled) return REASON.unenrolled;
   if (session === undefined || facts.silentMs >= silenceMsMax(settings)) return REASON.absent;
   if (facts.anySilentMs >= silenceMsMax(settings)) return REASON.otherAbsent;
   // It may have come back with an old disk.

@@ -96,6 +96,7 @@ export class PrimarySide implements LeaseWitness {
     everyTick(async (signal) => {
       if (settings().mode === 'off' || store.role() !== 'primary') return;
       await this.#commits.runIfDue(signal);
+      await orAborted(this.#dropRivals(), signal);
       await orAborted(this.#updateSecondaryId(), signal);
     });
     this.#tick();
@@ -110,7 +111,7 @@ export class PrimarySide implements LeaseWitness {
     const isOn = settings.mode === 'on';
     const reason = this.#review() ?? REASON.unconfirmed;
     const terms = {
-      settings: this.#proposed ?? settings,
+      settings: { ...(this.#proposed ?? settings), rivals: this.grantors() },
       isAsking: false,
       permit: '',
       reason,
@@ -135,7 +136,7 @@ export class PrimarySide implements LeaseWitness {
 
   /** Rule 4. */
   isWithinLoss(index: number, lossMsMax: number): boolean {
-    if (this.#arming.isFree) return true;
+    if (this.#isFree()) return true;
     const backlog = this.#currentBacklog();
     return backlog.confirmed >= index || backlog.oldestMs() < lossMsMax;
   }
@@ -148,12 +149,28 @@ export class PrimarySide implements LeaseWitness {
     return this.#lapsedSince === undefined || this.#now() - this.#lapsedSince < REGAIN_MS_MAX;
   }
 
-  /** The clusters that could be promoted. The designated one counts also when it is revoked or has not rejoined. */
+  /** The clusters that could be promoted. Without any it is the designated one, so that the lease depends on the witness. */
   grantors(): readonly string[] {
     const { guard, settings, clusterId } = this.#parts;
+    const { rivals, secondaryClusterId } = settings();
+    const enrolled = guard.promotable().length > 0 ? guard.promotable() : [secondaryClusterId];
     const claimants = this.renewer.record?.claims.map((claim) => claim.clusterId) ?? [];
-    const others = [...guard.promotable(), ...claimants].filter((id) => id !== clusterId());
-    return [...new Set([settings().secondaryClusterId, ...others])];
+    return [...new Set([...enrolled, ...[...rivals, ...claimants].filter((id) => id !== clusterId())])];
+  }
+
+  /**
+   * Before the lease is given up, and only while disarmed. That it is held proves nothing, since a promotion may be waiting for
+   * its end. So this waits, bounded, for a new renewal or new grants.
+   */
+  async confirmLease(): Promise<boolean> {
+    const { guard, settings } = this.#parts;
+    if (settings().mode !== 'on' || guard.suspension()?.reason === 'operator') return true;
+    const since = this.#now();
+    const isConfirmed = () =>
+      this.renewer.hasRenewed(since) || this.grantors().every((id) => this.hasAnswered(id, since));
+    this.#pollAt = 0;
+    await guard.until(isConfirmed, ANSWER_MS_MAX);
+    return isConfirmed() && guard.mayWrite();
   }
 
   /** Whether that cluster has answered a heartbeat which was sent after the monotonic time `since`. */
@@ -169,7 +186,7 @@ export class PrimarySide implements LeaseWitness {
   /** Disarms, waits a bounded time to be free, and stays disarmed during `work`. */
   async whileDisarmed<T>(reason: string, work: (isFree: boolean) => Promise<T>): Promise<T> {
     const hold = { reason };
-    const isFree = () => this.#arming.isFree || this.#parts.settings().mode === 'off';
+    const isFree = () => this.#isFree() || this.#parts.settings().mode === 'off';
     this.#holds.add(hold);
     try {
       this.#tick();
@@ -231,6 +248,7 @@ export class PrimarySide implements LeaseWitness {
     if (this.#commits.isStalled()) return REASON.cannotCommit;
     const [hold] = this.#holds;
     if (hold !== undefined) return hold.reason;
+    if (this.renewer.isNodeSealing) return REASON.nodeSealing;
     const settings = this.#parts.settings();
     const backlog = this.#currentBacklog();
     const silentMs = (clusterId: string) => ageMs(clock, this.#answers.get(clusterId));
@@ -241,6 +259,7 @@ export class PrimarySide implements LeaseWitness {
       isSuspended: guard.suspension()?.reason === 'operator',
       isEngaged: this.#arming.isEngaged,
       witness: this.renewer,
+      isEnrolled: this.#isEnrolled(),
       session: this.sessionOf(settings.secondaryClusterId),
       silentMs: silentMs(settings.secondaryClusterId),
       anySilentMs: Math.max(...this.grantors().map(silentMs)),
@@ -255,6 +274,27 @@ export class PrimarySide implements LeaseWitness {
     const { deps, store } = this.#parts;
     if (store.role() !== 'primary' || deps.leadership?.isCertain() === false) return false;
     return !this.#commits.isStalled() || this.#arming.isFree || this.#holds.size > 0;
+  }
+
+  /** A cluster that may have a permit is always a grantor. */
+  #isFree(): boolean {
+    return this.#arming.isFree || !this.grantors().includes(this.#parts.settings().secondaryClusterId);
+  }
+
+  #isEnrolled(): boolean {
+    return this.#parts.guard.promotable().includes(this.#parts.settings().secondaryClusterId);
+  }
+
+  /** Once the record has this epoch, a cluster that never followed it is promoted only by force. A revoked one must have no permit. */
+  async #dropRivals(): Promise<void> {
+    const isDue = () =>
+      this.renewer.stamp !== undefined &&
+      this.#holds.size === 0 &&
+      (this.#arming.isFree || this.#isEnrolled());
+    if (this.#parts.settings().rivals.length === 0 || !isDue() || this.#commits.isStalled()) return;
+    await this.#parts.store.amend('primary', ({ autoFailover, ...row }) =>
+      autoFailover && isDue() ? { ...row, autoFailover: { ...autoFailover, rivals: [] } } : undefined,
+    );
   }
 
   #currentBacklog(): Backlog {

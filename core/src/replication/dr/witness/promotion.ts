@@ -14,13 +14,10 @@ import type { WitnessClient } from './client.ts';
 import type { WitnessParts } from './parts.ts';
 import { type WitnessRecord, withClaim } from './record.ts';
 import type { SecondarySide } from './secondary-side.ts';
-import { afterPromotion, type FailoverSettings } from './settings.ts';
+import { afterPromotion, type FailoverSettings, withRivals } from './settings.ts';
 import { REASON, WITNESS_TEXT } from './texts.ts';
-import { BRIEF_MS_MAX } from './timing.ts';
+import { BRIEF_MS_MAX, SWAP_ATTEMPTS_MAX } from './timing.ts';
 import type { Claim } from './view.ts';
-
-/** Each conflict is a renewal, and those are much further apart than a read and a swap. */
-const CLAIM_ATTEMPTS_MAX = 5;
 
 export type PromotionRequest = {
   /** Of an automatic failover. */
@@ -86,7 +83,7 @@ export class WitnessedPromotion {
     if (claim !== undefined) return this.#mustHold(claim);
     if (!this.#mustClaim) return;
     const { deps, clusterId } = this.#parts;
-    for (let attempt = 0; attempt < CLAIM_ATTEMPTS_MAX; attempt++) {
+    for (let attempt = 0; attempt < SWAP_ATTEMPTS_MAX; attempt++) {
       const from = await this.#client.read(signal);
       if (from.kind !== 'ok') return this.#doWithout(from.error);
       this.#mustKnowHolder(from.record);
@@ -107,7 +104,8 @@ export class WitnessedPromotion {
     const before = this.#latestSettings();
     if (before === undefined) return undefined;
     const cooldown = this.#request.claim && { cooldownUntil: deps.env.clock.now() + before.cooldownMs };
-    const after = { ...afterPromotion(before, clusterId()), ...cooldown };
+    const rivals = [before.primaryClusterId, ...this.#parts.settings().rivals];
+    const after = { ...afterPromotion(withRivals(before, rivals), clusterId()), ...cooldown };
     return enrolled?.usedBy === after.secondaryClusterId ? { ...after, secondary: enrolled.id } : after;
   }
 
@@ -148,7 +146,7 @@ export class WitnessedPromotion {
     await deps.env.timers.sleep(waitMs, signal);
   }
 
-  /** A demoted primary renews nothing. Its successor then serves as soon as it follows, or the witness returns. */
+  /** A demoted primary renews nothing. Its successor then serves as soon as all others follow, or the witness returns. */
   #doWithout(error: string): void {
     if (this.#request.withoutWitness) this.#isOverridden = true;
     else if (this.#request.primary !== 'demoted') throw badRequest(WITNESS_TEXT.needsOverride(error));

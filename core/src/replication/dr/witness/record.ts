@@ -23,6 +23,8 @@ export type WitnessRecord = {
   readonly settings: FailoverSettings;
   /** At most one for each cluster. The last one counts, and withdrawing it uncovers the one before. */
   readonly claims: readonly { readonly clusterId: string; readonly attempt: string }[];
+  /** A node of the holder wrote this just before its seal. The next renewal drops it. */
+  readonly sealing?: true;
   /** New with each write, so that no value and no ETag repeats. */
   readonly nonce: string;
 };

@@ -39,6 +39,8 @@ export class Renewer {
   #written: Found | undefined;
   #record: WitnessRecord | undefined;
   #error: string | undefined;
+  /** Monotonic. */
+  #sealingUntil = Number.NEGATIVE_INFINITY;
 
   constructor(deps: RenewerDeps) {
     this.#deps = deps;
@@ -67,6 +69,16 @@ export class Renewer {
       this.#written === undefined &&
       this.#deps.client.view()?.state !== 'unreachable'
     );
+  }
+
+  /** Another node was just sealed. If that has cost the quorum, the leader lease of this one ends meanwhile. */
+  get isNodeSealing(): boolean {
+    return this.#deps.deps.env.clock.monotonic() < this.#sealingUntil;
+  }
+
+  /** Whether a renewal that was requested after the monotonic time `since` has landed. */
+  hasRenewed(since: number): boolean {
+    return (this.#renewal?.monotonic ?? since) > since;
   }
 
   remainingMs(): number {
@@ -154,6 +166,8 @@ export class Renewer {
     // The write may land without a response, and a manual promotion then waits only for its `ttl`.
     this.#renewal &&= { ...this.#renewal, ttlMs: Math.min(this.#renewal.ttlMs, ttlMs) };
     this.#written = undefined;
+    if (from.kind === 'ok' && from.record.sealing)
+      this.#sealingUntil = deps.env.clock.monotonic() + (deps.leadership?.electionMs() ?? 0);
     arming.beginRenewal();
     const requested = momentOf(deps.env.clock);
     const result = await client.swap(from, { ...fields, epoch, holder: clusterId(), claims: [] }, signal);

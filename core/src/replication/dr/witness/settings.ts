@@ -36,6 +36,8 @@ export type FailoverSettings = Chosen & {
   readonly cooldownUntil: number;
   /** By an operator, or by a configured write lease. Until then `ttlMs` follows `delayMs`. */
   readonly isTtlChosen: boolean;
+  /** Cluster IDs whose grants the lease needs until the next renewal, enrolled or not. On a secondary: its primary's grantors. */
+  readonly rivals: readonly string[];
 };
 
 const DURATION_MS_MAX = 30 * 24 * 3_600_000;
@@ -56,6 +58,7 @@ export function defaultSettings(ttlMs?: number): FailoverSettings {
     secondaryClusterId: '',
     cooldownUntil: 0,
     isTtlChosen: ttlMs !== undefined,
+    rivals: [],
   };
 }
 
@@ -86,6 +89,10 @@ export function afterPromotion(before: FailoverSettings, clusterId: string): Fai
     primaryClusterId: clusterId,
     revision: before.revision + 1,
   };
+}
+
+export function withRivals(settings: FailoverSettings, clusterIds: readonly string[]): FailoverSettings {
+  return { ...settings, rivals: [...new Set([...settings.rivals, ...clusterIds])] };
 }
 
 /** Why these durations cannot be safe. `electionMs` is how long this cluster may be without an active node. */

@@ -13,6 +13,7 @@ export const REASON = {
   notPrimary: 'the primary is fenced or demoted',
   notRunning: 'replication is not running on this node',
   cannotCommit: 'the primary cannot write to its storage',
+  nodeSealing: 'a node of the primary was just sealed',
   copy: `this cluster is a restored copy of the primary: ${RECREATE}`,
 
   noWitness: 'the active node has no "witness" block in its configuration',
@@ -29,6 +30,8 @@ export const REASON = {
   deposed: 'another node with the identity of this cluster renews the lease at the witness',
 
   absent: 'the designated secondary is not connected',
+  unenrolled:
+    'the designated secondary was revoked or has not rejoined: let it follow this primary, or write "secondary" to designate a new or rebuilt one',
   otherAbsent: 'another secondary does not grant the write lease',
   behind: 'the designated secondary has not caught up',
   lagging: 'the designated secondary lags too far behind for "max_loss"',

@@ -12,6 +12,13 @@ export const REGAIN_MS_MAX: number = 3 * HEARTBEAT_MS;
 export const ANSWER_MS_MAX: number = 5 * HEARTBEAT_MS;
 /** The same unless the mode is `on`. */
 export const BRIEF_MS_MAX = 500;
+/** Each conflict is a renewal, and those are much further apart than a read and a swap. */
+export const SWAP_ATTEMPTS_MAX = 5;
+
+/** After this much silence a secondary looks for another active node, which needs its grant before the delay ends. */
+export function redialMs({ delayMs }: FailoverSettings): number {
+  return Math.min(Math.max(delayMs / 3, 2 * HEARTBEAT_MS), 4 * HEARTBEAT_MS);
+}
 
 /** Between two renewals, or two reads of the record. */
 export function pollMs({ ttlMs }: FailoverSettings): number {

@@ -9,6 +9,8 @@ import { MalformedFrame } from './wire.ts';
 
 export type ChannelEnv = Pick<Env, 'timers' | 'crypto'>;
 
+export class PeerSilent extends Fault {}
+
 export class FrameChannel<F extends AnyFrame> {
   readonly connection: Connection;
   readonly #codec: FrameCodec<F>;
@@ -41,7 +43,7 @@ export class FrameChannel<F extends AnyFrame> {
   async receiveWithin(ms: number): Promise<F | undefined> {
     const { outcome, timedOut } = await this.#withDeadline(ms, () => this.#receive());
     if (outcome.status === 'rejected') throw outcome.reason;
-    if (outcome.value === undefined && timedOut) throw new Fault(`the peer sent nothing for ${ms} ms`);
+    if (outcome.value === undefined && timedOut) throw new PeerSilent(`the peer sent nothing for ${ms} ms`);
     return outcome.value;
   }
 
