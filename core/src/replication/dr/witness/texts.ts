@@ -44,7 +44,7 @@ export const REASON = {
   noHeartbeat:
     'this node has had no heartbeat from the primary since it became active, so it may lack writes',
   voided:
-    'the primary has disarmed at the witness since its last heartbeat: it may be serving, and this cluster may lack writes',
+    'the primary has disarmed at the witness since its last heartbeat: it may be serving, or an operator may have sealed it on purpose, and this cluster may lack writes',
   abandoned: (why: string) => `the promotion failed (${why})`,
 } as const;
 
