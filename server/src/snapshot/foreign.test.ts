@@ -42,7 +42,14 @@ test('a snapshot of Vault is recognized before it is read, with the size from a 
   // Name and type change places, which keeps the checksum.
   const pax = member('x', '9 size=5\n').fill('0', 0, 1).fill('x', 156, 157);
   const file = fileOf(pax, member('state.bin', 'state', 0), SUMS, SEALED);
-  assert.deepEqual(await file.foreign?.(), { kind: 'raft', bytes: 5, index: 9, term: 3, takenAt: 60_000 });
+  assert.deepEqual(await file.foreign?.(), {
+    kind: 'raft',
+    bytes: 5,
+    index: 9,
+    term: 3,
+    takenAt: 60_000,
+    voters: [],
+  });
   assert.equal(String((await file.read(buffer)).taken), 'state');
 });
 
