@@ -16,7 +16,7 @@ import type { Head } from '../../../storage/ledger/ledger.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import type { RoleStore } from '../role-store.ts';
-import type { Suspension } from '../rows.ts';
+import { fenceIn, type Suspension } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import type { FailoverSettings } from '../witness/settings.ts';
 import type { LeaseWitness } from './lease-witness.ts';
@@ -322,7 +322,8 @@ export class WriteGuard {
 
   /** Reports a shortage and its end, and ends a suspension whose secondaries have caught up. */
   async review(): Promise<void> {
-    if (this.#isPrimary()) await this.#reportShortage();
+    // A fenced primary has reported the cause already.
+    if (this.#isPrimary() && fenceIn(this.#deps.store.row()) === undefined) await this.#reportShortage();
     await this.#endSuspension();
   }
 
