@@ -176,6 +176,8 @@ export type Endpoint = {
    * have issued.
    */
   readonly revokes?: 'token' | 'certificate';
+  /** It extends a token or a lease. The client would learn of its loss only at the old expiry, so no automatic failover loses it. */
+  readonly renews?: true;
 };
 
 /** Declares an endpoint; keeps the literal types, from which a handler's fields are inferred. */

@@ -135,6 +135,7 @@ export const tokenLookupAccessor = declare({
 export const tokenRenew = declare({
   backend: 'token',
   path: 'renew',
+  renews: true,
   synopsis: 'Renews a token.',
   description: `Extends the TTL of a token, up to its maximum. A periodic token has no maximum unless one was set
 explicitly.`,
@@ -145,6 +146,7 @@ explicitly.`,
 export const tokenRenewSelf = declare({
   backend: 'token',
   path: 'renew-self',
+  renews: true,
   synopsis: 'Renews the calling token.',
   description: 'Extends the TTL of the calling token.',
   fields: {
@@ -157,6 +159,7 @@ export const tokenRenewSelf = declare({
 export const tokenRenewAccessor = declare({
   backend: 'token',
   path: 'renew-accessor',
+  renews: true,
   synopsis: 'Renews the token with an accessor.',
   description: 'Extends the TTL of a token by its accessor. The token itself is not in the response.',
   fields: { accessor: ACCESSOR, increment: INCREMENT },

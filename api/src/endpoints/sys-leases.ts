@@ -108,6 +108,7 @@ export const sysLeasesLookupPrefix = declare({
 export const sysLeasesRenew = declare({
   backend: 'sys',
   path: 'leases/renew',
+  renews: true,
   inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: RENEW_DESCRIPTION,
@@ -118,6 +119,7 @@ export const sysLeasesRenew = declare({
 export const sysLeasesRenewId = declare({
   backend: 'sys',
   path: 'leases/renew/{url_lease_id...}',
+  renews: true,
   inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: RENEW_DESCRIPTION,
@@ -128,6 +130,7 @@ export const sysLeasesRenewId = declare({
 export const sysRenew = declare({
   backend: 'sys',
   path: 'renew',
+  renews: true,
   inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: `Old path of sys/leases/renew. ${RENEW_DESCRIPTION}`,
@@ -138,6 +141,7 @@ export const sysRenew = declare({
 export const sysRenewId = declare({
   backend: 'sys',
   path: 'renew/{url_lease_id...}',
+  renews: true,
   inNamespaces: true,
   synopsis: RENEW_SYNOPSIS,
   description: `Old path of sys/leases/renew. ${RENEW_DESCRIPTION}`,

@@ -32,7 +32,12 @@ export const PATIENCE_MS = 2000;
 export class Uncovered extends Refusal {}
 
 /** A mount that a write changes, and its durability; undefined leaves that to the server. */
-export type Demand = { readonly path: string; readonly secondaries: number | undefined };
+export type Demand = {
+  readonly path: string;
+  readonly secondaries: number | undefined;
+  /** Under automatic failover the write is treated as with `max_loss` 0. */
+  readonly isLossless?: true;
+};
 
 export type WriteLease = WriteLeaseSettings & {
   readonly state: 'held' | 'lapsed' | 'unneeded' | 'suspended';
@@ -134,7 +139,7 @@ export class WriteGuard {
   async confirm(demands: readonly Demand[]): Promise<string | undefined> {
     if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;
     if (this.#failover() !== undefined) {
-      await this.confirmWithinLoss();
+      await this.confirmWithinLoss(demands.some(({ isLossless }) => isLossless));
       if (!(await this.#untilWitnessed(() => this.mayWrite())))
         throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
     }
@@ -146,9 +151,9 @@ export class WriteGuard {
   }
 
   /** After a commit, under automatic failover. Uncovered 504 if a failover could lose more than `max_loss`. */
-  async confirmWithinLoss(): Promise<void> {
+  async confirmWithinLoss(isLossless = false): Promise<void> {
     const { index } = this.#deps.barrier.ledger.head();
-    if (!(await this.awaitLossGate(index, this.#failover()?.maxLossMs)))
+    if (!(await this.awaitLossGate(index, isLossless ? 0 : this.#failover()?.maxLossMs)))
       throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
   }
 

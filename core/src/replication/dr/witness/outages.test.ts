@@ -72,6 +72,17 @@ test('key material is neither acknowledged nor used until the secondary has it o
   assert.equal((await encrypt()).status, 200);
 });
 
+test('a renewal that a failover could lose is not acknowledged', async () => {
+  const { sites, a, witness, isolate } = await witnessedPair();
+  const token = (await a.write('auth/token/create', { period: '5m' })).text('auth.client_token');
+  const renew = () => sites.settle(a.send('update', 'auth/token/renew', { token }));
+  assert.equal((await renew()).status, 200);
+  witness.b.link = 'down';
+  isolate();
+  assert.equal((await put(a)).status, 200);
+  assert.equal((await renew()).status, 504);
+});
+
 test('the secondary claims when the witness returns, although the response to its claim is lost', async () => {
   const { sites, a, b, witness, pass, write } = await witnessedPair();
   witness.b.link = 'down';

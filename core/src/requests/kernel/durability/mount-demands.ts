@@ -31,7 +31,14 @@ export function changesOtherMounts({ backend, fields, changesMount, revokes }: E
   return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
 }
 
-export async function demandsOf({
+export async function demandsOf(pass: Pass): Promise<readonly Demand[]> {
+  const demands = await demandsOfMounts(pass);
+  return pass.target.route.endpoint.renews
+    ? demands.map((demand) => ({ ...demand, isLossless: true }))
+    : demands;
+}
+
+async function demandsOfMounts({
   core,
   request,
   target,
