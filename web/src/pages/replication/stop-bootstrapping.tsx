@@ -28,7 +28,11 @@ export function StopBootstrapping({ options }: { readonly options?: CallOptions 
           );
         }}
       >
-        <p>The data fetched so far is discarded.{!dr?.source && ' The activation token cannot be reused.'}</p>
+        <p>
+          {dr?.source
+            ? 'The data fetched so far is discarded.'
+            : 'The data fetched from the primary so far is discarded. The activation token cannot be reused.'}
+        </p>
       </RoleButton>
     </ActionRow>
   );
