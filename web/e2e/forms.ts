@@ -45,6 +45,9 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'backups/settings.tsx': { screens: ['backup-settings'] },
   'dr/admission.tsx': { screens: ['failback'], sendsNothing: true },
   'dr/authorise.tsx': { screens: ['failback'], sendsNothing: true },
+  // The tour has no witness: auto-failover.test.ts fills these in.
+  'dr/auto-failover/auto-failover.tsx': { screens: [] },
+  'dr/auto-failover/settings.tsx': { screens: [] },
   'dr/doctor.tsx': { screens: ['doctor-form'] },
   'dr/drills.tsx': {
     screens: ['drill-form'],

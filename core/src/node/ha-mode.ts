@@ -17,6 +17,8 @@ export interface HaMode extends HaState {
   readonly otherAddresses: (() => readonly string[]) | undefined;
   /** Their last heartbeats. Absent where there can be none. */
   readonly otherNodes?: () => readonly Member[];
+  /** Absent where there can be no other node. */
+  readonly announceSeal?: () => Promise<boolean>;
   /** Whether this node has given up or lost its leadership, so that it is about to be retired. */
   isSteppingDown(): boolean;
   /** Stores the TLS material for traffic between nodes, if they need any. */
@@ -38,6 +40,7 @@ export function leadershipOf(ha: HaMode): NonNullable<ReplicationDeps['leadershi
   return {
     isCertain: () => ha.leaseLeftMs === undefined || ha.leaseLeftMs() > 0,
     electionMs: () => (ha.otherNodes?.().length ? ELECTION_MS * (ha.multiplier ?? 1) : 0),
+    announceSeal: async () => (await ha.announceSeal?.()) === true,
   };
 }
 

@@ -55,6 +55,8 @@ export class ClusterMode implements HaMode {
 
   otherNodes = (): readonly Member[] => this.#parts.membership.otherNodes();
 
+  announceSeal = (): Promise<boolean> => this.#parts.membership.announceSeal();
+
   /** A standby needs no lease: it answers about itself, or has caught up with the storage. */
   confirmLease(): Promise<void> | undefined {
     const state = this.#state();

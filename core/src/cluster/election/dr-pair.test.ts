@@ -279,9 +279,21 @@ test('a leader does not arm again in the time in which a sealed standby may have
   await staysSecondary();
 });
 
-test('a standby that is sealed without the witness says that the pair is still armed', async () => {
+test('without the witness, a standby has the active node disarm before its seal', async () => {
+  const { a, witness, staysSecondary } = await armedPair();
+  const node = standby(a);
+  witness.link = 'down';
+  assert.equal((await a.settle(a.ask(node, 'update', 'sys/seal'))).status, 204);
+  assert.doesNotMatch(JSON.stringify(node.log.lines), /could not be disarmed/);
+  for (const other of a.nodes) other.pause();
+  witness.link = 'up';
+  await staysSecondary();
+});
+
+test('a standby that is sealed without the witness and the active node says that the pair is still armed', async () => {
   const { a, witness } = await armedPair();
   const node = standby(a);
+  for (const other of a.nodes) if (other !== node) other.pause();
   witness.link = 'down';
   assert.equal((await a.settle(a.ask(node, 'update', 'sys/seal'))).status, 204);
   assert.match(JSON.stringify(node.log.lines), /could not be disarmed/);

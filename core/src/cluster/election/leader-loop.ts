@@ -290,11 +290,12 @@ export class LeaderLoop {
     const { env, membership, failures } = this.#deps;
     for (;;) {
       await env.timers.sleep(NODE_ECHO_MS, signal);
-      const { node } = this.#state.instance.vault;
+      const { node, core } = this.#state.instance.vault;
+      const disarm = () => core.replication.witness.disarmForSeal();
       const servesForMs = () => (leadershipOf(this.#state)?.isCertain() ? node.servesForMs() : 0);
       const reads = { kind: 'granting', servesForMs } as const;
       await orAborted(
-        membership.heartbeat(isSealed(node), reads).catch((error: unknown) => failures.failed(error)),
+        membership.heartbeat(isSealed(node), reads, disarm).catch((error: unknown) => failures.failed(error)),
         signal,
       );
     }

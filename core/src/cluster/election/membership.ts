@@ -6,6 +6,7 @@ import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
 import { FEATURES } from '../../storage/ledger/features.ts';
 import type { Leaser } from '../lease/lease.ts';
 import { ReadGrants, type ReadsRole } from './read-grants.ts';
+import { type Disarm, SealNotices } from './seal-notices.ts';
 
 export class Membership {
   readonly self: NodeInfo;
@@ -13,6 +14,7 @@ export class Membership {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #readGrants: ReadGrants;
+  readonly #sealNotices: SealNotices;
   #members: readonly Member[] = [];
   #leader: NodeInfo | undefined;
   /** ID of the node that the log last named as active. */
@@ -25,18 +27,24 @@ export class Membership {
     this.#leaser = leaser;
     this.#clock = env.clock;
     this.#readGrants = new ReadGrants(env);
+    this.#sealNotices = new SealNotices(env, () => this.#members);
     this.#log = env.log.named('core');
   }
 
   /** Reports that this node is alive, and learns which others are. */
-  async heartbeat(sealed: boolean, reads: ReadsRole | undefined): Promise<void> {
+  async heartbeat(sealed: boolean, reads: ReadsRole | undefined, disarm?: Disarm): Promise<void> {
     await this.#leaser.echo({
       ...this.self,
       sealed,
       features: FEATURES,
       ...this.#readGrants.fields(reads, this.#members),
+      ...this.#sealNotices.fields(disarm),
     });
     this.#members = await this.#leaser.members();
+  }
+
+  announceSeal(): Promise<boolean> {
+    return this.#sealNotices.announce(() => this.otherLeader() !== undefined);
   }
 
   readGrantMs(): number {

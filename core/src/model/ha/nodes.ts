@@ -25,6 +25,10 @@ export type Echo = NodeInfo & {
   readonly readsAsked?: { readonly id: string; readonly time: number };
   /** Of the active node: until when each of them may serve, on its own clock. */
   readonly readsGranted?: Readonly<Record<string, number>>;
+  /** Of a standby that is about to be sealed: a random ID (`cluster/election/seal-notices.ts`). */
+  readonly sealAnnounced?: string;
+  /** Of the active node: those for which it has disarmed automatic failover. */
+  readonly sealsConfirmed?: readonly string[];
 };
 
 export type Member = Echo & {

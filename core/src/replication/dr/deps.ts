@@ -41,6 +41,8 @@ export type ReplicationDeps = SkeletonDeps & {
     isCertain(): boolean;
     /** How long this cluster may be without an active node when one dies; 0 for a single node. */
     electionMs(): number;
+    /** On a standby: asks the active node to disarm automatic failover. False unless it confirms that. */
+    announceSeal(): Promise<boolean>;
   };
   /** `createReplication` supplies it, because it is built on this layer. */
   readonly versionGate?: () => {

@@ -12,10 +12,10 @@ export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promi
     mustAllow(dr.state.role(), 'revoke-secondary');
     checkSecondaryId(options.id);
     const known = await dr.deps.barrier.read((tx) => findSecondary(tx, options.id));
-    await dr.witness.whileDisarmed('a secondary is being revoked', async (isFree) => {
+    await dr.witness.whileDisarmed('a secondary is being revoked', async () => {
       await dr.deps.barrier.transact(async (tx) => {
         await removeSecondary(tx, options.id);
-        if (!isFree) await dr.store.amendIn(tx, 'primary', keepDesignated);
+        await dr.store.amendIn(tx, 'primary', (row) => keepGrantors(row, dr.guard.promotable()));
       });
       dr.roles.primary()?.disconnect(options.id);
       await dr.guard.recount();
@@ -26,10 +26,12 @@ export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promi
   });
 }
 
-/** It may have a permit, so the write lease needs its grant even if it is the one that is revoked. */
-function keepDesignated({ autoFailover, ...row }: PrimaryRow): PrimaryRow {
-  return {
-    ...row,
-    autoFailover: autoFailover && withRivals(autoFailover, [autoFailover.secondaryClusterId]),
-  };
+/** Until the witness knows of the revocation, that cluster can be promoted. So the write lease still needs its grant. */
+function keepGrantors(
+  { autoFailover, ...row }: PrimaryRow,
+  clusterIds: readonly string[],
+): PrimaryRow | undefined {
+  return autoFailover?.mode === 'on'
+    ? { ...row, autoFailover: withRivals(autoFailover, clusterIds) }
+    : undefined;
 }

@@ -129,10 +129,20 @@ export class AutoFailover {
     };
     const side = this.#primary();
     if (side === undefined || this.#parts.deps.leadership?.isCertain() === false)
-      return sealAfter(await this.#voidPermit());
+      return sealAfter((await this.#voidPermit()) || (await this.#announceSeal()));
     return side.whileDisarmed(SEALING, async (isFree) =>
       sealAfter(isFree || (this.#client.view()?.state === 'ok' && (await this.#voidPermit()))),
     );
+  }
+
+  /** On the active node, while another one announces its seal. Returns whether the secondary is known to have no permit. */
+  disarmForSeal(): boolean {
+    return !this.#mayBeArmed() || this.#primary()?.disarmForSeal() === true;
+  }
+
+  async #announceSeal(): Promise<boolean> {
+    const { settings, deps } = this.#parts;
+    return settings().mode === 'on' && (await deps.leadership?.announceSeal()) === true;
   }
 
   /** For a node that cannot renew, whose seal may leave the cluster without an active node. False if the secondary may take over. */

@@ -261,3 +261,21 @@ test('a revoked secondary stays a grantor only while it may have a permit, and a
   await configure({ mode: 'on' });
   await armed();
 });
+
+for (const link of ['up', 'down'] as const) {
+  test(`a secondary that was revoked with the witness ${link} never writes beside its primary`, async () => {
+    const { sites, a, witness, armed, pass, write } = await witnessedPair();
+    const c = await sites.add('c');
+    await sites.enable(a, c);
+    await pass(TTL_MS);
+    await armed();
+    witness.a.link = link;
+    await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'c' }));
+    await pass(TTL_MS);
+    witness.a.link = 'down';
+    await pass(TTL_MS);
+    const promoted = sites.settle(c.operate('promote'));
+    await (link === 'up' ? assert.rejects(promoted, /it was revoked/) : promoted);
+    assert.deepEqual([await write(a), await write(c)], link === 'up' ? [200, 400] : [503, 200]);
+  });
+}

@@ -198,6 +198,13 @@ export class PrimarySide implements LeaseWitness {
     }
   }
 
+  /** Returns whether it is free already. */
+  disarmForSeal(): boolean {
+    this.renewer.noteSeal();
+    this.#tick();
+    return this.#isFree();
+  }
+
   /** During `work` the heartbeats carry `settings` that are not yet stored. Only while disarmed. */
   proposing(settings: FailoverSettings, work: () => Promise<void>): Promise<void> {
     assert(this.#holds.size > 0, 'no permit is given under proposed settings');
@@ -285,7 +292,7 @@ export class PrimarySide implements LeaseWitness {
     return this.#parts.guard.promotable().includes(this.#parts.settings().secondaryClusterId);
   }
 
-  /** Once the record has this epoch, a cluster that never followed it is promoted only by force. A revoked one must have no permit. */
+  /** Once the record has this epoch and these secondaries, any other cluster is promoted only by force. It must have no permit. */
   async #dropRivals(): Promise<void> {
     const isDue = () =>
       this.renewer.stamp !== undefined &&

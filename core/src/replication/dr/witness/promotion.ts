@@ -74,6 +74,7 @@ export class WitnessedPromotion {
     if (this.#latestSettings()?.mode !== 'on') return;
     if (found.kind !== 'ok') return this.#doWithout(found.error);
     this.#mustKnowHolder(found.record);
+    this.#mustBeGrantor(found.record);
     this.#mustClaim = true;
   }
 
@@ -87,6 +88,7 @@ export class WitnessedPromotion {
       const from = await this.#client.read(signal);
       if (from.kind !== 'ok') return this.#doWithout(from.error);
       this.#mustKnowHolder(from.record);
+      this.#mustBeGrantor(from.record);
       const result = await this.#client.swap(
         from,
         withClaim(from.record, clusterId(), uuid(deps.env.entropy)),
@@ -120,6 +122,13 @@ export class WitnessedPromotion {
     const isOwnPrimary = row.mode === 'secondary' && row.link?.primaryClusterId === record.holder;
     if (!isOwnPrimary && !this.#isInHistory(record) && !this.#request.force)
       throw badRequest(WITNESS_TEXT.replaced(record.holder, record.epoch.counter));
+  }
+
+  /** A claim does not stop a primary that has lost the witness, and serves on the grants of other secondaries. */
+  #mustBeGrantor({ holder, secondaries }: WitnessRecord): void {
+    if (this.#request.force || this.#request.primary === 'demoted') return;
+    if (![holder, ...secondaries].includes(this.#parts.clusterId()))
+      throw badRequest(WITNESS_TEXT.notGrantor);
   }
 
   #isInHistory({ epoch }: WitnessRecord): boolean {

@@ -16,6 +16,7 @@ const RECORD: WitnessRecord = {
   id: 'r',
   epoch: epoch(1, 'a'),
   holder: 'a',
+  secondaries: ['b'],
   term: 4,
   settings: defaultSettings(),
   claims: [],

@@ -17,6 +17,8 @@ export type WitnessRecord = {
   readonly epoch: Epoch;
   /** Cluster ID of the primary that renewed last. */
   readonly holder: string;
+  /** Cluster IDs of its secondaries. Until its next renewal, it serves on grants only if all of these give one. */
+  readonly secondaries: readonly string[];
   /** Grows with each active node that renews. */
   readonly term: number;
   /** Those of the last renewal, which lasts no longer than their `ttlMs`. */

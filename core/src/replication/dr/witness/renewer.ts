@@ -46,10 +46,11 @@ export class Renewer {
     this.#deps = deps;
   }
 
-  /** Of this node's last write, until the record or the settings are known to have changed. */
+  /** Of this node's last write, until the record, the settings or the secondaries are known to have changed. */
   get stamp(): string | undefined {
     const written = this.#written;
-    return written?.record.settings.revision === this.#deps.settings().revision ? written.stamp : undefined;
+    if (written?.record.secondaries.join() !== this.#deps.guard.promotable().join()) return undefined;
+    return written.record.settings.revision === this.#deps.settings().revision ? written.stamp : undefined;
   }
 
   /** The last valid one that it saw. */
@@ -74,6 +75,11 @@ export class Renewer {
   /** Another node was just sealed. If that has cost the quorum, the leader lease of this one ends meanwhile. */
   get isNodeSealing(): boolean {
     return this.#deps.deps.env.clock.monotonic() < this.#sealingUntil;
+  }
+
+  noteSeal(): void {
+    const { env, leadership } = this.#deps.deps;
+    this.#sealingUntil = env.clock.monotonic() + (leadership?.electionMs() ?? 0);
   }
 
   /** Whether a renewal that was requested after the monotonic time `since` has landed. */
@@ -159,18 +165,18 @@ export class Renewer {
     from: Reading,
     fields: Pick<WitnessRecord, 'id' | 'term' | 'settings'>,
   ): Promise<string | undefined> {
-    const { client, arming, deps, clusterId, signal } = this.#deps;
+    const { client, arming, deps, guard, clusterId, signal } = this.#deps;
     const epoch = deps.barrier.ledger.epochs().at(-1);
     assert(epoch !== undefined, 'a primary has an epoch');
     const ttlMs = fields.settings.mode === 'on' ? fields.settings.ttlMs : 0;
     // The write may land without a response, and a manual promotion then waits only for its `ttl`.
     this.#renewal &&= { ...this.#renewal, ttlMs: Math.min(this.#renewal.ttlMs, ttlMs) };
     this.#written = undefined;
-    if (from.kind === 'ok' && from.record.sealing)
-      this.#sealingUntil = deps.env.clock.monotonic() + (deps.leadership?.electionMs() ?? 0);
+    if (from.kind === 'ok' && from.record.sealing) this.noteSeal();
     arming.beginRenewal();
     const requested = momentOf(deps.env.clock);
-    const result = await client.swap(from, { ...fields, epoch, holder: clusterId(), claims: [] }, signal);
+    const record = { ...fields, epoch, holder: clusterId(), secondaries: guard.promotable(), claims: [] };
+    const result = await client.swap(from, record, signal);
     arming.endRenewal(result.kind === 'ok');
     if (result.kind !== 'ok') return result.error;
     this.#renewal = { ...requested, ttlMs };

@@ -67,6 +67,8 @@ export const WITNESS_TEXT = {
     `automatic failover is on, so a promotion must claim the witness, but ${why}. The primary may still be serving. Make sure that it is stopped, then promote with without_witness=true (-without-witness)`,
   replaced: (clusterId: string, epoch: number) =>
     `the witness names cluster ${clusterId} as the primary, in epoch ${epoch}, and this cluster has none of its writes. Follow it instead, or stop it and promote with force=true`,
+  notGrantor:
+    'the witness does not list this cluster as a secondary: it was revoked, or has only just joined. The primary may keep serving. Make sure that it is stopped, then promote with force=true',
   overridden:
     'This cluster was promoted without the witness. The former primary may still be serving, and the write lease is suspended until the witness or that cluster confirms it.',
   claimEnded: 'the claim was abandoned',
