@@ -89,6 +89,20 @@ describe('a session', () => {
     await other.close();
   });
 
+  test('a stylesheet that cannot be fetched comes by itself later', async () => {
+    const other = await pair.visit(pair.a);
+    const { page } = other;
+    await logIn(other, keys.rootToken);
+    const sheet = /assets\/tools-.*\.css/;
+    await page.route(sheet, (route) => route.abort('connectionrefused'), { times: 1 });
+    const events = [
+      page.waitForEvent('requestfailed', (request) => sheet.test(request.url())),
+      page.waitForResponse(sheet),
+    ];
+    await Promise.all([...events, other.walk('/tools/wrap')]);
+    await other.close();
+  });
+
   test('a listed userpass method is offered; its token shows the time left and can be renewed', async () => {
     const listing = Promise.withResolvers<void>();
     await visitor.page.route(/internal\/ui\/mounts/, async (route) => {

@@ -9,6 +9,7 @@ import { createRoot } from 'react-dom/client';
 import { App } from './app.tsx';
 import { watchCluster } from './cluster/watch.ts';
 import { followHistory } from './leaving/history.ts';
+import { refetchStylesheet } from './patiently.ts';
 import { fetchPages } from './routes.tsx';
 import { resumeSession } from './session/login.ts';
 import { joinTabs, watchTabs } from './session/sharing.ts';
@@ -18,6 +19,7 @@ applyTheme();
 const place = document.getElementById('root');
 if (place === null) throw new Error('index.html has no #root');
 followHistory();
+document.addEventListener('error', refetchStylesheet, true);
 // Meanwhile the server is asked what it is: most visitors have to log in next.
 fetchPages('connecting');
 createRoot(place).render(

@@ -19,3 +19,11 @@ export async function patiently<T>(load: () => Promise<T>): Promise<T> {
     }
   }
 }
+
+/** For `error` events. The bundler requests a stylesheet only once, so a page whose code arrives on a later try would lack it. */
+export function refetchStylesheet({ target }: Event): void {
+  if (!(target instanceof HTMLLinkElement) || target.rel !== 'stylesheet' || target.onerror) return;
+  const refetch = () =>
+    new Promise((onload, onerror) => document.head.append(Object.assign(target, { onload, onerror })));
+  patiently(refetch).catch(() => undefined);
+}
