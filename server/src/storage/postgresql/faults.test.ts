@@ -158,21 +158,20 @@ test('a statement that the database cancels has written nothing, and the next on
   await put('a');
   await server.sql("ALTER DATABASE vault SET statement_timeout = '100ms'", 'postgres');
   await dropConnections();
-  // Another session holds the row of the writer for longer than that.
-  let isOver = false;
-  const held = server
-    .sql(`
+  // Another session holds the row of the writer until its sleep is cancelled.
+  const held = assert.rejects(
+    server.sql(`
     SET statement_timeout = 0;
-    BEGIN; UPDATE "${table}" SET value = value WHERE path = 'holdfast-writer'; SELECT pg_sleep(2); ROLLBACK`)
-    .finally(() => {
-      isOver = true;
-    });
-  await assert.rejects(async () => {
-    while (!isOver) await put('b');
-  }, /the database cancelled the statement.*the storage is read-only until/);
+    BEGIN; UPDATE "${table}" SET value = value WHERE path = 'holdfast-writer'; SELECT pg_sleep(60)`),
+  );
+  const onSleeper = (what: string) =>
+    server.sql(`SELECT ${what} FROM pg_stat_activity WHERE wait_event = 'PgSleep'`, 'postgres');
+  while ((await onSleeper('pid')).length === 0);
+  await assert.rejects(put('b'), /the database cancelled the statement.*the storage is read-only until/);
+  await onSleeper('pg_cancel_backend(pid)');
   await held;
   await put('c');
-  assert.ok((await keys()).includes('c'));
+  assert.deepEqual(await keys(), ['a', 'c']);
   await server.sql('ALTER DATABASE vault RESET statement_timeout', 'postgres');
 });
 
