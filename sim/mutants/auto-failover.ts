@@ -201,6 +201,22 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
     profile: 'witness',
   },
   {
+    name: 'a-revoked-secondary-claims',
+    file: 'replication/dr/witness/promotion.ts',
+    find: 'throw badRequest(WITNESS_TEXT.notGrantor);',
+    replace: 'return;',
+    breaks: 'a revoked secondary writes beside a primary that does not need its grant',
+    profile: 'witness-races-three',
+  },
+  {
+    name: 'a-revocation-drops-the-grantor',
+    file: 'replication/dr/commands/revoke-secondary.ts',
+    find: 'withRivals(autoFailover, clusterIds)',
+    replace: 'withRivals(autoFailover, [])',
+    breaks: 'the primary serves without a revoked secondary that the witness still lists',
+    profile: 'witness-races-three',
+  },
+  {
     name: 'a-seal-does-not-disarm',
     file: 'replication/dr/witness/auto-failover.ts',
     find: 'if (!this.#mayBeArmed()) return seal();',

@@ -46,6 +46,7 @@ export const CASES: readonly Case[] = [
   { name: 'a-restarts', ending: 'no failover', settings: RESTART, play: restartA },
   { name: 'rolling-restart', ending: 'no failover', settings: RESTART, play: restartEachNode },
   { name: 'a-sealed', ending: 'no failover', play: sealA },
+  { name: 'a-sealed-witness-down', ending: 'no failover', play: sealAWithoutWitness },
   { name: 'clients-cut', ending: 'no failover', play: cutClients },
   { name: 'observe', ending: 'no failover', play: killObservedA },
   { name: 'pause', ending: 'no failover', play: killAInPause },
@@ -262,6 +263,19 @@ async function sealA(run: Episode): Promise<void> {
   });
   await run.expect([run.a, run.b], 'none', () => run.outlastDelay());
   await Promise.all(run.a.nodes.map(unseal));
+}
+
+/** Where A has standby nodes, only these are sealed before it dies. */
+async function sealAWithoutWitness(run: Episode): Promise<void> {
+  const active = await run.a.active();
+  const standbys = run.a.nodes.filter((node) => node !== active);
+  await run.pair.witness.kill();
+  const sealed = standbys.length > 0 ? standbys : [active];
+  await Promise.all(sealed.map((node) => node.must('PUT', 'sys/seal')));
+  await run.a.kill();
+  await run.pair.witness.start();
+  await run.expect([run.a, run.b], 'none', () => run.outlastDelay());
+  await run.a.start();
 }
 
 async function cutClients(run: Episode): Promise<void> {

@@ -5,7 +5,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { Random } from '../../world/random.ts';
 import type { Leg } from '../../world/witness.ts';
 import type { World } from '../../world/world.ts';
-import { promote, until } from '../operator.ts';
+import { promote, revokeSecondary, until } from '../operator.ts';
 import { cut, three, two } from '../story.ts';
 import {
   acknowledges,
@@ -170,6 +170,11 @@ export const RACES_OF_THREE: Races = {
     await promote(world, c);
     await writeEverywhere(world);
   },
+  'a secondary is revoked, and promoted when the primary has lost the witness': promoteRevoked,
+  async 'a secondary is revoked without the witness, and promoted'(world) {
+    world.witness.obstruct({ site: world.failovers.primary.name });
+    await promoteRevoked(world);
+  },
 };
 
 /** The seeds go through `races` in turn. */
@@ -187,6 +192,16 @@ export async function race(world: World, random: Random, races: Races): Promise<
 async function writeAndWait(world: World, primary: Machine): Promise<void> {
   await Promise.all([acknowledges(world, primary), outlastDelay(world)]);
   await recover(world);
+}
+
+async function promoteRevoked(world: World): Promise<void> {
+  const [a, , c] = three(world);
+  await revokeSecondary(world, a, world.links.get(c.name)?.id ?? '');
+  await world.scheduler.sleep(TTL_MS / 2);
+  world.witness.obstruct({ site: a.name });
+  cutLinks(world, c);
+  await promote(world, c);
+  await writeEverywhere(world);
 }
 
 async function writeEverywhere(world: World): Promise<void> {
