@@ -95,11 +95,12 @@ describe('a session', () => {
     await logIn(other, keys.rootToken);
     const sheet = /assets\/tools-.*\.css/;
     await page.route(sheet, (route) => route.abort('connectionrefused'), { times: 1 });
-    const events = [
+    const [, second] = await Promise.all([
       page.waitForEvent('requestfailed', (request) => sheet.test(request.url())),
       page.waitForResponse(sheet),
-    ];
-    await Promise.all([...events, other.walk('/tools/wrap')]);
+      other.walk('/tools/wrap'),
+    ]);
+    assert.equal(second.status(), 200);
     await other.close();
   });
 

@@ -46,7 +46,7 @@ export interface ReplicationControl {
   readonly hooks: Pick<Hooks, 'status' | 'test'>;
   /** The write lease and synchronous mode. */
   readonly guard: WriteGuard;
-  readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing'>;
+  readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing' | 'disarmForSeal'>;
   readonly autoFailover: Pick<FailoverDriver, 'configure' | 'status' | 'fields'>;
   /** What becomes of clients' requests during a switchover, and after it. */
   readonly forwarding: Forwarding;
