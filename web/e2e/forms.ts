@@ -43,6 +43,11 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'backups/create.tsx': { screens: ['backup-create'], valid: { Name: 'other' } },
   'backups/restore.tsx': { screens: ['backup-restore'], unguarded: 'a dry run' },
   'backups/settings.tsx': { screens: ['backup-settings'] },
+  // The tour has no Vault: from-vault.test.ts visits these.
+  'restore/pending.tsx': { screens: [] },
+  'restore/restore.tsx': { screens: [] },
+  'source/enable.tsx': { screens: [] },
+  'source/source.tsx': { screens: [] },
   'dr/admission.tsx': { screens: ['failback'], sendsNothing: true },
   'dr/authorise.tsx': { screens: ['failback'], sendsNothing: true },
   // The tour has no witness: auto-failover.test.ts fills these in.
