@@ -279,3 +279,14 @@ for (const link of ['up', 'down'] as const) {
     assert.deepEqual([await write(a), await write(c)], link === 'up' ? [200, 400] : [503, 200]);
   });
 }
+
+test('a secondary that heard of a demotion is not promoted after that primary has returned without it', async () => {
+  const { sites, a, b, cut, pass, write } = await witnessedPair();
+  await sites.settle(a.write(`${DR}/primary/demote`));
+  await pass(TTL_MS);
+  cut();
+  await sites.settle(a.operate('promote'));
+  await pass(TTL_MS);
+  await assert.rejects(sites.settle(b.operate('promote')), /does not list this cluster/);
+  assert.equal(await write(a), 200);
+});

@@ -125,9 +125,9 @@ export class WitnessedPromotion {
   }
 
   /** A claim does not stop a primary that has lost the witness, and serves on the grants of other secondaries. */
-  #mustBeGrantor({ holder, secondaries }: WitnessRecord): void {
-    if (this.#request.force || this.#request.primary === 'demoted') return;
-    if (![holder, ...secondaries].includes(this.#parts.clusterId()))
+  #mustBeGrantor(record: WitnessRecord): void {
+    if (this.#request.force || (this.#request.primary === 'demoted' && this.#isInHistory(record))) return;
+    if (![record.holder, ...record.secondaries].includes(this.#parts.clusterId()))
       throw badRequest(WITNESS_TEXT.notGrantor);
   }
 
