@@ -8,6 +8,7 @@ import {
   STARTUP_CHECK_MS_MAX,
 } from '../../base/limits.ts';
 import { createScope } from '../../base/scope.ts';
+import { openBox } from '../../base/sealed-box.ts';
 import type { Epoch } from '../../storage/ledger/ledger.ts';
 import { ALPN_DR, DR_CODEC, type Frame } from '../dr/protocol/frames.ts';
 import { NO_HEAD } from '../dr/protocol/greeting.ts';
@@ -15,7 +16,6 @@ import type { Hello } from '../dr/protocol/handshake.ts';
 import { proven } from '../dr/protocol/lineage-proof.ts';
 import { linkOfPayload } from '../link/enroll/activation.ts';
 import { type KeyPair, loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
-import { openBox } from '../link/enroll/sealed-box.ts';
 import type { Connection } from '../link/network.ts';
 import { type Cluster, World } from '../testing/world.ts';
 

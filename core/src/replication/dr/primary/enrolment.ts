@@ -1,8 +1,8 @@
 /** What a primary stores about a secondary on first use of its activation token, and who may get the root key. */
 
 import { type Bytes, toBase64, wipe } from '../../../base/bytes.ts';
+import { sealTo } from '../../../base/sealed-box.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
-import { sealTo } from '../../link/enroll/sealed-box.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { findSecondary, type KnownSecondary, listSecondaries, saveSecondary } from '../known-secondaries.ts';
 import type { Hello } from '../protocol/handshake.ts';

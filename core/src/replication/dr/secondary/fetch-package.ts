@@ -2,9 +2,9 @@
 import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
+import { openBox } from '../../../base/sealed-box.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { loadPair } from '../../link/enroll/credentials.ts';
-import { openBox } from '../../link/enroll/sealed-box.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';

@@ -3,10 +3,10 @@
 import { wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { Refusal } from '../../../base/refusal.ts';
+import { openBox } from '../../../base/sealed-box.ts';
 import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
 import { Divergence } from '../../../storage/ledger/ledger.ts';
 import { loadPair, type StoredKeyPair } from '../../link/enroll/credentials.ts';
-import { openBox } from '../../link/enroll/sealed-box.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
 
 /**

@@ -16,11 +16,11 @@ import {
 import type { Certificate, Crypto, P521Jwk } from '../../../base/crypto.ts';
 import { SECONDARY_ADDRESSES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { isBox, openBox, sealTo } from '../../../base/sealed-box.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { PrimaryLink } from '../primary-link.ts';
 import { dialAddress } from './address.ts';
 import { type KeyPair, storeCertificate, storeKeyPair } from './credentials.ts';
-import { isBox, openBox, sealTo } from './sealed-box.ts';
 import { ENROLL_TEXT } from './texts.ts';
 
 /** Vault's fields; `primary_public_key` is the pin: SHA-256 of the primary's key info in hex. */

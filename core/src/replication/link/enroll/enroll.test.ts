@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { Refusal } from '../../../base/refusal.ts';
+import { openBox, sealTo } from '../../../base/sealed-box.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import { mapStore } from '../../../storage/engine/testing/map-store.ts';
 import {
@@ -17,7 +18,6 @@ import { dialAddress } from './address.ts';
 import { createNodeCa, createSecondaryLeaf, createSetCa } from './ca.ts';
 import { generateKeyPair, loadKeyPair, parsePublicKey } from './public-key.ts';
 import { checkSecondaryId, SecondaryRegistry } from './registry.ts';
-import { openBox, sealTo } from './sealed-box.ts';
 
 const PAIR_KEY = 'own/test/public-key';
 const registry = new SecondaryRegistry('own/test/secondaries/');

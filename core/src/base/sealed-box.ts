@@ -1,20 +1,20 @@
 /**
- * Encryption to an X25519 public key, for the activation token's public-key form and for the root key on the link.
+ * Encryption to an X25519 public key, for the activation token's public-key form and for the root key.
  *
  *   version (1 byte, 1) || ephemeral public key (32) || AES-256-GCM ciphertext and tag
  *
  * Key: HKDF-SHA-256 over the X25519 shared secret, salted with both public keys, `info` names the use. The
  * ephemeral key is new for each box, so the key is used once and the zero nonce cannot repeat under it.
  */
-import { type Bytes, concat, utf8, wipe } from '../../../base/bytes.ts';
-import type { Crypto } from '../../../base/crypto.ts';
+import { type Bytes, concat, utf8, wipe } from './bytes.ts';
+import type { Crypto } from './crypto.ts';
 
 const VERSION = 1;
 const KEY_BYTES = 32;
 const TAG_BYTES = 16;
 const NONCE: Bytes = new Uint8Array(12);
 
-export type BoxUse = 'activation' | 'bootstrap';
+export type BoxUse = 'activation' | 'bootstrap' | 'key shares';
 
 export function sealTo(crypto: Crypto, publicKey: Bytes, use: BoxUse, plaintext: Bytes): Bytes {
   const ephemeral = crypto.x25519Generate();
