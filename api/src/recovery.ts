@@ -1,0 +1,44 @@
+/** The answers of sys/recovery. Paths count from the namespace of the request. None holds a value. */
+
+export type RecoveryChange = {
+  /** That of a mount or a namespace ends in a slash. */
+  readonly path: string;
+  /** `secret`, `key`, `issuer`, `role`, `policy`, `mount`, `namespace` and so on. */
+  readonly kind: string;
+  /** Since the snapshot. `replaced`: another mount or namespace has the name now, so it needs a new one. */
+  readonly change: 'created' | 'changed' | 'deleted' | 'replaced';
+  readonly recoverable: boolean;
+};
+
+export type RecoveryChanges = {
+  readonly changes: readonly RecoveryChange[];
+  /** The `cursor` of the next page, valid once; empty after the last. A page before the last may be empty. */
+  readonly next: string;
+};
+
+export type RecoveryItem = {
+  readonly path: string;
+  readonly to: string;
+  readonly kind: string;
+  /** What was done, or in a dry run would be. `conflict`: a client has written it since the dry run. */
+  readonly result: 'create' | 'update' | 'same' | 'conflict' | 'refused';
+  readonly reason: string;
+};
+
+export type Recovery = {
+  /** That of a dry run is the `plan_id` of the recovery. */
+  readonly id: string;
+  readonly snapshot_id: string;
+  readonly path: string;
+  readonly to: string;
+  readonly dry_run: boolean;
+  readonly state: 'running' | 'done' | 'failed';
+  readonly error: string;
+  /** Items, and storage entries of whole mounts. `total` is 0 until a dry run has counted them. */
+  readonly progress: { readonly done: number; readonly total: number };
+  readonly counts: { readonly [result in RecoveryItem['result']]: number };
+  /** The first 500 of each result. */
+  readonly items: readonly RecoveryItem[];
+  /** What does not come back, and what the operator has to do. */
+  readonly notes: readonly string[];
+};
