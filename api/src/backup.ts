@@ -98,8 +98,8 @@ export type BackupRestored = {
   readonly index?: number;
   readonly root?: string;
   readonly sealed?: boolean;
-  /** The backup is of another cluster: nothing of this one is kept, and its tokens stop working. */
+  /** The backup has a root key that this cluster never had: none of its data is kept, and its tokens stop working. */
   readonly replaced?: true;
-  /** What a dry run has not checked, or what the stranded set of a restore lacks. */
+  /** What a dry run has not checked, what the stranded set of a restore lacks, or that earlier key shares apply again. */
   readonly warnings?: readonly string[];
 };

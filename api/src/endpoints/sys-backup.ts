@@ -183,6 +183,12 @@ specify the destination by its fields and set force.`,
       description: 'Restores to the end of this file, instead of a time.',
     },
     force: { type: 'bool', default: false, description: 'Allows a backup that has different unseal keys.' },
+    keep_keys: {
+      type: 'bool',
+      default: false,
+      description:
+        'Allows a time before a rekey of this cluster, and keeps the current key shares. Excludes force.',
+    },
     dry_run: {
       type: 'bool',
       default: false,

@@ -203,7 +203,15 @@ export const sysStorageRaftSnapshot = declare({
   synopsis: 'Saves or restores a snapshot.',
   description: `${SNAPSHOT} Every storage backend supports snapshots. A DR secondary saves one for a DR operation token,
 given as X-Vault-Token.`,
-  fields: {},
+  fields: {
+    keep_keys: {
+      type: 'bool',
+      in: 'query',
+      default: false,
+      description:
+        'Restores a snapshot of this cluster from before a rekey, and keeps the current key shares.',
+    },
+  },
   operations: {
     read: { summary: 'Save a snapshot.', ...OF_ANY_SIZE, ...ON_DR_SECONDARY },
     update: { summary: 'Restore a snapshot.', ...OF_ANY_SIZE, status: 204 },

@@ -10,7 +10,7 @@ import { statusAfterCheck } from '../base/outage.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import { tryAddress } from '../model/logical/new-address.ts';
-import type { RestoreOptions } from '../replication/dr/commands/restore.ts';
+import { mustChooseKeys, type RestoreOptions } from '../replication/dr/commands/restore.ts';
 import { go, warn } from '../replication/operations/readiness/check.ts';
 import { incompleteText } from '../replication/skeleton/stranded/set.ts';
 import type { Follower } from '../replication/sync/retention.ts';
@@ -49,7 +49,7 @@ const STANDBY_MARGIN_MS = 60_000;
 
 const FILES_UNCHECKED = 'A dry run reads no files, so it has not checked them for damage.';
 const KEYS_UNCHECKED =
-  'It has not checked the unseal keys of that point in time either: if there was a rekey since, the restore is refused without force.';
+  'It has not checked the unseal keys of that point in time either: if there was a rekey since, the restore is refused without force or keep_keys.';
 const NEEDS_FORCE =
   'The backup has different unseal keys than this server: the restore is refused without force.';
 
@@ -201,6 +201,8 @@ export class Backups {
   }
 
   async restore(order: RestoreOrder, seal: RestoreOptions['seal']): Promise<BackupRestored> {
+    const { force, dry_run, keep_keys: keepsKeys } = order;
+    mustChooseKeys(force, keepsKeys);
     const deps = this.#deps;
     const settings = this.#settingsOf(order);
     const archiver = this.#archiverOf(settings);
@@ -208,7 +210,6 @@ export class Backups {
     const stored = archiver?.stored;
     const source = await this.#open(settings);
     const plan = await planRestore(deps, source, order, stored);
-    const { force, dry_run } = order;
     const restored_to = rfc3339(plan.restoredTo);
     let answer: BackupRestored = {
       restored_to,
@@ -218,10 +219,10 @@ export class Backups {
     };
     if (dry_run) {
       const ofKeys = plan.full.lineage === lineageOf(deps.barrier) ? KEYS_UNCHECKED : NEEDS_FORCE;
-      return { ...answer, warnings: force ? [FILES_UNCHECKED] : [FILES_UNCHECKED, ofKeys] };
+      const isChosen = force || (keepsKeys && ofKeys === KEYS_UNCHECKED);
+      return { ...answer, warnings: isChosen ? [FILES_UNCHECKED] : [FILES_UNCHECKED, ofKeys] };
     }
     const before = deps.barrier.ledger.head().index;
-    const replaced = plan.full.lineage !== lineageOf(deps.barrier);
     const file = async (staged: Ledger) => {
       const read = await fill(deps, { ...source, plan }, staged, (done_bytes) => {
         this.#restoring = { done_bytes, total_bytes: plan.bytes };
@@ -233,14 +234,15 @@ export class Backups {
       await this.#catchUp(archiver, true);
       return read;
     };
-    await deps.replication.restore({ file, force, seal });
+    const restored = await deps.replication.restore({ file, force, keepsKeys, seal });
+    const replaced = restored.shares === 'of-another-cluster';
     const sealed = deps.barrier.sealed();
     if (sealed || replaced) return { ...answer, sealed, ...(replaced && { replaced }), warnings: [] };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())
       .filter(({ cause, to, complete }) => cause === 'restore' && to >= before && !complete)
       .map(incompleteText);
-    return { ...answer, sealed, warnings };
+    return { ...answer, sealed, warnings: [...warnings, ...restored.warnings] };
   }
 
   /** The log is kept for increments as for secondaries, and within the same bounds. */

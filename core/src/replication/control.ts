@@ -12,7 +12,7 @@ import type { AccessQuestion } from '../model/policy/acl.ts';
 import type { Tx } from '../storage/barrier/store.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
-import type { ConvertedOptions, RestoreOptions } from './dr/commands/restore.ts';
+import type { ConvertedOptions, Restored, RestoreOptions } from './dr/commands/restore.ts';
 import type { Forwarding } from './dr/forwarding.ts';
 import type { KeyGuard } from './dr/keys/key-guard.ts';
 import type { LostRekeyControl } from './dr/keys/settle-rekey.ts';
@@ -121,7 +121,7 @@ export interface ReplicationControl {
   /** What a snapshot keeps of the role of this cluster, as it is stored. Refusal 503 while it fetches its first data. */
   ownEntries(): Promise<readonly Entry[]>;
   /** Brings this cluster to the state in a snapshot. Until the file was read and checked whole, nothing changes. */
-  restore(options: RestoreOptions): Promise<Response>;
+  restore(options: RestoreOptions): Promise<Restored>;
   restoreConverted(options: ConvertedOptions): Promise<void>;
 
   /**

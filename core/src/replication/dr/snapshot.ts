@@ -3,10 +3,13 @@
  * the data. Without them a server that is rebuilt from a snapshot would know no secondaries, and would not learn from them that
  * another cluster was promoted meanwhile.
  */
-import { type Bytes, concat, utf8 } from '../../base/bytes.ts';
+import { type Bytes, concat, equalConstantTime, utf8, wipe } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import type { ArchiveRead } from '../../storage/archive/archive.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import { type Entry, prefixEnd } from '../../storage/engine/engine.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { dialAddress } from '../link/enroll/address.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
@@ -71,4 +74,29 @@ const SUMS_LABEL: Bytes = utf8('holdfast snapshot v1\n');
 /** By which clusters that share the oldest data key know a snapshot of theirs. */
 export function sealOfSums(barrier: { lineageMac(message: Bytes): Bytes }, sums: Bytes): Bytes {
   return barrier.lineageMac(concat(SUMS_LABEL, sums));
+}
+
+export type Checksums = Omit<ArchiveRead<unknown>, 'taken'>;
+
+/** The clusters of a performance replication set have one root key, and each has its own lineage. */
+export type Origin = 'this-lineage' | 'same-set' | 'unknown-key';
+
+/** Whose snapshot `ledger` holds. Refusal 400 for a changed file that this cluster can open. */
+export async function originOf(barrier: BarrierControl, ledger: Ledger, file: Checksums): Promise<Origin> {
+  const rootKey = barrier.rootKey();
+  const beside = barrier.over(ledger);
+  try {
+    if (!(await beside.verifyRootKey(rootKey))) return 'unknown-key';
+    await beside.unseal(rootKey);
+    mustBeSealedBy(beside, file);
+    return equalConstantTime(sealOfSums(barrier, file.sums), file.sealedSums) ? 'this-lineage' : 'same-set';
+  } finally {
+    beside.seal();
+    wipe(rootKey);
+  }
+}
+
+export function mustBeSealedBy(beside: BarrierControl, { sums, sealedSums }: Checksums): void {
+  if (!equalConstantTime(sealOfSums(beside, sums), sealedSums))
+    throw badRequest('the snapshot was changed: its checksums do not match those that its cluster sealed');
 }

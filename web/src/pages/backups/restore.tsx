@@ -48,7 +48,7 @@ export default function Restore() {
         </Notice>
       )}
       {restored?.warnings?.map((warning) => (
-        <Notice key={warning} tone="warning" title="Some writes may not be available to put back.">
+        <Notice key={warning} tone="warning" title="The restore returned a warning.">
           {warning}
         </Notice>
       ))}
@@ -62,6 +62,7 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
   const [name, setName] = useState(backups[0]?.name ?? '');
   const [time, setTime] = useState('');
   const [force, setForce] = useState(false);
+  const [keepsKeys, setKeepsKeys] = useState(false);
   const [planned, setPlanned] = useState<{ readonly asked: string; readonly plan: BackupRestored }>();
   const form = useEndpointForm({
     endpoint: sysBackupFiles,
@@ -70,7 +71,12 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
     initial: { storage_type: 'local' },
   });
   const source = name === '' ? typedValues(form.fields, form.typed, initialTyped(form.fields)) : { name };
-  const fields = { ...source, force, ...(time.trim() !== '' && { time: time.trim() }) };
+  const fields = {
+    ...source,
+    force,
+    ...(keepsKeys && !force && { keep_keys: true }),
+    ...(time.trim() !== '' && { time: time.trim() }),
+  };
   const asked = JSON.stringify(fields);
   const windows = windowsText(backups.find((row) => row.name === name)?.windows ?? []);
   const plan = async (): Promise<void> =>
@@ -103,6 +109,14 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
             onChange={setForce}
             help="Use this on a new server. The cluster seals itself after the restore, and opens with the key service or the keys of the backup."
           />
+          {!force && (
+            <CheckboxField
+              label="Keep the current key shares"
+              checked={keepsKeys}
+              onChange={setKeepsKeys}
+              help="Use this for a time before a rekey of this cluster."
+            />
+          )}
         </Form>
       </Card>
       {planned?.asked === asked && <Order plan={planned.plan} fields={fields} onDone={onDone} />}

@@ -12,13 +12,12 @@
  * secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap the snapshot's root key.
  */
 
-import { type Bytes, equalConstantTime, toHex, wipe } from '../../../base/bytes.ts';
+import { type Bytes, toHex, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../../base/refusal.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { ArchiveFile, ArchiveRead } from '../../../storage/archive/archive.ts';
 import { readState, type StateRead } from '../../../storage/archive/read.ts';
-import { type BarrierControl, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
 import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { copyInKeyOrder } from '../../../storage/ledger/copy/by-rows.ts';
@@ -35,14 +34,14 @@ import { relate } from '../../sync/lineage.ts';
 import { unwrapArchived } from '../archived-seal.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS } from '../keys/notes.ts';
-import { hasLeftStrictMode, noteRestoredShares } from '../keys/restored-shares.ts';
+import { hasLeftStrictMode, haveSameShares, noteRestoredShares } from '../keys/restored-shares.ts';
 import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, Plan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
 import { COPY_NOTE, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
-import { CLUSTER_KEY, sealOfSums } from '../snapshot.ts';
+import { CLUSTER_KEY, mustBeSealedBy, originOf } from '../snapshot.ts';
 import { keepDifferences, keepStranded } from '../stranded/own-writes.ts';
 import { FAILOVER_FEATURE } from '../witness/configure.ts';
 
@@ -51,8 +50,16 @@ export type RestoreOptions = {
   readonly file: ArchiveFile | ((staged: Ledger) => Promise<ArchiveRead<StateRead>>);
   /** Takes a snapshot whose unseal keys are others than those of this cluster. */
   readonly force: boolean;
+  /** Takes a snapshot of this cluster from before a rekey, and keeps the present key shares. */
+  readonly keepsKeys?: boolean;
   /** Seals the node and runs `behind` before it can be unsealed again. */
   readonly seal: (behind: () => Promise<void>) => Promise<void>;
+};
+
+export type Restored = {
+  /** The key shares that apply now. */
+  readonly shares: 'present' | 'earlier' | 'of-another-cluster';
+  readonly warnings: readonly string[];
 };
 
 /** The data of a Vault or OpenBao snapshot. `fill` makes the staged ledger complete, with its seal entries. */
@@ -78,8 +85,9 @@ const OTHER_KEYS =
 const OTHER_CLUSTER =
   'the snapshot is of another cluster of this performance replication set: restore it there. With -force this server becomes a copy of that cluster, and loses its own tokens, leases and local mounts';
 const REKEYED =
-  'the snapshot has other unseal keys than this server: a rekey changed them. Restore with -force only if the key shares of the restore point still exist: the server stays unsealed, those shares become valid again, and the current shares stop working';
-const NOT_SEALED_HERE = 'the snapshot was changed: its checksums do not match those that its cluster sealed';
+  'the snapshot has other unseal keys than this server: a rekey changed them. Restore with -force only if the key shares of the restore point still exist: the server stays unsealed, those shares become valid again, and the current shares stop working. To keep the current shares, use -keep-keys (keep_keys) instead';
+const EARLIER_SHARES =
+  'The key shares of the restore point are valid again, and they open all data, also the backups since then. If they or the root key of that time have leaked, rekey now.';
 const STRICT = (reason: string) =>
   `the recovery keys of the snapshot are strict, so only its key service can open it: configure that seal on this server. The data of this server is unchanged: ${reason}`;
 
@@ -100,7 +108,7 @@ export class Restorer {
     this.#hooks = hooks;
   }
 
-  restore(options: RestoreOptions): Promise<Response> {
+  restore(options: RestoreOptions): Promise<Restored> {
     return this.#alone(() => restore(this.#dr, { ...options, hooks: this.#hooks }));
   }
 
@@ -129,24 +137,33 @@ export class Restorer {
   }
 }
 
-async function restore(dr: Dr, options: Restore): Promise<Response> {
-  await withStaged(dr, async (ledger, adopt) => {
+export function mustChooseKeys(force: boolean, keepsKeys: boolean): void {
+  if (force && keepsKeys) {
+    throw badRequest(
+      'give either force or keep_keys: force makes the key shares of the restore point valid, and keep_keys keeps the current ones',
+    );
+  }
+}
+
+async function restore(dr: Dr, options: Restore): Promise<Restored> {
+  const shares = await withStaged(dr, async (ledger, adopt) => {
     const sha256 = (message: Bytes) => dr.deps.env.crypto.sha256(message);
     const { file } = options;
     const { taken, ...seals } = await (typeof file === 'function'
       ? file(ledger)
       : file.read((state) => readState(ledger, sha256, state)));
-    await install(dr, { ledger, read: taken, adopt, ...seals }, options);
+    return install(dr, { ledger, read: taken, adopt, ...seals }, options);
   });
   const lacking = await dr.keys.sharesLackedBy();
-  return lacking?.length ? { warnings: [KEY_TEXT.restoredShares(lacking)] } : NO_CONTENT;
+  const ofSecondaries = shares !== 'present' && lacking?.length ? [KEY_TEXT.restoredShares(lacking)] : [];
+  return { shares, warnings: [...ofSecondaries, ...(shares === 'earlier' ? [EARLIER_SHARES] : [])] };
 }
 
 /** Discards the staged ledger unless `work` adopts it. */
-async function withStaged(
+async function withStaged<T>(
   dr: Dr,
-  work: (ledger: Ledger, adopt: Staged['adopt']) => Promise<void>,
-): Promise<void> {
+  work: (ledger: Ledger, adopt: Staged['adopt']) => Promise<T>,
+): Promise<T> {
   const { barrier } = dr.deps;
   const ledger = await barrier.ledger.stage();
   // Once the swap is attempted it may be this cluster's data, and must not be discarded. A refusal changes nothing.
@@ -159,47 +176,49 @@ async function withStaged(
     });
   };
   try {
-    await work(ledger, adopt);
+    const result = await work(ledger, adopt);
+    if (!isAdopted) throw sealedRefusal();
+    return result;
   } finally {
     if (!isAdopted) await barrier.ledger.discard(ledger);
   }
-  if (!isAdopted) throw sealedRefusal();
 }
 
-async function install(dr: Dr, staged: Staged, options: Restore): Promise<void> {
+async function install(dr: Dr, staged: Staged, options: Restore): Promise<Restored['shares']> {
   const { barrier } = dr.deps;
+  const origin = await originOf(barrier, staged.ledger, staged);
+  if (origin !== 'this-lineage') {
+    if (!options.force) throw badRequest(origin === 'same-set' ? OTHER_CLUSTER : OTHER_KEYS);
+    await restoreAsCopy(dr, staged, options);
+    return 'of-another-cluster';
+  }
   const rootKey = barrier.rootKey();
   const beside = barrier.over(staged.ledger);
   try {
-    const sameRootKey = await beside.verifyRootKey(rootKey);
-    if (sameRootKey) await beside.unseal(rootKey);
-    // The clusters of a performance replication set have one root key, and each has its own lineage.
-    const sameLineage =
-      sameRootKey && equalConstantTime(sealOfSums(beside, staged.sums), sealOfSums(barrier, staged.sums));
-    const keepsShares =
-      sameLineage &&
-      ((await barrier.read(isSetReadOnly)) || (await hasLeftStrictMode(barrier.ledger, staged.ledger)));
-    if (!options.force && !keepsShares) {
-      if (!sameLineage) throw sameRootKey ? badRequest(OTHER_CLUSTER) : badRequest(OTHER_KEYS);
-      if (!(await haveSameShares(barrier.ledger, staged.ledger))) throw badRequest(REKEYED);
-    }
-    if (sameRootKey) mustBeSealedBy(beside, staged);
-    if (!sameLineage) {
-      await restoreAsCopy(dr, staged, options);
-      return;
-    }
+    await beside.unseal(rootKey);
     await options.hooks.check(beside, options.force);
-    await dr.roles.command((change) => restoreInPlace(dr, change, staged, beside, rootKey, options.hooks));
+    return await dr.roles.command((change) => restoreInPlace(dr, change, staged, beside, rootKey, options));
   } finally {
     beside.seal();
     wipe(rootKey);
   }
 }
 
-/** Whether the current key shares can unseal `staged`. */
-async function haveSameShares(ledger: Ledger, staged: Ledger): Promise<boolean> {
-  const [now, then] = await Promise.all([ledger, staged].map((each) => each.begin().get(SEALED_ROOT_KEY)));
-  return now === undefined || then === undefined ? now === then : equalConstantTime(now, then);
+/** Which key shares apply after a restore in place. Refusal 400 when the operator has to choose. */
+async function sharesAfter(
+  barrier: BarrierControl,
+  staged: Ledger,
+  options: RestoreOptions,
+): Promise<'present' | 'earlier'> {
+  if (
+    options.keepsKeys ||
+    (await haveSameShares(barrier.ledger, staged)) ||
+    (await barrier.read(isSetReadOnly)) ||
+    (await hasLeftStrictMode(barrier.ledger, staged))
+  )
+    return 'present';
+  if (!options.force) throw badRequest(REKEYED);
+  return 'earlier';
 }
 
 /** The data of the snapshot becomes the newest state of this cluster, which keeps its role and its own rows. */
@@ -209,8 +228,8 @@ async function restoreInPlace(
   staged: Staged,
   beside: BarrierControl,
   rootKey: Bytes,
-  hooks: RestoreHooks,
-): Promise<void> {
+  options: Restore,
+): Promise<Restored['shares']> {
   const { deps, log } = dr;
   const { barrier, env } = deps;
   const { ledger } = barrier;
@@ -225,22 +244,25 @@ async function restoreInPlace(
       'the snapshot is of a time when another cluster of this replication set had been promoted: restored here it would make a second primary. Restore it there, or disable replication on this cluster first',
     );
   }
+  let shares = await sharesAfter(barrier, staged.ledger, options);
   let stranded: string | undefined;
   const plan: Plan = {
     transition: 'restore',
     reason: 'restoring a snapshot',
     async prepare() {
+      // Requests have drained only now, and one of them may have been a rekey.
+      shares = await sharesAfter(barrier, staged.ledger, options);
       stranded = await keepWhatIsMissing(dr, staged, setId);
       await carryOwn(ledger, staged.ledger);
       await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
       await continueAfter(env, ledger, staged.ledger);
-      await hooks.carry(beside);
+      await options.hooks.carry(beside);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await beside.transact((tx) => beside.rotate(tx, barrier.keyStatus().term));
       if (ledger.features().includes(FAILOVER_FEATURE))
         await beside.transact((tx) => storeFirstUse(deps, tx, FAILOVER_FEATURE));
-      if (await hasLeftStrictMode(ledger, staged.ledger)) await keepPresentShares(barrier, beside);
-      if (!(await haveSameShares(ledger, staged.ledger))) await noteRestoredShares(env, ledger, beside);
+      if (shares === 'earlier') await noteRestoredShares(env, ledger, beside);
+      else if (!(await beside.read(isSetReadOnly))) await keepPresentShares(barrier, beside);
       beside.seal();
     },
     commit: () =>
@@ -258,6 +280,7 @@ async function restoreInPlace(
   };
   await dr.witness.onlyIfDisarmed(RESTORING, () => change(plan));
   log.write('info', 'restored a snapshot', { index: head.index, entries: staged.read.entries });
+  return shares;
 }
 
 /** Whether the swap has not happened, as when too few nodes of a Raft cluster could take the data. */
@@ -376,8 +399,4 @@ async function stageSeal({ deps, state }: Dr, staged: Staged): Promise<void> {
     beside.seal();
     wipe(unwrapped.rootKey);
   }
-}
-
-function mustBeSealedBy(beside: BarrierControl, { sums, sealedSums }: Staged): void {
-  if (!equalConstantTime(sealOfSums(beside, sums), sealedSums)) throw badRequest(NOT_SEALED_HERE);
 }

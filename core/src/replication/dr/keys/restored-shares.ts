@@ -21,6 +21,14 @@ export async function noteRestoredShares(env: Env, present: Reading, restored: S
   });
 }
 
+/** By the fingerprints, because a root key rotation changes the sealed root key, and a restore the nonce. */
+export async function haveSameShares(present: Reading, restored: Reading): Promise<boolean> {
+  const [now, then] = (await Promise.all([present, restored].map(readSealConfig))).map((config) =>
+    JSON.stringify([config?.fingerprints, config?.keyFingerprint, config?.strict]),
+  );
+  return now === then;
+}
+
 /** Whether the cluster has left the strict mode since `restored`. Its clusters with a Shamir seal could not open those shares. */
 export async function hasLeftStrictMode(present: Reading, restored: Reading): Promise<boolean> {
   const [now, then] = await Promise.all([present, restored].map(readSealConfig));

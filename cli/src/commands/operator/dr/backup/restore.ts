@@ -30,8 +30,9 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
   If a file is missing or corrupt, the restore fails and reports the gap. Use
   -time or -file to restore to a point before the gap.
 
-  Restoring to a point before a rekey requires -force. The server stays
-  unsealed, but the OLD unseal keys become valid again and the current ones
+  Restoring to a point before a rekey requires -keep-keys or -force, and the
+  server stays unsealed. With -keep-keys the current unseal keys stay valid.
+  With -force the OLD unseal keys become valid again and the current ones
   stop working. First make sure that the key holders still have the old keys.
 
   If every cluster is lost, initialize and unseal a new server, log in, and
@@ -50,13 +51,16 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       usage: 'Restore up to the end of this backup file, instead of -time.',
     },
     force: { kind: 'bool', usage: 'Allow a backup whose unseal keys differ from those of the server.' },
+    'keep-keys': { kind: 'bool', usage: 'Allow a point before a rekey, and keep the current unseal keys.' },
     'dry-run': { kind: 'bool', usage: 'Show what would be restored, and change nothing.' },
   }),
   output: ['format'],
   async run(call) {
     const { from, time, file, force, 'dry-run': dry_run } = call.flags;
     const client = await call.connect();
-    const order = { time, file, force, dry_run, ...(await sourceIn(call, client, from)) };
+    // An older server refuses a parameter that it does not know.
+    const ofKeys = call.flags['keep-keys'] && { keep_keys: true };
+    const order = { time, file, force, dry_run, ...ofKeys, ...(await sourceIn(call, client, from)) };
     const patient = client.with({
       transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },
     });

@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { CONVERSION_PATH, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import type { Client } from '../../../../client/client.ts';
+import { parseSecret } from '../../../../client/secret.ts';
 import { type Answer, answerOf } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
 import { Failure, hinting, orFail } from '../../../../failure.ts';
@@ -27,8 +28,9 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
       $ {program} operator raft snapshot restore backup.snap
 
-  Restoring to a point before a rekey requires -force. The server stays
-  unsealed, but the OLD unseal keys become valid again and the current ones
+  Restoring to a point before a rekey requires -keep-keys or -force, and the
+  server stays unsealed. With -keep-keys the current unseal keys stay valid.
+  With -force the OLD unseal keys become valid again and the current ones
   stop working. First make sure that the key holders still have the old keys.
 
   A snapshot of another cluster also requires -force. The server is then
@@ -60,6 +62,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       kind: 'bool',
       usage: 'Allow a snapshot whose unseal keys differ from those of the server.',
     },
+    'keep-keys': { kind: 'bool', usage: 'Allow a point before a rekey, and keep the current unseal keys.' },
     'dry-run': {
       kind: 'bool',
       usage: 'Report what a Vault or OpenBao snapshot would restore, and change nothing.',
@@ -76,8 +79,10 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   }),
   output: ['format'],
   async run(call) {
-    const { force, exclude, status, cancel, 'dry-run': isDryRun } = call.flags;
+    const { force, exclude, status, cancel, 'dry-run': isDryRun, 'keep-keys': keepsKeys } = call.flags;
     const { host, terminal, program, nonInteractive } = call;
+    if (keepsKeys && (force || isDryRun || status || cancel))
+      throw new Failure(1, '-keep-keys cannot be combined with -force, -dry-run, -status or -cancel');
     if (status || cancel) {
       if ((status && cancel) || force || isDryRun || exclude.length + call.args.length > 0)
         throw new Failure(1, '-status and -cancel take no file and no other option of the restore');
@@ -93,18 +98,19 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     const client = await call.connect();
     const session = { client, host, program, nonInteractive };
     if (isDryRun) {
-      const started = statusIn(await upload(session, source, 'snapshot-dry-run', exclude));
+      const started = statusIn(await upload(session, source, 'snapshot-dry-run', { exclude }));
       return printConversion(terminal, await completeDryRun(session, started));
     }
     const converts = force && (await isForeign(source));
     if (converts) terminal.warn(`WARNING! ${STOP_THE_SOURCE}.`);
     const done = client.settings.generate === undefined ? await doneText(client, source.path, force) : '';
-    await upload(
+    const { body } = await upload(
       session,
       source,
       exclude.length > 0 ? 'snapshot-convert' : `snapshot${force ? '-force' : ''}`,
-      exclude,
+      { exclude, keep_keys: keepsKeys ? ['true'] : [] },
     );
+    for (const warning of parseSecret(body)?.warnings ?? []) terminal.warn(warning);
     const converted = converts ? await followRestore(session) : undefined;
     if (terminal.format !== 'table') return 0;
     const advice = force && converted === undefined ? await autoSealAdvice(client, program) : undefined;
@@ -117,12 +123,12 @@ async function upload(
   { client, host }: Session,
   { path, size }: SourceFile,
   endpoint: string,
-  exclude: readonly string[],
+  query: Readonly<Record<string, readonly string[]>>,
 ): Promise<Answer> {
   const isDryRun = endpoint === 'snapshot-dry-run';
   const progress = progressOf(host, isDryRun ? 'Uploading' : 'Restoring', size);
   const open = () => createReadStream(path).on('data', (bytes) => progress.add(bytes.length));
-  const sent = client.transfer('POST', `sys/storage/raft/${endpoint}`, { length: size, open }, { exclude });
+  const sent = client.transfer('POST', `sys/storage/raft/${endpoint}`, { length: size, open }, query);
   return orFail(isDryRun ? 'Error in the dry run' : 'Error installing the snapshot', sent.then(answerOf))
     .catch(
       hinting(

@@ -2,6 +2,7 @@
 import { type ConversionStatus, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Request, type Response } from '../../../../model/logical/request.ts';
+import { mustChooseKeys } from '../../../../replication/dr/commands/restore.ts';
 import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
 import type { ConversionControl } from '../../../kernel/conversions.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -11,11 +12,24 @@ const NEEDS_FORCE =
 const NOT_FOREIGN =
   'only a snapshot of Vault or OpenBao has a dry run and exclusions, and this file is not one. Nothing was restored';
 
-export async function restoreFrom(core: Core, request: Request, force: boolean): Promise<Response> {
+export async function restoreFrom(
+  core: Core,
+  request: Request,
+  force: boolean,
+  keepsKeys: boolean,
+): Promise<Response> {
+  mustChooseKeys(force, keepsKeys);
   refuseParameter(request, /^(?:dry.?run|exclude)/i);
   const file = uploadOf(request);
-  if ((await file.foreign?.()) === undefined)
-    return core.replication.restore({ file, force, seal: (behind) => core.seal.seal(behind) });
+  if ((await file.foreign?.()) === undefined) {
+    const { warnings } = await core.replication.restore({
+      file,
+      force,
+      keepsKeys,
+      seal: (behind) => core.seal.seal(behind),
+    });
+    return warnings.length > 0 ? { warnings } : NO_CONTENT;
+  }
   if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
   await conversionsOf(core).start({ file, exclude: [], isDryRun: false });
   return NO_CONTENT;

@@ -3,5 +3,5 @@ import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
 export const storageRaftSnapshotForceRoute = systemRoute(sysStorageRaftSnapshotForce, {
-  update: ({ core, request }) => restoreFrom(core, request, true),
+  update: ({ core, request }) => restoreFrom(core, request, true, 'keep_keys' in request.query),
 });

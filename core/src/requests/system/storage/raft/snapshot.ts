@@ -21,5 +21,5 @@ export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
     });
     return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
   },
-  update: ({ core, request }) => restoreFrom(core, request, false),
+  update: ({ core, request, fields }) => restoreFrom(core, request, false, fields.keep_keys),
 });
