@@ -36,10 +36,10 @@ const SHARE_FIELDS = {
 const REKEY_INIT = {
   synopsis: 'Starts, shows or cancels a replacement of the key shares.',
   description: `A rekey generates new key shares and invalidates the current ones. A threshold of the current
-holders submit their shares at sys/rekey/update; the last response contains the new shares. The data encryption key is
-unchanged: rotate it with sys/rotate. DR secondaries of this cluster use the new shares from then on.
+holders submit their shares at sys/rekey/update; the last response contains the new shares. The root key and the
+encryption key are replaced too, unless the response warns. DR secondaries of this cluster use the new shares from then on.
 
-With an auto seal it takes recovery keys, returns no shares, and only wraps the root key again.`,
+With an auto seal it takes recovery keys, returns no shares, and replaces only those keys.`,
   fields: {
     secret_shares: { type: 'int', default: 0, description: 'Number of new key shares, 1 to 255.' },
     secret_threshold: { type: 'int', default: 0, description: 'Number of new shares required to unseal.' },
@@ -176,8 +176,8 @@ export const sysRotateRootBackup = declare({
 const RECOVERY_INIT = {
   synopsis: 'Starts, shows or cancels a replacement of the recovery keys.',
   description: `Only with an auto seal. A threshold of the current holders submit their recovery keys at
-sys/rekey-recovery-key/update; the last response contains the new ones. The key service is not needed. DR secondaries of
-this cluster use the new keys from then on.`,
+sys/rekey-recovery-key/update; the last response contains the new ones. The root key is replaced too, unless the
+response warns, as it does while the key service is down. DR secondaries of this cluster use the new keys from then on.`,
   fields: {
     ...REKEY_INIT.fields,
     secret_threshold: {

@@ -207,7 +207,7 @@ export const sysKeyStatus = declare({
   path: 'key-status',
   synopsis: 'Shows which encryption key is in use.',
   description: `Shows the term of the key that encrypts new data, its install time, and its approximate number of
-encryptions.`,
+encryptions. The root key has a public ID, a generation and the time of its last rotation.`,
   fields: {},
   operations: { read: { summary: 'Show the encryption key in use.', access: 'token' } },
 });
@@ -231,6 +231,32 @@ export const sysRotate = declare({ backend: 'sys', path: 'rotate', ...ROTATE });
 
 /** Where the command line of OpenBao asks. */
 export const sysRotateKeyring = declare({ backend: 'sys', path: 'rotate/keyring', ...ROTATE });
+
+export const sysRotateRoot = declare({
+  backend: 'sys',
+  path: 'rotate/root',
+  synopsis: 'Rotates the root key.',
+  description: `Replaces the root key and the encryption key, so that the former ones decrypt nothing that is written from
+now on. Standby nodes and secondaries follow, and nothing is interrupted. The key shares stay valid: if they have leaked,
+rekey instead. The response has a warning while a secondary lacks the new key.`,
+  fields: {
+    revoke_batch_tokens: {
+      type: 'bool',
+      default: false,
+      description:
+        'Reject all earlier batch tokens and OIDC access tokens. Use it after a leak: the former keys can forge them.',
+    },
+  },
+  operations: {
+    update: {
+      summary: 'Rotate the root key.',
+      access: 'sudo',
+      status: 204,
+      outsideTransaction: true,
+      onPerformanceSecondary: 'refuse',
+    },
+  },
+});
 
 export const sysRotateConfig = declare({
   backend: 'sys',

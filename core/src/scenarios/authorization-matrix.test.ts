@@ -608,6 +608,7 @@ test('the endpoints that ask for sudo are exactly these', () => {
     'update sys/revoke-prefix/{prefix...}',
     'update sys/rotate',
     'update sys/rotate/keyring',
+    'update sys/rotate/root',
     'update sys/seal',
     'update sys/step-down',
     'update sys/storage/raft/snapshot-auto/config/{name}',

@@ -7,7 +7,16 @@ const read: SystemHandler<typeof sysKeyStatus> = async ({ core }) => {
   // All clusters of a performance replication set report one term, as in Vault.
   const { term, installTime } = set ?? own;
   const local = set && { local_term: own.term, local_install_time: rfc3339(own.installTime) };
-  return { data: { term, install_time: rfc3339(installTime), encryptions, ...local }, topLevel: true };
+  const { id, generation, time } = core.barrier.rootKeyInfo();
+  const root = {
+    root_key_id: id,
+    root_key_generation: generation,
+    ...(time !== undefined && { root_key_rotation_time: rfc3339(time) }),
+  };
+  return {
+    data: { term, install_time: rfc3339(installTime), encryptions, ...local, ...root },
+    topLevel: true,
+  };
 };
 
 export const keyStatusRoute = systemRoute(sysKeyStatus, { read });

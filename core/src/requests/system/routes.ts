@@ -64,6 +64,7 @@ import { remountStatusRoute } from './remount/status.ts';
 import { remountRoute } from './remount.ts';
 import { replicationRoutes } from './replication/routes.ts';
 import { rotateConfigRoute } from './rotate/config.ts';
+import { rotateRootRoute } from './rotate/root.ts';
 import { rotateKeyringRoute, rotateRoute } from './rotate.ts';
 import { sealRoute } from './seal.ts';
 import { sealBackendStatusRoute } from './seal-backend-status.ts';
@@ -156,6 +157,7 @@ export const systemRoutes: readonly Route[] = [
   ...replicationRoutes,
   rotateConfigRoute,
   rotateKeyringRoute,
+  rotateRootRoute,
   rotateRoute,
   sealRoute,
   sealBackendStatusRoute,

@@ -10,6 +10,7 @@ import { TRANSACTION_RETRIES_MAX } from '../../base/limits.ts';
 import { LARGE_BYTES, type Pace, paceOf } from '../../base/pace.ts';
 import { badRequest, Fault, sealedRefusal } from '../../base/refusal.ts';
 import { slabUtf8 } from '../../base/slab.ts';
+import type { Entry } from '../engine/engine.ts';
 import type { LedgerEnv } from '../ledger/env.ts';
 import { nextEpoch } from '../ledger/epochs.ts';
 import {
@@ -23,8 +24,12 @@ import {
   type BarrierControl,
   type Caching,
   type CommitWatch,
+  KEPT_ROOT_KEYS_KEY,
   KEYRING_KEY,
   type KeyStatus,
+  type NextRootKey,
+  ROOT_KEYS_KEY,
+  type RootKeyInfo,
   SET_KEYRING_KEY,
   type StoredWrite,
   UNENCRYPTED_KEYS,
@@ -39,12 +44,10 @@ import { joinKept, splitKept } from './kept-keyrings.ts';
 import {
   createKeyring,
   handlesOf,
-  KEY_BYTES,
   type Keyring,
   keyringFor,
   mergedKeyring,
   type OpenKeyring,
-  OWN_TERM,
   openKeyring,
   openKeyringWith,
   sealKeyring,
@@ -52,6 +55,7 @@ import {
   wipeKeyring,
   withNewTerm,
 } from './keyring.ts';
+import { OtherRootKey, RootKeys, type StoredRootKeys } from './root-keys.ts';
 import { isSetKey, READ_ONLY_KEY, SharedWrite } from './set-keys.ts';
 import type { ReadTx, Tx } from './store.ts';
 
@@ -86,10 +90,12 @@ class AesGcmBarrier implements BarrierControl {
   readonly #cache = new EntryCache();
   readonly #caughtUpCache = new EntryCache();
   /** Root keys of keyrings that were sealed here and may not be committed yet, by the sealed bytes. */
-  readonly #sealedHere = new WeakMap<Bytes, Bytes>();
+  readonly #sealedHere = new WeakMap<Bytes, RootKeys>();
+  readonly #rootKeyListeners = new Set<() => void>();
   readonly #reportEncryption: (() => void) | undefined;
   #takeEncryptions: (() => number) | undefined;
-  #rootKey: Bytes | undefined;
+  /** Wiped when it is replaced, so nothing uses it across an `await`. */
+  #rootKeys: RootKeys | undefined;
   #keyring: OpenKeyring | undefined;
   #watch: CommitWatch | undefined;
   #encryptions = 0;
@@ -123,12 +129,14 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   async initialize(rootKey: Bytes, extra: (tx: Tx) => Promise<void>, clusterId?: string): Promise<void> {
-    assert(rootKey.length === KEY_BYTES, 'a root key has 32 bytes');
     const { entropy, clock, crypto } = this.#env;
+    if (await this.initialized()) throw badRequest('Vault is already initialized');
+    // A new performance secondary already has the entries of its set.
+    const roots = RootKeys.open(crypto, rootKey, await this.#storedRootKeys());
     const keyring = createKeyring(entropy, clock.now());
-    const handles = handlesOf(keyring, crypto);
+    const handles = roots.handlesOf(keyring);
     const sealed = sealKeyring(keyring, rootKey, crypto, entropy);
-    this.#sealedHere.set(sealed, rootKey.slice());
+    this.#sealedHere.set(sealed, roots);
     wipeKeyring(keyring);
     await this.#retry(async () => {
       const epoch = this.#epochFor(clusterId ?? uuid(entropy));
@@ -148,7 +156,7 @@ class AesGcmBarrier implements BarrierControl {
   async unseal(rootKey: Bytes): Promise<void> {
     const keyring = await this.#openStored(rootKey);
     if (keyring === undefined) throw badRequest('unseal failed, invalid key');
-    this.#install(keyring, rootKey, await this.#storedSet(rootKey));
+    await this.#load(keyring, rootKey, () => true);
     try {
       await this.#readEncryptions();
     } catch (error) {
@@ -159,8 +167,8 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   seal(): void {
-    if (this.#rootKey !== undefined) wipe(this.#rootKey);
-    this.#rootKey = undefined;
+    this.#rootKeys?.wipe();
+    this.#rootKeys = undefined;
     this.#keyring = undefined;
     this.#clearCaches();
   }
@@ -177,8 +185,35 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   rootKey(): Bytes {
-    if (this.#rootKey === undefined) throw sealedRefusal();
-    return this.#rootKey.slice();
+    return this.#roots().present.slice();
+  }
+
+  rootKeyInfo(): RootKeyInfo {
+    return this.#roots().info;
+  }
+
+  heldRootKey(id: string): Bytes | undefined {
+    return this.#roots().held(id)?.slice();
+  }
+
+  async rootKeyOf(ledger: Pick<Ledger, 'begin'>): Promise<Bytes | undefined> {
+    const sealed = await ledger.begin().get(KEYRING_KEY);
+    const opened = sealed && this.#roots().openKeyring(sealed);
+    if (opened !== undefined) wipeKeyring(opened.keyring);
+    return opened?.rootKey.slice();
+  }
+
+  keptRootKeys(rootKey: Bytes): Entry {
+    return { key: KEPT_ROOT_KEYS_KEY, value: this.#roots().keptUnder(rootKey, this.#env.entropy) };
+  }
+
+  rootMac(message: Bytes, id: string = this.rootKeyInfo().id): Bytes | undefined {
+    return this.#roots().mac(id, message);
+  }
+
+  onRootKey(listener: () => void): () => void {
+    this.#rootKeyListeners.add(listener);
+    return () => this.#rootKeyListeners.delete(listener);
   }
 
   lineageMac(message: Bytes): Bytes {
@@ -190,14 +225,9 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   async rotate(tx: Tx, above = 0): Promise<void> {
-    const { keyring, rootKey } = await this.#keyringOf(tx);
-    const { crypto, entropy, clock } = this.#env;
-    const next = withNewTerm(keyring, entropy, clock.now(), above);
-    const sealed = sealKeyring(next, rootKey, crypto, entropy);
-    wipeKeyring(next);
-    this.#sealedHere.set(sealed, rootKey.slice());
-    tx.put(KEYRING_KEY, sealed);
-    await this.#rotateSet(tx, rootKey, above > 0 ? LOST_TERMS_MAX : 0);
+    const { keyring, roots } = await this.#keyringOf(tx);
+    this.#putRotated(tx, keyring, roots, above);
+    await this.#rotateSet(tx, roots, above > 0 ? LOST_TERMS_MAX : 0);
   }
 
   async writeSet(tx: Tx): Promise<void> {
@@ -209,16 +239,15 @@ class AesGcmBarrier implements BarrierControl {
     await this.rotate(tx, isFirst ? 0 : this.#open().active);
   }
 
-  async mergeSetKeyring(tx: Tx, other: Bytes): Promise<void> {
+  async mergeSetKeyring(tx: Tx, other: Bytes, under?: RootKeys): Promise<void> {
     // Before there was a set keyring, the entries of the set were under the cluster's own.
     const stored = (await tx.get(SET_KEYRING_KEY)) ?? (await tx.get(KEYRING_KEY));
-    const rootKey = this.#rootKey;
-    if (rootKey === undefined) throw sealedRefusal();
+    const roots = under ?? this.#roots();
     assert(stored !== undefined, 'there is no keyring');
-    const both = [this.#setKeyringIn(stored, rootKey), this.#setKeyringIn(other, rootKey)] as const;
+    const both = [setKeyringIn(stored, roots), setKeyringIn(other, roots)] as const;
     tx.put(
       SET_KEYRING_KEY,
-      sealKeyring(mergedKeyring(...both), rootKey, this.#env.crypto, this.#env.entropy),
+      sealKeyring(mergedKeyring(...both), roots.present, this.#env.crypto, this.#env.entropy),
     );
     both.forEach(wipeKeyring);
   }
@@ -231,24 +260,31 @@ class AesGcmBarrier implements BarrierControl {
     if ([...theirs.handles.keys()].every((term) => ours.handles.has(term))) return;
     await this.mergeSetKeyring(tx, other);
     if (theirs.active < ours.active) return;
-    const rootKey = this.rootKey();
-    await this.#rotateSet(tx, rootKey, LOST_TERMS_MAX).finally(() => wipe(rootKey));
+    const roots = this.#roots().copy();
+    await this.#rotateSet(tx, roots, LOST_TERMS_MAX).finally(() => roots.wipe());
   }
 
   followSet(tx: Tx): void {
     putJson(tx, READ_ONLY_KEY, {});
   }
 
-  replicate(entries: readonly StoredWrite[], extra: (tx: Tx) => void): Promise<void> {
+  replicate(entries: readonly StoredWrite[], extra: (tx: Tx) => void, next?: NextRootKey): Promise<void> {
+    const chain = entries.findLast(({ key }) => key === ROOT_KEYS_KEY);
+    const stored = entries.findLast(({ key }) => key === SET_KEYRING_KEY)?.value;
     return this.#retry(async (pass) => {
       const attempt = await this.#run(
         () => this.#open(),
         true,
-        async (tx) => extra(tx),
+        async (tx) => {
+          extra(tx);
+          return next && this.#followRootKey(tx, next, chain ? chain.value : await tx.get(ROOT_KEYS_KEY));
+        },
       );
       try {
-        const stored = entries.findLast(({ key }) => key === SET_KEYRING_KEY)?.value;
-        const set = stored && this.#openSet(stored);
+        const roots = attempt.result ?? this.#roots();
+        if (chain && !equalConstantTime(chain.value ?? EMPTY, roots.chain ?? EMPTY))
+          throw new OtherRootKey(chain.value);
+        const set = stored && this.#openSet(stored, roots);
         for (const { key, value } of entries) {
           assert(isSetKey(key), 'only entries of the set are replicated');
           if (value === undefined) attempt.ledgerTx.delete(key);
@@ -266,23 +302,54 @@ class AesGcmBarrier implements BarrierControl {
     });
   }
 
-  async changeRootKey(tx: Tx, rootKey: Bytes): Promise<void> {
-    assert(
-      this.#open().set === undefined,
-      'the clusters of a performance replication set keep their root key',
-    );
-    assert(rootKey.length === KEY_BYTES, 'a root key has 32 bytes');
-    const { keyring } = await this.#keyringOf(tx);
-    const sealed = sealKeyring(keyring, rootKey, this.#env.crypto, this.#env.entropy);
-    wipeKeyring(keyring);
-    this.#sealedHere.set(sealed, rootKey.slice());
-    tx.put(KEYRING_KEY, sealed);
+  async #followRootKey(tx: Tx, { rootKey, rows }: NextRootKey, chain: Bytes | undefined): Promise<RootKeys> {
+    const kept = this.keptRootKeys(rootKey);
+    const next = RootKeys.open(this.#env.crypto, rootKey, { chain, kept: kept.value });
+    const { keyring, roots } = await this.#keyringOf(tx);
+    roots.wipe();
+    this.#putRotated(tx, keyring, next);
+    for (const { key, value } of [...rows, kept]) tx.put(key, value);
+    return next;
+  }
+
+  async changeRootKey(tx: Tx, rootKey: Bytes, revokesCipher = false): Promise<void> {
+    const { entropy, clock } = this.#env;
+    const set = await tx.get(SET_KEYRING_KEY);
+    const { keyring, roots } = await this.#keyringOf(tx);
+    const cipherTerm = (set ? this.#openSet(set, roots) : keyring).active;
+    const next = roots.rotatedTo(rootKey, entropy, clock.now(), revokesCipher ? cipherTerm + 1 : undefined);
+    roots.wipe();
+    putChain(tx, next);
+    this.#putRotated(tx, keyring, next);
+    await this.#rotateSet(tx, next, 0);
+  }
+
+  async takeRootKeyOf(present: BarrierControl, extra: (tx: Tx) => void): Promise<void> {
+    assert(present instanceof AesGcmBarrier, 'a barrier takes the keys of one of its kind');
+    const set = await present.ledger.begin().get(SET_KEYRING_KEY);
+    const work = async (tx: Tx) => {
+      extra(tx);
+      if (present.rootKeyInfo().id === this.rootKeyInfo().id) return;
+      const next = present.#roots().copy();
+      putChain(tx, next);
+      const ofSet = set ?? (await tx.get(SET_KEYRING_KEY));
+      if (ofSet !== undefined) await this.mergeSetKeyring(tx, ofSet, next);
+      const { keyring, roots } = await this.#keyringOf(tx);
+      roots.wipe();
+      this.#putRotated(tx, keyring, next, present.keyStatus().term);
+    };
+    await this.#retry(async () => {
+      const attempt = await this.#run(() => this.#open(), true, work, 'restore');
+      await this.#commit(attempt, this.#open(), () => this.ledger.commit(attempt.ledgerTx));
+    });
   }
 
   async keyringToKeep(tx: ReadTx): Promise<Bytes> {
-    const { keyring } = await this.#keyringOf(tx);
+    const { keyring, roots } = await this.#keyringOf(tx);
     try {
-      const own = sealKeyringWith(keyring, this.#open().kept, this.#env.entropy);
+      const handle = roots.chain ? this.#env.crypto.aeadKey(roots.present) : this.#open().kept;
+      roots.wipe();
+      const own = sealKeyringWith(keyring, handle, this.#env.entropy);
       return joinKept(own, await tx.get(SET_KEYRING_KEY));
     } finally {
       wipeKeyring(keyring);
@@ -303,10 +370,8 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   #openKept(sealed: Bytes): OpenKeyring | undefined {
-    const rootKey = this.rootKey();
     const { crypto } = this.#env;
-    const keyring = openKeyringWith(sealed, this.#open().kept) ?? openKeyring(sealed, rootKey, crypto);
-    wipe(rootKey);
+    const keyring = openKeyringWith(sealed, this.#open().kept) ?? this.#roots().openKeyring(sealed)?.keyring;
     if (keyring === undefined) return undefined;
     const handles = handlesOf(keyring, crypto);
     wipeKeyring(keyring);
@@ -318,17 +383,21 @@ class AesGcmBarrier implements BarrierControl {
     return this.#sealOwn(key, plaintext, this.#open());
   }
 
-  async reloadKeyring(): Promise<void> {
-    const rootKey = this.rootKey();
+  async reloadKeyring(next?: Bytes): Promise<void> {
+    const before = this.rootKeyInfo().id;
+    const rootKey = next?.slice() ?? this.rootKey();
+    // A reload with the former key may end after the one that brought the new key.
+    const isOvertaken = () => next === undefined && !this.sealed() && this.rootKeyInfo().id !== before;
     try {
       const keyring = await this.#openStored(rootKey);
-      if (keyring === undefined) throw badRequest('the keyring is under another root key');
-      const set = await this.#storedSet(rootKey);
-      if (this.#keyring !== undefined) this.#install(keyring, rootKey, set);
-      else wipeKeyring(keyring);
+      if (keyring === undefined) throw new OtherRootKey(await this.ledger.begin().get(ROOT_KEYS_KEY));
+      await this.#load(keyring, rootKey, () => !this.sealed() && !isOvertaken());
+    } catch (error) {
+      if (!isOvertaken()) throw error;
     } finally {
       wipe(rootKey);
     }
+    if (isOvertaken()) await this.reloadKeyring();
   }
 
   keyStatus(): KeyStatus {
@@ -454,7 +523,7 @@ class AesGcmBarrier implements BarrierControl {
           await this.rotate(tx, lossless ? 0 : this.#open().active + LOST_TERMS_MAX);
           return work(tx, epoch);
         },
-        true,
+        'epoch',
       );
       try {
         await pass();
@@ -493,16 +562,23 @@ class AesGcmBarrier implements BarrierControl {
     keyring: () => OpenKeyring,
     writable: boolean,
     work: (tx: Tx) => Promise<T>,
-    opensEpoch = false,
+    purpose?: 'epoch' | 'restore',
   ): Promise<Attempt<T>> {
     const ledgerTx = this.ledger.begin();
     keyring();
     const tx = new BarrierTx({ ledgerTx, keyring, cache: this.#cache, writable, env: this.#env });
     try {
       const result = await work(tx);
-      if (keyring().set !== undefined && writesSet(tx) && (await tx.get(READ_ONLY_KEY)) !== undefined)
+      // What is encrypted before a rotation of the root key must not be committed after it.
+      if (tx.writes.size > 0) ledgerTx.observe(ROOT_KEYS_KEY);
+      if (
+        keyring().set !== undefined &&
+        purpose !== 'restore' &&
+        writesSet(tx) &&
+        (await tx.get(READ_ONLY_KEY)) !== undefined
+      )
         throw new SharedWrite();
-      const watching = tx.writes.size === 0 ? undefined : this.#watch?.(tx, tx.writes, opensEpoch);
+      const watching = tx.writes.size === 0 ? undefined : this.#watch?.(tx, tx.writes, purpose === 'epoch');
       return { tx, ledgerTx, result, ended: watching && (await watching) };
     } catch (error) {
       // What failed on a view that was already stale is run again, not believed.
@@ -545,10 +621,11 @@ class AesGcmBarrier implements BarrierControl {
   ): Promise<void> {
     const { clock, metrics } = this.#env;
     const written = tx.writes.get(KEYRING_KEY);
-    const next = written === undefined ? undefined : this.#openSealedHere(written);
+    const roots = written && this.#sealedHere.get(written);
+    const next = written && roots && openKeyring(written, roots.present, this.#env.crypto);
     const writtenSet = tx.writes.get(SET_KEYRING_KEY);
-    const set = writtenSet === undefined ? keyring.set : this.#openSet(writtenSet);
-    const own = next === undefined ? keyring : handlesOf(next, this.#env.crypto);
+    const set = writtenSet === undefined ? keyring.set : this.#openSet(writtenSet, roots);
+    const own = roots && next ? roots.handlesOf(next) : keyring;
     const active = own.set === set ? own : { ...own, set };
     let sealed = 0;
     try {
@@ -568,9 +645,9 @@ class AesGcmBarrier implements BarrierControl {
       const { position } = await this.#cache.through(tx.writes, commit, tx.forms);
       if (tx.writes.size > 0) metrics.sample('vault.barrier.put', clock.monotonic() - begun);
       if (tx.hasDeleted) metrics.sample('vault.barrier.delete', clock.monotonic() - begun);
-      if (written !== undefined && next !== undefined) this.#follow(written, next, sealed);
       if (writtenSet !== undefined && set !== undefined && set.active >= (this.#keyring?.set?.active ?? 0))
         this.#installSet(set);
+      if (written !== undefined && next !== undefined) this.#follow(written, next, sealed);
       if (counted !== undefined) this.#encryptionsStored = counted;
       this.#runEffects(tx, position);
     } finally {
@@ -580,25 +657,43 @@ class AesGcmBarrier implements BarrierControl {
 
   /** Memory follows a keyring that this barrier has committed; its active key has sealed `count` entries. */
   #follow(written: Bytes, keyring: Keyring, count: number): void {
-    const rootKey = this.#sealedHere.get(written);
+    const roots = this.#sealedHere.get(written);
+    this.#sealedHere.delete(written);
     const before = this.#keyring?.active ?? 0;
-    if (rootKey === undefined || before > keyring.active) return;
-    this.#install(keyring, rootKey, this.#keyring?.set);
+    if (roots === undefined || before > keyring.active) return;
+    this.#install(keyring, roots, this.#keyring?.set);
     if (before < keyring.active) this.#encryptions = count;
   }
 
-  #install(keyring: Keyring, rootKey: Bytes, set: OpenKeyring | undefined): void {
-    const next = { ...handlesOf(keyring, this.#env.crypto), set };
-    wipeKeyring(keyring);
-    const copy = rootKey.slice();
-    if (this.#rootKey !== undefined) wipe(this.#rootKey);
-    this.#rootKey = copy;
+  /** Reads what belongs to the stored `keyring`, and installs it all if that `isWanted` by then. */
+  async #load(keyring: Keyring, rootKey: Bytes, isWanted: () => boolean): Promise<void> {
+    let roots: RootKeys | undefined;
+    try {
+      // In this order: the commit that creates the set keyring also adds a key to the cluster's, and a rotation in between
+      // shows in the root keys.
+      const set = await this.ledger.begin().get(SET_KEYRING_KEY);
+      roots = RootKeys.open(this.#env.crypto, rootKey, await this.#storedRootKeys());
+      if (isWanted()) this.#install(keyring, roots, set && this.#openSet(set, roots));
+    } finally {
+      wipeKeyring(keyring);
+      if (roots !== this.#rootKeys) roots?.wipe();
+    }
+  }
+
+  /** Owns `roots` from then on. */
+  #install(keyring: Keyring, roots: RootKeys, set: OpenKeyring | undefined): void {
+    const next = { ...roots.handlesOf(keyring), set };
+    const before = this.#rootKeys;
+    before?.wipe();
+    this.#rootKeys = roots;
     if (this.#keyring?.active !== next.active) {
       this.#takeEncryptions?.();
       this.#encryptions = 0;
       this.#encryptionsStored = 0;
     }
     this.#keyring = next;
+    if (before !== undefined && before.info.id !== roots.info.id)
+      this.#runEffects({ effects: [...this.#rootKeyListeners] }, this.ledger.head());
   }
 
   #installSet(set: OpenKeyring): void {
@@ -613,21 +708,25 @@ class AesGcmBarrier implements BarrierControl {
     return nextEpoch(this.ledger.epochs(), this.ledger.head(), clusterId, env, above);
   }
 
-  /** The keyring as `tx` sees it, and the root key it is under. */
-  async #keyringOf(tx: ReadTx): Promise<{ readonly keyring: Keyring; readonly rootKey: Bytes }> {
+  /** The keyring as `tx` sees it, and a copy of the root keys that it is under. */
+  async #keyringOf(tx: ReadTx): Promise<{ readonly keyring: Keyring; readonly roots: RootKeys }> {
     this.#open();
     const sealed = await tx.get(KEYRING_KEY);
     assert(sealed !== undefined, 'there is no keyring');
-    const rootKey = this.#sealedHere.get(sealed) ?? this.#rootKey;
-    const keyring = rootKey === undefined ? undefined : openKeyring(sealed, rootKey, this.#env.crypto);
-    if (keyring === undefined || rootKey === undefined)
-      throw new Fault('the keyring is under another root key');
-    return { keyring, rootKey };
+    const roots = this.#sealedHere.get(sealed) ?? this.#roots();
+    const keyring = openKeyring(sealed, roots.present, this.#env.crypto);
+    if (keyring === undefined) throw new Fault('the keyring is under another root key');
+    return { keyring, roots: roots.copy() };
   }
 
-  #openSealedHere(sealed: Bytes): Keyring | undefined {
-    const rootKey = this.#sealedHere.get(sealed);
-    return rootKey === undefined ? undefined : openKeyring(sealed, rootKey, this.#env.crypto);
+  /** Writes `keyring` with a new key under `roots`. It wipes the former, and the commit takes the latter. */
+  #putRotated(tx: Tx, keyring: Keyring, roots: RootKeys, above = 0): void {
+    const { crypto, entropy, clock } = this.#env;
+    const next = withNewTerm(keyring, entropy, clock.now(), above);
+    const sealed = sealKeyring(next, roots.present, crypto, entropy);
+    wipeKeyring(next);
+    this.#sealedHere.set(sealed, roots);
+    tx.put(KEYRING_KEY, sealed);
   }
 
   async #openStored(rootKey: Bytes): Promise<Keyring | undefined> {
@@ -635,41 +734,38 @@ class AesGcmBarrier implements BarrierControl {
     return sealed === undefined ? undefined : openKeyring(sealed, rootKey, this.#env.crypto);
   }
 
-  /** Read after this cluster's keyring: the commit that creates the set keyring also adds a key to that one. */
-  async #storedSet(rootKey: Bytes): Promise<OpenKeyring | undefined> {
-    const sealed = await this.ledger.begin().get(SET_KEYRING_KEY);
-    return sealed && this.#openSet(sealed, rootKey);
+  async #storedRootKeys(): Promise<StoredRootKeys> {
+    const kept = await this.ledger.begin().get(KEPT_ROOT_KEYS_KEY);
+    return { kept, chain: await this.ledger.begin().get(ROOT_KEYS_KEY) };
   }
 
-  #openSet(sealed: Bytes, rootKey = this.#rootKey): OpenKeyring {
-    const keyring = this.#setKeyringIn(sealed, rootKey);
+  #openSet(sealed: Bytes, roots = this.#roots()): OpenKeyring {
+    const keyring = setKeyringIn(sealed, roots);
     const handles = handlesOf(keyring, this.#env.crypto);
     wipeKeyring(keyring);
     return handles;
   }
 
-  #setKeyringIn(sealed: Bytes, rootKey: Bytes | undefined): Keyring {
-    if (rootKey === undefined) throw sealedRefusal();
-    const keyring = openKeyring(sealed, rootKey, this.#env.crypto);
-    if (keyring === undefined) throw new Fault('the set keyring is under another root key');
-    return keyring;
-  }
-
   /** Adds a key to the set keyring, if this cluster writes one. */
-  async #rotateSet(tx: Tx, rootKey: Bytes, skipped: number): Promise<void> {
+  async #rotateSet(tx: Tx, roots: RootKeys, skipped: number): Promise<void> {
     const sealed = await tx.get(SET_KEYRING_KEY);
     if (sealed === undefined || (await tx.get(READ_ONLY_KEY)) !== undefined) return;
     const { crypto, entropy, clock } = this.#env;
-    const keyring = this.#setKeyringIn(sealed, rootKey);
+    const keyring = setKeyringIn(sealed, roots);
     // Two clusters may skip from the same term, and a merged keyring holds one key for each term.
     const spread = skipped === 0 ? 0 : Number.parseInt(toHex(entropy.bytes(2)), 16);
     const next = withNewTerm(keyring, entropy, clock.now(), keyring.active + skipped + spread);
-    tx.put(SET_KEYRING_KEY, sealKeyring(next, rootKey, crypto, entropy));
+    tx.put(SET_KEYRING_KEY, sealKeyring(next, roots.present, crypto, entropy));
     wipeKeyring(next);
   }
 
   #storedKeyring(): Promise<Bytes | undefined> {
     return this.ledger.begin().get(KEYRING_KEY);
+  }
+
+  #roots(): RootKeys {
+    if (this.#rootKeys === undefined) throw sealedRefusal();
+    return this.#rootKeys;
   }
 
   #open(): OpenKeyring {
@@ -698,11 +794,15 @@ class AesGcmBarrier implements BarrierControl {
 
   #sealOwn(key: string, plaintext: Bytes, keyring: OpenKeyring): Bytes {
     const place = { use: USE_ENTRY, barrierId: keyring.id, name: utf8(key) } as const;
-    return sealEnvelope(keyring.own, OWN_TERM, place, plaintext, this.#env.entropy);
+    const [own] = keyring.own;
+    assert(own !== undefined, 'a keyring has a key for own entries');
+    return sealEnvelope(own.handle, own.term, place, plaintext, this.#env.entropy);
   }
 
   #openFor(use: typeof USE_CIPHER, name: Bytes, sealed: Bytes, keyring: OpenKeyring): Bytes | undefined {
-    const handle = keyring.handles.get(termOf(sealed) ?? -1);
+    const term = termOf(sealed) ?? -1;
+    const handle =
+      term < this.#roots().cipherTermMin && term !== keyring.active ? undefined : keyring.handles.get(term);
     return handle && openEnvelope(handle, { use, barrierId: keyring.id, name }, sealed);
   }
 
@@ -736,7 +836,7 @@ class AesGcmBarrier implements BarrierControl {
     this.#encryptionsStored = stored.count;
   }
 
-  #runEffects(tx: BarrierTx, position: CommitResult['position']): void {
+  #runEffects(tx: Pick<BarrierTx, 'effects'>, position: CommitResult['position']): void {
     for (const effect of tx.effects) {
       try {
         effect(position);
@@ -747,6 +847,17 @@ class AesGcmBarrier implements BarrierControl {
       }
     }
   }
+}
+
+function setKeyringIn(sealed: Bytes, roots: RootKeys): Keyring {
+  const opened = roots.openKeyring(sealed);
+  if (opened === undefined) throw new Fault('the set keyring is under another root key');
+  return opened.keyring;
+}
+
+function putChain(tx: Tx, { chain }: RootKeys): void {
+  if (chain === undefined) tx.delete(ROOT_KEYS_KEY);
+  else tx.put(ROOT_KEYS_KEY, chain);
 }
 
 function writesSet({ writes }: BarrierTx): boolean {

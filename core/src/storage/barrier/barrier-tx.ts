@@ -146,11 +146,14 @@ export class BarrierTx implements Tx {
     if (UNENCRYPTED_KEYS.has(key)) return stored;
     const keyring = keyringFor(this.#parts.keyring(), key);
     const term = termOf(stored);
-    const handle = key.startsWith('own/') ? keyring.own : keyring.handles.get(term ?? -1);
+    const own = key.startsWith('own/') ? keyring.own.filter((each) => each.term === term) : undefined;
+    const handle = own ? own.shift()?.handle : keyring.handles.get(term ?? -1);
     // Committed a moment ago by what rotated the key: memory is about to follow.
     if (term !== undefined && handle === undefined) throw new Conflict('the entry is under a newer key');
     const place: Place = { use: USE_ENTRY, barrierId: keyring.id, name: slabUtf8(key) };
-    const value = handle && openEnvelope(handle, place, stored);
+    let value = handle && openEnvelope(handle, place, stored);
+    // The term of an own entry is part of a root key's ID, so two keys may share it.
+    if (own) for (const other of own) value ??= openEnvelope(other.handle, place, stored);
     if (value === undefined)
       throw new Fault('a stored entry cannot be decrypted: it is damaged or belongs to another barrier');
     return value;

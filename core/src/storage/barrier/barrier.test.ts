@@ -713,7 +713,7 @@ describe('changeRootKey', () => {
     await put(barrier, 'shared/a', '1');
     await barrier.transact((tx) => barrier.changeRootKey(tx, NEXT));
     assert.deepEqual(barrier.rootKey(), NEXT);
-    assert.equal(barrier.keyStatus().term, 1);
+    assert.equal(barrier.keyStatus().term, 2);
     barrier.seal();
     await assert.rejects(barrier.unseal(ROOT_KEY), /invalid key/);
     await barrier.unseal(NEXT);
@@ -729,7 +729,7 @@ describe('changeRootKey', () => {
         if (!rotateFirst) await barrier.rotate(tx);
         tx.put('shared/a', utf8('1'));
       });
-      assert.equal(barrier.keyStatus().term, 2);
+      assert.equal(barrier.keyStatus().term, 3);
       assert.deepEqual(barrier.rootKey(), NEXT);
       barrier.seal();
       await barrier.unseal(NEXT);

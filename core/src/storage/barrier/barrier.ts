@@ -1,5 +1,6 @@
 /** The barrier's control surface. The class that implements it lives in this folder. */
 import type { Bytes } from '../../base/bytes.ts';
+import type { Entry } from '../engine/engine.ts';
 import type { Epoch, Ledger, LedgerTransaction, Op } from '../ledger/ledger.ts';
 import type { BarrierCipher } from './cipher.ts';
 import type { ReadTx, Store, Tx } from './store.ts';
@@ -22,6 +23,20 @@ export type ActiveKey = { readonly term: number; readonly installTime: number };
 
 /** Of this cluster's keyring. `encryptions` counts those under the set keyring too, whose writer rotates both together. */
 export type KeyStatus = ActiveKey & { readonly encryptions: number; readonly set?: ActiveKey };
+
+export type RootKeyInfo = {
+  /** Public, 16 hex digits. */
+  readonly id: string;
+  /** 1 for a key that has replaced none. Diverged clusters may count to the same number. */
+  readonly generation: number;
+  /** Of the rotation, Unix time in ms. */
+  readonly time: number | undefined;
+  /** IDs of the keys that it has replaced, newest first. */
+  readonly retired: readonly string[];
+};
+
+/** A root key that a secondary follows its primary to, with the rows of `SealControl.followRootKey`. */
+export type NextRootKey = { readonly rootKey: Bytes; readonly rows: readonly Entry[] };
 
 export type Caching = boolean | 'caught-up';
 
@@ -58,9 +73,21 @@ export interface BarrierControl extends Store {
   verifyRootKey(rootKey: Bytes): Promise<boolean>;
   /** A copy of the root key, for the bootstrap of a secondary and for rekeying. Wipe it after use. */
   rootKey(): Bytes;
+  /** Of the root key in memory. Refusal 503 while sealed. */
+  rootKeyInfo(): RootKeyInfo;
+  /** A copy of the present root key, or of one that this cluster had before. Wipe it after use. */
+  heldRootKey(id: string): Bytes | undefined;
+  /** The same for the key that opens the keyring of another ledger, such as an earlier backup. */
+  rootKeyOf(ledger: Pick<Ledger, 'begin'>): Promise<Bytes | undefined>;
+  /** The own row that keeps this cluster's root keys readable once it has followed another cluster to `rootKey`. */
+  keptRootKeys(rootKey: Bytes): Entry;
+  /** HMAC-SHA-256 under a key derived from the root key `id`, by default the present one. Undefined if that is not held. */
+  rootMac(message: Bytes, id?: string): Bytes | undefined;
+  /** Calls `listener` whenever an unsealed barrier has moved to another root key. The result ends that. */
+  onRootKey(listener: () => void): () => void;
   /**
    * HMAC-SHA-256 of `message` under a key that all clusters of one lineage share and nobody else has, whatever
-   * keys they added since they parted. Refusal 503 while sealed.
+   * keys they added since they parted. A retired root key yields it too. Refusal 503 while sealed.
    */
   lineageMac(message: Bytes): Bytes;
   /** The same under a key that all clusters of one performance replication set share. */
@@ -84,12 +111,23 @@ export interface BarrierControl extends Store {
    * for a keyring of another origin.
    */
   adoptSetKeys(tx: Tx, other: Bytes): Promise<void>;
-  /** Stores entries of the set as the performance primary has encrypted them, in one commit with what `extra` writes. */
-  replicate(entries: readonly StoredWrite[], extra: (tx: Tx) => void): Promise<void>;
-  /** Encrypts the keyring under another root key, within `tx`; memory follows after the commit. */
-  changeRootKey(tx: Tx, rootKey: Bytes): Promise<void>;
   /**
-   * The keyring as `tx` sees it, under a key that every cluster of the lineage derives: what is kept together with it
+   * Stores entries of the set as the performance primary has encrypted them, in one commit with what `extra` writes. With `next`,
+   * this cluster's keyring moves to that root key and gets a new key. Throws OtherRootKey if the entries need another one.
+   */
+  replicate(entries: readonly StoredWrite[], extra: (tx: Tx) => void, next?: NextRootKey): Promise<void>;
+  /**
+   * Retires the root key within `tx`: both keyrings get a new key and move under `rootKey`. Memory follows after the commit. With
+   * `revokesCipher`, `cipher` no longer opens what it has sealed before.
+   */
+  changeRootKey(tx: Tx, rootKey: Bytes, revokesCipher?: boolean): Promise<void>;
+  /**
+   * Moves restored data under the root key of `present`, which holds the one that it has, with a new key above the present terms.
+   * `extra` is part of the commit, and may write entries of the set on any cluster.
+   */
+  takeRootKeyOf(present: BarrierControl, extra: (tx: Tx) => void): Promise<void>;
+  /**
+   * The keyring as `tx` sees it, under a key that this cluster will always hold: what is kept together with it
    * stays readable whatever root keys come later. Fault when the stored one is under a root key that is not held.
    */
   keyringToKeep(tx: ReadTx): Promise<Bytes>;
@@ -100,8 +138,8 @@ export interface BarrierControl extends Store {
   openerOf(keyring: Bytes): ((key: string, stored: Bytes) => Bytes | undefined) | undefined;
   /** The stored form of the entry `key` below `own/`, for a snapshot that takes it to another storage. */
   ownEntry(key: string, plaintext: Bytes): Bytes;
-  /** Follower: the stored keyring changed; reads it again with the root key it holds. */
-  reloadKeyring(): Promise<void>;
+  /** Follower: reads the stored keyring again, with `rootKey` or the present one. Throws OtherRootKey, and then changes nothing. */
+  reloadKeyring(rootKey?: Bytes): Promise<void>;
   keyStatus(): KeyStatus;
   /** How often `cipher` has encrypted under the active key since the last call. A performance secondary reports it. */
   takeCipherUses(): number;
@@ -138,6 +176,18 @@ export const SEALED_ROOT_KEY = 'shared/core/sealed-root-key';
 export const KEYRING_KEY = 'shared/core/keyring';
 /** The keyring of a performance replication set, under the root key (`set-keys.ts`). */
 export const SET_KEYRING_KEY = 'shared/core/set-keyring';
+/** The ID of the root key, and the retired ones under it (`root-keys.ts`). Absent before the first rotation. */
+export const ROOT_KEYS_KEY = 'shared/core/root-keys';
+/** The replicated entries that depend on the root key. They move to another one in a single commit. */
+export const ROOT_KEY_ENTRIES: readonly string[] = [
+  SEAL_CONFIG_KEY,
+  SEALED_ROOT_KEY,
+  KEYRING_KEY,
+  SET_KEYRING_KEY,
+  ROOT_KEYS_KEY,
+];
+/** The root keys that this cluster held before it followed another one, under the key of that one. Not replicated. */
+export const KEPT_ROOT_KEYS_KEY = 'own/core/kept-root-keys';
 /** The root key as this cluster's auto seals encrypted it. In clear, and not replicated. */
 export const WRAPPED_ROOT_KEY = 'own/core/wrapped-root-key';
 /** Names and addresses of the other clusters of the set, in clear and not replicated: a sealed node points to them. */
@@ -146,10 +196,8 @@ export const PEERS_KEY = 'own/replication/dr/peers';
 export const RESTORE_MARKER_KEY = 'own/core/restore-marker';
 /** Read through `Tx` as they are, without encryption. */
 export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([
-  SEAL_CONFIG_KEY,
-  SEALED_ROOT_KEY,
-  KEYRING_KEY,
-  SET_KEYRING_KEY,
+  ...ROOT_KEY_ENTRIES,
+  KEPT_ROOT_KEYS_KEY,
   'shared/core/epochs',
   WRAPPED_ROOT_KEY,
   PEERS_KEY,

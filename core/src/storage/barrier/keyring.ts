@@ -21,7 +21,7 @@ export const KEY_BYTES = 32;
 /** The keyring itself is no work of a term. */
 const KEYRING_TERM = 0;
 /** In envelopes of `own/` entries: they are under no term's key. */
-export const OWN_TERM = 0;
+const OWN_TERM = 0;
 const OWN_INFO = utf8('holdfast own entries v1');
 const KEPT_INFO = utf8('holdfast kept keyrings v1');
 const LINEAGE_INFO = utf8('holdfast lineage proof v1');
@@ -36,11 +36,12 @@ export type Keyring = { readonly id: Bytes; readonly active: number; readonly te
 export type OpenKeyring = {
   readonly id: Bytes;
   /**
-   * For `own/` entries, derived from the oldest key. Keyrings of one lineage share that key for ever, so what a
-   * cluster keeps for itself stays readable when a repair replaces its keyring by that of another branch.
+   * For `own/` entries; the first one encrypts. Until the root key is rotated it is derived from the oldest key, which keyrings
+   * of one lineage share for ever: what a cluster keeps for itself stays readable when a repair replaces its keyring by that
+   * of another branch. `root-keys.ts` adds the later ones.
    */
-  readonly own: AeadKey;
-  /** For keyrings that are kept with data of another branch; as `own`. */
+  readonly own: readonly { readonly term: number; readonly handle: AeadKey }[];
+  /** For keyrings that are kept with data of another branch, until the root key is rotated. */
   readonly kept: AeadKey;
   /** By which clusters of one lineage know each other's word; derived from the oldest key, too. */
   readonly lineage: MacKey;
@@ -143,7 +144,7 @@ export function handlesOf(keyring: Keyring, crypto: Crypto): OpenKeyring {
   const lineage = derived(LINEAGE_INFO, (key) => crypto.macKey(key));
   return {
     id: keyring.id,
-    own,
+    own: [{ term: OWN_TERM, handle: own }],
     kept,
     lineage,
     active: active.term,

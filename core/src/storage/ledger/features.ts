@@ -19,7 +19,8 @@ export type Feature =
   | 'long-namespace-ids'
   | 'namespaces'
   | 'performance-replication'
-  | 'rate-limit-scopes';
+  | 'rate-limit-scopes'
+  | 'root-key-rotation';
 
 /** Those that this version supports. */
 export const FEATURES: readonly Feature[] = [
@@ -36,6 +37,7 @@ export const FEATURES: readonly Feature[] = [
   'namespaces',
   'performance-replication',
   'rate-limit-scopes',
+  'root-key-rotation',
 ];
 
 export const FEATURES_PREFIX: Key = 'shared/core/features/';

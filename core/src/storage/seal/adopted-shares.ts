@@ -4,9 +4,9 @@ import { type Bytes, toBase64, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { fingerprint, type SealConfig, sealConfig } from './seal-config.ts';
-import { sealRootKey, unsealKeyOf, verifierOf } from './sealed-root-key.ts';
+import { unsealKeyOf } from './sealed-root-key.ts';
+import { type ShareEntries, shareEntries } from './sealed-shares.ts';
 import { allShares } from './shamir/split.ts';
-import type { ShareSet } from './share-set.ts';
 
 export type AdoptedShares = { readonly shares: number; readonly threshold: number } & (
   | /** A threshold of them, already verified. */ { readonly quorum: readonly Bytes[] }
@@ -18,11 +18,7 @@ export type AdoptedShares = { readonly shares: number; readonly threshold: numbe
  * Without `rootKey` they become strict recovery keys. A configuration with `keyFingerprint` needs the storage feature
  * `adopted-recovery-keys`.
  */
-export function adoptShares(
-  env: Env,
-  adopted: AdoptedShares,
-  rootKey: Bytes | undefined,
-): Omit<ShareSet, 'shares'> {
+export function adoptShares(env: Env, adopted: AdoptedShares, rootKey: Bytes | undefined): ShareEntries {
   const { threshold } = adopted;
   const key = 'key' in adopted ? adopted.key.slice() : unsealKeyOf(adopted.quorum);
   assert(key !== undefined, 'verified shares combine to a key');
@@ -33,7 +29,7 @@ export function adoptShares(
     shares: adopted.shares,
     ...(shares.length === 0 && { keyFingerprint: toBase64(fingerprint(env.crypto, key)) }),
   };
-  const sealedRootKey = rootKey ? sealRootKey(env, key, rootKey) : verifierOf(env, key);
+  const entries = shareEntries(env, config, key, rootKey);
   [key, ...shares].forEach(wipe);
-  return { config, sealedRootKey };
+  return entries;
 }

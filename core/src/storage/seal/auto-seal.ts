@@ -3,7 +3,7 @@
  * active node. It never holds the seal's mutex while it waits for a key service.
  */
 import { messageOf } from '@holdfast/api/values';
-import { type Bytes, wipe } from '../../base/bytes.ts';
+import { type Bytes, equalConstantTime, wipe } from '../../base/bytes.ts';
 import type { Log, Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
@@ -26,7 +26,7 @@ const FIRST_CHECK_WAIT_MS = 1000;
 export class AutoSeal {
   readonly #deps: AutoSealDeps;
   readonly #log: Log;
-  readonly #rewrapper: Rewrapper;
+  readonly rewrapper: Rewrapper;
   /** Ends to cut the pause between two rounds short. */
   #pause: Scope = createScope();
   /** When the node may next unseal by itself, on the monotonic clock. */
@@ -38,7 +38,7 @@ export class AutoSeal {
 
   constructor(deps: AutoSealDeps) {
     this.#deps = deps;
-    this.#rewrapper = new Rewrapper(deps);
+    this.rewrapper = new Rewrapper(deps);
     this.#log = deps.env.log.named('core');
   }
 
@@ -62,7 +62,7 @@ export class AutoSeal {
 
   /** The node stays sealed for one retry interval, so that a failing start does not spin. */
   noteSealed(): void {
-    this.#rewrapper.interrupt();
+    this.rewrapper.interrupt();
     this.#notBefore = this.#deps.env.clock.monotonic() + SEAL_RETRY_MS;
     this.wake();
   }
@@ -78,7 +78,7 @@ export class AutoSeal {
       }
       const tried = entries !== undefined && (await this.#unseal(entries, now));
       if (!tried || !this.#deps.isSealed()) await this.#check(opener.plan(entries).slots, now);
-      const failure = await this.#rewrapper.reconcile().catch(messageOf);
+      const failure = await this.rewrapper.reconcile().catch(messageOf);
       if (signal.aborted) return undefined;
       const stored = await this.#deps.readEntries();
       this.#report(stored);
@@ -107,7 +107,7 @@ export class AutoSeal {
 
   /** The next round brings the metrics up to date. */
   rewrapAll(): Promise<void> {
-    return this.#rewrapper.rewrapAll().finally(() => this.wake());
+    return this.rewrapper.rewrapAll().finally(() => this.wake());
   }
 
   /** Whether it asked the seals for the root key. */
@@ -132,8 +132,18 @@ export class AutoSeal {
     await Promise.all(
       slots.filter(isDue).map(async (slot) => {
         const recentWrap = now ? undefined : memory.checks.recentWrap(env, slot);
-        memory.checks.note(env, slot, await checkSeal(env, slot, verify, signal, recentWrap));
+        const outcome = await checkSeal(env, slot, verify, signal, recentWrap);
+        if (outcome.error?.kind !== 'wrong-key' || !(await this.#isReplaced(slot)))
+          memory.checks.note(env, slot, outcome);
       }),
+    );
+  }
+
+  /** A rotation during a check leaves it with a copy of the retired key, which is no fault of the seal. */
+  async #isReplaced({ copy }: SealSlot): Promise<boolean> {
+    const { copies } = this.#deps.opener.plan(await this.#deps.readEntries());
+    return (
+      copy !== undefined && !copies.some(({ ciphertext }) => equalConstantTime(ciphertext, copy.ciphertext))
     );
   }
 

@@ -113,7 +113,7 @@ export type RekeyVerified = {
   readonly warnings?: readonly string[];
 };
 
-/** The other clusters of a replication set, as a rekey sees them. Its results are warnings for the key holders. */
+/** The other clusters of a replication set, as a rekey sees them. Its results are warnings. With `only`, the shares stay. */
 export interface RekeyGuard {
   /** Refusal 400 on a cluster that does not own its key shares. */
   mustAllow?(): void;
@@ -121,9 +121,9 @@ export interface RekeyGuard {
    * At the start and before each share. Refusal 503 where synchronous mode lacks a secondary. With `probes` only a
    * secondary that speaks from now on counts as reachable, as always in synchronous mode.
    */
-  admit(probes: boolean): Promise<readonly string[]>;
+  admit(probes: boolean, only?: 'rotation'): Promise<readonly string[]>;
   /** After the commit: waits for the secondaries. It refuses nothing, because the new shares are nowhere else. */
-  confirm(): Promise<readonly string[]>;
+  confirm(only?: 'rotation'): Promise<readonly string[]>;
 }
 
 /** Vault's answer of sys/rekey/verify. */
@@ -153,7 +153,7 @@ export interface RekeyCeremony {
 export interface Ceremonies {
   readonly generateRoot: TokenCeremony;
   readonly drOperationToken: TokenCeremony;
-  /** sys/rekey. Under an auto seal it replaces no shares, and rewraps the root key. */
+  /** sys/rekey. Under an auto seal it replaces no shares, only the root key. */
   readonly rekey: RekeyCeremony;
   readonly recoveryRekey: RekeyCeremony;
 }

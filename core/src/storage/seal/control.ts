@@ -2,11 +2,13 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
-import type { Tx } from '../barrier/store.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Entry } from '../engine/engine.ts';
+import type { Feature } from '../ledger/features.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { SealConfig } from './seal-config.ts';
 import type { SealHealth } from './seal-health.ts';
+import type { SealedShares } from './sealed-shares.ts';
 import type { ShareOptions } from './share-set.ts';
 
 export type SealStatus = {
@@ -75,8 +77,13 @@ export type NewShares = {
   readonly config: SealConfig;
   /** Raw, or OpenPGP messages. Wipe after use. */
   readonly shares: readonly Bytes[];
-  /** Makes them the shares of this cluster, in one commit with what `extra` writes. `verified`: a quorum has submitted them. */
-  install(extra: (tx: Tx) => void, verified?: boolean): Promise<void>;
+  /** As `SealControl.installShares`. `verified`: a quorum has submitted them. */
+  install(extra: (tx: Tx) => void, verified?: boolean): Promise<readonly string[]>;
+};
+
+export type RotationOptions = {
+  /** The retired keys can forge batch tokens for as long as the existing ones are accepted. */
+  readonly revokesBatchTokens?: boolean | undefined;
 };
 
 /** Of data that replaces the current data. `proved` is the nonce of its shares, if a quorum has submitted them. */
@@ -116,6 +123,24 @@ export interface SealControl {
   isQuorum(shares: readonly Bytes[]): Promise<boolean>;
   /** Generates new shares for the root key of this unsealed node. Refusal 400 for invalid options. */
   newShares(options: ShareOptions): Promise<NewShares>;
+  /** What another cluster of the replication set needs to install the current shares. It contains no secret key. */
+  presentShares(): Promise<SealedShares>;
+  /**
+   * Makes `shares` those of this cluster and rotates the root key, in one commit with what `extra` writes. If the root key cannot be
+   * replaced now, it stays, and the result is a warning.
+   */
+  installShares(shares: SealedShares, extra: (tx: Tx) => void | Promise<void>): Promise<readonly string[]>;
+  /** Replaces the root key and the data keys. The shares stay valid. Throws NotRotated when that is impossible now. */
+  rotateRootKey(options?: RotationOptions): Promise<void>;
+  /**
+   * For a secondary whose primary has another root key. `commit` stores the own `rows` in one commit with ROOT_KEY_ENTRIES, and
+   * moves the barrier to the key. Refusal 503 says why this cluster's seal cannot take it now.
+   */
+  followRootKey<T>(
+    rootKey: Bytes,
+    signal: Signal,
+    commit: (rows: readonly Entry[]) => Promise<T>,
+  ): Promise<T>;
 
   /** Starts the automatic unseal and the regular checks of the seals. */
   start(): void;
@@ -171,4 +196,11 @@ export type SealHooks = {
   writeAccess?(): WriteAccess;
   /** A quorum has submitted the shares that have this nonce. */
   proved?(nonce: string): void;
+  /** Both refuse while a node or secondary lacks the feature. */
+  versionGate?(): {
+    check(tx: ReadTx, feature: Feature): Promise<void>;
+    use(tx: Tx, feature: Feature): Promise<void>;
+  };
+  /** Before a rotation of the root key. The result writes in its commit, under the new keys, and may be retried. */
+  prepareRotation?(): Promise<(tx: Tx) => Promise<void>>;
 };

@@ -11,19 +11,15 @@
 import { type Bytes, EMPTY, equalConstantTime, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
-import {
-  type BarrierControl,
-  SEAL_CONFIG_KEY,
-  SEALED_ROOT_KEY,
-  WRAPPED_ROOT_KEY,
-} from '../barrier/barrier.ts';
-import { getJson, putJson } from '../barrier/json-entry.ts';
+import { type BarrierControl, SEAL_CONFIG_KEY, WRAPPED_ROOT_KEY } from '../barrier/barrier.ts';
+import { getJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';
 import { asSealError, problemOf, wrapVerified } from './seal-calls.ts';
 import type { SealConfig } from './seal-config.ts';
 import type { SealEntries } from './seal-entries.ts';
 import type { Approval, SealMemory } from './seal-memory.ts';
 import type { SealPlan, SealSlot } from './seal-plan.ts';
+import { putShareEntries, resealed } from './sealed-shares.ts';
 import { SEAL_TEXT } from './texts.ts';
 import { encodeCopies, type WrappedCopy } from './wrapped-root-key.ts';
 
@@ -96,7 +92,7 @@ export async function rewrap(
 
 /** The recovery keys become unseal keys. Strict ones get the root key back in the same commit. */
 export function migrateToShamir(
-  barrier: BarrierControl,
+  { env, barrier }: RewrapDeps,
   entries: SealEntries,
   { unsealing }: Approval,
 ): Promise<void> {
@@ -104,10 +100,12 @@ export function migrateToShamir(
     await mustBeUnchanged(tx, entries);
     const stored = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
     if (stored?.strict) {
-      if (unsealing?.nonce !== stored.nonce) throw new Refusal(400, SEAL_TEXT.rekeyedSinceApproval);
-      const { strict: _, ...config } = stored;
-      putJson(tx, SEAL_CONFIG_KEY, config);
-      tx.put(SEALED_ROOT_KEY, unsealing.sealedRootKey);
+      // The root key may have been rotated since the approval.
+      const rootKey = barrier.rootKey();
+      const unsealKeys = unsealing && resealed(env.crypto, unsealing, rootKey);
+      wipe(rootKey);
+      if (unsealKeys?.config.nonce !== stored.nonce) throw new Refusal(400, SEAL_TEXT.rekeyedSinceApproval);
+      putShareEntries(tx, unsealKeys);
     }
     tx.delete(WRAPPED_ROOT_KEY);
   });

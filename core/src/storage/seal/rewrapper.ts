@@ -1,18 +1,21 @@
 /** Decides when the active node changes the stored copies of the root key. `rewrap.ts` makes the change. */
 
+import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Log, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../base/refusal.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
-import type { BarrierControl } from '../barrier/barrier.ts';
+import { type BarrierControl, WRAPPED_ROOT_KEY } from '../barrier/barrier.ts';
+import type { Entry } from '../engine/engine.ts';
 import type { WriteAccess } from './control.ts';
-import { migrateToShamir, rewrap } from './rewrap.ts';
+import { migrateToShamir, rewrap, wrapWith } from './rewrap.ts';
 import type { RootKeyOpener } from './root-key-opener.ts';
 import type { SealEntries } from './seal-entries.ts';
 import { needsWrap } from './seal-health.ts';
 import type { Approval, SealMemory } from './seal-memory.ts';
 import { type SealPlan, type SealSlot, targetOf, typeOf } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
+import { encodeCopies } from './wrapped-root-key.ts';
 
 export type RewrapperDeps = {
   readonly env: Env;
@@ -55,18 +58,54 @@ export class Rewrapper {
     });
   }
 
+  /**
+   * Wraps a root key that is to replace the present one, and runs `commit` with the rows for it. No rewrap or migration comes in
+   * between. Refusal 503 during a migration, and when all seals fail or more than `failuresMax`.
+   */
+  withNewKey<T>(
+    rootKey: Bytes,
+    { failuresMax, signal }: { readonly failuresMax: number; readonly signal: Signal },
+    commit: (rows: readonly Entry[]) => Promise<T>,
+  ): Promise<T> {
+    const { env, opener, memory } = this.#deps;
+    return this.#mutex.run(async () => {
+      const plan = opener.plan(await this.#deps.readEntries());
+      if (plan.kind === 'shamir') return commit([]);
+      if (plan.kind === 'refused') throw new Refusal(503, plan.reason);
+      if (plan.kind === 'migration') throw new Refusal(503, SEAL_TEXT.rotationDuringMigration);
+      const { copies, problems } = await this.#calling(signal, (until) =>
+        wrapWith(env, plan.slots, rootKey, until),
+      );
+      if (copies.length === 0 || problems.length > failuresMax)
+        throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
+      const result = await commit([{ key: WRAPPED_ROOT_KEY, value: encodeCopies(copies) }]);
+      for (const slot of plan.slots) {
+        const copy = copies.find(({ name }) => name === slot.wrapper.name);
+        if (copy)
+          memory.checks.note(env, { ...slot, copy }, { error: undefined, opens: true, keyId: copy.keyId });
+      }
+      return result;
+    });
+  }
+
   /** The node was sealed: a rewrap that waits for a key service must not keep its copy of the root key. */
   interrupt(): void {
     void this.#calls?.end();
   }
 
-  async #rewrap(entries: SealEntries, plan: SealPlan, slots: readonly SealSlot[]): ReturnType<typeof rewrap> {
-    const calls = createScope(this.#deps.signal);
+  #rewrap(entries: SealEntries, plan: SealPlan, slots: readonly SealSlot[]): ReturnType<typeof rewrap> {
+    return this.#calling(this.#deps.signal, (signal) =>
+      rewrap({ ...this.#deps, signal }, entries, plan, slots),
+    );
+  }
+
+  async #calling<T>(parent: Signal, work: (signal: Signal) => Promise<T>): Promise<T> {
+    const calls = createScope(parent);
     this.#calls = calls;
     try {
-      return await rewrap({ ...this.#deps, signal: calls.signal }, entries, plan, slots);
+      return await work(calls.signal);
     } catch (error) {
-      throw calls.signal.aborted && !this.#deps.signal.aborted ? sealedRefusal() : error;
+      throw calls.signal.aborted && !parent.aborted ? sealedRefusal() : error;
     } finally {
       void calls.end();
     }
@@ -96,14 +135,14 @@ export class Rewrapper {
   }
 
   async #migrate(entries: SealEntries, plan: SealPlan, approval: Approval): Promise<void> {
-    const { env, barrier, memory } = this.#deps;
+    const { env, memory } = this.#deps;
     if (plan.slots.length > 0) {
       const { stored, problems } = await this.#rewrap(entries, plan, plan.slots);
       if (!stored) throw new Refusal(503, SEAL_TEXT.cannotMigrate(problems.join('; ')));
     } else if (entries.config.strict && this.#deps.writeAccess() !== 'all') {
       throw badRequest(SEAL_TEXT.strictOnSecondary);
     } else {
-      await migrateToShamir(barrier, entries, approval);
+      await migrateToShamir(this.#deps, entries, approval);
     }
     memory.approval = undefined;
     memory.migratedAt = env.clock.now();

@@ -17,7 +17,8 @@ import type { SealEntries } from './seal-entries.ts';
 import { healthOf, type SealHealth } from './seal-health.ts';
 import { type Approval, SealMemory } from './seal-memory.ts';
 import { otherOwnersOf, planOf, type SealPlan, type SealSlot, targetOf } from './seal-plan.ts';
-import { type Quorum, quorumOf, sealRootKey, wipeQuorum } from './sealed-root-key.ts';
+import { publicKeyOf, type Quorum, quorumOf, wipeQuorum } from './sealed-root-key.ts';
+import { sealedShares, sealingKeyOf, shareEntries } from './sealed-shares.ts';
 import { checkShareLength } from './share-text.ts';
 import { SEAL_TEXT } from './texts.ts';
 import { UnsealAttempt } from './unseal-attempt.ts';
@@ -137,11 +138,19 @@ export class RootKeyOpener {
     if (quorum === undefined) throw badRequest(wrongKeys);
     try {
       const rootKey = await this.#rootKeyFor(quorum, entries, options, signal);
+      this.learn(quorum, entries);
       opened?.(quorum);
       return rootKey;
     } finally {
       wipeQuorum(quorum);
     }
+  }
+
+  /** Remembers the public key of shares that an earlier release made, so that the root key can be rotated. */
+  learn({ unsealKey, rootKey }: Quorum, { config }: SealEntries): void {
+    const { crypto } = this.#env;
+    if (rootKey !== undefined && config.sealingKey === undefined)
+      this.#memory.sealingKey = sealingKeyOf(crypto, config, publicKeyOf(crypto, unsealKey), rootKey);
   }
 
   /** Refuses a share that could not lead to an unseal, before it counts. */
@@ -198,10 +207,9 @@ export class RootKeyOpener {
   #approval({ unsealKey }: Quorum, { config }: SealEntries, plan: SealPlan, rootKey: Bytes): Approval {
     const target = targetOf(plan);
     if (plan.slots.length > 0 || !config.strict) return { target };
-    return {
-      target,
-      unsealing: { nonce: config.nonce, sealedRootKey: sealRootKey(this.#env, unsealKey, rootKey) },
-    };
+    const { strict: _, ...unsealKeys } = config;
+    const entries = shareEntries(this.#env, unsealKeys, unsealKey, rootKey);
+    return { target, unsealing: sealedShares(this.#env.crypto, entries, rootKey) };
   }
 
   async #unwrapSlot(slot: SealSlot, signal: Signal): Promise<Bytes | undefined> {

@@ -2,13 +2,14 @@
 import type { Bytes } from '../../base/bytes.ts';
 import { SealChecks } from './seal-checks.ts';
 import { SealGauges } from './seal-gauges.ts';
+import type { SealedShares } from './sealed-shares.ts';
 
 /** A quorum's consent to store the root key under other seals. A restart forgets it, and the storage is then unchanged. */
 export type Approval = {
   /** The seals that were enabled when it was given, as `targetOf` names them. */
   readonly target: string;
-  /** From strict recovery keys to Shamir: the root key under the shares with this nonce. */
-  readonly unsealing?: { readonly nonce: string; readonly sealedRootKey: Bytes };
+  /** From strict recovery keys to Shamir: the same shares as unseal keys. */
+  readonly unsealing?: SealedShares;
 };
 
 export class SealMemory {
@@ -20,6 +21,8 @@ export class SealMemory {
   recovered = false;
   /** Submitted to this standby node during a restore. They unseal it once the data is replaced. */
   readonly restoreShares: Bytes[] = [];
+  /** Learned from the last quorum, for a seal configuration that lacks it. */
+  sealingKey: string | undefined;
   approval: Approval | undefined;
   /** When this process committed a migration, ms since 1970. */
   migratedAt: number | undefined;

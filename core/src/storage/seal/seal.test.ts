@@ -110,7 +110,14 @@ describe('init', () => {
     const stored = [...disk.rows.entries('', undefined)].map(([, value]) => toHex(value));
     const raw = await barrier.ledger.begin().get(SEAL_CONFIG_KEY);
     const config = JSON.parse(text(raw ?? new Uint8Array()));
-    assert.deepEqual(Object.keys(config), ['type', 'shares', 'threshold', 'nonce', 'fingerprints']);
+    assert.deepEqual(Object.keys(config), [
+      'type',
+      'shares',
+      'threshold',
+      'nonce',
+      'fingerprints',
+      'sealingKey',
+    ]);
     for (const secret of [rootKey, ...shares]) {
       for (const value of stored) assert.ok(!value.includes(toHex(secret.slice(0, 16))));
       assert.ok(!JSON.stringify(config).includes(toBase64(secret).slice(0, 20)));

@@ -9,14 +9,10 @@ import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../base/refusal.ts';
 import { createScope, ScopeEnded } from '../../base/scope.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
-import {
-  type BarrierControl,
-  SEAL_CONFIG_KEY,
-  SEALED_ROOT_KEY,
-  WRAPPED_ROOT_KEY,
-} from '../barrier/barrier.ts';
-import { getJson, putJson } from '../barrier/json-entry.ts';
+import { type BarrierControl, SEAL_CONFIG_KEY, WRAPPED_ROOT_KEY } from '../barrier/barrier.ts';
+import { getJson } from '../barrier/json-entry.ts';
 import { KEY_BYTES } from '../barrier/keyring.ts';
+import type { Tx } from '../barrier/store.ts';
 import type { Entry } from '../engine/engine.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import { AutoSeal } from './auto-seal.ts';
@@ -25,6 +21,7 @@ import type {
   InitResult,
   NewKeys,
   NewShares,
+  RotationOptions,
   SealControl,
   SealHooks,
   SealStandIn,
@@ -35,11 +32,13 @@ import { initialize } from './initialize.ts';
 import type { SealSettings } from './key-wrapper.ts';
 import { wrapWith } from './rewrap.ts';
 import { RootKeyOpener } from './root-key-opener.ts';
-import { readSealConfig, replacing, type SealConfig } from './seal-config.ts';
+import { RootRotation } from './root-rotation.ts';
+import { readSealConfig, type SealConfig } from './seal-config.ts';
 import { readSealEntries, type SealEntries } from './seal-entries.ts';
 import type { SealHealth } from './seal-health.ts';
 import { SealMemory } from './seal-memory.ts';
 import { quorumOf, wipeQuorum } from './sealed-root-key.ts';
+import { type SealedShares, sealedShares } from './sealed-shares.ts';
 import { makeShareSet, type ShareOptions } from './share-set.ts';
 import { SEAL_TEXT } from './texts.ts';
 import { decodeCopies, encodeCopies } from './wrapped-root-key.ts';
@@ -51,6 +50,8 @@ export type SealDeps = {
   readonly sealMemory?: SealMemory | undefined;
   /** Returns one while a Raft node is joining, has no quorum at its start, or was removed. */
   readonly standIn?: (() => SealStandIn | undefined) | undefined;
+  /** The own rows from which the unsealed nodes of this cluster get its next root key. Absent on a single node. */
+  readonly handOver?: ((rootKey: Bytes) => Promise<readonly Entry[]>) | undefined;
 };
 
 const INVALID_REKEY = 'invalid rekey seal configuration: ';
@@ -63,6 +64,7 @@ export class Seal implements SealControl {
   readonly #memory: SealMemory;
   readonly #opener: RootKeyOpener;
   readonly #auto: AutoSeal;
+  readonly #rotation: RootRotation;
   readonly #hasSeals: boolean;
   readonly #standIn: () => SealStandIn | undefined;
   readonly #mutex = new Mutex();
@@ -97,6 +99,15 @@ export class Seal implements SealControl {
           if (this.#memory.sealedByOperator || !(await this.#open(rootKey))) return;
           this.#log.write('info', 'unsealed with stored key');
         }),
+    });
+    this.#rotation = new RootRotation({
+      env,
+      barrier,
+      hooks,
+      memory: this.#memory,
+      rewrapper: this.#auto.rewrapper,
+      handOver: deps.handOver,
+      signal: this.#scope.signal,
     });
   }
 
@@ -264,17 +275,19 @@ export class Seal implements SealControl {
   async newShares(options: ShareOptions): Promise<NewShares> {
     const strict = (await readSealConfig(this.#barrier.ledger))?.strict;
     const rootKey = this.#barrier.rootKey();
-    const set = await makeShareSet(this.#env, strict ? undefined : rootKey, options, INVALID_REKEY).finally(
-      () => wipe(rootKey),
-    );
-    const { config, sealedRootKey, shares } = set;
+    const { config, shares, sealed } = await makeShareSet(
+      this.#env,
+      strict ? undefined : rootKey,
+      options,
+      INVALID_REKEY,
+    )
+      .then((set) => ({ ...set, sealed: sealedShares(this.#env.crypto, set, rootKey) }))
+      .finally(() => wipe(rootKey));
     const install: NewShares['install'] = async (extra, verified) => {
-      await this.#barrier.transact(async (tx) => {
+      const warnings = await this.installShares(sealed, async (tx) => {
         const before = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
         if (before?.strict !== strict)
           throw badRequest('the seal was migrated during this rekey; start it again');
-        putJson(tx, SEAL_CONFIG_KEY, replacing(config, before, this.#env.clock.now()));
-        tx.put(SEALED_ROOT_KEY, sealedRootKey);
         extra(tx);
       });
       if (verified) this.#hooks.proved?.(config.nonce);
@@ -282,8 +295,35 @@ export class Seal implements SealControl {
         shares: config.shares,
         threshold: config.threshold,
       });
+      return warnings;
     };
     return { config, shares, install };
+  }
+
+  presentShares(): Promise<SealedShares> {
+    return this.#rotation.presentShares();
+  }
+
+  installShares(shares: SealedShares, extra: (tx: Tx) => void | Promise<void>): Promise<readonly string[]> {
+    return this.#rotation
+      .installShares(shares, extra)
+      .catch(refuseIfStopped)
+      .finally(() => this.wake());
+  }
+
+  rotateRootKey(options: RotationOptions = {}): Promise<void> {
+    return this.#rotation
+      .rotate(options)
+      .catch(refuseIfStopped)
+      .finally(() => this.wake());
+  }
+
+  followRootKey<T>(
+    rootKey: Bytes,
+    signal: Signal,
+    commit: (rows: readonly Entry[]) => Promise<T>,
+  ): Promise<T> {
+    return this.#rotation.follow(rootKey, signal, commit).finally(() => this.wake());
   }
 
   async isQuorum(shares: readonly Bytes[]): Promise<boolean> {
@@ -292,6 +332,7 @@ export class Seal implements SealControl {
     if (entries === undefined || quorum === undefined) return false;
     try {
       if (quorum.rootKey !== undefined && !(await this.#barrier.verifyRootKey(quorum.rootKey))) return false;
+      this.#opener.learn(quorum, entries);
       this.#hooks.proved?.(entries.config.nonce);
       return true;
     } finally {

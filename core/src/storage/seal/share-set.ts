@@ -5,8 +5,8 @@ import { type Bytes, toHex, utf8, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { checkShareNumbers, type SealConfig, sealConfig } from './seal-config.ts';
-import { sealRootKey, verifierOf } from './sealed-root-key.ts';
+import { checkShareNumbers, sealConfig } from './seal-config.ts';
+import { type ShareEntries, shareEntries } from './sealed-shares.ts';
 import { split } from './shamir/split.ts';
 
 export type ShareOptions = {
@@ -16,9 +16,7 @@ export type ShareOptions = {
   readonly pgpKeys: readonly string[];
 };
 
-export type ShareSet = {
-  readonly config: SealConfig;
-  readonly sealedRootKey: Bytes;
+export type ShareSet = ShareEntries & {
   /** For their holders: raw, or OpenPGP messages whose text is the share in hex, as Vault sends them. */
   readonly shares: readonly Bytes[];
 };
@@ -44,14 +42,14 @@ export async function makeShareSet(
     nonce: uuid(env.entropy),
     strict: rootKey === undefined,
   });
-  const sealedRootKey = rootKey ? sealRootKey(env, unsealKey, rootKey) : verifierOf(env, unsealKey);
+  const entries = shareEntries(env, config, unsealKey, rootKey);
   wipe(unsealKey);
-  if (options.pgpKeys.length === 0) return { config, sealedRootKey, shares };
+  if (options.pgpKeys.length === 0) return { ...entries, shares };
   try {
     const encrypted = await Promise.all(
       options.pgpKeys.map((key, i) => env.crypto.pgpEncrypt(key, utf8(toHex(shares[i] ?? new Uint8Array())))),
     );
-    return { config, sealedRootKey, shares: encrypted };
+    return { ...entries, shares: encrypted };
   } catch (error) {
     throw badRequest(`${prefix}error parsing given PGP key: ${messageOf(error)}`);
   } finally {

@@ -33,6 +33,14 @@ export const SEAL_TEXT = {
   cannotWrap: (problems: readonly string[]) => `failed to wrap the root key: ${problems.join('; ')}`,
   cannotMigrate: (problem: string) => `cannot migrate to a seal that does not work: ${problem}`,
   rewrapDuringMigration: 'cannot rewrap while a seal migration is pending',
+  rotationDuringMigration:
+    'cannot replace the root key while a seal migration is pending: finish the migration first',
+  replacedMeanwhile: 'the data of this cluster was replaced during the rotation; try again',
+  unknownReach: 'The root key was replaced. It is not known whether the secondaries have the new one.',
+  needsQuorum:
+    'an earlier version created the key shares, so the first rotation of the root key needs a quorum of them: run "holdfast operator rekey". Under an auto seal, that keeps the recovery keys',
+  notRotated: (reason: string) =>
+    `The root key was not replaced, so whoever has it, or earlier key shares and a backup of their time, can still decrypt new data. Run "holdfast operator rotate-root" once this is resolved: ${reason}.`,
   rekeyedSinceApproval:
     'the recovery keys have changed since the seal migration was approved: restart this node and unseal it with -migrate again',
   damaged: 'the wrapped root key is damaged',

@@ -1,12 +1,10 @@
 /**
  * Rekey: a threshold of key holders replaces all key shares, as Vault's sys/rekey does.
  *
- * The root key stays: only what it is sealed with changes. So nodes that follow this cluster keep running, and
- * take the new shares at their next unseal. Data written with a key that may be known is another matter:
- * sys/rotate.
+ * The same commit replaces the root key (`../root-rotation.ts`), so the old shares open nothing that is written afterwards.
  *
  * Under an auto seal the shares are recovery keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no
- * shares, and has the key services wrap the root key again.
+ * shares, and replaces only the root key.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -14,7 +12,7 @@ import { type Bytes, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { badRequest, type Refusal } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Reading } from '../../ledger/ledger.ts';
 import {
   type Caller,
@@ -29,9 +27,11 @@ import {
   type RekeyVerified,
 } from '../ceremonies.ts';
 import type { NewShares, SealControl } from '../control.ts';
+import { NotRotated } from '../root-rotation.ts';
 import { checkShareNumbers, type SealConfig } from '../seal-config.ts';
 import { createShareCollection, failedRoundText } from '../share-collection.ts';
 import { checkShareLength } from '../share-text.ts';
+import { SEAL_TEXT } from '../texts.ts';
 import { cancelLimit, startLimit, wrongShareLimit } from './address-limit.ts';
 import { hasRecoveryKeys, openConfig } from './open-config.ts';
 import { putRekeyBackup } from './rekey-backup.ts';
@@ -50,7 +50,7 @@ export type RekeyTarget = 'barrier' | 'recovery';
 type Attempt = {
   readonly options: RekeyOptions;
   /** sys/rekey under an auto seal. */
-  readonly onlyRewraps: boolean;
+  readonly keepsShares: boolean;
   readonly nonce: string;
   readonly pgpFingerprints: readonly string[] | null;
   /** Of the last look at the secondaries. */
@@ -65,8 +65,8 @@ const INVALID = {
   barrier: 'invalid rekey seal configuration: ',
   recovery: 'invalid recovery configuration: ',
 };
-const ONLY_REWRAPS =
-  'This cluster has an auto seal, so this rekey only wraps the root key again. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key). To rotate the encryption key, use sys/rotate.';
+const KEEPS_SHARES =
+  'This cluster has an auto seal, so this rekey concerns only the root key. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key).';
 
 export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony {
   const { env } = deps;
@@ -125,8 +125,8 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
 
   async function start(asked: RekeyOptions, address: string): Promise<RekeyStatus> {
     deps.rekeyGuard?.mustAllow?.();
-    const onlyRewraps = target === 'barrier' && (await hasRecoveryKeys(deps));
-    const options = onlyRewraps ? withoutShares(asked) : asked;
+    const keepsShares = target === 'barrier' && (await hasRecoveryKeys(deps));
+    const options = keepsShares ? withoutShares(asked) : asked;
     if (options.backup && options.pgpKeys.length === 0) {
       throw badRequest('cannot request a backup of the new keys without providing PGP keys for encryption');
     }
@@ -138,11 +138,11 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     await open();
     if (attempt !== undefined) throw badRequest('rekey already in progress');
     limitStart(address);
-    const warnings = onlyRewraps ? [ONLY_REWRAPS] : ((await deps.rekeyGuard?.admit(true)) ?? []);
+    const warnings = keepsShares ? [KEEPS_SHARES] : ((await deps.rekeyGuard?.admit(true)) ?? []);
     cancel();
     attempt = {
       options,
-      onlyRewraps,
+      keepsShares,
       nonce: uuid(env.entropy),
       pgpFingerprints: fingerprints,
       warnings,
@@ -186,7 +186,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
 
   /** Before a share counts, so that a refusal leaves the progress as it is. */
   async function admit(current: Attempt): Promise<void> {
-    if (current.onlyRewraps) return;
+    if (current.keepsShares) return;
     current.warnings = (await deps.rekeyGuard?.admit(current.warnings.length > 0)) ?? [];
     if (attempt !== current) throw badRequest(`no ${target} rekey in progress`);
   }
@@ -202,7 +202,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
     const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
     if (!isQuorum) throw await failed(current.nonce, address);
-    if (current.onlyRewraps) return rewrap(current);
+    if (current.keepsShares) return completeWithoutShares(current);
     const { options, nonce, pgpFingerprints } = current;
     const made = await deps.seal.newShares(options);
     // Copies: the originals may still have to be written to the backup, and are wiped after that.
@@ -226,8 +226,29 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  async function rewrap({ nonce, warnings }: Attempt): Promise<RekeyResult> {
-    await deps.seal.rewrap();
+  /** Where the root key has to stay, the key services wrap it again. */
+  async function rotate(): Promise<readonly string[]> {
+    const keep = async ({ message }: Refusal) => {
+      await deps.seal.rewrap();
+      return [SEAL_TEXT.notRotated(message)];
+    };
+    try {
+      await deps.rekeyGuard?.admit(false, 'rotation');
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      return keep(error);
+    }
+    try {
+      await deps.seal.rotateRootKey();
+    } catch (error) {
+      if (!(error instanceof NotRotated)) throw error;
+      return keep(error);
+    }
+    return (await deps.rekeyGuard?.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach])) ?? [];
+  }
+
+  async function completeWithoutShares({ nonce }: Attempt): Promise<RekeyResult> {
+    const warnings = [KEEPS_SHARES, ...(await rotate())];
     cancel();
     return {
       nonce,
@@ -240,17 +261,17 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  async function install(
-    { options, nonce, pgpFingerprints }: Attempt,
-    made: NewShares,
-  ): Promise<readonly string[]> {
-    await made.install((tx) => {
+  async function install(current: Attempt, made: NewShares): Promise<readonly string[]> {
+    const { options, nonce, pgpFingerprints } = current;
+    const warnings = await made.install((tx) => {
+      // It may have been cancelled while the key services were called.
+      if (attempt !== current) throw badRequest(`no ${target} rekey in progress`);
       if (options.backup) putRekeyBackup(tx, nonce, made.shares, pgpFingerprints ?? []);
     }, options.verification);
     made.shares.forEach(wipe);
     cancel();
     // The shares count now, and their holders must get them whatever fails here.
-    return (await deps.rekeyGuard?.confirm().catch(() => [UNKNOWN_REACH])) ?? [];
+    return [...((await deps.rekeyGuard?.confirm().catch(() => [UNKNOWN_REACH])) ?? []), ...warnings];
   }
 
   async function verification(): Promise<RekeyVerification> {

@@ -1,0 +1,15 @@
+import { sysRotateRoot } from '@holdfast/api/endpoints/sys-seal';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { SEAL_TEXT } from '../../../storage/seal/texts.ts';
+import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
+
+const update: SystemHandler<typeof sysRotateRoot> = async ({ core, fields }) => {
+  const { rekeyGuard } = core.replication;
+  rekeyGuard.mustAllow?.();
+  await rekeyGuard.admit(false, 'rotation');
+  await core.seal.rotateRootKey({ revokesBatchTokens: fields.revoke_batch_tokens });
+  const warnings = await rekeyGuard.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach]);
+  return warnings.length > 0 ? { warnings } : NO_CONTENT;
+};
+
+export const rotateRootRoute = systemRoute(sysRotateRoot, { update });

@@ -1,0 +1,51 @@
+/** A restore in place keeps the cluster's root key, so its nodes, secondaries and key services need nothing new. */
+import { assert } from '../../base/assert.ts';
+import { wipe } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
+import type { BarrierControl } from '../barrier/barrier.ts';
+import { featureKey } from '../ledger/features.ts';
+import { readSealEntries } from './seal-entries.ts';
+import { bridged } from './sealed-root-key.ts';
+import { putShareEntries, resealed, type ShareEntries, sealedShares } from './sealed-shares.ts';
+
+/**
+ * Puts `restored`, which is unsealed with a root key that `present` holds, under the present root key. `shares` says whose key shares
+ * open it afterwards. Call it before any other write to `restored`, while `present` takes none.
+ */
+export async function bringUnderPresentKey(
+  env: Env,
+  present: BarrierControl,
+  restored: BarrierControl,
+  shares: 'present' | 'restored',
+): Promise<void> {
+  const isSameKey = present.rootKeyInfo().id === restored.rootKeyInfo().id;
+  if (isSameKey && shares === 'restored') return;
+  const stored = await readSealEntries((shares === 'present' ? present : restored).ledger);
+  assert(stored !== undefined, 'unsealed data has seal entries');
+  const entries = shares === 'present' ? stored : forPresentKey(env, stored, present, restored);
+  const feature = featureKey('root-key-rotation');
+  const firstUse = isSameKey ? undefined : await present.read((tx) => tx.get(feature));
+  await restored.takeRootKeyOf(present, (tx) => {
+    putShareEntries(tx, entries);
+    if (firstUse !== undefined) tx.put(feature, firstUse);
+  });
+}
+
+function forPresentKey(
+  env: Env,
+  entries: ShareEntries,
+  present: BarrierControl,
+  restored: BarrierControl,
+): ShareEntries {
+  const [then, now] = [restored.rootKey(), present.rootKey()];
+  try {
+    return (
+      resealed(env.crypto, sealedShares(env.crypto, entries, then), now) ?? {
+        config: entries.config,
+        sealedRootKey: bridged(env, entries.sealedRootKey, then, now),
+      }
+    );
+  } finally {
+    [then, now].forEach(wipe);
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * Replaces the root key, alone or as part of a rekey (docs/decisions/0110-root-key-rotation.md).
+ *
+ * Invariants
+ *   - A rotation is one commit, and the key services are called before it. A crash leaves the old keys or the new ones.
+ *   - Nothing in that commit, and nothing after it, is encrypted under a key that the old root key yields.
+ *   - A rekey that cannot replace the root key still replaces the shares, and says so.
+ */
+import { assert } from '../../base/assert.ts';
+import { type Bytes, wipe } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { Refusal } from '../../base/refusal.ts';
+import { type BarrierControl, SEAL_CONFIG_KEY } from '../barrier/barrier.ts';
+import { getJson } from '../barrier/json-entry.ts';
+import { KEY_BYTES } from '../barrier/keyring.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
+import type { Entry } from '../engine/engine.ts';
+import type { RotationOptions, SealHooks } from './control.ts';
+import type { Rewrapper } from './rewrapper.ts';
+import { replacing, type SealConfig } from './seal-config.ts';
+import { readSealEntries } from './seal-entries.ts';
+import type { SealMemory } from './seal-memory.ts';
+import {
+  putShareEntries,
+  resealed,
+  type SealedShares,
+  type ShareEntries,
+  sealedShares,
+} from './sealed-shares.ts';
+import { SEAL_TEXT } from './texts.ts';
+
+export type RootRotationDeps = {
+  readonly env: Env;
+  readonly barrier: BarrierControl;
+  readonly memory: SealMemory;
+  readonly rewrapper: Rewrapper;
+  readonly hooks: Pick<SealHooks, 'versionGate' | 'prepareRotation'>;
+  readonly handOver: ((rootKey: Bytes) => Promise<readonly Entry[]>) | undefined;
+  readonly signal: Signal;
+};
+
+/** The root key cannot be replaced now. No commit was attempted. */
+export class NotRotated extends Refusal {}
+
+const FEATURE = 'root-key-rotation';
+
+export class RootRotation {
+  readonly #deps: RootRotationDeps;
+  readonly #mutex = new Mutex();
+
+  constructor(deps: RootRotationDeps) {
+    this.#deps = deps;
+  }
+
+  presentShares(): Promise<SealedShares> {
+    return this.#deps.barrier.read((tx) => this.#sharesIn(tx));
+  }
+
+  rotate(options: RotationOptions): Promise<void> {
+    return this.#mutex.run(() =>
+      this.#rotate(options, async (tx, rootKey) => {
+        const shares = await this.#sharesIn(tx);
+        if (!shares.config.strict) putShareEntries(tx, this.#resealed(shares, rootKey));
+      }),
+    );
+  }
+
+  /** Gives the warnings. */
+  installShares(shares: SealedShares, extra: (tx: Tx) => void | Promise<void>): Promise<readonly string[]> {
+    const { env, barrier, hooks } = this.#deps;
+    const write = async (tx: Tx, rootKey: Bytes) => {
+      await extra(tx);
+      const { config, sealedRootKey } = this.#resealed(shares, rootKey);
+      const before = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
+      // The rekey of another cluster already names its predecessors.
+      putShareEntries(tx, {
+        config: config.replaces ? config : replacing(config, before, env.clock.now()),
+        sealedRootKey,
+      });
+      if (sealedRootKey !== shares.sealedRootKey) await hooks.versionGate?.().use(tx, FEATURE);
+    };
+    return this.#mutex.run(async () => {
+      try {
+        await this.#rotate({}, write);
+        return [];
+      } catch (error) {
+        if (!(error instanceof NotRotated)) throw error;
+        await barrier.transact((tx) => {
+          const rootKey = barrier.rootKey();
+          return write(tx, rootKey).finally(() => wipe(rootKey));
+        });
+        env.log
+          .named('core')
+          .write('warn', 'the rekey did not replace the root key', { reason: error.message });
+        return [SEAL_TEXT.notRotated(error.message)];
+      }
+    });
+  }
+
+  /** One seal of several may fail, as at an initial sync: replication must not wait for it. */
+  follow<T>(rootKey: Bytes, signal: Signal, commit: (rows: readonly Entry[]) => Promise<T>): Promise<T> {
+    const { barrier, rewrapper, handOver } = this.#deps;
+    return rewrapper.withNewKey(rootKey, { failuresMax: 1, signal }, async (wrapped) =>
+      commit([...wrapped, barrier.keptRootKeys(rootKey), ...((await handOver?.(rootKey)) ?? [])]),
+    );
+  }
+
+  async #rotate(
+    { revokesBatchTokens }: RotationOptions,
+    writeShares: (tx: Tx, rootKey: Bytes) => Promise<void>,
+  ): Promise<void> {
+    const { env, barrier, rewrapper, hooks, handOver, signal } = this.#deps;
+    const retired = barrier.rootKeyInfo().id;
+    const rootKey = env.entropy.bytes(KEY_BYTES);
+    let isCommitting = false;
+    try {
+      await barrier.read(async (tx) => hooks.versionGate?.().check(tx, FEATURE));
+      await rewrapper.withNewKey(rootKey, { failuresMax: 0, signal }, async (wrapped) => {
+        const writeCredentials = await hooks.prepareRotation?.();
+        const rows = [...wrapped, ...((await handOver?.(rootKey)) ?? [])];
+        isCommitting = true;
+        await barrier.transact(async (tx) => {
+          if (barrier.rootKeyInfo().id !== retired) throw new Refusal(503, SEAL_TEXT.replacedMeanwhile);
+          await writeShares(tx, rootKey);
+          await hooks.versionGate?.().use(tx, FEATURE);
+          await barrier.changeRootKey(tx, rootKey, revokesBatchTokens);
+          for (const { key, value } of rows) tx.put(key, value);
+          await writeCredentials?.(tx);
+          tx.afterCommit(() => {
+            const { id, generation } = barrier.rootKeyInfo();
+            env.log.named('core').write('info', 'rotated the root key', { id, generation, retired });
+          });
+        });
+      });
+    } catch (error) {
+      throw error instanceof Refusal && !isCommitting ? new NotRotated(error.status, error.errors) : error;
+    } finally {
+      wipe(rootKey);
+    }
+  }
+
+  async #sharesIn(tx: ReadTx): Promise<SealedShares> {
+    const { env, barrier, memory } = this.#deps;
+    const entries = await readSealEntries({ begin: () => tx });
+    assert(entries !== undefined, 'an unsealed cluster has seal entries');
+    const rootKey = barrier.rootKey();
+    try {
+      return sealedShares(env.crypto, entries, rootKey, memory.sealingKey);
+    } finally {
+      wipe(rootKey);
+    }
+  }
+
+  #resealed(shares: SealedShares, rootKey: Bytes): ShareEntries {
+    const entries = resealed(this.#deps.env.crypto, shares, rootKey);
+    if (entries === undefined) throw new NotRotated(400, SEAL_TEXT.needsQuorum);
+    return entries;
+  }
+}
