@@ -3,8 +3,7 @@
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { CLUSTER_KEY } from '../replication/dr/snapshot.ts';
-import { readMaterial } from '../replication/link/enroll/node-material.ts';
-import type { TlsMaterial } from '../replication/link/network.ts';
+import { type NodeMaterial, readMaterial } from '../replication/link/enroll/node-material.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import type { Store, Tx } from '../storage/barrier/store.ts';
 
@@ -13,7 +12,7 @@ export type ClusterIdentity = { readonly clusterId: string; readonly clusterName
 export type ClusterInfo = {
   readonly identity: ClusterIdentity | undefined;
   /** The certificate and key that the nodes of an HA cluster present to each other. */
-  readonly tls: TlsMaterial | undefined;
+  readonly tls: NodeMaterial | undefined;
 };
 
 export async function readClusterInfo(store: Store): Promise<ClusterInfo> {

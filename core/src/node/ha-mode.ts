@@ -1,12 +1,13 @@
 /** The steps of a node's life cycle that differ between a single node and a node of an HA cluster (`cluster/election/cluster-mode.ts`). */
 
+import type { Bytes } from '../base/bytes.ts';
 import { RAFT_LEASE_MS } from '../base/limits.ts';
 import type { Member } from '../model/ha/nodes.ts';
 import { SingleNode, type SingleNodeDeps } from '../model/ha/single-node.ts';
 import type { Follower, HaState } from '../model/ha/state.ts';
 import type { ReplicationDeps } from '../replication/dr/deps.ts';
-import type { TlsMaterial } from '../replication/link/network.ts';
-import type { Store } from '../storage/barrier/store.ts';
+import type { NodeMaterial } from '../replication/link/enroll/node-material.ts';
+import type { BarrierControl } from '../storage/barrier/barrier.ts';
 
 export interface HaMode extends HaState {
   /** Absent where no other node may use the storage. */
@@ -19,10 +20,12 @@ export interface HaMode extends HaState {
   readonly otherNodes?: () => readonly Member[];
   /** Absent where there can be no other node. */
   readonly announceSeal?: () => Promise<boolean>;
+  /** The root key that the entry HANDOVER_KEY holds for this node. Wipe it after use. Absent where there can be no other node. */
+  readonly handedRootKey?: (stored: Bytes) => Bytes | undefined;
   /** Whether this node has given up or lost its leadership, so that it is about to be retired. */
   isSteppingDown(): boolean;
   /** Stores the TLS material for traffic between nodes, if they need any. */
-  ensureTls(store: Store): Promise<TlsMaterial | undefined>;
+  ensureTls(barrier: BarrierControl): Promise<NodeMaterial | undefined>;
   /** Runs the init, which writes although the node is sealed. */
   withWriteAccess<T>(work: () => Promise<T>): Promise<T>;
   /** The barrier was opened: chooses the node's next step. */

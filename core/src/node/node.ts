@@ -14,6 +14,7 @@ import { createScope } from '../base/scope.ts';
 import { stopwatch } from '../base/stopwatch.ts';
 import type { ReplicationLifecycle } from '../replication/control.ts';
 import { servesForMs } from '../replication/dr/safety/stop-reads.ts';
+import { isOutdated } from '../replication/link/enroll/node-material.ts';
 import { type Core, roleState } from '../requests/kernel/core.ts';
 import { inactiveMounts } from '../requests/kernel/mounts/instances.ts';
 import type { Gate } from '../requests/kernel/routing/gate.ts';
@@ -25,6 +26,7 @@ import type { WriteAccess } from '../storage/seal/control.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
 import type { Conversions } from './conversions.ts';
 import type { HaMode } from './ha-mode.ts';
+import { handedKey } from './handed-key.ts';
 import { type ActiveRole, type RoleDeps, startRole, stopRole } from './role.ts';
 import { assertTransition, type State } from './state.ts';
 
@@ -44,16 +46,13 @@ export type Takeover = {
   readonly lost: boolean;
 };
 
-/** Enabling a cluster as a DR secondary replaces its data and its keys. */
-const UNDER_OTHER_KEYS =
-  'the data of this cluster is under the keys of another primary now; unseal this node with the unseal keys of that primary, or of the restored snapshot';
-
 export class Node {
   readonly #deps: NodeDeps;
   readonly #core: Core;
   readonly #ha: HaMode;
   readonly #log: Log;
   #state: State;
+  #isRenewingTls = false;
 
   constructor(deps: NodeDeps, initialized: boolean) {
     this.#deps = deps;
@@ -218,10 +217,13 @@ export class Node {
     if (this.#deps.runsBackups) await Promise.all([backups.stopped(), drills.stopped()]);
   }
 
-  /** Unseals with the root key of a retired vault. The node stays sealed if the data has another root key by now. */
+  /** Unseals with the root key of a retired vault. The node stays sealed if the data has another one by now, which it was not handed. */
   async reopen(rootKey: Bytes): Promise<void> {
-    if (await this.#core.barrier.verifyRootKey(rootKey)) await this.#core.seal.reopen(rootKey);
-    else this.#noteOtherKeys();
+    const { barrier, seal } = this.#core;
+    if (await barrier.verifyRootKey(rootKey)) return seal.reopen(rootKey);
+    const handed = await handedKey(barrier, this.#ha);
+    if (handed.kind === 'missing') this.#noteOtherKeys(handed.advice);
+    else await seal.reopen(handed.rootKey).finally(() => wipe(handed.rootKey));
   }
 
   async #start(continues: boolean): Promise<void> {
@@ -246,9 +248,32 @@ export class Node {
   }
 
   async #storeClusterInfo(): Promise<ClusterInfo> {
-    const { store, env, config } = this.#core;
+    const { store, barrier, env, config } = this.#core;
     const identity = await store.transact((tx) => ensureIdentity(tx, env, config.clusterName));
-    return { identity, tls: await this.#ha.ensureTls(store) };
+    return { identity, tls: await this.#ha.ensureTls(barrier) };
+  }
+
+  /** On the active node: replaces the nodes' certificate after the root key. Undefined if there is nothing to begin. */
+  renewTls(): Promise<void> | undefined {
+    const { barrier } = this.#core;
+    const tls = this.#state.kind === 'serving' && !barrier.sealed() ? this.#state.cluster.tls : undefined;
+    if (tls === undefined || this.#isRenewingTls || !isOutdated(tls, barrier)) return undefined;
+    return this.#renewTls();
+  }
+
+  /** Inside the gate, no role change replaces the data or the state. */
+  async #renewTls(): Promise<void> {
+    this.#isRenewingTls = true;
+    const leave = await this.#deps.gate.enter();
+    try {
+      const state = this.#state;
+      if (state.kind !== 'serving') return;
+      const tls = await this.#ha.ensureTls(this.#core.barrier);
+      this.#become({ ...state, cluster: { ...state.cluster, tls } });
+    } finally {
+      leave();
+      this.#isRenewingTls = false;
+    }
   }
 
   #noteInitialized(): void {
@@ -257,7 +282,7 @@ export class Node {
     this.#core.seal.wake();
   }
 
-  #noteOtherKeys(): void {
+  #noteOtherKeys(advice: string): void {
     if (this.#core.seal.health().kind === 'auto') {
       this.#log.write(
         'info',
@@ -265,8 +290,8 @@ export class Node {
       );
       return;
     }
-    this.#log.write('warn', UNDER_OTHER_KEYS);
-    if (this.#state.kind === 'sealed') this.#become({ kind: 'sealed', reason: UNDER_OTHER_KEYS });
+    this.#log.write('warn', advice);
+    if (this.#state.kind === 'sealed') this.#become({ kind: 'sealed', reason: advice });
   }
 
   // Standby and takeover, in an HA cluster.
@@ -291,14 +316,25 @@ export class Node {
   async #reload(): Promise<void> {
     const { barrier, seal } = this.#core;
     if (this.#state.kind !== 'standby' || barrier.sealed()) return;
+    const advice = await this.#reloadKeys();
+    if (advice !== undefined) return seal.seal(async () => this.#noteOtherKeys(advice));
+    const cluster = await this.#readCluster();
+    if (this.#state.kind === 'standby') this.#become({ ...this.#state, cluster });
+  }
+
+  /** Returns what to tell the operator if this node lacks the root key of the stored keyring. */
+  async #reloadKeys(): Promise<string | undefined> {
+    const { barrier } = this.#core;
     try {
       await barrier.reloadKeyring();
     } catch (failure) {
       if (!(failure instanceof Refusal) || barrier.sealed()) throw failure;
-      return seal.seal(async () => this.#noteOtherKeys());
+      const handed = await handedKey(barrier, this.#ha);
+      if (handed.kind === 'missing') return handed.advice;
+      await barrier.reloadKeyring(handed.rootKey).finally(() => wipe(handed.rootKey));
+      this.#log.write('info', 'this node has received the new root key', { id: barrier.rootKeyInfo().id });
     }
-    const cluster = await this.#readCluster();
-    if (this.#state.kind === 'standby') this.#become({ ...this.#state, cluster });
+    return undefined;
   }
 
   /** Makes a standby the active node, once its ledger is writable. False if it is sealed. */
@@ -310,7 +346,15 @@ export class Node {
       if (reads !== undefined) await this.#deps.gate.exclusively(() => reads.close());
       // Unsealing again brings the keyring and its encryption count up to date with the ledger.
       const rootKey = barrier.rootKey();
-      await barrier.unseal(rootKey).finally(() => wipe(rootKey));
+      try {
+        await barrier.unseal(rootKey);
+      } catch (failure) {
+        const handed = failure instanceof Refusal ? await handedKey(barrier, this.#ha) : undefined;
+        if (handed?.kind !== 'received') throw failure;
+        await barrier.unseal(handed.rootKey).finally(() => wipe(handed.rootKey));
+      } finally {
+        wipe(rootKey);
+      }
       await this.#start(continues);
       if (lost) await this.#openEpochAfterLoss();
       seal.wake();

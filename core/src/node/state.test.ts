@@ -10,7 +10,7 @@ const LEGAL: { readonly [from in StateKind]: string } = {
   unsealing: '.x.xx......',
   standby: '...xx....x.',
   starting: '.....x..x..',
-  serving: '......x..x.',
+  serving: '.....xx..x.',
   'changing-role': '.......xx..',
   resuming: '.....x..x..',
   stopped: '.x.......x.',

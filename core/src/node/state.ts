@@ -55,7 +55,8 @@ export const assertTransition = legalTransitions<StateKind>('node', {
   unsealing: ['standby', 'starting', 'sealed'],
   standby: ['standby', 'starting', 'sealing'],
   starting: ['serving', 'stopped'],
-  serving: ['changing-role', 'sealing'],
+  // The active node replaces the certificate of the nodes while it serves.
+  serving: ['serving', 'changing-role', 'sealing'],
   'changing-role': ['resuming', 'stopped'],
   resuming: ['serving', 'stopped'],
   stopped: ['sealing', 'sealed'],

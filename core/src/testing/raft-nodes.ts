@@ -323,7 +323,9 @@ export class RaftNodes extends SeveralNodes {
         acquire: node.through(async (info) => leaser().acquire(info)),
         holder: node.through(async () => leaser().holder()),
         echo: node.through(async (info) => leaser().echo(info)),
-        members: node.through(async () => leaser().members()),
+        members: node.through(async () =>
+          (await leaser().members()).filter((member) => raft.ids().includes(member.id)),
+        ),
       },
       confirmQuorum: async () => withQuorum(machine, undefined),
       isVoter: () => raft.voters().includes(id),

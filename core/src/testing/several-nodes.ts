@@ -6,7 +6,7 @@
 import { strict as assert } from 'node:assert';
 import type { OperationName } from '@holdfast/api';
 import type { BackupEdge } from '../backup/deps.ts';
-import { text } from '../base/bytes.ts';
+import { sameValue, text } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
@@ -296,7 +296,9 @@ export class SeveralNodes {
       const to = where?.kind === 'forward' ? where.to.apiAddress : undefined;
       const target =
         to === undefined ? node : this.nodes.find(({ name }) => to === `https://${name}.test:8200`);
-      const takes = target === node || target?.vault.forwardedBy?.() !== undefined;
+      const takes =
+        where?.kind !== 'forward' ||
+        sameValue(target?.vault.forwardedBy?.()?.authority, where.material.authority);
       const answer =
         target && takes ? await this.ask(target, operation, path, body, token, extra) : undefined;
       if (answer !== undefined && !answer.misdirected) return answer;

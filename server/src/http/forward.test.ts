@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import type { Feed, Request } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import { RETIRED_CERTIFICATE_MS_MAX } from './forwarded.ts';
 import { testCertificates } from './testing/certificates.ts';
 import { exchange, OK, RawClient } from './testing/edge.ts';
 import { clusterMaterial, type Lead, type Node, openNode } from './testing/nodes.ts';
@@ -331,4 +332,33 @@ test('a chroot goes with the request, and its client is never redirected', async
     active.edge.requests.map(({ listener }) => listener.chroot),
     ['red/app/'],
   );
+});
+
+test('a connection outlasts its certificate only briefly, and a request then waits for the new one', async (t) => {
+  let now = performance.now();
+  t.mock.method(performance, 'now', () => now);
+  const lead: Lead = { active: undefined };
+  const held = { active: material, standby: material };
+  await using active = await openNode(lead, material, { node: { forwardedBy: () => held.active } });
+  await using standby = await openNode(lead, material, {
+    node: {
+      async elsewhere({ refused }) {
+        if (refused) held.standby = held.active;
+        return { kind: 'forward', to: active, material: held.standby };
+      },
+    },
+  });
+  lead.active = active;
+  const write = async () => {
+    assert.equal((await exchange(standby.edge.port, 'PUT', '/v1/secret/a', { body: '{}' }))?.status, 200);
+    return held.standby;
+  };
+  await write();
+  held.active = await clusterMaterial();
+  assert.equal(await write(), material);
+  now += RETIRED_CERTIFICATE_MS_MAX;
+  assert.equal(await write(), held.active);
+  // A standby node may also be the first to have another one. No connection comes about then.
+  held.standby = await clusterMaterial();
+  assert.equal(await write(), held.active);
 });

@@ -1,6 +1,7 @@
 /** The receiving side of request forwarding: requests that standbys, or a former primary, send over the cluster port. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import { NODE_ECHO_MS } from '@holdfast/core/base/limits';
 import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Service } from '../cluster/port.ts';
 import {
@@ -16,14 +17,30 @@ import {
 import type { Front } from './front.ts';
 import { lingerWhenCut } from './linger.ts';
 
+/**
+ * How long a connection outlasts its certificate, which is replaced with the root key, ms. Standby nodes read the new one at their
+ * next heartbeat, and their busy connections need not wait for that.
+ */
+export const RETIRED_CERTIFICATE_MS_MAX: number = 3 * NODE_ECHO_MS;
+
 export function forwardedRequests(front: Front, handler: () => RequestHandler | undefined): Service {
   const material = () => handler()?.forwardedBy?.();
-  const server = serverOf(front, async (_request, { way }) => material() && way);
+  const callers = new WeakMap<object, { readonly certificate: Bytes; validUntil: number }>();
+  const server = serverOf(front, async ({ socket }, { way }) => {
+    const [current, caller, now] = [material(), callers.get(socket), performance.now()];
+    if (current === undefined || caller === undefined) return undefined;
+    if (Buffer.compare(caller.certificate, current.identity.certificate) === 0)
+      caller.validUntil = now + RETIRED_CERTIFICATE_MS_MAX;
+    return now < caller.validUntil ? way : undefined;
+  });
   return {
     name: ACTIVE_NAME,
     alpn: ALPN_REQUESTS,
     material,
-    accept: (socket) => server.emit('connection', socket),
+    accept(socket, certificate) {
+      callers.set(socket, { certificate, validUntil: 0 });
+      server.emit('connection', socket);
+    },
   };
 }
 

@@ -1,11 +1,11 @@
 /** The HA state as one vault of a cluster node sees it. A vault that has been replaced is never active again. */
 
+import type { Bytes } from '../../base/bytes.ts';
 import { NotActive } from '../../base/refusal.ts';
 import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
-import { ensureMaterial } from '../../replication/link/enroll/node-material.ts';
-import type { TlsMaterial } from '../../replication/link/network.ts';
-import type { Store } from '../../storage/barrier/store.ts';
+import { ensureMaterial, type NodeMaterial } from '../../replication/link/enroll/node-material.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { ClusterParts, Election } from './election.ts';
 import { type ClusterState, leadershipOf } from './state.ts';
@@ -85,8 +85,10 @@ export class ClusterMode implements HaMode {
     return state === undefined || (state.kind !== 'standby' && state.leadership.status !== 'held');
   }
 
-  ensureTls(store: Store): Promise<TlsMaterial> {
-    return ensureMaterial(store, this.#parts.env);
+  handedRootKey = (stored: Bytes): Bytes | undefined => this.#parts.handover.open(stored);
+
+  ensureTls(barrier: BarrierControl): Promise<NodeMaterial> {
+    return ensureMaterial(barrier, this.#parts.env);
   }
 
   async withWriteAccess<T>(work: () => Promise<T>): Promise<T> {
@@ -104,6 +106,7 @@ export class ClusterMode implements HaMode {
 
   async sealed(): Promise<void> {
     const state = this.#state();
+    if (state !== undefined) this.#parts.handover.forget();
     if (state === undefined || state.kind === 'standby') return;
     state.leadership.end('resigning', 'sealed');
     await state.leadership.finished;

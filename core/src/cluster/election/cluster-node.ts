@@ -18,6 +18,7 @@ import { type ClusterParts, Election } from './election.ts';
 import { ExclusiveUse } from './exclusive-use.ts';
 import { FailureLog } from './failure-log.ts';
 import { activeClusterPort, findDestination } from './forwarding.ts';
+import { KeyHandover } from './key-handover.ts';
 import { LeaderLoop } from './leader-loop.ts';
 import { Membership } from './membership.ts';
 import { PollTimer } from './poll-timer.ts';
@@ -53,13 +54,19 @@ export interface ClusterNode extends Vault {
 export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode> {
   const { env, storage, leaser, consensus, askVersion: ask } = deps;
   const database = new DatabaseMonitor(env, leaser, consensus);
+  const handover: KeyHandover = new KeyHandover({
+    env,
+    barrier: () => vault().core.barrier,
+    members: () => leaser.members(),
+  });
   const parts: ClusterParts = {
     env,
     storage,
     leaser,
     database,
     consensus,
-    membership: new Membership(env, leaser, deps.info),
+    handover,
+    membership: new Membership(env, leaser, deps.info, handover),
     exclusiveUse: deps.alone ? new ExclusiveUse(env.clock, env.log.named('core')) : undefined,
     failures: new FailureLog(env, database),
     timer: new PollTimer(env),
@@ -82,6 +89,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
         keyProofs,
         sealMemory,
         network,
+        handOver: async (rootKey) => [await handover.entryFor(rootKey)],
         createAutopilot: (given) => new Autopilot(given),
       });
       return { ledger, ha, vault };

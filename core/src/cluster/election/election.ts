@@ -11,6 +11,7 @@ import type { DatabaseMonitor } from './database-monitor.ts';
 import type { ExclusiveUse } from './exclusive-use.ts';
 import type { FailureLog } from './failure-log.ts';
 import { type InitRequest, PendingInit } from './init-request.ts';
+import type { KeyHandover } from './key-handover.ts';
 import type { Membership } from './membership.ts';
 import type { PollTimer } from './poll-timer.ts';
 import type { Instance } from './state.ts';
@@ -23,6 +24,7 @@ export type ClusterParts = {
   readonly storage: ClusterStorage;
   readonly leaser: Leaser;
   readonly membership: Membership;
+  readonly handover: KeyHandover;
   readonly database: DatabaseMonitor;
   /** Present on a node without `ha_enabled`. */
   readonly exclusiveUse: ExclusiveUse | undefined;
@@ -57,12 +59,12 @@ export class Election {
   }
 
   async campaign(instance: Instance, signal: Signal): Promise<Won> {
-    const { env, storage, membership, consensus, failures, timer } = this.#parts;
+    const { env, storage, membership, handover, consensus, failures, timer } = this.#parts;
     const { node } = instance.vault;
     const precedence = new Precedence(env.clock);
     let wasSealed = isSealed(node);
-    // Autopilot counts a node as failed until its heartbeat reports the unseal.
-    const hasNews = () => isSealed(node) !== wasSealed;
+    // Autopilot counts a node as failed until its heartbeat reports the unseal. Nor would it get a new root key.
+    const hasNews = () => isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket());
     const pause = () => timer.wait(signal, hasNews() ? 0 : this.#quietMs());
     for (let refreshed = Number.NEGATIVE_INFINITY; ; await pause()) {
       try {

@@ -76,6 +76,7 @@ export class LeaderLoop {
       const rootKey = await vault.core.seal.retire();
       if (rootKey !== undefined) wipe(rootKey);
     } finally {
+      this.#deps.handover.forget();
       await ledger.close();
       const leadership = leadershipOf(this.#state);
       if (leadership !== undefined) await this.#release(leadership);
@@ -291,6 +292,7 @@ export class LeaderLoop {
     for (;;) {
       await env.timers.sleep(NODE_ECHO_MS, signal);
       const { node, core } = this.#state.instance.vault;
+      node.renewTls()?.catch((error: unknown) => failures.failed(error));
       const disarm = () => core.replication.witness.disarmForSeal();
       const servesForMs = () => (leadershipOf(this.#state)?.isCertain() ? node.servesForMs() : 0);
       const reads = { kind: 'granting', servesForMs } as const;

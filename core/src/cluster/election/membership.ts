@@ -5,6 +5,7 @@ import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../../base/lim
 import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
 import { FEATURES } from '../../storage/ledger/features.ts';
 import type { Leaser } from '../lease/lease.ts';
+import type { KeyHandover } from './key-handover.ts';
 import { ReadGrants, type ReadsRole } from './read-grants.ts';
 import { type Disarm, SealNotices } from './seal-notices.ts';
 
@@ -15,6 +16,7 @@ export class Membership {
   readonly #log: Log;
   readonly #readGrants: ReadGrants;
   readonly #sealNotices: SealNotices;
+  readonly #handover: KeyHandover;
   #members: readonly Member[] = [];
   #leader: NodeInfo | undefined;
   /** ID of the node that the log last named as active. */
@@ -22,7 +24,8 @@ export class Membership {
   /** The latest period, on the monotonic clock, in which some node was known to serve without a gap. */
   #served = { since: Number.NEGATIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
 
-  constructor(env: Env, leaser: Leaser, self: NodeInfo) {
+  constructor(env: Env, leaser: Leaser, self: NodeInfo, handover: KeyHandover) {
+    this.#handover = handover;
     this.self = self;
     this.#leaser = leaser;
     this.#clock = env.clock;
@@ -33,10 +36,13 @@ export class Membership {
 
   /** Reports that this node is alive, and learns which others are. */
   async heartbeat(sealed: boolean, reads: ReadsRole | undefined, disarm?: Disarm): Promise<void> {
+    if (sealed) this.#handover.forget();
+    const keyTicket = this.#handover.ticket();
     await this.#leaser.echo({
       ...this.self,
       sealed,
       features: FEATURES,
+      ...(keyTicket !== undefined && { keyTicket }),
       ...this.#readGrants.fields(reads, this.#members),
       ...this.#sealNotices.fields(disarm),
     });

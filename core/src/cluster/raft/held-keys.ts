@@ -2,19 +2,21 @@
  * The seal of a node that cannot read its cluster's storage yet: it is joining, or it started without a quorum. It gets the
  * root key from a copy of the seal entries, and holds it until a vault over the storage can take it.
  */
-import { type Bytes, wipe } from '../../base/bytes.ts';
+import { type Bytes, sameValue, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../../storage/seal/control.ts';
 import { RootKeyOpener } from '../../storage/seal/root-key-opener.ts';
 import type { SealDeps } from '../../storage/seal/seal.ts';
 import { fingerprint, knows } from '../../storage/seal/seal-config.ts';
 import type { SealEntries } from '../../storage/seal/seal-entries.ts';
-import type { Quorum } from '../../storage/seal/sealed-root-key.ts';
+import { type Quorum, quorumOf, wipeQuorum } from '../../storage/seal/sealed-root-key.ts';
 import type { WrappedCopy } from '../../storage/seal/wrapped-root-key.ts';
 import type { SealProof } from './join/join-protocol.ts';
 
+type SealedVault = { readonly seal: SealControl; readonly barrier: BarrierControl };
 type Submitted = { readonly share: Bytes; readonly options: UnsealOptions };
 
 const NO_SECRET = 'the active node cannot use its key service, so it cannot check the seal of this node';
@@ -72,9 +74,19 @@ export class HeldKeys {
   update(entries: SealEntries): void {
     // They come from the network, and `status` must not throw: timers ask for the node's state too.
     this.#opener.status(entries);
-    const isRekeyed = entries.config.nonce !== this.#entries.config.nonce;
+    const before = this.#entries;
+    const state = this.#state;
     this.#entries = entries;
-    if (isRekeyed && this.#state.kind === 'collecting') this.forget();
+    if (state.kind === 'collecting' && entries.config.nonce !== before.config.nonce) this.forget();
+    if (state.kind !== 'open') return;
+    // The root key may have been rotated. The key service gives the new one, and so do shares that are still valid.
+    if (this.#unsealKey === undefined) {
+      if (!sameValue(entries.wrappedRootKey, before.wrappedRootKey)) this.forget();
+      return;
+    }
+    const quorum = quorumOf(this.#env, entries.sealedRootKey, [this.#unsealKey]);
+    if (quorum?.rootKey?.length === state.rootKey.length) state.rootKey.set(quorum.rootKey);
+    if (quorum !== undefined) wipeQuorum(quorum);
   }
 
   /** Asks the key service, if there is one and the key is not held yet. Refusal 503 says why that failed. */
@@ -142,21 +154,21 @@ export class HeldKeys {
   }
 
   /**
-   * Continues the unseal with `seal`, so that no key holder has to come twice. Unseal keys are submitted again, because the
+   * Continues the unseal in `vault`, so that no key holder has to come twice. Unseal keys are submitted again, because the
    * stored entries may be newer than this copy. With `mayRepeat` a Fault keeps the keys, and the result is false.
    */
-  handOver(seal: SealControl, mayRepeat: boolean): Promise<boolean> {
+  handOver(vault: SealedVault, mayRepeat: boolean): Promise<boolean> {
     return this.#submissions.run(async () => {
       let isOver = true;
       try {
-        await this.#continueWith(seal);
+        await this.#continueWith(vault);
       } catch (error) {
         if (!mayRepeat || !(error instanceof Fault)) throw error;
         isOver = false;
       } finally {
         if (isOver) {
           this.forget();
-          this.#state = { kind: 'handed-over', seal };
+          this.#state = { kind: 'handed-over', seal: vault.seal };
         }
       }
       return isOver;
@@ -184,9 +196,11 @@ export class HeldKeys {
     }
   }
 
-  async #continueWith(seal: SealControl): Promise<void> {
+  async #continueWith({ seal, barrier }: SealedVault): Promise<void> {
     const state = this.#state;
-    if (state.kind === 'open' && (state.shares.length === 0 || this.opensByItself())) {
+    const needsNoShares = state.kind === 'open' && (state.shares.length === 0 || this.opensByItself());
+    // After a rotation the held key is a retired one. The vault's auto seal then gets the present one by itself.
+    if (needsNoShares && (await barrier.verifyRootKey(state.rootKey))) {
       await seal.reopen(state.rootKey);
       this.#env.metrics.gauge('vault.core.unsealed', 1);
       this.#env.log.named('core').write('info', 'vault is unsealed');

@@ -59,6 +59,17 @@ test('the unseal keys from before a rekey are refused, and the new ones join', a
   await raft.close();
 });
 
+test('a retired root key is refused, even with the present shares', async () => {
+  const raft = new RaftNodes();
+  const [a, b] = [await raft.startLone('a'), await raft.start('b')];
+  answerFrom(raft, await challengeOf(raft, a));
+  await raft.write(a, 'sys/rotate/root');
+  await raft.join(b, a);
+  assert.match(errorsOf(await raft.submitKeys(b)), /^500 .*not the current keys of this cluster/);
+  assert.equal(raft.machine('a').member, undefined);
+  await raft.close();
+});
+
 for (const target of ['another key service', 'Shamir']) {
   test(`the key service from before a migration to ${target} is refused`, async () => {
     const { raft, kms, a, b } = await underAutoSeal();

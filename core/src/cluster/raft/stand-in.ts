@@ -9,6 +9,9 @@ import { CONNECTING_MS } from './local-vault.ts';
 /** How long a request waits for the join that it has started, ms. Vault's clients give up after 60 s. */
 const JOIN_WAIT_MS_MAX = 30_000;
 
+const MAY_BE_STALE =
+  'this node has not caught up with its Raft cluster. If the keys were replaced while it was down, start a quorum of the nodes, and submit the new keys again';
+
 export function standInOf(life: Lifecycle): SealStandIn | undefined {
   const { state } = life;
   switch (state.kind) {
@@ -54,7 +57,11 @@ function connectingSeal(life: Lifecycle, keys: HeldKeys): SealStandIn {
     async unseal(share, options) {
       // The cluster may have got new keys while this node was down. Its storage knows, if that opens soon.
       if (!keys.knows(share)) await life.until(() => !keys.isCollecting(), CONNECTING_MS);
-      await keys.submit(share, options, life.signal);
+      await keys.submit(share, options, life.signal).catch((error: unknown) => {
+        if (!(error instanceof Refusal) || error.status !== 400 || !keys.isCollecting() || keys.knows(share))
+          throw error;
+        throw new Refusal(400, [...error.errors, MAY_BE_STALE]);
+      });
     },
     reset: () => keys.reset(),
   };

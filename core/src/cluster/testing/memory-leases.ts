@@ -5,6 +5,9 @@ import { Fault } from '../../base/refusal.ts';
 import type { Echo, NodeInfo } from '../../model/ha/nodes.ts';
 import type { Lease, Leaser } from '../lease/lease.ts';
 
+/** As on every real storage. */
+const LISTED_MS = 60_000;
+
 export class MemoryLeases {
   readonly #clock: Clock;
   readonly #echoes = new Map<string, { readonly info: Echo; readonly at: number }>();
@@ -57,11 +60,13 @@ export class MemoryLeases {
       },
       members: async () => {
         reach();
-        return [...this.#echoes.values()].map(({ info, at }) => ({
-          ...info,
-          active: holder()?.info.id === info.id,
-          lastEchoAgoMs: now() - at,
-        }));
+        return [...this.#echoes.values()]
+          .filter(({ at }) => now() - at < LISTED_MS)
+          .map(({ info, at }) => ({
+            ...info,
+            active: holder()?.info.id === info.id,
+            lastEchoAgoMs: now() - at,
+          }));
       },
     };
   }

@@ -20,6 +20,8 @@ export type Echo = NodeInfo & {
   readonly sealed?: boolean;
   readonly features?: readonly string[];
   readonly conversion?: ConversionReport;
+  /** Of an unsealed node: asks for the next root key (`cluster/election/key-handover.ts`). */
+  readonly keyTicket?: string;
   readonly servesReads?: true;
   /** Of a performance standby: its process, and the time on its monotonic clock (`cluster/election/read-grants.ts`). */
   readonly readsAsked?: { readonly id: string; readonly time: number };

@@ -6,7 +6,7 @@ import type { Store } from '../../storage/barrier/store.ts';
  * only copy of what they hold.
  */
 const NOT_CARRIED =
-  /^own\/(replication\/(?!dr\/stranded\/)|core\/(encryptions$|wrapped-root-key$|dr-operation-token$|restore-(marker|outcome)$|restores\/))/;
+  /^own\/(replication\/(?!dr\/stranded\/)|core\/(encryptions$|wrapped-root-key$|key-handover$|dr-operation-token$|restore-(marker|outcome)$|restores\/))/;
 const OWN_ROWS_PER_PAGE = 200;
 /** The chunks of stranded records are large. */
 const OWN_ROWS_PER_COMMIT = 8;

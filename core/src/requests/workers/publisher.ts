@@ -63,7 +63,12 @@ export class Publisher {
       writing: (sequence, key) => this.#writing(sequence, key),
       frozen: () => this.#withdraw(),
     });
-    this.#unwatch = [ledger.onChange(() => this.publish()), ledger.onReplace(() => this.stopGranting())];
+    this.#unwatch = [
+      ledger.onChange(() => this.publish()),
+      ledger.onReplace(() => this.stopGranting()),
+      // A session may have begun between the commit of a rotation and this moment, with the former key.
+      barrier.onRootKey(() => this.#endSession()),
+    ];
     barrier.countEncryptionsOf(() => memory.state.takeEncryptions());
     // This wait ends only when the ledger can no longer write. Its data may be stale then.
     ledger.advanced(Number.MAX_SAFE_INTEGER, this.#granting.signal).catch(() => this.stopGranting());

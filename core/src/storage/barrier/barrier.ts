@@ -190,6 +190,8 @@ export const ROOT_KEY_ENTRIES: readonly string[] = [
 export const KEPT_ROOT_KEYS_KEY = 'own/core/kept-root-keys';
 /** The root key as this cluster's auto seals encrypted it. In clear, and not replicated. */
 export const WRAPPED_ROOT_KEY = 'own/core/wrapped-root-key';
+/** The root key for the unsealed nodes of this cluster (`cluster/election/key-handover.ts`). In clear, and not replicated. */
+export const HANDOVER_KEY = 'own/core/key-handover';
 /** Names and addresses of the other clusters of the set, in clear and not replicated: a sealed node points to them. */
 export const PEERS_KEY = 'own/replication/dr/peers';
 /** Of a pending or failed restore (`seal/restore-marker.ts`), in clear and not replicated. */
@@ -200,6 +202,7 @@ export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([
   KEPT_ROOT_KEYS_KEY,
   'shared/core/epochs',
   WRAPPED_ROOT_KEY,
+  HANDOVER_KEY,
   PEERS_KEY,
   RESTORE_MARKER_KEY,
 ]);

@@ -95,6 +95,7 @@ export class QuorumLeaser implements Leaser {
     const { contacts, promiser } = this.#parts;
     const isCalm =
       contacts.echo?.sealed === info.sealed &&
+      contacts.echo?.keyTicket === info.keyTicket &&
       (promiser.state().promise?.ageMs ?? NODE_ECHO_MS) < NODE_ECHO_MS;
     this.describe(info);
     contacts.greet(isCalm ? STANDBY_ECHO_MS : 0);

@@ -96,7 +96,8 @@ export class Challenges {
   /** Strict recovery keys do not open the data, so they admit no node either. */
   #currentUnsealKey(answer: JoinAnswer, rootKey: Bytes, { sealedRootKey }: SealEntries): Bytes {
     const unsealKey = unsealKeyOf(this.#env, rootKey, answer);
-    if (unsealKey === undefined) throw badRequest(INVALID_ANSWER);
+    // The shares from before a rekey yield a retired root key.
+    if (unsealKey === undefined) throw badRequest(`${INVALID_ANSWER}, or ${RETIRED_KEYS}`);
     const quorum = quorumOf(this.#env, sealedRootKey, [unsealKey]);
     if (quorum !== undefined) wipeQuorum(quorum);
     if (quorum?.rootKey !== undefined) return unsealKey;
@@ -118,9 +119,9 @@ export class Challenges {
   }
 }
 
-/** It changes with every rekey, rewrap and seal migration. */
-function sealIdOf({ config, wrappedRootKey }: SealEntries): string {
-  return `${config.nonce} ${wrappedRootKey === undefined ? '' : toBase64(wrappedRootKey)}`;
+/** It changes with every rekey, rotation of the root key, rewrap and seal migration. */
+function sealIdOf({ config, sealedRootKey, wrappedRootKey }: SealEntries): string {
+  return `${config.nonce} ${toBase64(sealedRootKey)} ${wrappedRootKey === undefined ? '' : toBase64(wrappedRootKey)}`;
 }
 
 function secretIdOf(expiry: number, entries: SealEntries): string {

@@ -1,5 +1,5 @@
 /**
- * The cryptography of a join (docs/formats/raft-join.md). The root key outlives every rekey and seal migration, so it does not
+ * The cryptography of a join (docs/formats/raft-join.md). The root key outlives a seal migration and some rekeys, so it does not
  * prove the seal. The keys of an exchange also depend on a secret that only the current seal yields.
  *
  * The answer is a MAC over everything that the candidate says about itself, so nobody on the way can change its address. The

@@ -1,36 +1,61 @@
 /**
  * The TLS material with which the nodes of one cluster forward requests to each other: one certificate for all of them, under
- * a CA that signs nothing else. Only an unsealed node of this cluster can read it.
+ * a CA that signs nothing else. Only an unsealed node of this cluster can read it. A former root key opens the material of
+ * its time, so each root key has its own.
  */
 
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
+import { NoRoom } from '../../../storage/engine/engine.ts';
 import type { TlsMaterial } from '../network.ts';
 import { createNodeCa } from './ca.ts';
 import { loadBytes, loadCertificate, type StoredCertificate, storeCertificate } from './credentials.ts';
 
 const MATERIAL_KEY = 'own/core/node-material';
 
-type Stored = { readonly identity: StoredCertificate; readonly authority: string };
+/** `rootKeyId` names the root key that it was stored under. Releases that cannot rotate theirs store none. */
+export type NodeMaterial = TlsMaterial & { readonly rootKeyId: string | undefined };
 
-export async function readMaterial(store: Store): Promise<TlsMaterial | undefined> {
+type Stored = {
+  readonly identity: StoredCertificate;
+  readonly authority: string;
+  readonly rootKeyId?: string;
+};
+
+export async function readMaterial(store: Store): Promise<NodeMaterial | undefined> {
   const stored = await store.read((tx) => getJson<Stored>(tx, MATERIAL_KEY));
-  return stored && { identity: loadCertificate(stored.identity), authority: loadBytes(stored.authority) };
+  return (
+    stored && {
+      identity: loadCertificate(stored.identity),
+      authority: loadBytes(stored.authority),
+      rootKeyId: stored.rootKeyId,
+    }
+  );
 }
 
-/** Creates the material if none is stored yet. */
-export async function ensureMaterial(store: Store, env: Env): Promise<TlsMaterial> {
-  const known = await readMaterial(store);
-  if (known !== undefined) return known;
-  const made = await createNodeCa(env);
-  await store.transact(async (tx) => {
-    const stored: Stored = {
-      identity: storeCertificate(made.identity),
-      authority: toBase64(made.authority),
-    };
-    putJson(tx, MATERIAL_KEY, stored);
-  });
-  return made;
+export function isOutdated({ rootKeyId }: NodeMaterial, barrier: BarrierControl): boolean {
+  const { id, generation } = barrier.rootKeyInfo();
+  return rootKeyId === undefined ? generation > 1 : rootKeyId !== id;
+}
+
+/** Creates the material unless that of the present root key is stored. A full disk leaves the outdated one, so that reads go on. */
+export async function ensureMaterial(barrier: BarrierControl, env: Env): Promise<NodeMaterial> {
+  const known = await readMaterial(barrier);
+  if (known !== undefined && !isOutdated(known, barrier)) return known;
+  const made = { ...(await createNodeCa(env)), rootKeyId: barrier.rootKeyInfo().id };
+  const stored: Stored = {
+    identity: storeCertificate(made.identity),
+    authority: toBase64(made.authority),
+    rootKeyId: made.rootKeyId,
+  };
+  try {
+    await barrier.transact(async (tx) => putJson(tx, MATERIAL_KEY, stored));
+    return made;
+  } catch (error) {
+    if (known !== undefined && error instanceof NoRoom) return known;
+    throw error;
+  }
 }
