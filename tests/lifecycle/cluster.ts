@@ -36,6 +36,8 @@ export class Cluster {
   /** Raises `autopilot_upgrade_version`. */
   upgrades = 0;
   keys: readonly string[] = [];
+  /** The shares of a rekey that this secondary is about to receive. */
+  nextKeys: readonly string[] | undefined;
   token = '';
   /** A batch token, while this cluster is a DR secondary. */
   drToken: string | undefined;
@@ -61,6 +63,7 @@ export class Cluster {
   /** Sets the key shares and the token that operators use here. */
   use(keys: readonly string[], token = this.token): void {
     this.keys = keys;
+    this.nextKeys = undefined;
     this.token = token;
     for (const server of this.everyServer)
       Object.assign(server, { keys, rootToken: token, threshold: THRESHOLD });
@@ -113,7 +116,11 @@ export class Cluster {
   }
 
   unseal(server: Server): Promise<void> {
-    return eventually(() => this.#tryUnseal(server));
+    return eventually(() =>
+      this.#tryUnseal(server).catch((error: unknown) =>
+        this.nextKeys ? this.#tryUnseal(server, this.nextKeys) : Promise.reject(error),
+      ),
+    );
   }
 
   /** The standby nodes of a new secondary seal themselves, because its keys were replaced. */
@@ -214,10 +221,10 @@ export class Cluster {
   }
 
   /** Submits key shares only where the manual asks for them: an auto seal has to unseal by itself. */
-  async #tryUnseal(server: Server): Promise<void> {
+  async #tryUnseal(server: Server, keys = this.keys): Promise<void> {
     let status = await server.must('GET', 'sys/seal-status');
     const isShamir = this.seal === '' || (this.seal.includes('disabled') && !status.recovery_seal);
-    for (const key of isShamir || status.migration ? this.keys.slice(0, THRESHOLD) : []) {
+    for (const key of isShamir || status.migration ? keys.slice(0, THRESHOLD) : []) {
       if (status.sealed) status = await server.must('PUT', 'sys/unseal', { key, migrate: status.migration });
     }
     assert.ok(!status.sealed, `${server.node.name} is sealed: ${JSON.stringify(status)}`);

@@ -22,6 +22,7 @@ import { restartOne } from './steps/restart-one.ts';
 import { restoreBackup } from './steps/restore-backup.ts';
 import { restoreSnapshot } from './steps/restore-snapshot.ts';
 import { rotate } from './steps/rotate.ts';
+import { rotateRoot } from './steps/rotate-root.ts';
 import { snapshot } from './steps/snapshot.ts';
 import { stepDown } from './steps/step-down.ts';
 import { switchover } from './steps/switchover.ts';
@@ -38,6 +39,7 @@ export const STEPS: readonly Step[] = [
   restartAll,
   kill,
   rotate,
+  rotateRoot,
   rekey,
   migrateSeal,
   snapshot,

@@ -12,8 +12,14 @@ export const restoreBackup: Step = {
   async run(deployment, random) {
     const { primary, backup } = deployment;
     assert.ok(backup);
-    const body = { ...destinationOf(deployment), file: backup.file, force: backup.keys !== primary.keys };
-    await random.pick(primary.servers).must('POST', `${DR}/backup/restore`, body);
-    deployment.restored(backup);
+    const server = random.pick(primary.servers);
+    const keepsKeys = random.chance(0.5);
+    const body = {
+      ...destinationOf(deployment),
+      file: backup.file,
+      [keepsKeys ? 'keep_keys' : 'force']: backup.keys !== primary.keys,
+    };
+    await server.must('POST', `${DR}/backup/restore`, body);
+    deployment.restored(keepsKeys ? { ...backup, keys: primary.keys } : backup);
   },
 };

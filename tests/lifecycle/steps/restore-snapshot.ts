@@ -1,4 +1,4 @@
-/** Restores the last snapshot on the present primary. Only a rekey since then is a reason for `-force`. */
+/** Restores the last snapshot on the present primary. Only a rekey since then is a reason for `-force` or `-keep-keys`. */
 import assert from 'node:assert/strict';
 import type { Step } from '../step.ts';
 
@@ -10,10 +10,10 @@ export const restoreSnapshot: Step = {
   async run(deployment, random) {
     const { primary, snapshot } = deployment;
     assert.ok(snapshot);
-    const force = snapshot.keys === primary.keys ? [] : ['-force'];
-    await random
-      .pick(primary.servers)
-      .command('operator', 'raft', 'snapshot', 'restore', ...force, snapshot.file);
-    deployment.restored(snapshot);
+    const server = random.pick(primary.servers);
+    const keepsKeys = random.chance(0.5);
+    const flags = snapshot.keys === primary.keys ? [] : [keepsKeys ? '-keep-keys' : '-force'];
+    await server.command('operator', 'raft', 'snapshot', 'restore', ...flags, snapshot.file);
+    deployment.restored(keepsKeys ? { ...snapshot, keys: primary.keys } : snapshot);
   },
 };
