@@ -20,7 +20,6 @@ export type UnsupportedFields = {
   readonly reason: string;
 };
 
-const NO_SNAPSHOTS = 'snapshots cannot be loaded alongside the live data; restore a backup on another server';
 const NO_MANAGED_KEYS = 'there are no managed keys in an HSM or a KMS';
 const MOUNTS = ['sys mounts', 'sys auth'];
 
@@ -33,20 +32,6 @@ function mountSetting(name: string): readonly string[] {
 function batched(name: string): readonly string[] {
   return [name, `batch_input.${name}`];
 }
-
-/** Query parameters, which Vault reads at every path. */
-export const UNSUPPORTED_QUERY: UnsupportedFields = {
-  names: ['read_snapshot_id', 'recover_snapshot_id'],
-  kind: 'refused',
-  reason: NO_SNAPSHOTS,
-};
-
-/** Request headers, likewise. */
-export const UNSUPPORTED_HEADERS: UnsupportedFields = {
-  names: ['x-vault-recover-snapshot-id', 'x-vault-recover-source-path'],
-  kind: 'refused',
-  reason: NO_SNAPSHOTS,
-};
 
 export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
   { at: MOUNTS, names: mountSetting('allowed_managed_keys'), kind: 'unusable', reason: NO_MANAGED_KEYS },
@@ -104,7 +89,7 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     at: ['sys storage/raft/snapshot-auto'],
     names: ['autoload_enabled'],
     kind: 'refused',
-    reason: NO_SNAPSHOTS,
+    reason: 'load a backup when you need it, as of any second',
   },
   {
     at: ['sys storage/raft/snapshot-auto'],

@@ -2,17 +2,19 @@
  * Every field of Vault at an endpoint that we serve is declared, refused when set, or listed as harmless.
  * `UPDATE=1` writes the table of docs/clients.md.
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Endpoint } from '@holdfast/api';
 import {
-  UNSUPPORTED_FIELDS,
-  UNSUPPORTED_HEADERS,
-  UNSUPPORTED_QUERY,
-  unsupportedAt,
-} from '@holdfast/api/unsupported-fields';
+  READ_SNAPSHOT_PARAMETER,
+  RECOVER_SNAPSHOT_HEADER,
+  RECOVER_SNAPSHOT_PARAMETER,
+  RECOVER_SOURCE_HEADER,
+} from '@holdfast/api/loaded-snapshot';
+import { UNSUPPORTED_FIELDS, unsupportedAt } from '@holdfast/api/unsupported-fields';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { createRouter } from '@holdfast/core/requests/kernel/routing/path-router';
 import { validateFields } from '@holdfast/core/requests/kernel/validation/fields';
@@ -20,7 +22,12 @@ import { ROOT } from '../layers.ts';
 import { ENTERPRISE_FIELDS, knownFields, VAULT_FIELDS } from './vault-fields.ts';
 
 const router = createRouter(HANDLERS.routes);
-const EVERYWHERE = [...UNSUPPORTED_QUERY.names, ...UNSUPPORTED_HEADERS.names];
+const EVERYWHERE = [
+  READ_SNAPSHOT_PARAMETER,
+  RECOVER_SNAPSHOT_HEADER,
+  RECOVER_SNAPSHOT_PARAMETER,
+  RECOVER_SOURCE_HEADER,
+];
 
 /** Other paths and operations answer 404 or 405, whatever the request holds. */
 const LACKING = [VAULT_FIELDS, ENTERPRISE_FIELDS]
@@ -73,13 +80,11 @@ test('no row names a field that is declared by now', () => {
 test('docs/clients.md shows every row', () => {
   const file = join(ROOT, 'docs', 'clients.md');
   const quoted = (names: readonly string[]) => names.map((name) => `\`${name}\``).join(', ');
-  const rows = [UNSUPPORTED_QUERY, UNSUPPORTED_HEADERS, ...UNSUPPORTED_FIELDS].map(
-    ({ at, names, kind, reason }) => {
-      const paths = at === undefined ? 'all' : quoted(at.map((place) => place.replace(' ', '/')));
-      const outer = names.filter((name) => !name.includes('.'));
-      return `| ${paths} | ${quoted(outer)} | ${kind} | ${reason} |\n`;
-    },
-  );
+  const rows = UNSUPPORTED_FIELDS.map(({ at, names, kind, reason }) => {
+    const paths = at === undefined ? 'all' : quoted(at.map((place) => place.replace(' ', '/')));
+    const outer = names.filter((name) => !name.includes('.'));
+    return `| ${paths} | ${quoted(outer)} | ${kind} | ${reason} |\n`;
+  });
   const page = readFileSync(file, 'utf8');
   const written = page.replace(/(?<=\| paths \| fields \| kind \| why \|\n[|-]+\n)(?:\|.*\n)*/, () =>
     rows.join(''),

@@ -199,6 +199,25 @@ specify the destination by its fields and set force.`,
   operations: { update: { summary: 'Restore a backup.', ...SUDO_CONTROL } },
 });
 
+export const sysBackupLoad = declare({
+  backend: 'sys',
+  path: 'replication/dr/backup/load',
+  synopsis: 'Loads a point in time beside the live data, to read or recover single items.',
+  description: `Returns immediately. sys/storage/raft/snapshot-load shows the progress. The time may be later than the last
+incremental backup. The name is optional when the cluster has one backup.`,
+  fields: {
+    name: SOURCE.name,
+    ...DESTINATION,
+    ...TIME,
+    file: {
+      type: 'string',
+      pasted: true,
+      description: 'Loads up to the end of this file, instead of a time.',
+    },
+  },
+  operations: { update: { summary: 'Load a backup.', ...SUDO_CONTROL } },
+});
+
 export const sysSnapshotAutoConfigs = declare({
   backend: 'sys',
   path: 'storage/raft/snapshot-auto/config',

@@ -2,6 +2,7 @@
 
 import type { BackupFiles, BackupRestored, BackupStatus } from '@holdfast/api/backup';
 import type { Check } from '@holdfast/api/failover';
+import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { utf8 } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
@@ -21,6 +22,9 @@ import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.
 import { indexOf, lineageOf } from './file-name.ts';
 import { fill } from './fill.ts';
 import { healFromBackup } from './heal.ts';
+import { LoadedSnapshots } from './loaded/snapshots.ts';
+import { backupSource, OF_OTHER_CLUSTER } from './loaded/sources.ts';
+import { parseMoment } from './moment.ts';
 import { ORDERS_PREFIX, PROOFS_PREFIX, readBackups, SETTINGS_PREFIX, type StoredBackup } from './rows.ts';
 import { Schedule } from './schedule.ts';
 import {
@@ -31,11 +35,13 @@ import {
   PLAIN_NAME,
   type Settings,
   shareFiles,
+  urlOf,
   warningsOf,
 } from './settings.ts';
 import {
   atDestination,
   describeFiles,
+  type LoadOrder,
   openSource,
   planRestore,
   type RestoreOrder,
@@ -54,6 +60,7 @@ const NEEDS_FORCE =
   'The backup has different unseal keys than this server: the restore is refused without force.';
 
 export class Backups {
+  readonly loaded: LoadedSnapshots;
   readonly #deps: BackupDeps;
   readonly #schedules = new Map<string, Schedule>();
   readonly #changing = new Mutex();
@@ -65,6 +72,7 @@ export class Backups {
 
   constructor(deps: BackupDeps) {
     this.#deps = deps;
+    this.loaded = new LoadedSnapshots(deps, () => this.#isActive);
   }
 
   /** A damaged row of a backup must not keep the cluster from serving. The status fails with the same reason. */
@@ -85,6 +93,8 @@ export class Backups {
   stop(): void {
     this.#isActive = false;
     this.#heads = [];
+    const unloading = this.loaded.unloadAll();
+    this.#stopping = this.#stopping.then(() => unloading);
     for (const name of this.#schedules.keys()) this.#end(name);
   }
 
@@ -243,6 +253,45 @@ export class Backups {
       .filter(({ cause, to, complete }) => cause === 'restore' && to >= before && !complete)
       .map(incompleteText);
     return { ...answer, sealed, warnings: [...warnings, ...restored.warnings] };
+  }
+
+  /** Starts to load a point in time. */
+  async load(order: LoadOrder): Promise<LoadedSnapshotStatus> {
+    const [only, other] = this.#schedules.keys();
+    const isPlaced = order.path_prefix || order.aws_s3_bucket;
+    const name = order.name || (isPlaced || other !== undefined ? undefined : only);
+    const settings = this.#settingsOf({ ...order, name, lineage: undefined });
+    const archiver = this.#archiverOf(settings);
+    if (parseMoment(order.time) !== undefined) await this.#catchUp(archiver, true);
+    return this.#load(settings, { ...order, name }, false);
+  }
+
+  /** Starts to load one file. The URL only names it: no other address is ever called. */
+  loadFile(name: string, url: string): Promise<LoadedSnapshotStatus> {
+    const { settings } = this.schedule(name);
+    const file = url.slice(url.lastIndexOf('/') + 1);
+    if (file === '') throw badRequest('url must name a file of the backup');
+    return this.#load(settings, { name, file, time: undefined }, true);
+  }
+
+  async #load(
+    settings: Settings,
+    { name, file, time }: Pick<LoadOrder, 'name' | 'file' | 'time'>,
+    isExclusive: boolean,
+  ): Promise<LoadedSnapshotStatus> {
+    const deps = this.#deps;
+    const stored = this.#archiverOf(settings)?.stored;
+    const source = await this.#open(settings);
+    const plan = await planRestore(
+      deps,
+      source,
+      { file, time, lineage: undefined, force: false, dry_run: true },
+      stored,
+    );
+    // Only the files of this lineage are authenticated.
+    if (plan.full.lineage !== lineageOf(deps.barrier)) throw badRequest(OF_OTHER_CLUSTER);
+    const shown = { ...(name && { auto_config_name: name }), url: urlOf(settings) + (file ?? '') };
+    return this.loaded.start({ ...backupSource(deps, source, plan), shown, isExclusive });
   }
 
   /** The log is kept for increments as for secondaries, and within the same bounds. */

@@ -14,6 +14,11 @@ import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, wayBefore } from './gap.ts';
 
+type PlanSink = {
+  readonly full: (state: AsyncIterable<Bytes>) => Promise<StateRead>;
+  readonly increments: StateSink;
+};
+
 /** The seal changes from one file to the next with a failover, a migration or a rotated service key. */
 const WRAPPED_KEYS_MAX = 8;
 
@@ -22,6 +27,22 @@ export async function fill(
   deps: BackupDeps,
   source: { readonly destination: Destination; readonly plan: RestorePlan },
   ledger: Ledger,
+  progress: (bytes: number) => void,
+): Promise<ArchiveRead<StateRead>> {
+  const { plan } = source;
+  const replay = new Replay(ledger, plan.moment, (plan.increments.at(-1) ?? plan.full).time);
+  const full: PlanSink['full'] = (state) =>
+    readState(ledger, (message) => deps.env.crypto.sha256(message), state);
+  const last = await readPlan(deps, source, { full, increments: replay }, progress);
+  await replay.settle();
+  return { ...last, taken: { ...last.taken, head: ledger.head(), entries: entriesIn(ledger) } };
+}
+
+/** Fetches and checks the files, and gives what the last one says. Throws as `fill`. */
+export async function readPlan(
+  deps: BackupDeps,
+  source: { readonly destination: Destination; readonly plan: RestorePlan },
+  { full, increments: replay }: PlanSink,
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead>> {
   const { destination, plan } = source;
@@ -57,12 +78,11 @@ export async function fill(
     }
   }
 
-  let last = await read(plan.full, (state) => readState(ledger, sha256, state));
-  const replay = new Replay(ledger, plan.moment, (plan.increments.at(-1) ?? plan.full).time);
+  let last = await read(plan.full, full);
   let unseen = plan.bypasses?.point === plan.full.to ? undefined : plan.bypasses;
   const sink: StateSink = {
     begin: replay.begin,
-    entries: () => replay.entries(),
+    entries: (entries) => replay.entries(entries),
     records(records) {
       if (unseen !== undefined && records.some((record) => pointOf(record) === unseen?.point))
         unseen = undefined;
@@ -72,9 +92,7 @@ export async function fill(
   };
   for (const file of plan.increments) last = await read(file, (state) => readMessages(state, sha256, sink));
   if (unseen !== undefined) throw gapRefusal(unseen.gap);
-  await replay.settle();
-  const { own } = last.taken;
-  return { ...last, taken: { own, wrappedRootKeys, head: ledger.head(), entries: entriesIn(ledger) } };
+  return { ...last, taken: { ...last.taken, wrappedRootKeys } };
 }
 
 /** All files of a lineage have one root key, so the seal of any of them opens the result. */

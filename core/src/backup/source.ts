@@ -1,7 +1,7 @@
 /** The files that a request to list or to restore means. */
 import type { Fields } from '@holdfast/api';
 import type { BackupFiles } from '@holdfast/api/backup';
-import type { sysBackupFiles, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
+import type { sysBackupFiles, sysBackupLoad, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
 import { messageOf } from '@holdfast/api/values';
 import { statusAfter } from '../base/outage.ts';
 import { mapInTurns, paceOf } from '../base/pace.ts';
@@ -17,6 +17,8 @@ import { type Settings, urlOf } from './settings.ts';
 
 export type SourceOrder = Fields<typeof sysBackupFiles>;
 export type RestoreOrder = Fields<typeof sysBackupRestore>;
+export type LoadOrder = Fields<typeof sysBackupLoad>;
+type Choice = Pick<RestoreOrder, 'file' | 'time' | 'lineage' | 'force' | 'dry_run'>;
 
 export type Source = {
   readonly settings: Settings;
@@ -84,7 +86,7 @@ export async function describeFiles(
 export async function planRestore(
   deps: BackupDeps,
   source: Source,
-  order: RestoreOrder,
+  order: Choice,
   stored: Tip | undefined,
 ): Promise<RestorePlan> {
   if (order.file && order.time) throw badRequest('give either time or file');
@@ -117,7 +119,7 @@ function catalogOf({ env }: BackupDeps, { files }: Source, lineage: string): Pro
   );
 }
 
-function chosenLineage({ settings, files }: Source, order: RestoreOrder, own: string): string {
+function chosenLineage({ settings, files }: Source, order: Choice, own: string): string {
   const newest = new Map(files.map(({ lineage, time }) => [lineage, time]));
   const [first] = newest.keys();
   if (first === undefined) {

@@ -17,6 +17,7 @@ const ABANDONED_MS = 3_600_000;
 /** One sync of a whole large file would hold up the syncs of the writers on the same disk. */
 const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
 const STATS_AT_ONCE = 32;
+const READ_BYTES = 1024 * 1024;
 
 export async function folderDestination(
   path: string,
@@ -43,7 +44,7 @@ export async function folderDestination(
       await using directory = await open(folder, 'r');
       await directory.sync();
     },
-    get: ({ name }) => createReadStream(join(folder, name)),
+    get: ({ name }) => createReadStream(join(folder, name), { highWaterMark: READ_BYTES }),
     delete: (name) => rm(join(folder, name), { force: true }),
   };
 }

@@ -44,7 +44,7 @@ export type Declined = {
 export type ApiCalls = (call: ApiCall) => Promise<HttpAnswer | Relayed | Declined>;
 
 /** Their bodies and answers are files, and take as long as these are large. */
-const SNAPSHOTS = /^\/v1\/sys\/storage\/raft\/snapshot(?:-force|-convert|-dry-run)?$/;
+const SNAPSHOTS = /^\/v1\/sys\/storage\/raft\/snapshot(?:-force|-convert|-dry-run|-load)?$/;
 /** It takes as long as the backup is large. */
 const RESTORE = '/v1/sys/replication/dr/backup/restore';
 /** A body up to this size is read before it is sent on, so that a slow client holds no connection to the active node. */

@@ -1,7 +1,7 @@
 /**
  * Vault's clients send the method LIST, which Node's HTTP parser does not know and no option teaches it. A
  * connection that uses it goes on through a stream that shows the parser LINK, a method of the same length
- * that it knows and Vault does not have; connections that never send LIST pay nothing.
+ * that it knows and Vault does not have; connections that never send LIST pay nothing. RECOVER is shown as REBIND.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { Server as HttpsServer } from 'node:https';
@@ -13,9 +13,12 @@ type ParseError = Error & { readonly code?: string; readonly rawPacket?: Buffer 
 /** Node's HTTP server keeps the answer on its connection until the answer is finished. */
 type Answering = Socket & { readonly _httpMessage?: ServerResponse | null };
 
-const LIST = /^list /i;
-const STAND_IN = 'LINK';
-/** What a real LINK is shown as, so that it stays a method that nobody serves. */
+const STAND_INS = [
+  { method: 'LIST', begins: /^list /i, shown: 'LINK' },
+  { method: 'RECOVER', begins: /^RECOVER /, shown: 'REBIND' },
+] as const;
+const METHOD_BYTES_MAX = 8;
+/** What a real LINK or REBIND is shown as, so that it stays a method that nobody serves. */
 const UNSERVED = 'LOCK';
 
 /** The connection as the parser sees it. Requests begin where a chunk does, except those sent ahead (pipelined). */
@@ -84,9 +87,12 @@ class ListConnection extends Duplex {
   #translated(chunk: Buffer): Buffer {
     if (this.#latest?.complete !== true) return chunk;
     this.#latest = undefined;
-    const method = chunk.subarray(0, 5).toString('latin1');
-    const shown = LIST.test(method) ? STAND_IN : method === `${STAND_IN} ` ? UNSERVED : undefined;
-    return shown === undefined ? chunk : Buffer.concat([Buffer.from(shown, 'latin1'), chunk.subarray(4)]);
+    const head = headOf(chunk);
+    const isStandIn = STAND_INS.some(({ shown }) => head.startsWith(`${shown} `));
+    const shown = isStandIn ? UNSERVED : STAND_INS.find(({ begins }) => begins.test(head))?.shown;
+    return shown === undefined
+      ? chunk
+      : Buffer.concat([Buffer.from(shown, 'latin1'), chunk.subarray(head.indexOf(' '))]);
   }
 
   /** Takes the bytes that the first parser refused, before any that follow. */
@@ -136,8 +142,8 @@ function releaseParser(socket: Socket): void {
  */
 export function continueWithList(server: Server | HttpsServer, error: ParseError, socket: Socket): boolean {
   if (error.code !== 'HPE_INVALID_METHOD' || error.rawPacket === undefined) return false;
-  if (!LIST.test(error.rawPacket.subarray(0, 5).toString('latin1'))) return false;
   const refused = error.rawPacket;
+  if (!STAND_INS.some(({ begins }) => begins.test(headOf(refused)))) return false;
   // Over TLS a quick client sends again before node has finished the last answer, and a release would cut the connection.
   const answer = (socket as Answering)._httpMessage;
   if (answer?.writableEnded) answer.once('finish', () => takeOver(server, socket, refused));
@@ -164,6 +170,10 @@ export function socketOf({ socket }: IncomingMessage): Socket {
 export function restoreMethod(request: IncomingMessage): void {
   const connection: unknown = request.socket;
   if (!(connection instanceof ListConnection)) return;
-  if (request.method === STAND_IN) request.method = 'LIST';
+  request.method = STAND_INS.find(({ shown }) => shown === request.method)?.method ?? request.method;
   connection.parsed(request);
+}
+
+function headOf(chunk: Buffer): string {
+  return chunk.toString('latin1', 0, METHOD_BYTES_MAX);
 }

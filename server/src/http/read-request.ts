@@ -1,5 +1,7 @@
 /** Makes core's request of an HTTP request: method, headers, body. */
+
 import type { OperationName } from '@holdfast/api';
+import { RECOVER_SOURCE_HEADER } from '@holdfast/api/loaded-snapshot';
 import { pastedText } from '@holdfast/api/text';
 import { parseBool } from '@holdfast/api/values';
 import type { Entropy } from '@holdfast/core/base/env';
@@ -42,6 +44,7 @@ const METHODS: ReadonlyMap<string, Method> = new Map([
   ['LIST', { operation: 'list', body: false }],
   ['POST', { operation: 'update', body: true }],
   ['PUT', { operation: 'update', body: true }],
+  ['RECOVER', { operation: 'update', body: true }],
   ['PATCH', { operation: 'patch', body: true }],
   ['DELETE', { operation: 'delete', body: true }],
 ]);
@@ -161,5 +164,8 @@ function publicHeaders(incoming: Incoming): Readonly<Record<string, string>> {
     const values = incoming.headers[name];
     if (!SECRET_HEADERS.has(name) && values !== undefined) headers[name] = values.join(', ');
   }
+  // Node reads a header as Latin-1, and this one is a path.
+  const source = headers[RECOVER_SOURCE_HEADER];
+  if (source !== undefined) headers[RECOVER_SOURCE_HEADER] = Buffer.from(source, 'latin1').toString();
   return headers;
 }

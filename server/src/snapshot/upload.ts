@@ -6,7 +6,7 @@ import type { HttpRequest } from '../http/messages.ts';
 /** Longest pause of a client that sends a file, ms. */
 const SILENCE_MS_MAX = 60_000;
 
-const PLACE = /^\/+v1\/+sys\/+storage\/+raft\/+snapshot(?:-force|-convert|-dry-run)?\/*(?:\?|$)/;
+const PLACE = /^\/+v1\/+sys\/+storage\/+raft\/+snapshot(?:-force|-convert|-dry-run|-load)?\/*(?:\?|$)/;
 
 /** Whether the body of `request` is a file, for which other limits hold. */
 export function bringsSnapshot(request: HttpRequest): boolean {

@@ -2,12 +2,13 @@
  * Which keyring decrypts which namespace. In OpenBao a namespace may have a Shamir seal and a keyring of its own. Any other uses
  * its parent's. A parent lists its children under its own keyring, so those of a closed namespace are unknown.
  */
+
+import type { Spool } from '../../backup/spool.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import { textAt } from '../../base/parsed.ts';
 import type { Keyring } from './keyring.ts';
 import { jsonIn, NAMESPACES, SEAL_CONFIG, sealConfigOf } from './seal-entries.ts';
-import type { Spool } from './spool.ts';
 import { unsealShamir } from './unseal.ts';
 
 export type ClosedNamespace = {

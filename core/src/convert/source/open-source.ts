@@ -1,4 +1,6 @@
 /** A snapshot with its keys. An entry is decrypted when it is read, and only in memory. Of `core/keyring` it shows only the settings. */
+
+import type { Spool } from '../../backup/spool.ts';
 import { type Bytes, sameValue, utf8, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
@@ -8,7 +10,6 @@ import type { Keyring } from './keyring.ts';
 import { type ClosedNamespace, NamespaceKeyrings } from './namespace-keyrings.ts';
 import { isBelowBarrier, KEYRING, namespacePrefixOf } from './seal-entries.ts';
 import type { SourceSnapshot } from './snapshot.ts';
-import type { Spool } from './spool.ts';
 import { type SourceStorage, Unconvertible, Unreachable } from './storage.ts';
 
 type SourceEntry = { readonly key: string; value(): Bytes };

@@ -1,5 +1,6 @@
 /** Receives a snapshot of Vault or OpenBao. Only a whole file with matching checksums yields one. It needs no key. */
 import type { BackupEdge } from '../../backup/deps.ts';
+import { Spool } from '../../backup/spool.ts';
 import { type Bytes, toHex } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -18,7 +19,6 @@ import {
   sealConfigOf,
   WRAPPED_ROOT_KEY,
 } from './seal-entries.ts';
-import { Spool } from './spool.ts';
 
 export type SourceSnapshot = ForeignArchive & {
   readonly entries: number;

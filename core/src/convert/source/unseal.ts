@@ -1,10 +1,11 @@
 /** From the key of a seal to the keyring, in the root namespace or a sealed one. */
+
+import type { Spool } from '../../backup/spool.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import { blobOf } from './blob.ts';
 import { decryptWith, Keyring, rootKeyIn } from './keyring.ts';
 import { inMigration, KEYRING, WRAPPED_ROOT_KEY } from './seal-entries.ts';
-import type { Spool } from './spool.ts';
 
 /** Undefined for a wrong key. */
 export function unsealShamir(

@@ -5,6 +5,7 @@
 
 import { isObject } from '@holdfast/api/values';
 import { textIn } from '../../base/bytes.ts';
+import { isUuid } from '../../base/ids.ts';
 import { jsonText, quoted } from '../../base/json-text.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
 import type { Steps } from '../../base/pace.ts';
@@ -14,6 +15,7 @@ import { rfc3339 } from '../../base/time.ts';
 import { isFirstLogin, tokenOfBlock } from '../logical/auth-block.ts';
 import type { Caller } from '../logical/context.ts';
 import type { AuthBlock, Request, Response } from '../logical/request.ts';
+import { snapshotUseOf } from '../logical/snapshot-use.ts';
 import { type MountEntry, mountRequestPath } from '../mounts/mount.ts';
 import { innerToken, isLongToken } from '../tokens/imported/long-token.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -124,9 +126,10 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
     shown: [],
     numbers: () => true,
   });
+  const use = snapshotUseOf(request);
   const asked =
     (known?.clientId ?? '') +
-    member('operation', record.operation ?? request.operation) +
+    member('operation', use?.kind === 'recover' ? use.kind : (record.operation ?? request.operation)) +
     mountMembers(mount, style).request +
     (isCallers ? known.clientToken : member('client_token', secret(sent, style))) +
     (known?.clientTokenAccessor ?? '') +
@@ -134,6 +137,8 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
     member('path', request.path) +
     member('request_uri', requestUri(namespacePath(request.namespace) + request.path)) +
     jsonMember('data', data) +
+    member('snapshot_id', use && use.kind !== 'malformed' && isUuid(use.id) && use.id) +
+    member('recover_source_path', use?.kind === 'recover' && use.sourcePath) +
     member('replication_cluster', request.forwarded?.secondaryId) +
     member('remote_address', request.remoteAddress) +
     member('remote_port', request.remotePort) +

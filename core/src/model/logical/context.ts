@@ -94,6 +94,8 @@ export type Route = {
   readonly subject?: (context: Context) => Promise<Subject>;
   /** The role that a login would get, for quotas. Undefined when only an external system can tell. */
   readonly roleOf?: (call: RoleCall) => Promise<string | undefined>;
+  /** On one route of `sys/`: answers a recovery at any path, in place of the endpoint there. */
+  readonly recoverPath?: Handler<Endpoint>;
 };
 
 /** Ties handlers to a declaration. There must be one for each declared operation; a test checks it. */

@@ -37,7 +37,7 @@ export type EquivalentPath = Pick<AccessPath, 'path' | 'spelling'> & {
 };
 
 export type AccessQuestion = AccessPath & {
-  readonly operation: OperationName | 'create';
+  readonly operation: OperationName | 'create' | 'recover';
   readonly body: Readonly<Record<string, unknown>>;
   /** In place of `body`, with how the handler reads them. Called only for rules with parameter constraints. */
   readonly parameters?: () => readonly Parameter[];

@@ -72,7 +72,7 @@ export function permits(permissions: Permissions, question: AccessQuestion): boo
   if (!allowedParameters && !deniedParameters && requiredParameters.length === 0) return true;
   const given = question.parameters?.() ?? plainParameters(question.body);
   // Vault checks no parameters of these. Here a constraint holds for those that it names.
-  return operation === 'delete' || operation === 'list'
+  return operation === 'delete' || operation === 'list' || operation === 'recover'
     ? valuesPermitted(permissions, given)
     : namesPermitted(permissions, given) && valuesPermitted(permissions, given);
 }

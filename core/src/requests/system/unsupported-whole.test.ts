@@ -37,20 +37,6 @@ test('a namespace is named in answers that have a body, and once in the log', as
   assert.equal(logged().length, 3);
 });
 
-test('a request for a loaded snapshot neither reads nor replaces the live secret', async () => {
-  const { ask, write } = await node();
-  await write('kv/a', { v: 'live', read_snapshot_id: 'a key like any other' });
-  const refused = [
-    await ask('read', 'kv/a', { query: { read_snapshot_id: 's' } }),
-    await ask('list', 'kv/', { query: { read_snapshot_id: 's' } }),
-    await ask('update', 'kv/a', { query: { recover_snapshot_id: 's' }, body: { v: 'x' } }),
-    await ask('update', 'kv/a', { headers: { 'x-vault-recover-snapshot-id': 's' }, body: { v: 'x' } }),
-  ];
-  for (const { status, body } of refused)
-    assert.deepEqual([status, /snapshots/.test(body.errors)], [400, true]);
-  assert.equal((await ask('read', 'kv/a', { query: { read_snapshot_id: '' } })).body.data.v, 'live');
-});
-
 test('an auth method is enabled with its lockout, and a misspelt one is refused', async () => {
   const { ask, write } = await node();
   const enable = (user_lockout_config: object) =>

@@ -61,6 +61,8 @@ export type StateSink = {
   entries(entries: readonly Entry[]): Promise<void>;
   records(records: readonly EncodedRecord[]): Promise<void>;
   end(head: Head): Promise<void>;
+  /** How many entries were taken out of the state before it was read. */
+  sifted?(): number;
 };
 
 /** What the file of a cluster with an auto seal carries, so that another server opens it with the same key service. */

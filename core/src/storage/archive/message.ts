@@ -55,6 +55,30 @@ export async function* messagesIn(
   chunks: AsyncIterable<Bytes>,
   bytesMax: number = MESSAGE_BYTES_MAX,
 ): AsyncGenerator<Message> {
+  for await (const piece of wholeMessagesIn(chunks, bytesMax)) {
+    for (let size = varintAt(piece, 0); size !== undefined; size = varintAt(piece, size.next + size.value))
+      yield decode(piece.subarray(size.next, size.next + size.value));
+  }
+}
+
+/** Where the message at `at` of a piece of whole messages has its name, and where it ends. */
+export function boundsAt(
+  piece: Bytes,
+  at: number,
+): { readonly name: number; readonly nameEnd: number; readonly end: number } {
+  const size = varintAt(piece, at);
+  const name = size && varintAt(piece, size.next + 1);
+  if (size === undefined || name === undefined || piece[size.next] !== NAME_TAG) throw malformed();
+  const bounds = { name: name.next, nameEnd: name.next + name.value, end: size.next + size.value };
+  if (bounds.nameEnd > bounds.end) throw malformed();
+  return bounds;
+}
+
+/** The bytes of `chunks`, cut between messages. Throws as `messagesIn`. */
+export async function* wholeMessagesIn(
+  chunks: AsyncIterable<Bytes>,
+  bytesMax: number = MESSAGE_BYTES_MAX,
+): AsyncGenerator<Bytes> {
   let waiting: Bytes[] = [];
   let length = 0;
   /** So many bytes are needed before it is worth looking again. */
@@ -77,9 +101,9 @@ export async function* messagesIn(
         needed = end - at;
         break;
       }
-      yield decode(bytes.subarray(size.next, end));
       at = end;
     }
+    if (at > 0) yield bytes.subarray(0, at);
     const rest = bytes.subarray(at);
     waiting = rest.length === 0 ? [] : [rest];
     length = rest.length;
@@ -109,7 +133,7 @@ function decode(bytes: Bytes): Message {
   return { name, value };
 }
 
-function nameIn(field: Bytes): string {
+export function nameIn(field: Bytes): string {
   if (field.length > FRAME_KEY_BYTES_MAX) throw malformed();
   try {
     return text(field);

@@ -74,7 +74,8 @@ export async function readMessages(
     if (begin === undefined) throw badRequest('the snapshot is empty');
     if (end === undefined) throw badRequest('the snapshot is incomplete: its end is missing');
     await batch.write();
-    if (batch.entries !== end.entries || batch.records !== end.records) throw badRequest(DAMAGED);
+    if (batch.entries + (sink.sifted?.() ?? 0) !== end.entries || batch.records !== end.records)
+      throw badRequest(DAMAGED);
     await sink.end(end.head);
     return { head: end.head, entries: end.entries, own, ...begin };
   } catch (error) {

@@ -14,6 +14,7 @@ import { nobodyOutside } from '@holdfast/core/base/testing/outside';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { createVault, type VaultDeps } from '@holdfast/core/node/vault';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
+import { memoryEngine } from '@holdfast/core/storage/engine/memory';
 import { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
 import { openFolderEngine } from '@holdfast/core/storage/ledger/folder/testing/store';
 import { openLedger } from '@holdfast/core/storage/ledger/open';
@@ -48,8 +49,8 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
   const edge: BackupEdge = {
     ...backupEdge(env, { kind: 'memory', type: 'inmem' }),
     // The embedded store, as in every server with a disk.
-    async scratch() {
-      const engine = await openFolderEngine(new VolumeDisk(), env);
+    async scratch(_bytes, content) {
+      const engine = content === 'rows' ? memoryEngine() : await openFolderEngine(new VolumeDisk(), env);
       return { engine, discard: () => engine.close() };
     },
   };

@@ -8,6 +8,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { EntityNeeded, type IdentityWrite } from '../../../model/identity/change.ts';
 import { reserveEntity } from '../../../model/identity/reserved-entity.ts';
 import type { Json } from '../../../model/logical/request.ts';
+import { forwardedQuery } from '../../../model/logical/snapshot-use.ts';
 import type { CallResult } from '../../../replication/performance/secondary/secondary-role.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { storeLateWrite } from '../consistency/late-write.ts';
@@ -33,12 +34,12 @@ const IDENTITY_WAIT_MS = 10_000;
 export async function describe(pass: Pass): Promise<void> {
   const { request, target, tx } = pass;
   assert(tx !== undefined, 'a request is described in a transaction');
-  const { operation, path, body, query, wrapTtlMs } = request;
+  const { operation, path, body, wrapTtlMs } = request;
   const caller =
     target.declaration.access === 'login'
       ? undefined
       : pass.caller && (await describeCaller(tx, pass.caller));
-  const asked = { operation, path, body, query, wrapTtlMs };
+  const asked = { operation, path, body, query: forwardedQuery(request), wrapTtlMs };
   const message: RequestMessage = { ...originOf(request), ...asked, mountUuid: target.mount.uuid, caller };
   pass.forwarding = { kind: 'described', message };
 }

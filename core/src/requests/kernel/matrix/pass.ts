@@ -10,6 +10,7 @@ import type { Caller, Context, Route } from '../../../model/logical/context.ts';
 import type { AuthBlock, Json, Request, Response } from '../../../model/logical/request.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
+import type { AccessQuestion } from '../../../model/policy/acl.ts';
 import { clientId } from '../../../model/tokens/client-id.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
@@ -35,6 +36,10 @@ export type Target = {
   readonly kind?: 'open' | 'help';
   /** The path leads to no mount; `mount` stands in for one. */
   readonly unmounted?: true;
+  /** The request names a loaded snapshot. With `read-removed`, `mount` exists only there. */
+  readonly snapshot?: 'read' | 'read-removed' | 'recover' | 'malformed';
+  /** What the policies must grant besides the request itself. */
+  readonly alsoAsked?: readonly AccessQuestion[];
 };
 
 /** How far the effects of a request have got. It decides whether a failed request may be forwarded, and what is undone. */

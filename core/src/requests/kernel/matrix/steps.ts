@@ -22,6 +22,7 @@ import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller, Handler } from '../../../model/logical/context.ts';
 import { grantToSpec } from '../../../model/logical/grant.ts';
 import type { World } from '../../../model/logical/reach.ts';
+import { withoutSnapshot } from '../../../model/logical/snapshot-use.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { createToken } from '../../../model/tokens/create.ts';
@@ -49,7 +50,6 @@ import { envelope, wrappedEnvelope } from '../response/envelope.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import { type Validated, validateFields } from '../validation/fields.ts';
 import { checkRequestSyntax } from '../validation/strict-parsing.ts';
-import { refuseUnsupportedHeaders } from '../validation/unsupported.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
 import { refuseCommitted, requireMfa } from './mfa.ts';
 import { auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
@@ -90,7 +90,8 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
 }
 
 /** Whether a write finds an entry already, which decides between `create` and `update`. */
-async function questionOperation(pass: Pass): Promise<'create' | Pass['request']['operation']> {
+async function questionOperation(pass: Pass): Promise<NonNullable<Pass['operation']>> {
+  if (pass.target.snapshot === 'recover') return 'recover';
   const { operation } = pass.request;
   const exists = pass.target.route.exists;
   if (exists === undefined || operation !== 'update') return operation;
@@ -98,14 +99,19 @@ async function questionOperation(pass: Pass): Promise<'create' | Pass['request']
   return (await exists(contextOf(pass))) ? 'update' : 'create';
 }
 
-function fieldsOf({ target, request }: Pass): Validated {
-  const { operation, body, query } = request;
+/** The name of a snapshot is no parameter of the endpoint, for validation and for policies. */
+function ownRequest({ target, request }: Pass): Pass['request'] {
+  return target.snapshot === undefined ? request : { ...request, query: withoutSnapshot(request.query) };
+}
+
+function fieldsOf(pass: Pass): Validated {
+  const { target } = pass;
+  const { operation, body, query } = ownRequest(pass);
   return validateFields(target.route.endpoint, operation, target.parameters, body, query);
 }
 
 function validate(pass: Pass): void {
   checkRequestSyntax(pass.core.config, pass.request);
-  refuseUnsupportedHeaders(pass.request);
   // Refused after the credentials were checked, it would tell right ones from wrong ones.
   if (pass.request.wrapTtlMs && pass.target.declaration.access === 'login')
     checkWrapTtl(pass.request.wrapTtlMs);
@@ -156,12 +162,13 @@ async function authorize(pass: Pass): Promise<void> {
 }
 
 function decide(pass: Pass, caller: Caller, operation: NonNullable<Pass['operation']>): void {
-  const { request, target } = pass;
-  const question = accessQuestion(target.route.endpoint, target.parameters, request, operation);
+  const { target } = pass;
+  const question = accessQuestion(target.route.endpoint, target.parameters, ownRequest(pass), operation);
   const answer = caller.acl.decide(question);
   pass.asked = question;
   pass.operation = operation;
   pass.allowed = answer.allowed && (target.declaration.access !== 'sudo' || answer.sudo);
+  if (target.alsoAsked?.some((other) => !caller.acl.decide(other).allowed)) pass.allowed = false;
 }
 
 async function authorizeDrOperation(pass: Pass): Promise<void> {

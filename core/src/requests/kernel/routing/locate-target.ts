@@ -2,9 +2,10 @@
 
 import { accessIn, type NodeState, type OperationDeclaration, type OperationName } from '@holdfast/api';
 import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
-import { NotActive, Refusal } from '../../../base/refusal.ts';
+import { NotActive, needsWriter, Refusal } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Request } from '../../../model/logical/request.ts';
+import { snapshotUseOf } from '../../../model/logical/snapshot-use.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { lackingMountOver } from '../../../model/mounts/hidden.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
@@ -15,6 +16,7 @@ import type { Core } from '../core.ts';
 import { asksForHelp, type HelpDeps, helpTarget } from '../matrix/help.ts';
 import { type Pass, type Target, undeclared } from '../matrix/pass.ts';
 import { confirmNamespace, type Entered, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
+import { snapshotTarget } from '../snapshots/target.ts';
 import { admit } from './admission.ts';
 import { hasValidIdentifiers, NO_IDENTIFIER, type Router } from './path-router.ts';
 import type { RoutingFacts } from './route-request.ts';
@@ -49,6 +51,10 @@ export async function locate(
   const help = asksForHelp(given);
   // Only an active node and a standby read may use the mount table.
   if (help || !path.startsWith('sys/')) admit(core, { path, operation, declaration: undefined }, facts);
+  // Only the main thread of the active node has the loaded snapshots.
+  const namesSnapshot = snapshotUseOf(given) !== undefined;
+  if (namesSnapshot) admit(core, { path, declaration: undefined, needsActiveNode: true }, facts);
+  if (namesSnapshot && facts.isWorker) needsWriter();
   const hasStorage = facts.node === 'active' || facts.servesReads;
   if (given.listener.chroot !== undefined && !hasStorage) confineToStatus(deps, given, facts);
   const entered =
@@ -64,6 +70,8 @@ export async function locate(
     ]);
     return { request, target: { ...target, kind: 'open' } };
   }
+  const use = namesSnapshot && !help ? snapshotUseOf(request) : undefined;
+  if (use !== undefined) return { request, target: await snapshotTarget(deps, entered, use) };
   return {
     request,
     target: await (help ? helpTarget(deps, request) : targetOf(deps, store, entered, facts)),
@@ -129,7 +137,7 @@ export async function confirmMount({ target, request, standby }: Pass, tx: ReadT
   if (request.namespace !== undefined) await confirmNamespace(tx, request);
   if (target.mount === SYSTEM_MOUNT) return;
   const found = await findMount(inNamespace(tx, request.namespace), request.path);
-  if (found?.mount.uuid !== target.mount.uuid)
+  if (found?.mount.uuid !== (target.snapshot === 'read-removed' ? undefined : target.mount.uuid))
     throw standby ? new NotActive() : new Refusal(404, noHandler(request.path));
 }
 

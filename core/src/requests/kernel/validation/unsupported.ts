@@ -1,12 +1,6 @@
-/** Refuses a request that sets a field, query parameter or header of Vault which this server would otherwise ignore. */
+/** Refuses a request that sets a field or query parameter of Vault which this server would otherwise ignore. */
 import type { Endpoint } from '@holdfast/api';
-import {
-  isSetIn,
-  UNSUPPORTED_HEADERS,
-  UNSUPPORTED_QUERY,
-  type UnsupportedFields,
-  unsupportedAt,
-} from '@holdfast/api/unsupported-fields';
+import { isSetIn, type UnsupportedFields, unsupportedAt } from '@holdfast/api/unsupported-fields';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json, Request } from '../../../model/logical/request.ts';
 
@@ -21,9 +15,6 @@ export function refuseUnsupportedFields(
   query: Request['query'],
   fields: Json,
 ): void {
-  for (const name of UNSUPPORTED_QUERY.names) {
-    if (query[name]?.some((value) => value !== '')) throw unsupported(name, UNSUPPORTED_QUERY);
-  }
   for (const { row, name, path } of refusedAt(endpoint)) {
     const [outer = '', inner] = path;
     const values =
@@ -31,12 +22,6 @@ export function refuseUnsupportedFields(
         ? [body[outer], ...(query[outer] ?? [])]
         : [fields[outer]].flat().map((item) => (item as Json | null | undefined)?.[inner]);
     if (values.some((value) => isSetIn(row, value))) throw unsupported(name, row);
-  }
-}
-
-export function refuseUnsupportedHeaders({ headers }: Request): void {
-  for (const name of UNSUPPORTED_HEADERS.names) {
-    if (headers[name]) throw unsupported(name, UNSUPPORTED_HEADERS);
   }
 }
 

@@ -1,14 +1,19 @@
 /** sys/internal/ui/mounts: the mounts a caller can see, and the one that serves a path. */
+
 import { sysInternalUiMount, sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { namespacePath, relativeTo } from '../../../../base/namespace.ts';
 import { badRequest, notFound, permissionDenied, Refusal } from '../../../../base/refusal.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
+import { snapshotUseOf } from '../../../../model/logical/snapshot-use.ts';
 import { lackingMountOver } from '../../../../model/mounts/hidden.ts';
 import { type MountEntry, pathInNamespace } from '../../../../model/mounts/mount.ts';
 import { mountPath, quoted } from '../../../../model/mounts/mount-path.ts';
 import { EVERY_MOUNT, PUBLIC_MOUNTS, type Selection } from '../../../../model/mounts/orders.ts';
 import { findMount } from '../../../../model/mounts/table.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
+import { removedMount } from '../../../kernel/snapshots/mount-then.ts';
+import { readSnapshot } from '../../../kernel/snapshots/target.ts';
 import { mountInfo, shownOptions } from '../../mount-info.ts';
 import { mountListing } from '../../mount-listing.ts';
 
@@ -44,6 +49,7 @@ function mayList({ acl }: Caller): boolean {
  * list them are told which it is.
  */
 async function readOne({
+  core,
   tx,
   caller,
   fields,
@@ -53,6 +59,21 @@ async function readOne({
   if (caller === undefined) throw permissionDenied();
   const path = mountPath(fields.path);
   const found = await findMount(tx, path);
+  // The client has named the namespace as a part of the mount's path.
+  const above = request.isRedirected ? (tx.namespace?.path ?? '') : '';
+  const use = snapshotUseOf(request);
+  if (found === undefined && use?.kind === 'read') {
+    const removed = await readSnapshot(core, use.id, (past) => removedMount(tx, past, tx.namespace, path));
+    if (removed !== undefined && caller.acl.decide(removed.question).allowed) {
+      const { mount } = removed;
+      return {
+        data: {
+          ...mountInfo(mount),
+          path: above + relativeTo(tx.namespace, namespacePath(mount.namespace)) + mount.path,
+        },
+      };
+    }
+  }
   // After a 404 the kv commands go on, and report that a filtered mount has no value.
   const filtered = found === undefined ? await lackingMountOver(tx, path) : undefined;
   if (filtered !== undefined && caller.acl.reaches(pathInNamespace(filtered))) throw notFound();
@@ -60,8 +81,6 @@ async function readOne({
     const denied = `preflight capability check returned 403, please ensure client's policies grant access to path ${quoted(path)}`;
     throw new Refusal(403, found === undefined && mayList(caller) ? [denied, NOTHING_MOUNTED] : denied);
   }
-  // The client has named the namespace as a part of the mount's path.
-  const above = request.isRedirected ? (tx.namespace?.path ?? '') : '';
   return { data: { ...mountInfo(found.mount), path: above + found.mount.path } };
 }
 

@@ -3,6 +3,7 @@ import {
   sysBackupConfig,
   sysBackupConfigs,
   sysBackupFiles,
+  sysBackupLoad,
   sysBackupRestore,
   sysBackupRun,
   sysBackupStatus,
@@ -19,6 +20,12 @@ export const backupRoutes = [
   systemRoute(sysBackupConfig, settingsHandlers(DEFAULTS)),
   systemRoute(sysBackupFiles, {
     update: async ({ core, fields }) => ({ data: await core.backups.files(fields) }),
+  }),
+  systemRoute(sysBackupLoad, {
+    update: async ({ core, fields, request }) => {
+      checkExactParameters('a load', sysBackupLoad, request);
+      return { data: await core.backups.load(fields) };
+    },
   }),
   systemRoute(sysBackupRestore, {
     update: async ({ core, fields, request }) => {

@@ -19,7 +19,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
       ),
       ...below(
         'replication/dr',
-        `backup/files backup/restore backup/run/{name} drill/finish drill/request drill/start drill/verify doctor hooks/test reindex
+        `backup/files backup/load backup/restore backup/run/{name} drill/finish drill/request drill/start drill/verify doctor hooks/test reindex
       primary/demote primary/disable primary/enable primary/revoke-secondary primary/secondary-token safety/resume safety/suspend
       failback failover follow switchover source source/enable source/key auto-failover auto-failover/pause auto-failover/resume`,
       ),
@@ -30,7 +30,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
       ),
       ...below(
         'storage/raft',
-        'autopilot/configuration autopilot/state bootstrap/answer bootstrap/challenge configuration demote join promote remove-peer snapshot snapshot-force snapshot-convert snapshot-dry-run conversion',
+        'autopilot/configuration autopilot/state bootstrap/answer bootstrap/challenge configuration demote join promote remove-peer snapshot snapshot-force snapshot-convert snapshot-dry-run snapshot-load snapshot-load/{snapshot_id} snapshot-auto/snapshot-load/{name} conversion',
       ),
     ],
   'It stores nothing: it computes an answer, keeps its state in memory, or always refuses.': [

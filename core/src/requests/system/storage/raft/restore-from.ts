@@ -53,7 +53,7 @@ export function conversionsOf({ conversions }: Core): ConversionControl {
   return conversions;
 }
 
-function uploadOf({ upload }: Request): ArchiveFile {
+export function uploadOf({ upload }: Request): ArchiveFile {
   if (upload === undefined) throw badRequest('the body of the request must be a snapshot');
   return upload;
 }

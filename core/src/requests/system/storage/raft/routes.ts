@@ -1,4 +1,5 @@
 /** Every endpoint below sys/storage/raft/. */
+
 import type { Route } from '../../../../model/logical/context.ts';
 import { storageRaftAutopilotConfigurationRoute } from './autopilot/configuration.ts';
 import { storageRaftAutopilotStateRoute } from './autopilot/state.ts';
@@ -12,15 +13,20 @@ import { storageRaftPromoteRoute } from './promote.ts';
 import { storageRaftRemovePeerRoute } from './remove-peer.ts';
 import { storageRaftSnapshotRoute } from './snapshot.ts';
 import { snapshotAutoConfigRoute, snapshotAutoConfigsRoute } from './snapshot-auto/config.ts';
+import { snapshotAutoLoadRoute } from './snapshot-auto/snapshot-load.ts';
 import { snapshotAutoStatusRoute } from './snapshot-auto/status.ts';
 import { storageRaftSnapshotConvertRoute } from './snapshot-convert.ts';
 import { storageRaftSnapshotDryRunRoute } from './snapshot-dry-run.ts';
 import { storageRaftSnapshotForceRoute } from './snapshot-force.ts';
+import { snapshotLoadIdRoute, snapshotLoadRoute } from './snapshot-load.ts';
 
 export const storageRaftRoutes: readonly Route[] = [
   snapshotAutoConfigsRoute,
   snapshotAutoConfigRoute,
   snapshotAutoStatusRoute,
+  snapshotAutoLoadRoute,
+  snapshotLoadRoute,
+  snapshotLoadIdRoute,
   storageRaftAutopilotConfigurationRoute,
   storageRaftAutopilotStateRoute,
   storageRaftBootstrapAnswerRoute,

@@ -3,17 +3,26 @@
  * and memory holds only the first key of each block. A spool never changes: the next snapshot gets its own.
  */
 
-import type { ScratchFile } from '../../backup/deps.ts';
-import { type Bytes, text } from '../../base/bytes.ts';
-import { badRequest } from '../../base/refusal.ts';
-import { slabUtf8 } from '../../base/slab.ts';
-import { encodeMessages, forEachEncoded, type Message } from '../../storage/archive/message.ts';
-import { compareKeys } from '../../storage/engine/key-order.ts';
+import { type Bytes, EMPTY, text, utf8 } from '../base/bytes.ts';
+import { badRequest } from '../base/refusal.ts';
+import { slabUtf8 } from '../base/slab.ts';
+import {
+  boundsAt,
+  encodeMessages,
+  forEachEncoded,
+  type Message,
+  nameIn,
+  wholeMessagesIn,
+} from '../storage/archive/message.ts';
+import { compareKeys } from '../storage/engine/key-order.ts';
+import type { ScratchFile } from './deps.ts';
 
 /** A `get` reads one block. A gigabyte of them has about 20 MB of first keys. */
 const BLOCK_BYTES = 8 * 1024;
 const APPEND_BYTES = 1024 * 1024;
 const INDEX_CHARACTERS_MAX = 512 * 1024 * 1024;
+const SHARED = utf8('shared/');
+const LOCAL = utf8('local/');
 
 export class Spool {
   readonly #file: ScratchFile;
@@ -22,7 +31,10 @@ export class Spool {
   readonly #ends: number[] = [];
   #indexCharacters = 0;
 
-  private constructor(file: ScratchFile) {
+  /** The entries that `sift` has taken. */
+  sifted = 0;
+
+  constructor(file: ScratchFile) {
     this.#file = file;
   }
 
@@ -56,6 +68,52 @@ export class Spool {
     if (block.length === 0) throw badRequest('the snapshot is empty');
     await file.append([...unwritten, spool.#addBlock(block)]);
     return spool;
+  }
+
+  /**
+   * Fills an empty spool from the state of a Holdfast snapshot, and yields all other messages. Entries are copied as they are
+   * encoded, which costs a fraction of decoding them. Those out of key order, as in the files of 0.1.0, are yielded too.
+   */
+  async *sift(state: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
+    const unwritten: Bytes[] = [];
+    let [last, bytes, writtenBytes, blockEnd] = [EMPTY, 0, 0, 0];
+    const split = (piece: Bytes): readonly Bytes[] => {
+      const others: Bytes[] = [];
+      let [run, isRunTaken] = [0, false];
+      const endRun = (end: number) => {
+        if (end > run) (isRunTaken ? unwritten : others).push(piece.subarray(run, end));
+        run = end;
+      };
+      for (let at = 0; at < piece.length; ) {
+        const { name, nameEnd, end } = boundsAt(piece, at);
+        const key = piece.subarray(name, nameEnd);
+        const isTaken = (beginsWith(key, SHARED) || beginsWith(key, LOCAL)) && isBefore(last, key);
+        if (isTaken !== isRunTaken) endRun(at);
+        isRunTaken = isTaken;
+        if (isTaken) {
+          bytes += end - at;
+          if (bytes > blockEnd) {
+            this.#addKey(nameIn(key));
+            blockEnd = bytes - (end - at) + BLOCK_BYTES;
+          }
+          this.#ends[this.#firstKeys.length - 1] = bytes;
+          this.sifted += 1;
+          last = key;
+        }
+        at = end;
+      }
+      endRun(piece.length);
+      return others;
+    };
+    for await (const piece of wholeMessagesIn(state)) {
+      const others = split(piece);
+      yield* others;
+      // A view keeps its whole piece in memory.
+      if (unwritten.length === 0 || (others.length === 0 && bytes - writtenBytes < APPEND_BYTES)) continue;
+      await this.#file.append(unwritten.splice(0));
+      writtenBytes = bytes;
+    }
+    if (unwritten.length > 0) await this.#file.append(unwritten);
   }
 
   get(key: string): Bytes | undefined {
@@ -97,13 +155,15 @@ export class Spool {
 
   #addBlock(entries: readonly Message[]): Bytes {
     const block = encodeMessages(entries);
-    const key = entries[0]?.name ?? '';
-    this.#indexCharacters += key.length;
-    if (this.#indexCharacters > INDEX_CHARACTERS_MAX)
-      throw badRequest('the snapshot is too large to convert');
-    this.#firstKeys.push(key);
+    this.#addKey(entries[0]?.name ?? '');
     this.#ends.push((this.#ends.at(-1) ?? 0) + block.length);
     return block;
+  }
+
+  #addKey(key: string): void {
+    this.#indexCharacters += key.length;
+    if (this.#indexCharacters > INDEX_CHARACTERS_MAX) throw badRequest('the snapshot is too large');
+    this.#firstKeys.push(key);
   }
 
   /** The last block that begins at or before `key`, or else the first. */
@@ -128,4 +188,20 @@ function isSame(a: Bytes, b: Bytes): boolean {
   if (a.length !== b.length) return false;
   for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
   return true;
+}
+
+function beginsWith(key: Bytes, prefix: Bytes): boolean {
+  return commonBytes(key, prefix) === prefix.length;
+}
+
+function isBefore(a: Bytes, b: Bytes): boolean {
+  const at = commonBytes(a, b);
+  return (a[at] ?? -1) < (b[at] ?? -1);
+}
+
+function commonBytes(a: Bytes, b: Bytes): number {
+  const length = Math.min(a.length, b.length);
+  let at = 0;
+  while (at < length && a[at] === b[at]) at += 1;
+  return at;
 }

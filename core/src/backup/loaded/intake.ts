@@ -1,0 +1,149 @@
+/** Reads a full backup and the incremental backups behind it into the rows of a loaded snapshot, up to a moment. */
+
+import { AssertionError, assert } from '../../base/assert.ts';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { type Pace, paceOf } from '../../base/pace.ts';
+import { partial } from '../../base/partial.ts';
+import { isAhead } from '../../base/steady-clock.ts';
+import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../../storage/archive/archive.ts';
+import { readMessages, type StateRead } from '../../storage/archive/read.ts';
+import type { Write } from '../../storage/engine/engine.ts';
+import { Divergence, type Head, type Ledger, type LedgerTransaction } from '../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../storage/ledger/wal/record.ts';
+import type { Rows } from './rows.ts';
+
+/**
+ * Clients come first, readers too, so a load has a fixed top speed. That is about a fifth of what a slow core can do.
+ * `npm run bench -- recover` shows the effect.
+ */
+const BYTES_PER_MS_MAX = 24_000;
+/** Besides its bytes, a message that has to be decoded costs as much as this many. */
+const DECODING_BYTES = 1000;
+/** Shorter rests are added up. */
+const REST_MS_MIN = 10;
+/** After a wait for the source, the load catches up by at most this time. */
+const CREDIT_MS_MAX = 250;
+
+export class Intake {
+  /** What a barrier needs to read the rows. */
+  readonly ledger: Ledger;
+  /** Of the last WAL entry that counts. */
+  position = { index: 0, hash: '' };
+  readonly #env: Env;
+  readonly #rows: Rows;
+  readonly #signal: Signal;
+  readonly #pace: Pace;
+  /** Of the full backup. */
+  #head: Head | undefined;
+  #dueAt = Number.NEGATIVE_INFINITY;
+
+  constructor(env: Env, rows: Rows, signal: Signal) {
+    this.#env = env;
+    this.#rows = rows;
+    this.#signal = signal;
+    this.#pace = paceOf(env);
+    this.ledger = ledgerOver(rows, () => {
+      assert(this.#head !== undefined, 'the full backup has been read');
+      return this.#head;
+    });
+  }
+
+  /** WAL entries count above the entries of the file, wherever they stand in it (storage/archive/write.ts). */
+  full(state: AsyncIterable<Bytes>, received: (bytes: number) => void = () => undefined): Promise<StateRead> {
+    const rows = this.#rows;
+    return readMessages(
+      rows.spool.sift(this.#throttled(state, received)),
+      (message) => this.#env.crypto.sha256(message),
+      {
+        begin: BEGIN_NAME,
+        sifted: () => rows.spool.sifted,
+        entries: async (entries) => {
+          await rows.change(entries);
+          await this.#spend(DECODING_BYTES * entries.length);
+        },
+        records: async (records) => {
+          await rows.change(records.flatMap(({ bytes }) => decodeRecord(bytes).ops));
+          await this.#spend(DECODING_BYTES * records.length);
+        },
+        end: (head) => {
+          this.#head = head;
+          this.position = { index: head.index, hash: head.hash };
+          return rows.flush();
+        },
+      },
+    );
+  }
+
+  /** As in a restore, WAL entries that are dated after `storedAt`, the time of the last file, count if a later one does. */
+  increments(moment: number, storedAt: number): StateSink {
+    const postdated: (readonly Write[])[] = [];
+    let isPast = false;
+    let last: string | undefined;
+    const mustFollow = (hash: string) => {
+      if (hash !== (last ?? this.#head?.hash))
+        throw new Divergence('its WAL entries do not continue the backup');
+    };
+    return {
+      begin: INCREMENT_NAME,
+      entries: () => Promise.reject(new Divergence('an incremental backup contains a storage entry')),
+      records: async (records) => {
+        for (const { bytes, hash } of records) {
+          const { index, time, previousHash, ops } = decodeRecord(bytes);
+          mustFollow(previousHash);
+          last = hash;
+          isPast ||= time > moment && !isAhead(time, storedAt);
+          if (isPast) continue;
+          postdated.push(ops);
+          if (time > moment) continue;
+          for (const writes of postdated.splice(0)) await this.#rows.change(writes);
+          this.position = { index, hash };
+        }
+        await this.#spend(records.reduce((sum, { bytes }) => sum + DECODING_BYTES + bytes.length, 0));
+      },
+      end: async ({ hash }) => {
+        mustFollow(hash);
+        await this.#rows.flush();
+      },
+    };
+  }
+
+  async *#throttled(state: AsyncIterable<Bytes>, received: (bytes: number) => void): AsyncGenerator<Bytes> {
+    let bytes = 0;
+    for await (const piece of state) {
+      await this.#spend(piece.length);
+      bytes += piece.length;
+      received(bytes);
+      yield piece;
+    }
+  }
+
+  async #spend(bytes: number): Promise<void> {
+    if (this.#signal.aborted) throw this.#signal.reason;
+    const { clock, timers } = this.#env;
+    const now = clock.monotonic();
+    this.#dueAt = Math.max(this.#dueAt, now - CREDIT_MS_MAX) + bytes / BYTES_PER_MS_MAX;
+    await (this.#dueAt - now < REST_MS_MIN ? this.#pace() : timers.sleep(this.#dueAt - now, this.#signal));
+  }
+}
+
+/** The rows never change, so no read conflicts. */
+function ledgerOver(rows: Rows, head: () => Head): Ledger {
+  const missing = (name: string): never => {
+    throw new AssertionError(`a loaded snapshot can only be read, and has no "${name}"`);
+  };
+  const never = () => () => undefined;
+  const reading = partial<LedgerTransaction>(
+    {
+      get: (key) => rows.get(key),
+      range: (range) => rows.range(range),
+      observe: () => undefined,
+      unchanged: () => true,
+    },
+    missing,
+  );
+  return partial<Ledger>(
+    { head, begin: () => reading, validate: async () => undefined, onChange: never, onReplace: never },
+    missing,
+  );
+}
