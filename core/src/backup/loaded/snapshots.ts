@@ -179,7 +179,7 @@ export class LoadedSnapshots {
     // A silent client or destination holds up no unload.
     await orAborted(source.read(intake, progress), signal);
     const store = barrier.over(intake.ledger);
-    const rootKey = barrier.rootKey();
+    const rootKey = await barrier.rootKeyOf(intake.ledger);
     if (rootKey === undefined) throw badRequest(OF_OTHER_CLUSTER);
     try {
       await store.unseal(rootKey).finally(() => wipe(rootKey));
