@@ -46,6 +46,19 @@ test('LIST in either case is a list, on a connection that goes on', async () => 
   assert.equal(edge.requests[1]?.remoteAddress, '127.0.0.1');
 });
 
+test('RECOVER is a write, and its stand-in is no method', async () => {
+  await using edge = await openEdge();
+  using client = new RawClient(edge.port);
+  for (const method of ['RECOVER', 'LIST', 'RECOVER', 'REBIND']) {
+    client.send(head(method, 'a'));
+    assert.equal((await client.answer())?.status, method === 'REBIND' ? 405 : 200);
+  }
+  assert.deepEqual(
+    edge.requests.map(({ method, operation }) => `${method} ${operation}`),
+    ['RECOVER update', 'LIST list', 'RECOVER update'],
+  );
+});
+
 test('LIST stays LIST when the client sends again before the server has finished the answer', async (t) => {
   const methods: unknown[] = [];
   let finish = (): unknown => undefined;
