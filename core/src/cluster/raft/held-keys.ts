@@ -6,7 +6,6 @@ import { type Bytes, sameValue, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
-import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../../storage/seal/control.ts';
 import { RootKeyOpener } from '../../storage/seal/root-key-opener.ts';
 import type { SealDeps } from '../../storage/seal/seal.ts';
@@ -16,7 +15,6 @@ import { type Quorum, quorumOf, wipeQuorum } from '../../storage/seal/sealed-roo
 import type { WrappedCopy } from '../../storage/seal/wrapped-root-key.ts';
 import type { SealProof } from './join/join-protocol.ts';
 
-type SealedVault = { readonly seal: SealControl; readonly barrier: BarrierControl };
 type Submitted = { readonly share: Bytes; readonly options: UnsealOptions };
 
 const NO_SECRET = 'the active node cannot use its key service, so it cannot check the seal of this node';
@@ -154,21 +152,21 @@ export class HeldKeys {
   }
 
   /**
-   * Continues the unseal in `vault`, so that no key holder has to come twice. Unseal keys are submitted again, because the
+   * Continues the unseal with `seal`, so that no key holder has to come twice. Unseal keys are submitted again, because the
    * stored entries may be newer than this copy. With `mayRepeat` a Fault keeps the keys, and the result is false.
    */
-  handOver(vault: SealedVault, mayRepeat: boolean): Promise<boolean> {
+  handOver(seal: SealControl, mayRepeat: boolean): Promise<boolean> {
     return this.#submissions.run(async () => {
       let isOver = true;
       try {
-        await this.#continueWith(vault);
+        await this.#continueWith(seal);
       } catch (error) {
         if (!mayRepeat || !(error instanceof Fault)) throw error;
         isOver = false;
       } finally {
         if (isOver) {
           this.forget();
-          this.#state = { kind: 'handed-over', seal: vault.seal };
+          this.#state = { kind: 'handed-over', seal };
         }
       }
       return isOver;
@@ -196,16 +194,25 @@ export class HeldKeys {
     }
   }
 
-  async #continueWith({ seal, barrier }: SealedVault): Promise<void> {
+  async #continueWith(seal: SealControl): Promise<void> {
     const state = this.#state;
     const needsNoShares = state.kind === 'open' && (state.shares.length === 0 || this.opensByItself());
     // After a rotation the held key is a retired one. The vault's auto seal then gets the present one by itself.
-    if (needsNoShares && (await barrier.verifyRootKey(state.rootKey))) {
-      await seal.reopen(state.rootKey);
+    if (needsNoShares && (await opens(seal, state.rootKey))) {
       this.#env.metrics.gauge('vault.core.unsealed', 1);
       this.#env.log.named('core').write('info', 'vault is unsealed');
     } else if (state.kind !== 'handed-over') {
       for (const { share, options } of state.shares) await seal.unseal(share, options);
     }
+  }
+}
+
+async function opens(seal: SealControl, rootKey: Bytes): Promise<boolean> {
+  try {
+    await seal.reopen(rootKey);
+    return true;
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 400) return false;
+    throw error;
   }
 }

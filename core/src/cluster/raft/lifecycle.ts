@@ -295,12 +295,14 @@ export class Lifecycle {
     await node.core.seal.status().catch(() => undefined);
     for (let retries = 0; ; retries++) {
       const resume = this.pause.begin();
-      const isOver = await keys.handOver(node.core, retries < UNSEAL_RETRIES_MAX).catch((error: unknown) => {
-        this.#log.write('warn', 'the keys do not open the stored data; unseal this node again', {
-          reason: messageOf(error),
+      const isOver = await keys
+        .handOver(node.core.seal, retries < UNSEAL_RETRIES_MAX)
+        .catch((error: unknown) => {
+          this.#log.write('warn', 'the keys do not open the stored data; unseal this node again', {
+            reason: messageOf(error),
+          });
+          return true;
         });
-        return true;
-      });
       if (isOver) this.#become({ kind: 'member', node, member, data });
       resume();
       if (isOver) return closeLocalVault(state.local);
