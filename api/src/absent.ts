@@ -27,11 +27,6 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   { name: 'hcp', code: 1, instead: 'set VAULT_ADDR to the address of the server' },
   { name: 'license', code: 2, instead: NO_LICENSE },
   { name: 'monitor', code: 2, instead: "run Vault's monitor command, which works with this server" },
-  {
-    name: 'operator diagnose',
-    code: 1,
-    instead: 'start the server, which reports every configuration error; "status" shows the rest',
-  },
   { name: 'operator usage', code: 2, instead: COUNTS },
   { name: 'operator utilization', code: 2, instead: COUNTS },
   { name: 'plugin deregister', code: 2, instead: BUILT_IN },

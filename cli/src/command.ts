@@ -8,7 +8,7 @@ import { detailedFlag, fieldFlag, formatFlag, httpFlags } from './flags/standard
 import type { Host } from './host.ts';
 import type { Terminal } from './terminal.ts';
 
-/** Exit codes: 0 done, 1 the command line or a local file is wrong, 2 the server refused (3 for "transit import"; "pki health-check" has up to 6). */
+/** Exit codes: 0 done, 1 the command line or a local file is wrong, 2 the server refused (3 for "transit import"; "operator diagnose" and "pki health-check" have their own). */
 export type ExitCode = 0 | 1 | 2 | 3 | 4 | 6;
 
 export type Output = 'field' | 'format' | 'detailed';
@@ -52,6 +52,7 @@ export type Command = {
   readonly passthrough: boolean;
   /** The arguments behind the flags are those of another program, with its own options (ssh). */
   readonly wraps: boolean;
+  readonly flagErrorCode: ExitCode;
   run(call: Call<Flags>): Promise<ExitCode>;
 };
 
@@ -66,6 +67,7 @@ type Declaration<F extends Flags> = {
   readonly hidden?: true;
   readonly passthrough?: true;
   readonly wraps?: true;
+  readonly flagErrorCode?: ExitCode;
   run(call: Call<F>): Promise<ExitCode>;
 };
 
@@ -83,6 +85,7 @@ export function command<const F extends Flags = Record<never, never>>(declared: 
     hidden: declared.hidden ?? false,
     passthrough: declared.passthrough ?? false,
     wraps: declared.wraps ?? false,
+    flagErrorCode: declared.flagErrorCode ?? 1,
     // The parser gives every declared flag a value of its kind; the erased type cannot say so.
     run: (call) => declared.run(call as Call<F>),
   };

@@ -162,7 +162,7 @@ async function runCommand(
     }
     if (error instanceof FlagError) {
       screen.error(error.message);
-      return 1;
+      return found.flagErrorCode;
     }
     if (error instanceof Failure) {
       screen.error(withWayOut(error.message, program, found));

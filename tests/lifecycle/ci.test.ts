@@ -13,7 +13,7 @@ const RUNS: readonly Run[] = [
     'raft-dr',
     58,
     1000,
-    'arm:1,rotate:35,step-down:52,snapshot:6,rotate-root:1,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46',
+    'arm:1,diagnose:1,rotate:35,step-down:52,snapshot:6,rotate-root:1,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46',
   ),
   run(
     'single',
@@ -21,7 +21,7 @@ const RUNS: readonly Run[] = [
     300,
     'failover:21,move-mount:46,backup:72,reindex:29,change-filter:48,upgrade:64,restore-backup:67,put-back:85,follow:27,arm:2,migrate-seal:65,switchover:48,rekey:40,witness-outage:1,lose-site:1',
   ),
-  run('postgresql', 6, 100, 'remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
+  run('postgresql', 6, 100, 'diagnose:1,remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
   run('etcd', 347, 100, 'rotate-root:7,restart-one:67,remove:6,restart-all:4'),
 ];
 

@@ -4,6 +4,7 @@ import { arm } from './steps/arm.ts';
 import { backup } from './steps/backup.ts';
 import { changeFilter } from './steps/change-filter.ts';
 import { damageMember } from './steps/damage-member.ts';
+import { diagnose } from './steps/diagnose.ts';
 import { failover } from './steps/failover.ts';
 import { follow } from './steps/follow.ts';
 import { hungTenant } from './steps/hung-tenant.ts';
@@ -35,6 +36,7 @@ export const STEPS: readonly Step[] = [
   replaceDisk,
   damageMember,
   stepDown,
+  diagnose,
   restartOne,
   restartAll,
   kill,

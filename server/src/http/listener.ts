@@ -78,7 +78,7 @@ function bind(server: Server, config: ListenerConfig): Promise<void> {
 }
 
 /** What keeps a server from listening, with what an operator needs to end it. */
-function bindProblem(error: Error & { code?: string }, endpoint: ListenerConfig['endpoint']): string {
+export function bindProblem(error: Error & { code?: string }, endpoint: ListenerConfig['endpoint']): string {
   if (endpoint.type === 'unix') return error.message;
   const owner = error.code === 'EADDRINUSE' ? portOwner(endpoint.host, endpoint.port) : undefined;
   if (owner !== undefined) return `the port is in use by ${owner} (EADDRINUSE)`;

@@ -2,12 +2,10 @@
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type Copied, type CopyStep, copyStorage } from '@holdfast/core/storage/ledger/copy/migration';
-import { nodeCrypto } from '../crypto/node-crypto.ts';
-import { threadLibraries } from '../libraries/threaded.ts';
+import { commandEnv } from '../process/command-env.ts';
 import { createLog, streamSink } from '../process/log.ts';
 import { parseLogLevel } from '../process/log-line.ts';
-import { createMetrics } from '../process/metrics.ts';
-import { systemClock, systemEntropy, systemTimers } from '../process/world.ts';
+import { systemClock } from '../process/world.ts';
 import { loadMigration } from './config.ts';
 import { openSide } from './open-side.ts';
 
@@ -32,16 +30,7 @@ export async function migrate(options: MigrationOptions): Promise<Copied> {
   if (level === undefined) throw new Fault(`unknown log level "${options.logLevel}"`);
   const log = createLog({ level, format: 'standard', clock: systemClock(), sinks: [streamSink()] });
   for (const warning of warnings) log.write('warn', warning);
-  const clock = systemClock();
-  const env = {
-    log,
-    clock,
-    timers: systemTimers(),
-    entropy: systemEntropy(),
-    crypto: nodeCrypto(),
-    libraries: threadLibraries,
-    metrics: createMetrics({ clock }),
-  };
+  const env = commandEnv(log);
   const from = await openSide('source', source, env);
   try {
     const to = await openSide('destination', destination, env);

@@ -6,15 +6,24 @@ const LISTENS = '0A';
 
 /** "vault (process 4711)"; undefined when the system does not tell, as of processes of other users. */
 export function portOwner(host: string, port: number): string | undefined {
+  const owner = listeningProcess(host, port);
+  return owner && `${owner.name} (process ${owner.id})`;
+}
+
+/** The same with the files that it has open. */
+export function listeningProcess(
+  host: string,
+  port: number,
+): { readonly id: string; readonly name: string; readonly files: readonly string[] } | undefined {
   const sockets = new Set(
     ['tcp', 'tcp6'].flatMap((table) => socketsOn(host, port, read(`/proc/net/${table}`))),
   );
   if (sockets.size === 0) return undefined;
   for (const process of list('/proc').filter((name) => /^\d+$/.test(name))) {
     const folder = `/proc/${process}/fd`;
-    if (list(folder).some((file) => sockets.has(target(`${folder}/${file}`)))) {
-      return `${read(`/proc/${process}/comm`).trim()} (process ${process})`;
-    }
+    const files = list(folder).map((file) => target(`${folder}/${file}`));
+    if (files.some((file) => sockets.has(file)))
+      return { id: process, name: read(`/proc/${process}/comm`).trim(), files };
   }
   return undefined;
 }

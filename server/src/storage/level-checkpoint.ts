@@ -13,12 +13,18 @@ const CURRENT = 'CURRENT';
 const MANIFEST_LINE = /^(MANIFEST-\d+)\n$/;
 const LOG_NAME = /^(\d+)\.log$/;
 
+type Link = (from: string, to: string) => Promise<void>;
+
 /** Links the files of the database in `from` into the new folder `to`. */
-export async function linkDatabase(from: string, to: string): Promise<readonly FileSize[]> {
+export async function linkDatabase(
+  from: string,
+  to: string,
+  linkFile: Link = link,
+): Promise<readonly FileSize[]> {
   for (let attempt = 1; ; attempt++) {
     await mkdir(to, { mode: 0o700 });
     try {
-      return await linkFiles(from, to);
+      return await linkFiles(from, to, linkFile);
     } catch (error) {
       await rm(to, { recursive: true, force: true });
       const isGone = error instanceof Error && 'code' in error && error.code === 'ENOENT';
@@ -34,9 +40,9 @@ export async function manifestName(folder: string): Promise<string> {
   return name;
 }
 
-async function linkFiles(from: string, to: string): Promise<readonly FileSize[]> {
+async function linkFiles(from: string, to: string, linkFile: Link): Promise<readonly FileSize[]> {
   const linked = async (name: string, bytes?: number): Promise<FileSize> => {
-    await link(join(from, name), join(to, name));
+    await linkFile(join(from, name), join(to, name));
     return { name, bytes: bytes ?? (await stat(join(to, name))).size };
   };
   // Listed before the manifest is read, so that a log that is deleted in between is in a table of that manifest.

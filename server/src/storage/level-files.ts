@@ -82,7 +82,7 @@ export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<
   return database;
 }
 
-function databaseIn(path: string, sizes: Sizes): Database {
+export function databaseIn(path: string, sizes: Sizes): Database {
   return new ClassicLevel(path, {
     keyEncoding: 'utf8',
     valueEncoding: 'view',

@@ -7,7 +7,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import type { WitnessTable } from '../config/witness-stanza.ts';
 import { Connection } from '../storage/postgresql/connection.ts';
 import { flushed, quoted } from '../storage/postgresql/statements.ts';
-import { createTable } from '../storage/postgresql/tables.ts';
+import { createTable, missingTable } from '../storage/postgresql/tables.ts';
 import type { Session } from './witness.ts';
 
 const VERSION = "encode(sha256(convert_to(value, 'UTF8')), 'hex')";
@@ -28,8 +28,7 @@ export function postgresqlSessions(
       warnings?.write('warn', 'the witness runs with fsync = off: a power cut there can cause a split brain');
     warnings = undefined;
     if (exists) return;
-    if (!createTables)
-      throw new Fault(`the table "${table}" is missing in the database, and "skip_create_table" is set`);
+    if (!createTables) throw missingTable(table);
     await createTable(connection, [statements.create]);
   };
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import type { CliResult } from '../../../tools/cluster/cli.ts';
+import { type CliResult, runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
@@ -51,6 +51,32 @@ test('the vault command operates a Raft cluster', async (t) => {
     assert.equal((await first.cli(['operator', 'raft', 'promote', 'r-2'])).status, 0);
     await reaches('one voter can fail', (now) => now.healthy && now.failure_tolerance === 1);
   });
+
+  await t.test(
+    'diagnose fails while a restart would cost the quorum, and for another node_id or no etcd',
+    async () => {
+      const diagnose = (env = {}) =>
+        runCli(['operator', 'diagnose', `-config=${second.node.configFile}`], {
+          env: { ...second.node.launch.env, ...env },
+        });
+      await until('the node knows of three voters', async () =>
+        /2 of 2 other voters respond/.test((await diagnose()).stdout),
+      );
+      await third.node.stop('SIGTERM');
+      const { status, stdout } = await diagnose({
+        VAULT_RAFT_NODE_ID: 'other',
+        HOLDFAST_ETCD: second.node.configFile,
+      });
+      assert.match(
+        stdout,
+        /failure \] Check etcd.*belongs to node "r-1".*would cost the cluster its quorum/s,
+      );
+      assert.equal(status, 1);
+      await third.node.start();
+      await unseal(third);
+      await reaches('one voter can fail', (now) => now.healthy && now.failure_tolerance === 1);
+    },
+  );
 
   await t.test('both commands print the same peers, state and settings', async () => {
     const steady = (text: string) => text.replace(/(Last (Contact|Index|Term): +)\S+/g, '$1');

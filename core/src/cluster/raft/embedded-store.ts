@@ -29,6 +29,12 @@ export async function storeKindOf(
   return (await isMovedToRaft(engine, sha256)) ? 'member-without-data' : 'lone';
 }
 
+/** Undefined on a node that is no member. */
+export async function savedSealEntries(root: Pick<StorageEngine, 'get'>): Promise<SealEntries | undefined> {
+  const row = await root.get(SEAL_ROW);
+  return row && parseSealEntries(JSON.parse(text(row)));
+}
+
 export class EmbeddedStore {
   readonly engine: StorageEngine;
   readonly fence: FencingToken;

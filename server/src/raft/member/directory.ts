@@ -11,7 +11,7 @@ import type { Credentials } from './identity.ts';
 import type { Place } from './place.ts';
 import { asRegistry, type Registry } from './registry.ts';
 
-const STATE_FILE = 'member.json';
+export const STATE_FILE = 'member.json';
 const DATA_FOLDER = 'etcd';
 const OLD_DATA_FOLDER = 'etcd.old';
 

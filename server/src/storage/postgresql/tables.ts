@@ -24,6 +24,17 @@ const RIGHTS = `
   FROM unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) AS needed
   WHERE NOT has_table_privilege(to_regclass($1), needed)`;
 
+const IS_MISSING = 'is missing in the database, and "skip_create_table" is set';
+
+export function missingTable(name: string): Fault {
+  return new Fault(`the table "${name}" ${IS_MISSING}`);
+}
+
+/** By its message, which is all that a witness passes on. */
+export function isMissingTable(error: unknown): boolean {
+  return error instanceof Fault && error.message.endsWith(IS_MISSING);
+}
+
 export async function prepareTables(connection: Connection, tables: Tables, log?: Log): Promise<void> {
   const { table, haTable } = tables;
   const facts = async () => {
@@ -42,7 +53,7 @@ export async function prepareTables(connection: Connection, tables: Tables, log?
   if (!now.found || !now.haFound) {
     if (!tables.createTables) {
       const missing = now.found ? haTable : table;
-      throw new Fault(`the table "${missing}" is missing in the database, and "skip_create_table" is set`);
+      throw missingTable(missing ?? table);
     }
     if (!now.found) await createTable(connection, storeText(table));
     if (haTable !== undefined && !now.haFound) await createTable(connection, lockText(haTable));

@@ -171,6 +171,17 @@ export class GenerationStore implements GenerationFolder {
     return store;
   }
 
+  /** The head row, and the rows that the tables may still lack, without opening the generation. Read the tables afterwards. */
+  static async peek(volume: Volume, generation: number): Promise<ReadonlyMap<Key, Bytes | undefined>> {
+    const path = pathOf(generation);
+    const state = await readChecked<State>(volume, `${path}/state`);
+    if (state === undefined) throw new DamagedFile(`the storage file ${path}/state is missing`);
+    const rows = new Map([[HEAD, state.head === undefined ? undefined : fromBase64(state.head)]]);
+    for await (const { payload } of Segments.peek(volume, path, state.position))
+      for (const { key, value } of rowsIn(decodeFrame(payload))) rows.set(key, value);
+    return rows;
+  }
+
   static async #over(home: StoreHome, generation: number, state: State, create: boolean) {
     const [{ volume }, path] = [home, pathOf(generation)];
     const data = await volume.table(`${path}/data`, { create, isSmall: false });

@@ -112,6 +112,12 @@ export class Segments {
     return end.segment >= last && (await segments.#nextHeader(end)).segment > end.segment ? from : undefined;
   }
 
+  /** The whole commits behind `from`, in a WAL that another process may be writing. It changes no file. */
+  static async *peek(volume: Volume, folder: string, from: WalPosition): AsyncGenerator<StoredFrame> {
+    for await (const frame of new Segments(volume, folder, from.segment, from).#frames(from))
+      if (frame.payload.length > 0) yield frame;
+  }
+
   /** Of a last frame that was not whole at the start. */
   get droppedBytes(): number {
     return this.#droppedBytes;

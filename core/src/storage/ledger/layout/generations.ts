@@ -241,7 +241,7 @@ export function movedToRaft(sha256: (message: Bytes) => Bytes): Write {
 }
 
 export async function isMovedToRaft(
-  engine: StorageEngine,
+  engine: Pick<StorageEngine, 'get'>,
   sha256: (message: Bytes) => Bytes,
 ): Promise<boolean> {
   const row = await engine.get(CURRENT_ROW);

@@ -1,0 +1,98 @@
+/** The results of `operator diagnose`: a tree of checks, in which each has the worst status of itself and its children. */
+import { messageOf } from '@holdfast/api/values';
+import type { Log } from '@holdfast/core/base/env';
+import { orAborted } from '@holdfast/core/base/scope';
+import { ConfigError } from '../config/place.ts';
+
+export type Status = 'ok' | 'warn' | 'fail' | 'skipped';
+
+export type CheckResult = {
+  readonly time: string;
+  readonly name: string;
+  readonly status: Status;
+  readonly message: string;
+  readonly warnings: readonly string[];
+  readonly tookMs: number;
+  readonly children: readonly CheckResult[];
+};
+
+export type CheckOptions = {
+  isSkipped(name: string): boolean;
+  began(name: string): void;
+};
+
+/** Above the deadlines of the clients that a check uses, whose own messages say more. */
+const CHECK_MS_MAX = 120_000;
+
+export class Check {
+  readonly #name: string;
+  readonly #options: CheckOptions;
+  readonly #began = new Date();
+  readonly #messages: string[] = [];
+  readonly #warnings = new Set<string>();
+  readonly #children: Check[] = [];
+  #status: Exclude<Status, 'warn'> = 'ok';
+  #ended: number | undefined;
+
+  /** For the server's own code: what it would log as a warning is a warning of this check. */
+  readonly log: Log = {
+    named: () => this.log,
+    write: (level, message, fields = {}) => {
+      if (level === 'warn' || level === 'error') this.warn([message, ...Object.values(fields)].join(': '));
+    },
+  };
+
+  constructor(name: string, options: CheckOptions) {
+    this.#name = name;
+    this.#options = options;
+  }
+
+  note(message: string): undefined {
+    this.#messages.push(message);
+  }
+
+  warn(message: string): undefined {
+    this.#warnings.add(message);
+  }
+
+  fail(message: string): undefined {
+    this.#status = 'fail';
+    this.note(message);
+  }
+
+  skip(reason: string): undefined {
+    this.#status = 'skipped';
+    this.note(reason);
+  }
+
+  /** Undefined if the child was skipped, or has failed by throwing. */
+  async child<T>(name: string, work: (check: Check) => T | Promise<T>): Promise<T | undefined> {
+    const check = new Check(name, this.#options);
+    this.#children.push(check);
+    const deadline = AbortSignal.timeout(CHECK_MS_MAX);
+    try {
+      if (this.#options.isSkipped(name)) return check.skip('skipped as requested');
+      this.#options.began(name);
+      return await orAborted(Promise.resolve(work(check)), deadline);
+    } catch (error) {
+      if (deadline.aborted) return check.fail(`no result within ${CHECK_MS_MAX / 1000} s`);
+      return check.fail(error instanceof ConfigError ? error.problems.join('\n') : messageOf(error));
+    } finally {
+      check.#ended = Date.now();
+    }
+  }
+
+  result(): CheckResult {
+    const children = this.#children.map((child) => child.result());
+    const found = [this.#status, this.#warnings.size > 0 && 'warn', ...children.map(({ status }) => status)];
+    return {
+      time: this.#began.toISOString(),
+      name: this.#name,
+      status: (['fail', 'warn'] as const).find((status) => found.includes(status)) ?? this.#status,
+      message: this.#messages.join('\n'),
+      warnings: [...this.#warnings],
+      tookMs: (this.#ended ?? Date.now()) - this.#began.getTime(),
+      children,
+    };
+  }
+}

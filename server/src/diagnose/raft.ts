@@ -1,0 +1,165 @@
+/** Whether a Raft node would return to its cluster, and whether the cluster keeps its quorum meanwhile. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
+import type { Env } from '@holdfast/core/base/env';
+import { Fault } from '@holdfast/core/base/refusal';
+import type { JoinTarget } from '@holdfast/core/model/ha/join-target';
+import type { Environment } from '../config/assemble.ts';
+import type { ServerConfig } from '../config/server-config.ts';
+import { multiplierOf, type RaftConfig } from '../config/storage-stanza.ts';
+import { addressesOf, call } from '../raft/join-calls.ts';
+import { Dialler } from '../raft/member/dialler.ts';
+import {
+  exists,
+  hasMember,
+  isIsolated,
+  type MemberState,
+  parseState,
+  peersFile,
+  STATE_FILE,
+} from '../raft/member/directory.ts';
+import { findEtcd } from '../raft/member/find-etcd.ts';
+import { newInstance, ownPin } from '../raft/member/identity.ts';
+import { parsePeers } from '../raft/member/peers-file.ts';
+import { type NodeRecord, nodeWithPin, quorumOf, type Registry, votes } from '../raft/member/registry.ts';
+import { unsafePatchWarning, versionProblem } from '../raft/member/versions.ts';
+import { NodeId } from '../raft/node-id.ts';
+import { MEMBER_FOLDER } from '../storage/open-storage.ts';
+import type { Check } from './check.ts';
+
+type Config = ServerConfig & { readonly storage: RaftConfig };
+
+const JOIN_CALL_MS_MAX = 5000;
+const DISCOVERY_MS_MAX = 20_000;
+
+export async function checkRaft(
+  parent: Check,
+  config: Config,
+  environment: Environment,
+  { crypto }: Env,
+): Promise<void> {
+  const { storage } = config;
+  const { retryJoin } = storage.raft;
+  const folder = join(storage.path, MEMBER_FOLDER);
+  const state = (await hasMember(folder))
+    ? await parsedFile<MemberState>(join(folder, STATE_FILE), parseState)
+    : undefined;
+  const self = state && nodeWithPin(state.registry, ownPin(crypto, state));
+  if (state === undefined && retryJoin.length === 0)
+    return parent.skip('a single node needs no etcd and no peers');
+  if (config.clusterAddr === '' || config.disableClustering)
+    parent.fail('a node of a Raft cluster needs "cluster_addr", and no "disable_clustering"');
+  await parent.child('Check etcd', async (check) => {
+    const { path, version } = await findEtcd(environment);
+    check.note(`${path} is etcd ${version}`);
+    const problem = state && self && versionProblem({ id: self.id, etcdVersion: version }, state.registry);
+    if (problem !== undefined) check.fail(problem);
+    const warning = unsafePatchWarning(version);
+    if (warning !== undefined) check.warn(warning);
+  });
+  if (state !== undefined)
+    await parent.child('Check Raft Membership', (check) => checkMembership(check, config, folder, self));
+  await parent.child('Check For Raft Quorum', async (check) => {
+    if (state === undefined || self === undefined) {
+      check.note('this node is not a member of a cluster');
+      await Promise.all(retryJoin.map((target) => checkJoinTarget(check, target)));
+    } else {
+      await checkQuorum(
+        check,
+        new Dialler(crypto, newInstance(state), multiplierOf(storage)),
+        state.registry,
+        self,
+      );
+    }
+  });
+}
+
+async function checkMembership(
+  check: Check,
+  config: Config,
+  folder: string,
+  self: NodeRecord | undefined,
+): Promise<void> {
+  const id = (await NodeId.read(config.storage)).value;
+  if (id === undefined) return check.fail('this node has no "node_id", and its "node-id" file is missing');
+  if (await isIsolated(folder)) check.warn('this node is an isolated copy');
+  if (await exists(peersFile(folder))) {
+    const listed = await parsedFile(peersFile(folder), (text) => parsePeers(text, id));
+    return check.warn(
+      `${peersFile(folder)} exists: a start recovers the cluster with only ${listed.map((peer) => peer.id).join(', ')}`,
+    );
+  }
+  if (self === undefined)
+    return check.fail('this node was removed from its cluster: empty its storage directory to join again');
+  if (self.id !== id)
+    return check.fail(`node_id is "${id}", but the Raft data in ${folder} belongs to node "${self.id}"`);
+  check.note(`node "${id}" is a ${votes(self) ? 'voter' : 'non-voter'}`);
+  if (config.clusterAddr !== `https://${self.address}`)
+    check.warn(
+      `"cluster_addr" changes from https://${self.address} to ${config.clusterAddr}: the other nodes must reach it there`,
+    );
+}
+
+/** A TLS handshake proves a peer's key. A status request would make it take this process for the node. */
+async function checkQuorum(
+  check: Check,
+  dialler: Dialler,
+  { nodes }: Registry,
+  self: NodeRecord,
+): Promise<void> {
+  const problems = await Promise.all(nodes.map((node) => whyUnreachable(dialler, node)));
+  const running = nodes.filter((_, at) => problems[at] === undefined);
+  for (const [at, node] of nodes.entries())
+    if (node !== self && problems[at] !== undefined) check.warn(`node "${node.id}": ${problems[at]}`);
+  const voters = nodes.filter(votes);
+  const quorum = quorumOf(voters.length);
+  const others = voters.filter((node) => node !== self);
+  const left = others.filter((node) => running.includes(node)).length;
+  check.note(`${left} of ${others.length} other voters respond; the quorum is ${quorum}`);
+  if (left + Number(votes(self)) < quorum) check.warn('the cluster has no quorum until more voters run');
+  else if (left >= quorum || !running.includes(self)) return;
+  else if (others.length < quorum)
+    check.warn('with fewer than three voters, the cluster is unavailable during a restart');
+  else check.fail('a restart now would cost the cluster its quorum: start the other voters first');
+}
+
+async function whyUnreachable(dialler: Dialler, node: NodeRecord): Promise<string | undefined> {
+  try {
+    const { socket, pin } = await dialler.dial(node.address, 'status');
+    socket.destroy();
+    return pin === node.pin ? undefined : `another node responds at ${node.address}`;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** A start keeps trying, and the nodes of a new cluster start in any order, so these are warnings. */
+async function checkJoinTarget(check: Check, target: JoinTarget): Promise<void> {
+  const signal = AbortSignal.timeout(DISCOVERY_MS_MAX);
+  const addresses = await addressesOf(target, signal).catch((error: unknown) =>
+    check.warn(`retry_join: ${messageOf(error)}`),
+  );
+  if (addresses?.length === 0) check.warn('retry_join: auto_join finds no node');
+  const ask = async (address: string): Promise<void> => {
+    try {
+      const { status } = await call(
+        { address, tls: target.tls, path: 'sys/seal-status', timeoutMs: JOIN_CALL_MS_MAX },
+        signal,
+      );
+      if (status === 200) check.note(`retry_join ${address} responds`);
+      else check.warn(`retry_join ${address}: status ${status}`);
+    } catch (error) {
+      check.warn(`retry_join ${address}: ${messageOf(error)}`);
+    }
+  };
+  await Promise.all((addresses ?? []).map(ask));
+}
+
+async function parsedFile<T>(path: string, parse: (text: string) => T): Promise<T> {
+  try {
+    return parse(await readFile(path, 'utf8'));
+  } catch (error) {
+    throw new Fault(`cannot use ${path}: ${messageOf(error)}`);
+  }
+}

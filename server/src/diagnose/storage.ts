@@ -1,0 +1,133 @@
+/** Reaches the storage as a reader, and reads its seal entries. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Bytes } from '@holdfast/core/base/bytes';
+import { Fault } from '@holdfast/core/base/refusal';
+import { savedSealEntries } from '@holdfast/core/cluster/raft/embedded-store';
+import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
+import { HEAD } from '@holdfast/core/storage/ledger/folder/frame';
+import { GENERATIONS_FOLDER, GenerationStore } from '@holdfast/core/storage/ledger/folder/generation-store';
+import { hasFormatMarker, rootRow } from '@holdfast/core/storage/ledger/folder/root-rows';
+import { isMovedToRaft, readCurrent, readHead } from '@holdfast/core/storage/ledger/layout/generations';
+import { COPY_ROW, keyClassOf, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import { readSealEntries, type SealEntries } from '@holdfast/core/storage/seal/seal-entries';
+import type { PostgresqlConfig } from '../config/database-stanza.ts';
+import type { EtcdConfig } from '../config/etcd-stanza.ts';
+import type { ServerConfig } from '../config/server-config.ts';
+import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { hasMember } from '../raft/member/directory.ts';
+import { openDiskVolume } from '../storage/disk-volume.ts';
+import { DATABASE_FOLDER } from '../storage/embedded.ts';
+import { ALARMS } from '../storage/etcd/api.ts';
+import { openExternal } from '../storage/etcd/external.ts';
+import { openLevelView } from '../storage/level-view.ts';
+import { MEMBER_FOLDER } from '../storage/open-storage.ts';
+import { openPostgresqlEngine } from '../storage/postgresql/open.ts';
+import { isMissingTable } from '../storage/postgresql/tables.ts';
+import { Spare } from '../storage/room.ts';
+import type { Check } from './check.ts';
+import { checkDisk, checkPermissions } from './folder.ts';
+
+/** `entries` is undefined in a storage that is not initialized. */
+export type Stored = { readonly entries: SealEntries | undefined };
+
+type Rows = Pick<StorageEngine, 'get'>;
+
+export async function checkStorage(
+  parent: Check,
+  { storage, unobeyed }: ServerConfig,
+): Promise<Stored | undefined> {
+  if (storage.kind === 'embedded') {
+    await parent.child('Check Folder Permissions', (check) => checkPermissions(check, storage.path));
+    await parent.child('Check Disk Usage', (check) => checkDisk(check, storage.path));
+  }
+  return parent.child('Check Storage Access', async (check) => {
+    let entries: SealEntries | undefined;
+    if (storage.kind === 'memory') check.warn('the storage is in memory: a restart loses all data');
+    else if (storage.kind === 'postgresql') entries = await readPostgresql(check, storage);
+    else if (storage.kind === 'etcd') entries = await readEtcd(check, storage);
+    else entries = await readFolder(storage.path, storage.type);
+    check.note(`storage "${storage.type}" is ${entries === undefined ? 'not ' : ''}initialized`);
+    if (entries === undefined && unobeyed !== undefined)
+      check.fail('a new node does not start with the unsupported settings above');
+    return { entries };
+  });
+}
+
+async function readPostgresql(check: Check, storage: PostgresqlConfig): Promise<SealEntries | undefined> {
+  const address = { ...storage.address, applicationName: 'holdfast operator diagnose' };
+  try {
+    const reading = { ...storage, address, createTables: false, connectRetriesMax: 1, connections: 1 };
+    const engine = await openPostgresqlEngine(reading, { log: check.log });
+    return await readRows(engine).finally(() => engine.close());
+  } catch (error) {
+    if (!storage.createTables || !isMissingTable(error)) throw error;
+    check.warn('a table is missing: a start creates it, if the role may');
+    return storage.haTable === undefined
+      ? undefined
+      : readPostgresql(check, { ...storage, haTable: undefined });
+  }
+}
+
+async function readEtcd(check: Check, storage: EtcdConfig): Promise<SealEntries | undefined> {
+  const { client, engine, close } = await openExternal(storage, { log: check.log });
+  try {
+    // With authentication, some versions of etcd list alarms only for its root user.
+    const alarms = await client.alarms().catch(() => check.note('the alarms of etcd are unknown'));
+    for (const { alarm } of alarms ?? [])
+      check.fail(
+        `etcd has the alarm ${alarm === ALARMS.noSpace ? 'NOSPACE' : 'CORRUPT'}, and refuses writes`,
+      );
+    return await readRows(engine);
+  } finally {
+    await close();
+  }
+}
+
+async function readFolder(path: string, type: 'raft' | 'file'): Promise<SealEntries | undefined> {
+  if (!existsSync(join(path, DATABASE_FOLDER))) return undefined;
+  await using database = await openLevelView(join(path, DATABASE_FOLDER));
+  if (!(await hasFormatMarker(database, sha256))) return await readRows(database);
+  const root: Rows = { get: (key) => database.get(rootRow(key)) };
+  const ofMember = await savedSealEntries(root);
+  if (ofMember !== undefined) {
+    if (type !== 'raft') throw new Fault(`${path} belongs to a member of a Raft cluster: use storage "raft"`);
+    if (!(await hasMember(join(path, MEMBER_FOLDER))))
+      throw new Fault(
+        `${path} belongs to a member of a Raft cluster, but its folder "${MEMBER_FOLDER}" lacks member.json`,
+      );
+    if (await isMovedToRaft(root, sha256)) return ofMember;
+  }
+  const generation = await currentOf(root);
+  return (generation === undefined ? undefined : await readGeneration(path, generation)) ?? ofMember;
+}
+
+async function readGeneration(path: string, generation: number): Promise<SealEntries | undefined> {
+  const recent = await GenerationStore.peek(await openDiskVolume(path, new Spare(path)), generation);
+  await readHead({ get: async () => recent.get(HEAD) }, new RowKeys(generation), sha256);
+  const folder = join(path, GENERATIONS_FOLDER, String(generation));
+  await using data = await openLevelView(join(folder, 'data'));
+  await using own = await openLevelView(join(folder, 'own'));
+  const get = async (key: string) =>
+    (recent.has(key) ? recent : keyClassOf(key) === 'own' ? own : data).get(key);
+  return await readSealEntries({ begin: () => ({ get }) });
+}
+
+async function readRows(engine: Rows): Promise<SealEntries | undefined> {
+  const generation = await currentOf(engine);
+  if (generation === undefined) return undefined;
+  const rows = new RowKeys(generation);
+  // It refuses a format or a feature that this version lacks.
+  await readHead(engine, rows, sha256);
+  return readSealEntries({ begin: () => ({ get: (key) => engine.get(rows.dataRow(key)) }) });
+}
+
+async function currentOf(engine: Rows): Promise<number | undefined> {
+  if ((await engine.get(COPY_ROW)) !== undefined)
+    throw new Fault('"operator migrate" has not finished its copy into this storage: run it again');
+  return readCurrent(engine, sha256);
+}
+
+function sha256(message: Bytes): Bytes {
+  return nodeCrypto().sha256(message);
+}
