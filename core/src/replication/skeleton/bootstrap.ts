@@ -11,7 +11,7 @@ import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Log, Signal } from '../../base/env.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { Refusal, Fault } from '../../base/refusal.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
@@ -19,7 +19,7 @@ import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../storage/seal/seal-config.ts';
 import { RefusedByPrimary } from '../link/dial.ts';
 import { NotConverging } from '../sync/merkle-sync.ts';
-import { carryOwnRows } from './carry-own-rows.ts';
+import { carryOwnRows, carryRootKeys } from './carry-own-rows.ts';
 import type { SkeletonDeps } from './deps.ts';
 import { sealRowsFor } from './own-seal.ts';
 import { type Next, reconnect } from './reconnect.ts';
@@ -105,14 +105,24 @@ export abstract class Bootstrap {
 
   async #attempt(signal: Signal): Promise<Next> {
     this.#rootKey ??= await this.fetchRootKey(signal);
-    const rootKey = this.#rootKey;
-    const staged = await this.copy(signal, rootKey);
+    const staged = await this.copy(signal, this.#rootKey);
+    const rootKey = await this.#rootKeyOf(staged, signal);
     // The key service is called before the role change, which holds all requests.
     const sealRows = await sealRowsFor(this.#deps.seal, rootKey, signal);
     if (sealRows.length === 0 && (await readSealConfig(staged))?.strict) throw new Unopenable();
     // A role change waits for this task, so the task stops waiting for the change when its role stops.
     await orAborted(this.#swap(staged, rootKey, sealRows), signal);
     return 'stop';
+  }
+
+  /** The primary may have rotated its root key during the copy. */
+  async #rootKeyOf(staged: Ledger, signal: Signal): Promise<Bytes> {
+    const beside = this.#deps.barrier.over(staged);
+    if (this.#rootKey !== undefined && (await beside.verifyRootKey(this.#rootKey))) return this.#rootKey;
+    this.#wipeRootKey();
+    this.#rootKey = await this.fetchRootKey(signal);
+    if (await beside.verifyRootKey(this.#rootKey)) return this.#rootKey;
+    throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
   }
 
   async #swap(staged: Ledger, rootKey: Bytes, sealRows: readonly Entry[]): Promise<void> {
@@ -130,6 +140,7 @@ export abstract class Bootstrap {
           assert(this.#isSwapping, 'a swap claims the staged ledger first');
           await beside.unseal(rootKey);
           await carryOwnRows(barrier, beside);
+          await carryRootKeys(barrier, beside, rootKey);
           if (sealRows.length > 0) await putOwn(staged, sealRows);
           await write(beside);
         },

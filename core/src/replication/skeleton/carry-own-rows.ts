@@ -1,12 +1,17 @@
 /** What a cluster keeps of its own rows when a primary's data replaces its data. */
 import type { Store } from '../../storage/barrier/store.ts';
+import { type Bytes } from '../../base/bytes.ts';
+import { type BarrierControl, KEPT_ROOT_KEYS_KEY } from '../../storage/barrier/barrier.ts';
+import { rootKeyIdsOf } from './root-key/entries.ts';
+import { isRotationLost, noteRetired } from './root-key/lost-rotation.ts';
+import { putOwn } from './rows.ts';
 
 /**
  * Own rows that describe the old data, its root key or the old role, and so are not carried over. Stranded sets are carried: they are the
  * only copy of what they hold.
  */
 const NOT_CARRIED =
-  /^own\/(replication\/(?!dr\/stranded\/)|core\/(encryptions$|wrapped-root-key$|key-handover$|dr-operation-token$|restore-(marker|outcome)$|restores\/))/;
+  /^own\/(replication\/(?!dr\/stranded\/)|core\/(encryptions$|wrapped-root-key$|key-handover$|kept-root-keys$|dr-operation-token$|restore-(marker|outcome)$|restores\/))/;
 const OWN_ROWS_PER_PAGE = 200;
 /** The chunks of stranded records are large. */
 const OWN_ROWS_PER_COMMIT = 8;
@@ -28,4 +33,13 @@ export async function carryOwnRows(from: Store, to: Store): Promise<void> {
     if (keys.length < OWN_ROWS_PER_PAGE) return;
     after = keys.at(-1);
   }
+}
+
+/** A former member's stranded sets may be under root keys that its primary lacks. `rootKey` is that of `to`. */
+export async function carryRootKeys(from: BarrierControl, to: BarrierControl, rootKey: Bytes): Promise<void> {
+  const [mine, theirs] = [rootKeyIdsOf(from), rootKeyIdsOf(to)];
+  const hasOthers = mine.length > 1 || (await from.ledger.begin().get(KEPT_ROOT_KEYS_KEY)) !== undefined;
+  if (!hasOthers || mine.at(-1) !== theirs.at(-1)) return;
+  await putOwn(to.ledger, [from.keptRootKeys(rootKey)]);
+  if (isRotationLost(theirs, mine)) await noteRetired(to, { id: to.rootKeyInfo().id, isLost: true });
 }

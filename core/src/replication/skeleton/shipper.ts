@@ -4,6 +4,8 @@
  * Invariants
  *   -    acknowledged ≤ sent ≤ the durable head, and neither index decreases.
  *   R20  One batch is in memory at a time. A slow secondary lags, and never makes the primary buffer WAL entries for it.
+ *   -    A root key rotation is shipped alone, and nothing follows until the secondary has taken it. That may need a key service,
+ *        so the secondary does it beside its reader, and heartbeats go on.
  */
 import { assert } from '../../base/assert.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -16,6 +18,7 @@ import type { EncodedRecord, Position, Reading } from '../../storage/ledger/ledg
 import { MalformedFrame } from '../link/frames/wire.ts';
 import { hashAt } from '../sync/fork.ts';
 import { RisingIndex } from './rising-index.ts';
+import { isRotation } from './root-key/entries.ts';
 
 const NONE = -1;
 
@@ -27,8 +30,8 @@ export interface Feed<F> {
   lastIndex(): number;
   /** Resolves when `lastIndex` is above `index`. */
   advanced(index: number, signal: Signal): Promise<unknown>;
-  /** Of the first of `entries`, and as many more as fit. The last of them is at `index`. */
-  batchOf(entries: readonly EncodedRecord[], index: number): Batch<F> | Promise<Batch<F>>;
+  /** Of the first of `entries`, and as many more as fit. The last of them is at `index`. If it `rotates`, it is the only one. */
+  batchOf(entries: readonly EncodedRecord[], index: number, rotates: boolean): Batch<F> | Promise<Batch<F>>;
   send(frame: F): Promise<void>;
 }
 
@@ -50,6 +53,9 @@ export class Shipper<F> {
   readonly #signal: Signal;
   readonly #order = new Mutex();
   readonly #acknowledged = new RisingIndex(NONE);
+  /** Counts the rotations that the secondary has taken. */
+  readonly #taken = new RisingIndex(0);
+  #rotations = 0;
   #sent = NONE;
 
   constructor(env: Env, ledger: Reading, feed: Feed<F>, signal: Signal) {
@@ -99,6 +105,18 @@ export class Shipper<F> {
     return this.#acknowledged.reachedWithin(index, ms, this.#env.timers, this.#signal);
   }
 
+  /** Sends a `rotation` frame, and resolves when the secondary has taken it. The caller holds the order. */
+  async sendRotation(frame: F): Promise<void> {
+    this.#rotations += 1;
+    await orAborted(this.#feed.send(frame), this.#signal);
+    await this.#taken.reached(this.#rotations, this.#signal);
+  }
+
+  rotationTaken(): void {
+    if (this.#taken.value === this.#rotations) throw new MalformedFrame('took a rotation that was not sent');
+    this.#taken.raise(this.#rotations);
+  }
+
   async #ship(indexMin: number, indexMax: number): Promise<void> {
     assert(this.hasStarted, 'a stream has a start');
     const pace = paceOf(this.#env);
@@ -111,16 +129,19 @@ export class Shipper<F> {
 
   async #shipBatch(entriesMax: number): Promise<void> {
     const first = this.#sent + 1;
-    const entries = (await this.#ledger.read(first, SHIP_BYTES_MAX)).slice(0, entriesMax);
+    const read = (await this.#ledger.read(first, SHIP_BYTES_MAX)).slice(0, entriesMax);
+    const rotation = read.findIndex(isRotation);
+    const entries = rotation < 0 ? read : read.slice(0, Math.max(1, rotation));
     if (entries[0]?.index !== first)
       throw new Fault('the WAL that this secondary needs is no longer retained');
     const last = this.#sent + entries.length;
     assert(entries.at(-1)?.index === last, 'shipped WAL entries are consecutive');
     assert(last <= this.#ledger.head().index, 'only durable WAL entries are shipped');
-    const batch = await this.#feed.batchOf(entries, last);
+    const batch = await this.#feed.batchOf(entries, last, rotation === 0);
     assert(first <= batch.index && batch.index <= last, 'a batch covers some of its WAL entries');
     // The acknowledgement may arrive before `send` resolves.
     this.#sent = batch.index;
+    if (rotation === 0) return this.sendRotation(batch.frame);
     await orAborted(this.#feed.send(batch.frame), this.#signal);
   }
 }

@@ -51,6 +51,15 @@ export const REPLICATION_TEXT = {
     `the seal of this cluster does not work, so it could not unseal the new data; its data is unchanged: ${reason}`,
   strictNeedsAutoSeal:
     'the recovery keys of the primary are strict and cannot unseal a cluster with a Shamir seal: migrate this cluster to an auto seal first. Its data is unchanged',
+  rotatedMeanwhile: 'the primary rotated its root key during the sync',
+  awaitsSeal: (id: string) =>
+    `replication waits until the seal of this cluster can wrap the primary's root key ${id}`,
+  repairSeal: 'Repair the key service, or finish the seal migration. The server log names the cause. Replication then resumes by itself.',
+  lostRotation:
+    'A root key rotation is missing here, so a retired root key is in use. Whoever has that key can decrypt new writes, and the stranded writes of a cluster that rejoins.',
+  rotateAgain: 'Repeat sys/rotate/root on the primary, or the rekey if key shares have leaked.',
+  lacksRootKey: (clusters: string) =>
+    `The new root key has not reached ${clusters}. A secondary fetches it when it catches up. Promoting one before that brings the retired key back.`,
   recoveryKeysReplaced:
     "This cluster keeps its own seal. The primary's key shares become its recovery keys, and the current ones stop working.",
 } as const;

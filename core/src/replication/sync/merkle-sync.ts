@@ -20,13 +20,18 @@ import { DifferenceCopy, type DifferenceTarget } from './by-differences.ts';
 import { copyByRows } from './by-rows.ts';
 import type { SyncClass, SyncRequest } from './frames.ts';
 import type { CopySource } from './source.ts';
+import { type KeyEntries, KeyEntriesApart } from './key-entries.ts';
 
 type SyncOptions = CopySource<SyncRequest['kind']> &
   Pick<DifferenceTarget, 'replaced'> & {
     readonly ledger: Ledger;
     /** Whether the primary serves a scan-request. */
     readonly scans?: boolean;
+    /** Absent for staged data, which nobody unseals before it is complete. */
+    readonly keyEntries?: KeyEntries;
   };
+
+type Patched = Pick<Ledger, 'patch' | 'patchFromWal'>;
 
 /** No round reached the primary's Merkle root. An operator must check both clusters before replication continues. */
 export class NotConverging extends Error {
@@ -44,13 +49,16 @@ export async function runSync(env: Env, options: SyncOptions, signal: Signal): P
     progress.round = round;
     progress.phase = 'diff';
     const before = await primary.ask({ kind: 'head-request' });
+    const apart = options.keyEntries && new KeyEntriesApart(env, options, options.keyEntries);
+    await apart?.copyFirst();
     // A primary that refuses the sync leaves this ledger whole, and able to take over.
     await ledger.beginRepair();
     const compared = env.clock.monotonic();
-    await transferAll(env, options, signal);
+    await transferAll(env, options, apart ?? ledger, signal);
     env.metrics.sample('vault.replication.merkleDiff', env.clock.monotonic() - compared);
-    const head = await replay(options, before.head.index);
+    const head = await replay(options, apart ?? ledger, before.head.index);
     if (head === undefined) continue;
+    await apart?.writeHeld();
     try {
       await ledger.settle(head);
       env.metrics.sample('vault.replication.merkleSync', env.clock.monotonic() - progress.started);
@@ -62,7 +70,7 @@ export async function runSync(env: Env, options: SyncOptions, signal: Signal): P
   throw new NotConverging();
 }
 
-async function transferAll(env: Env, options: SyncOptions, signal: Signal): Promise<void> {
+async function transferAll(env: Env, options: SyncOptions, to: Patched, signal: Signal): Promise<void> {
   const { ledger, replaced } = options;
   if (await copyByRows(env, options, ledger, CLASSES, signal)) return;
   for (const keyClass of CLASSES) {
@@ -71,7 +79,7 @@ async function transferAll(env: Env, options: SyncOptions, signal: Signal): Prom
       keyClass,
       node: (path) => ledger.node(keyClass, path),
       isOffered: () => true,
-      write: (writes) => ledger.patch(writes),
+      write: (writes) => to.patch(writes),
       replaced,
       isStreaming: false,
     };
@@ -80,7 +88,7 @@ async function transferAll(env: Env, options: SyncOptions, signal: Signal): Prom
 }
 
 /** Replays the records after `index`. Undefined when the primary no longer retains them. */
-async function replay({ ledger, primary }: SyncOptions, index: number): Promise<Head | undefined> {
+async function replay({ primary }: SyncOptions, to: Patched, index: number): Promise<Head | undefined> {
   const { head } = await primary.ask({ kind: 'head-request' });
   for (let next = index + 1; next <= head.index; ) {
     const response = await primary.ask({ kind: 'log-request', index: next });
@@ -88,7 +96,7 @@ async function replay({ ledger, primary }: SyncOptions, index: number): Promise<
     const last = records.at(-1);
     if (!response.retained || last === undefined) return undefined;
     if (last.index < next) throw new MalformedFrame('a log-answer ends before the requested index');
-    await ledger.patchFromWal(records);
+    await to.patchFromWal(records);
     next = last.index + 1;
   }
   return head;

@@ -249,16 +249,19 @@ export interface Committing {
 export interface Following {
   /** Only on the embedded store of a single node. */
   readonly inbox?: Inbox | undefined;
-  /** Drains the inbox, then appends records that extend the head and fit their `was`; throws Divergence otherwise. */
-  apply(records: readonly EncodedRecord[]): Promise<void>;
+  /**
+   * Drains the inbox, then appends records that extend the head and fit their `was`; throws Divergence otherwise. With `own`
+   * rows, even none, everything is one commit, and must be small.
+   */
+  apply(records: readonly EncodedRecord[], own?: readonly Entry[]): Promise<void>;
 
   /**
    * Begins a repair: from now on `patch` may write entries that are newer than the head, and the
    * ledger says `repairing` in its persisted state until `settle`. Survives a crash.
    */
   beginRepair(): Promise<void>;
-  /** Writes fetched entries (value undefined deletes) without records. Only while repairing. */
-  patch(writes: readonly { readonly key: Key; readonly value: Bytes | undefined }[]): Promise<void>;
+  /** Writes fetched entries (value undefined deletes) without records. Only while repairing. `own` is as in `apply`. */
+  patch(writes: readonly { readonly key: Key; readonly value: Bytes | undefined }[], own?: readonly Entry[]): Promise<void>;
   /** The filling of a staged ledger that is being repaired and holds nothing yet, the same until it is finished. */
   filling(): Filling | undefined;
   /** Applies records of the source without checking `was` or the chain to the local head. Only while repairing. */

@@ -53,6 +53,11 @@ export async function encryptedRootKey(
   return box;
 }
 
+/** A rotated root key goes only to a secondary that has the data, and is still enrolled with `packageKey`. */
+export async function mayFollowRootKey(deps: Deps, admitted: Admitted, packageKey: Bytes): Promise<boolean> {
+  return admitted.proven && bindPackageKey(deps, admitted, toBase64(packageKey));
+}
+
 /**
  * Each secondary has one package key. It is bound by the request that follows the first use of the activation token, or by
  * a peer that holds the lineage's keys anyway. A stolen certificate therefore yields only a box that cannot be opened.

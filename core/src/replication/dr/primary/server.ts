@@ -12,10 +12,11 @@ import { ALPN_DR, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { SIBLING_ADDRESSES_MAX } from '../protocol/heartbeat.ts';
 import type { PrimaryDeps } from './deps.ts';
-import { type Admitted, encryptedRootKey, secondaryByPin } from './enrolment.ts';
+import { type Admitted, encryptedRootKey, secondaryByPin, mayFollowRootKey } from './enrolment.ts';
 import { Handshake } from './handshake.ts';
 import type { SessionView } from './session-view.ts';
 import { WalSender } from './wal-sender.ts';
+import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
 
 /** A load balancer, and the node behind it. */
 const ADDRESSES_PER_SIBLING = 2;
@@ -120,6 +121,7 @@ export class DrServer {
       successorsAt: () => this.#siblingAddresses(id),
       successor,
       encryptedRootKey: (publicKey) => encryptedRootKey(this.#deps, admitted, publicKey),
+      answerRootKey: (request) => answerRootKey(env.crypto, barrier, request, (key) => mayFollowRootKey(this.#deps, admitted, key)),
     });
   }
 

@@ -33,11 +33,12 @@ import { type Frame, type FrameKind, HEAL_VERSION, STRANDED_VERSION } from '../p
 import type { Hello, SaidSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
-import type { Ack, Follow, Records } from '../protocol/stream.ts';
+import { type Ack, type Follow, type Records, type Rotation } from '../protocol/stream.ts';
 import { TEXT } from '../texts.ts';
 import type { Asked } from '../witness/primary-side.ts';
 import { LeaseRequests } from './lease-requests.ts';
 import type { Heartbeat, LeaseAsked, SessionView } from './session-view.ts';
+import { type RootKeyAnswer, type RootKeyRequest } from '../../skeleton/root-key/frames.ts';
 
 /** Vault's metric for the RPC that each request corresponds to. */
 const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
@@ -75,6 +76,7 @@ export type WalSenderDeps = {
   readonly successor: () => SaidSuccessor | undefined;
   /** Undefined when `publicKey` is not the secondary's package key. */
   readonly encryptedRootKey: (publicKey: Bytes) => Promise<Bytes | undefined>;
+  readonly answerRootKey: (request: RootKeyRequest) => Promise<RootKeyAnswer>;
 };
 
 type Stage =
@@ -87,7 +89,7 @@ export class WalSender implements Sender<SessionView> {
   readonly hello: Hello;
   readonly session: Session<Frame>;
   readonly #deps: WalSenderDeps;
-  readonly #shipper: Shipper<Records>;
+  readonly #shipper: Shipper<Records | Rotation>;
   readonly #peer: Pick<
     SessionView,
     'id' | 'clusterId' | 'clusterName' | 'instanceId' | 'software' | 'abilities'
@@ -195,14 +197,14 @@ export class WalSender implements Sender<SessionView> {
     if (!(await confirmed)) session.close();
   }
 
-  #feed(): Feed<Records> {
+  #feed(): Feed<Records | Rotation> {
     const { env, ledger } = this.#deps;
     return {
       lastIndex: () => ledger.head().index,
       advanced: (index, signal) => ledger.advanced(index, signal),
-      batchOf(records, index) {
+      batchOf(records, index, rotates) {
         const head = ledger.head();
-        return { frame: { kind: 'records', records, head: index === head.index ? head : undefined }, index };
+        return { frame: { kind: rotates ? 'rotation' : 'records', records, head: index === head.index ? head : undefined }, index };
       },
       send: async (frame) => {
         if (ledger.integrity.isIndexLost) throw new Fault(TEXT.primaryDamaged);
@@ -246,6 +248,10 @@ export class WalSender implements Sender<SessionView> {
         return this.#onFollow(frame);
       case 'bootstrap-request':
         return this.#onRootKeyRequest(frame.publicKey);
+      case 'root-key-request':
+        return this.#deps.answerRootKey(frame).then((response) => this.#send(response));
+      case 'rotation-taken':
+        return this.#shipper.rotationTaken();
       case 'head-request':
       case 'nodes-request':
       case 'fetch-request':

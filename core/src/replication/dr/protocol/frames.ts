@@ -9,6 +9,7 @@ import { SYNC_FRAMES } from '../../sync/frames.ts';
 import { HANDSHAKE_FRAMES } from './handshake.ts';
 import { HEARTBEAT_FRAMES } from './heartbeat.ts';
 import { STREAM_FRAMES } from './stream.ts';
+import { ROOT_KEY_FRAMES } from '../../skeleton/root-key/frames.ts';
 
 /** Vault's name of the DR protocol on the cluster port. */
 export const ALPN_DR = 'replication_dr_v1';
@@ -34,6 +35,7 @@ const FRAMES = [
   ...SYNC_FRAMES,
   ...strandedFrames(26, 27),
   ...FILE_FRAMES,
+  ...ROOT_KEY_FRAMES,
 ] as const;
 
 export type Frame = Of<(typeof FRAMES)[number]>;

@@ -20,6 +20,10 @@ export type FollowAnswer = Of<typeof FOLLOW_ANSWER>;
 const RECORDS = frame(8, 'records', { records: WAL_ENTRIES, head: optional(HEAD) });
 export type Records = Of<typeof RECORDS>;
 
+/** The same for one WAL entry that changes the root key. The secondary responds with an ack and `rotation-taken`. */
+const ROTATION = frame(83, 'rotation', { records: WAL_ENTRIES, head: optional(HEAD) });
+export type Rotation = Of<typeof ROTATION>;
+
 /** The secondary holds everything up to `index` durably. It has yet to apply the last `unapplied` WAL entries. */
 const ACK = frame(9, 'ack', { index: number, unapplied: appended(number, 0) });
 export type Ack = Of<typeof ACK>;
@@ -27,4 +31,4 @@ export type Ack = Of<typeof ACK>;
 /** The primary was demoted: `head` is the last it will ever write in its epoch (R11). */
 const SEALED = frame(10, 'sealed', { head: HEAD });
 
-export const STREAM_FRAMES = [FOLLOW, FOLLOW_ANSWER, RECORDS, ACK, SEALED] as const;
+export const STREAM_FRAMES = [FOLLOW, FOLLOW_ANSWER, RECORDS, ROTATION, ACK, SEALED] as const;

@@ -160,6 +160,7 @@ function handlerOf(identity: Identity, tracker: SecondaryTracker): FrameHandler 
       return false;
     },
     onRecords: () => Promise.reject(new MalformedFrame('unsolicited records')),
+    onRotation: () => Promise.reject(new MalformedFrame('unsolicited rotation')),
     onSealed: async () => undefined,
     strandedRows: async () => [],
     entries: { node: () => undefined, fetch: async () => [] },

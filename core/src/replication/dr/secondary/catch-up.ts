@@ -16,8 +16,13 @@ import { keepStranded } from '../stranded/own-writes.ts';
 import { decideCatchUp } from './decide-catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
+import { type KeyEntries } from '../../sync/key-entries.ts';
+import { KEY_ENTRIES } from '../../skeleton/root-key/entries.ts';
+import { putOwn } from '../../skeleton/rows.ts';
+import { ROOT_KEYS_KEY } from '../../../storage/barrier/barrier.ts';
+import { OtherRootKey } from '../../../storage/barrier/root-keys.ts';
 
-type CatchUpContext = FollowerContext & { readonly quarantine: Quarantine };
+type CatchUpContext = FollowerContext & { readonly quarantine: Quarantine; readonly adoptKeys: KeyEntries['adopt'] };
 
 /** Resolves when the primary has agreed to stream. Records may arrive at any moment from then on. */
 export async function catchUp(
@@ -53,11 +58,23 @@ export async function catchUp(
   if (plan.way !== 'stream') await sync(context, primary, stranded, signal);
   for (;;) {
     assert(!ledger.repairing(), 'a partially synced ledger has no position to stream from');
+    if (context.keyring.isStale) await loadKeyring(context);
     const { index, hash } = ledger.head();
     const { result } = await connection.follow(index, hash);
     if (result === 'following') return;
     if (result === 'diverged') stranded = await strand(context, primary, Math.min(index, welcome.head.index));
     await sync(context, primary, stranded, signal);
+  }
+}
+
+/** If a connection failed between the commit of a rotation and the reload, the root key is fetched again. */
+async function loadKeyring({ barrier: { ledger }, keyring, adoptKeys }: CatchUpContext): Promise<void> {
+  try {
+    await keyring.reload();
+  } catch (error) {
+    if (!(error instanceof OtherRootKey)) throw error;
+    const stored = { key: ROOT_KEYS_KEY, value: await ledger.begin().get(ROOT_KEYS_KEY) };
+    await adoptKeys([stored], (own) => putOwn(ledger, own));
   }
 }
 
@@ -85,7 +102,7 @@ async function strand(
 
 /** Every entry that the sync replaces goes to an incomplete stranded set, or else into quarantine. */
 async function sync(
-  { env, barrier, tracker, divergences, keyring, syncBytesPerSecond, quarantine }: CatchUpContext,
+  { env, barrier, tracker, divergences, keyring, syncBytesPerSecond, quarantine, adoptKeys }: CatchUpContext,
   primary: SyncClient,
   stranded: StrandedSet | undefined,
   signal: Signal,
@@ -100,6 +117,7 @@ async function sync(
       primary,
       progress: tracker.syncing(),
       bytesPerSecond: syncBytesPerSecond,
+      keyEntries: { keys: KEY_ENTRIES, adopt: adoptKeys },
       replaced: (entries) =>
         stranded?.complete === false
           ? keepReplaced(barrier, stranded.id, entries)

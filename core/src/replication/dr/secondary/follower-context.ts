@@ -17,6 +17,8 @@ import type { KeyringReloader } from './keyring-reloader.ts';
 import type { Redial } from './redial.ts';
 import type { StoredLink } from './stored-link.ts';
 import type { SecondaryTracker } from './tracker.ts';
+import { type OwnSeal } from '../../skeleton/own-seal.ts';
+import { type LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts';
 
 export type FollowerDeps = {
   readonly env: Env;
@@ -29,6 +31,8 @@ export type FollowerDeps = {
   readonly grantor: Pick<LeaseGrantor, 'grant' | 'release'>;
   readonly witness: Pick<SecondarySide, 'heard' | 'report' | 'forget'>;
   readonly keyProofs?: KeyProofs | undefined;
+  readonly seal: OwnSeal | undefined;
+  readonly recordEvent: LostRotationDeps['recordEvent'];
   readonly sealReport: () => SealReport | undefined;
   /** Features that a standby node of this cluster does not support. */
   readonly nodesLack: () => readonly string[];

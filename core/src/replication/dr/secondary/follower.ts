@@ -30,7 +30,7 @@ export class DrFollower extends Follower<WalReceiver> {
       ...deps,
       log: deps.env.log.named('replication'),
       link: new StoredLink(link, saveLink),
-      keyring: new KeyringReloader(deps.env, deps.barrier, link.packageKey),
+      keyring: new KeyringReloader(deps.barrier),
       redial: new Redial(deps.env, deps.network),
       divergences: new Divergences(),
     };

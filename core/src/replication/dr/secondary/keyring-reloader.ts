@@ -1,13 +1,8 @@
 /** Reloads the barrier's keyring after replication has changed the stored one. */
 
-import { wipe } from '../../../base/bytes.ts';
-import type { Env } from '../../../base/env.ts';
+import { type Bytes } from '../../../base/bytes.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { openBox } from '../../../base/sealed-box.ts';
 import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
-import { Divergence } from '../../../storage/ledger/ledger.ts';
-import { loadPair, type StoredKeyPair } from '../../link/enroll/credentials.ts';
-import type { PrimaryConnection } from './primary-connection.ts';
 
 /**
  * Loads the stored keyring without the primary. After a sync, the keys in memory may be those of a branch that was given up,
@@ -23,16 +18,12 @@ export async function loadStoredKeyring(barrier: BarrierControl): Promise<void> 
 }
 
 export class KeyringReloader {
-  readonly #env: Env;
   readonly #barrier: BarrierControl;
-  readonly #packageKey: StoredKeyPair;
   readonly #unwatch: () => void;
   #stale = false;
 
-  constructor(env: Env, barrier: BarrierControl, packageKey: StoredKeyPair) {
-    this.#env = env;
+  constructor(barrier: BarrierControl) {
     this.#barrier = barrier;
-    this.#packageKey = packageKey;
     this.#unwatch = barrier.ledger.onChange((keys) => {
       if (keys.includes(KEYRING_KEY) || keys.includes(SET_KEYRING_KEY)) this.markStale();
     });
@@ -46,26 +37,13 @@ export class KeyringReloader {
     this.#stale = true;
   }
 
-  /** Requests the primary's root key over `connection` when ours no longer decrypts the keyring. */
-  async reload(connection: PrimaryConnection): Promise<void> {
+  /** With `rootKey`, the stored keyring has moved under that key. */
+  async reload(rootKey?: Bytes): Promise<void> {
     this.#stale = false;
-    try {
-      await this.#barrier.reloadKeyring();
-    } catch {
-      this.#env.log
-        .named('replication')
-        .write('info', 'the primary changed its root key; requesting the new one');
-      const pair = loadPair(this.#packageKey);
-      const rootKey = openBox(
-        this.#env.crypto,
-        pair,
-        'bootstrap',
-        await connection.rootKeyFor(pair.publicKey),
-      );
-      if (rootKey === undefined) throw new Divergence('the root key could not be decrypted');
-      await this.#barrier.unseal(rootKey);
-      wipe(rootKey);
-    }
+    await this.#barrier.reloadKeyring(rootKey).catch((error: unknown) => {
+      this.markStale();
+      throw error;
+    });
   }
 
   /** When a connection has ended: this secondary may have to authorize a promotion before there is another. */

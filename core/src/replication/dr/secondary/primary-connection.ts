@@ -4,7 +4,6 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
@@ -18,8 +17,9 @@ import { serveTrieRequest } from '../../sync/server.ts';
 import { DrRefusal } from '../protocol/dial.ts';
 import type { Channel, Frame, FrameKind, FrameOf } from '../protocol/frames.ts';
 import type { Ping, Pong } from '../protocol/heartbeat.ts';
-import type { FollowAnswer, Records } from '../protocol/stream.ts';
+import { type FollowAnswer, type Records, type Rotation } from '../protocol/stream.ts';
 import { RecordBatch } from './record-batch.ts';
+import { type AskPrimary } from '../../skeleton/root-key/exchange.ts';
 
 /** How many unanswered pings are remembered: more than are sent before a silent connection is closed. */
 const PINGS_MAX: number = (2 * LINK_SILENCE_MS_MAX) / HEARTBEAT_MS;
@@ -35,6 +35,8 @@ export interface FrameHandler {
   onPong(pong: Pong, roundTripMs: number): Promise<boolean>;
   /** Resolves when the WAL entries are durable, with the number of those that are not yet applied. */
   onRecords(frame: Records): Promise<number>;
+  /** Runs beside the reader, while the primary sends no WAL entries. Resolves when the rotation is applied. */
+  onRotation(frame: Rotation): Promise<void>;
   /** The primary was demoted at `head`. Resolves when that is durable. */
   onSealed(head: Head): Promise<void>;
   readonly strandedRows: StrandedRows;
@@ -54,6 +56,7 @@ export class PrimaryConnection {
   #readsAhead = false;
   /** The commits beside the reader. After a failure it stays, so that nothing more is applied. */
   #applying: Promise<void> | undefined;
+  #isRotating = false;
   #ended: Promise<void> = Promise.resolve();
 
   constructor(env: Env, channel: Channel, handler: FrameHandler, parent: Signal) {
@@ -68,6 +71,11 @@ export class PrimaryConnection {
   /** As `Session.run`. */
   get ended(): Promise<void> {
     return this.#ended;
+  }
+
+  /** Aborted when the connection has ended. */
+  get signal(): Signal {
+    return this.#session.signal;
   }
 
   start(): void {
@@ -94,10 +102,7 @@ export class PrimaryConnection {
     return this.#request({ kind: 'follow', index, hash }, 'follow-answer');
   }
 
-  /** Requests the root key, encrypted to `publicKey`. */
-  async rootKeyFor(publicKey: Bytes): Promise<Bytes> {
-    return (await this.#request({ kind: 'bootstrap-request', publicKey }, 'bootstrap-package')).sealed;
-  }
+  readonly askRootKey: AskPrimary = (request) => this.#session.request(request, 'root-key-answer');
 
   /** Throws what ended the session, such as a Divergence. */
   #request<K extends FrameKind>(request: Frame, kind: K): Promise<FrameOf<K>> {
@@ -117,6 +122,9 @@ export class PrimaryConnection {
 
   /** WAL entries that arrive during a commit share the next one, so a slow disk builds no queue. */
   async #take(frame: Frame): Promise<void> {
+    if (this.#isRotating && (frame.kind === 'records' || frame.kind === 'rotation'))
+      throw new MalformedFrame('WAL entries came during a rotation');
+    if (frame.kind === 'rotation') this.#isRotating = true;
     if (frame.kind === 'records') {
       this.#batch.add(frame);
       if (!this.#batch.isFull && this.#session.connection.hasFrame()) return;
@@ -154,6 +162,8 @@ export class PrimaryConnection {
         const unapplied = await handler.onRecords(frame);
         return this.#session.send({ kind: 'ack', index: frame.records.at(-1)?.index ?? 0, unapplied });
       }
+      case 'rotation':
+        return this.#session.spawn(() => this.#onRotation(frame));
       case 'sealed':
         await handler.onSealed(frame.head);
         // The primary waits for this ack before it reports its demotion, because a promotion may follow at once.
@@ -166,7 +176,7 @@ export class PrimaryConnection {
       case 'fetch-request':
         return serveTrieRequest(handler.entries, frame, (response) => this.#session.send(response));
       case 'follow-answer':
-      case 'bootstrap-package':
+      case 'root-key-answer':
         return this.#session.deliver(frame);
       case 'head-answer':
       case 'nodes-answer':
@@ -181,6 +191,13 @@ export class PrimaryConnection {
       default:
         throw new MalformedFrame(`a primary does not send ${frame.kind}`);
     }
+  }
+
+  async #onRotation(frame: Rotation): Promise<void> {
+    await this.#handler.onRotation(frame);
+    this.#isRotating = false;
+    await this.#session.send({ kind: 'ack', index: frame.records.at(-1)?.index ?? 0 });
+    await this.#session.send({ kind: 'rotation-taken' });
   }
 
   async #onPong(pong: Pong): Promise<void> {

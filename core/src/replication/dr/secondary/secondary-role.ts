@@ -145,6 +145,8 @@ export class DrSecondaryRole {
       barrier,
       network,
       keyProofs,
+      seal: deps.seal,
+      recordEvent: (...event) => this.#parts.observer.event(...event),
       sealReport: () => sealReportOf(deps.seal),
       nodesLack: () =>
         FEATURES.filter((name) => deps.otherNodes?.().some(({ features }) => !features?.includes(name))),

@@ -15,6 +15,7 @@ import type { SealReport } from '../protocol/seal-report.ts';
 import type { Contact } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { type Freshness, newSecondaryView, type SecondaryView } from './view.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 
 type Phase =
   | { readonly kind: 'idle' }
@@ -61,7 +62,10 @@ export class SecondaryTracker {
     const phase = this.#phase;
     const { state, connection } = PHASES[phase.kind];
     const progress = phase.kind === 'syncing' ? { ...phase.progress } : undefined;
-    return { ...this.#observed, state, connection, progress };
+    const view = { ...this.#observed, state, connection, progress };
+    if (view.awaitedRootKey === undefined) return view;
+    // Monitors take `stream-wals` for a healthy secondary.
+    return { ...view, state: 'idle', error: REPLICATION_TEXT.awaitsSeal(view.awaitedRootKey) };
   }
 
   connecting(): void {
@@ -128,6 +132,10 @@ export class SecondaryTracker {
       roundTripMs,
       clockSkewMs: Math.round(primaryTime + roundTripMs / 2 - this.#clock.now()),
     });
+  }
+
+  waitsForRootKey(awaitedRootKey: string | undefined): void {
+    this.#observe({ awaitedRootKey });
   }
 
   sealReported(primarySeal: SealReport | undefined): void {

@@ -44,6 +44,8 @@ export type SecondaryView = {
   readonly bytesReceived: number;
   /** Syncs started since this process started. A healthy pair needs at most one. */
   readonly syncs: number;
+  /** The ID of the primary's root key, while this cluster's seal cannot wrap it. */
+  readonly awaitedRootKey?: string | undefined;
   /** Only on a warm standby. Its source has no WAL, so the head of `contact` is empty. */
   readonly source?: SourceView;
 };

@@ -16,12 +16,15 @@ import type { Dialled } from '../protocol/dial.ts';
 import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
-import type { Records } from '../protocol/stream.ts';
+import { type Records, type Rotation } from '../protocol/stream.ts';
 import { keyringOf } from '../stranded/own-writes.ts';
 import { catchUp } from './catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import { type FrameHandler, type PingFacts, PrimaryConnection } from './primary-connection.ts';
 import type { Freshness } from './view.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
+import { type KeyEntries } from '../../sync/key-entries.ts';
+import { adoptKeysOver } from './adopt-keys.ts';
 
 /** A secondary that is at most one group commit behind keeps up: it applies what arrives at once, with a single sync. */
 const DIRECT_RECORDS_MAX: number = GROUP_COMMIT_TRANSACTIONS_MAX;
@@ -36,6 +39,7 @@ export class WalReceiver implements Receiver, FrameHandler {
   readonly #software: string;
   readonly #scope: Scope;
   readonly #connection: PrimaryConnection;
+  readonly #adoptKeys: KeyEntries['adopt'];
   readonly #announced = new AnnouncedHeads<Freshness>();
   /** The primary has accepted our position, so equal indexes must have equal Merkle roots from here on. */
   #onSameLog = false;
@@ -50,6 +54,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     this.#software = softwareOf(dialled.welcome);
     this.#scope = createScope(parent);
     this.#connection = new PrimaryConnection(context.env, dialled.channel, this, parent);
+    this.#adoptKeys = adoptKeysOver(context, this.#connection);
     this.#announced.add(dialled.welcome.head.index, {
       primaryTime: dialled.welcome.time,
       monotonic: helloMonotonic,
@@ -89,7 +94,7 @@ export class WalReceiver implements Receiver, FrameHandler {
       this.#connection.start();
       await link.update(welcome, welcome);
       await catchUp(
-        { ...this.#context, quarantine: this.#quarantine },
+        { ...this.#context, quarantine: this.#quarantine, adoptKeys: this.#adoptKeys },
         this.#dialled,
         this.#connection,
         this.#scope.signal,
@@ -142,8 +147,23 @@ export class WalReceiver implements Receiver, FrameHandler {
       this.#noteContact(head);
     }
     env.metrics.sample('vault.replication.rpc.client.stream_wals', env.clock.monotonic() - started);
-    if (keyring.isStale) this.#reloadKeyringInBackground();
+    if (keyring.isStale) await keyring.reload();
     return index - this.#ledger.head().index;
+  }
+
+  /** It never waits in the inbox, which is applied without the keys after a crash. */
+  async onRotation({ records, head }: Rotation): Promise<void> {
+    const { tracker, keyring } = this.#context;
+    await this.#ledger.inbox?.drain();
+    this.#ledger.inbox?.throwDivergence();
+    const writes = records.flatMap(({ bytes }) => decodeRecord(bytes).ops);
+    await this.#adoptKeys(writes, (own) => this.#ledger.apply(records, own));
+    if (keyring.isStale) await keyring.reload();
+    tracker.streamed(this.#ledger.head().index);
+    if (head !== undefined) this.#checkRoot(head);
+    // Later heads may have been announced during the wait for the key service.
+    const announced = tracker.snapshot().contact?.head.index ?? 0;
+    if (head !== undefined && head.index >= announced) this.#noteContact(head);
   }
 
   async onPong(pong: Pong, roundTripMs: number): Promise<boolean> {
@@ -182,9 +202,8 @@ export class WalReceiver implements Receiver, FrameHandler {
 
   /** The connection's reader applies the WAL entries. This only waits for its end. */
   async #stream(): Promise<void> {
-    const { log, tracker, keyring, saveContact } = this.#context;
+    const { log, tracker, saveContact } = this.#context;
     this.#onSameLog = true;
-    if (keyring.isStale) await keyring.reload(this.#connection);
     const { index } = this.#ledger.head();
     tracker.streaming(index);
     log.write('info', 'streaming WAL from the primary', { primary: this.#dialled.address, index });
@@ -208,18 +227,6 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (welcome.version < UNAPPLIED_ACK_VERSION) return false;
     const wasMissed = records.some(({ index }) => index <= welcome.head.index);
     return wasMissed || head === undefined || head.index - this.#ledger.head().index > DIRECT_RECORDS_MAX;
-  }
-
-  /** The reader must not wait for this: the root key may have to arrive over the same connection. */
-  #reloadKeyringInBackground(): void {
-    const { log, keyring } = this.#context;
-    this.#scope.run(
-      () => keyring.reload(this.#connection),
-      (error) => {
-        keyring.markStale();
-        log.write('error', "could not load the primary's keyring", { error: String(error) });
-      },
-    );
   }
 
   /** At one index both clusters must have one Merkle root (R5). */

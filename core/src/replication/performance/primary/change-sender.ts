@@ -5,7 +5,7 @@
  */
 
 import { messageOf } from '@holdfast/api/values';
-import type { Bytes } from '../../../base/bytes.ts';
+import { type Bytes, toBase64 } from '../../../base/bytes.ts';
 import { HEARTBEAT_MS, HTTP_REQUESTS_IN_FLIGHT_MAX, SYNC_QUESTIONS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -24,6 +24,9 @@ import type { Call, EpochReport, Follow, Frame, Hello, Ping } from '../protocol/
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { FilteredFeed } from './filtered-feed.ts';
 import type { Source } from './source.ts';
+import { SECONDARIES } from '../rows.ts';
+import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
+import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 
 /** Sync requests and check requests that may wait. A secondary sends no more. */
 const QUEUED_REQUESTS_MAX = 2 * SYNC_QUESTIONS_MAX;
@@ -139,6 +142,10 @@ export class ChangeSender implements Sender<SessionView> {
         this.#feed.shipper.acknowledge(frame.index);
         // The writer of a filter waits there for secondaries of both kinds.
         return deps.dr.wake();
+      case 'root-key-request':
+        return this.session.send(await answerRootKey(deps.env.crypto, deps.barrier, frame, (key) => this.#isEnrolled(key)));
+      case 'rotation-taken':
+        return this.#feed.shipper.rotationTaken();
       case 'part':
         return this.#bodies.takePart(frame);
       case 'call':
@@ -162,9 +169,15 @@ export class ChangeSender implements Sender<SessionView> {
     while ((await this.#isPaused()) || !(await openLink(deps, this.hello, this.#follow)))
       await deps.env.timers.sleep(PAUSE_POLL_MS, this.session.signal);
     await this.#keepKeys(this.#follow.keyring);
-    await this.#feed.begin(this.#follow.position);
+    await reportLostRotation(deps, deps.barrier.rootKeyInfo().id, this.#follow.rootKeyIds);
+    await this.#feed.begin(this.#follow);
     this.session.spawn(() => this.#feed.shipper.stream());
     this.session.heartbeat(() => this.#feed.check());
+  }
+
+  async #isEnrolled(packageKey: Bytes): Promise<boolean> {
+    const enrolled = await this.#parts.deps.barrier.read((tx) => SECONDARIES.find(tx, this.hello.secondaryId));
+    return enrolled?.packageKey === toBase64(packageKey);
   }
 
   #isPaused(): Promise<boolean> {

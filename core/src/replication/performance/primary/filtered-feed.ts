@@ -21,7 +21,7 @@ import {
   sameMounts,
 } from '../../../model/mounts/mount-set.ts';
 import { findFilter } from '../../../model/mounts/paths-filter.ts';
-import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { SET_KEYRING_KEY, type StoredWrite, ROOT_KEYS_KEY } from '../../../storage/barrier/barrier.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
 import type { EncodedRecord, Head, Position, Reading } from '../../../storage/ledger/ledger.ts';
 import type { Selection } from '../../../storage/ledger/merkle/filtered-index.ts';
@@ -35,12 +35,14 @@ import type { ScanRequest, TrieRequest, TrieResponse } from '../../sync/frames.t
 import { serveScanRequest, serveTrieRequest } from '../../sync/server.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { scanSelection, selectionOf } from '../filters/selection.ts';
-import type { Frame, Hello, Mark } from '../protocol/frames.ts';
+import { type Frame, type Hello, type Mark, type Follow } from '../protocol/frames.ts';
 import { loadEpochs } from '../rows.ts';
 import { historyOf } from '../stranded/history.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { awaitDrCover, awaitService } from './dr-cover.ts';
 import type { Source } from './source.ts';
+import { KEY_ENTRIES, rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
+import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 
 /** Writes of several WAL entries in one frame. The secondary commits a frame at once. */
 const BATCH_WRITES_MAX = RECORD_OPS_MAX / 2;
@@ -73,7 +75,7 @@ export class FilteredFeed implements Feed<Frame> {
   }
 
   /** Starts the shipper at `position`, or with a restart when the WAL does not continue it. Must end before any other call. */
-  async begin(position: Position | undefined): Promise<void> {
+  async begin({ position, rootKeyIds }: Follow): Promise<void> {
     const ledger = this.#ledger;
     if (position !== undefined && (await locate(ledger, position)) === 'following') {
       await this.#currentOffer();
@@ -82,7 +84,8 @@ export class FilteredFeed implements Feed<Frame> {
     // The secondary has WAL entries of the current epoch that this cluster has lost, as after a reset to an old disk.
     const isRolledBack =
       position?.epoch.id === ledger.head().epoch.id && position.index + 1 >= ledger.unbrokenFrom();
-    await this.check((index) => this.#restartAt(index, isRolledBack ? this.#source.startIndex : index));
+    const ids = { mine: this.#deps.barrier.rootKeyInfo().id, theirs: rootKeyIds?.[0] };
+    await this.check((head) => this.#restartAt(head, isRolledBack ? this.#source.startIndex : head.index, ids));
   }
 
   lastIndex(): number {
@@ -93,7 +96,7 @@ export class FilteredFeed implements Feed<Frame> {
     return this.#source.lastShared.reached(index + 1, signal);
   }
 
-  async batchOf(entries: readonly EncodedRecord[]): Promise<Batch<Frame>> {
+  async batchOf(entries: readonly EncodedRecord[], _index: number, rotates: boolean): Promise<Batch<Frame>> {
     const { selection } = await this.#currentOffer();
     const writes: StoredWrite[] = [];
     let position: Position | undefined;
@@ -109,7 +112,7 @@ export class FilteredFeed implements Feed<Frame> {
     assert(position !== undefined, 'the first WAL entry always fits');
     const keys = writes.map(({ key }) => key);
     if (lastWrite !== undefined) await awaitDrCover(this.#deps, keys, lastWrite, this.#session.signal);
-    return { frame: { kind: 'changes', ...this.#markAt(position), writes }, index: position.index };
+    return { frame: { kind: rotates ? 'rotation' : 'changes', ...this.#markAt(position), writes }, index: position.index };
   }
 
   send(frame: Frame): Promise<void> {
@@ -121,7 +124,7 @@ export class FilteredFeed implements Feed<Frame> {
   }
 
   /** Sends the Merkle root under the filter, unless the filter changes meanwhile. `restartAt` replaces the changes before it. */
-  async check(restartAt?: (index: number) => Promise<void>): Promise<void> {
+  async check(restartAt?: (head: Position) => Promise<void>): Promise<void> {
     await awaitService(this.#deps, this.#session.signal);
     // Deriving a Merkle index may take long, and must not hold up the changes.
     await this.#snapshot(await this.shipper.inOrder(() => this.#currentOffer()));
@@ -130,7 +133,7 @@ export class FilteredFeed implements Feed<Frame> {
       const whole = await this.#source.indexOf(offer.held).snapshot();
       const { head, root } = await this.#snapshot(offer);
       const unfilteredRoot = this.lastIndex() <= whole.head.index ? whole.root : undefined;
-      await (restartAt ?? shipUntil)(head.index);
+      await (restartAt?.(head) ?? shipUntil(head.index));
       if (this.#offer === offer)
         await this.send({ kind: 'check', ...this.#markAt(head), root, unfilteredRoot });
     });
@@ -170,15 +173,31 @@ export class FilteredFeed implements Feed<Frame> {
     throw new Fault(REPLICATION_TEXT.primaryDamaged);
   }
 
-  async #restartAt(index: number, lastCommon: number): Promise<void> {
+  /** `ids` are those of the two root keys, from before `head` was read. */
+  async #restartAt(head: Position, lastCommon: number, ids: { readonly mine: string; readonly theirs: string | undefined }): Promise<void> {
     // Changes after a restart leave the secondary partially synced until its Merkle sync.
     if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
-    const keyring = await this.#ledger.begin().get(SET_KEYRING_KEY);
+    const writes = await this.#keyEntries();
+    const stored = (name: string) => writes.find(({ key }) => key === name)?.value;
+    // The stream after `head` would have keyrings under an older root key than these entries.
+    if (rootKeyIdFor(this.#deps.barrier, stored(ROOT_KEYS_KEY)) !== ids.mine) throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
+    const keyring = stored(SET_KEYRING_KEY);
     assert(keyring !== undefined, 'a performance primary has a set keyring');
     await awaitDrCover(this.#deps, undefined, this.#ledger.head(), this.#session.signal);
     const history = historyOf(await this.#deps.barrier.read(loadEpochs), this.#ledger.epochs(), lastCommon);
     await this.send({ kind: 'restart', keyring, history });
-    this.shipper.startAfter(index);
+    this.shipper.startAfter(head.index);
+    if (ids.theirs !== undefined && ids.theirs !== ids.mine)
+      await this.shipper.sendRotation({ kind: 'rotation', ...this.#markAt(head), writes });
+  }
+
+  /** As they are stored, at one moment. */
+  async #keyEntries(): Promise<readonly StoredWrite[]> {
+    const tx = this.#ledger.begin();
+    const entries: StoredWrite[] = [];
+    for (const key of KEY_ENTRIES.filter(isSetKey)) entries.push({ key, value: await tx.get(key) });
+    await this.#deps.barrier.ledger.validate(tx);
+    return entries;
   }
 
   /** Reads the filter, and announces it if it has changed. The caller holds the order. */

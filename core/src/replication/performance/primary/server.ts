@@ -20,6 +20,7 @@ import { greetingOf } from '../protocol/greeting.ts';
 import { currentEpoch, type PrimaryRow, SECONDARIES } from '../rows.ts';
 import { admit, obstacleTo } from './admission.ts';
 import { ChangeSender, lagMsOf, type SenderParts, type SessionView } from './change-sender.ts';
+import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 
 /** What the server needs from its role. */
 export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors'> & {
@@ -136,6 +137,7 @@ export class PerformanceServer {
         addresses: this.#parts.addresses(),
         rootKey,
         strict,
+        rootKeyIds: rootKeyIdsOf(barrier),
       };
     } finally {
       wipe(key);

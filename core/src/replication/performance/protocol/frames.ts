@@ -37,6 +37,7 @@ import { VERIFIED } from '../../sync/verification.ts';
 import type { Claim } from '../fencing/claim.ts';
 import { MEMBERS } from '../members.ts';
 import { HISTORY_EPOCHS_MAX, type History } from '../stranded/history.ts';
+import { ROOT_KEY_FRAMES, ROOT_KEY_IDS } from '../../skeleton/root-key/frames.ts';
 
 export const PROTOCOL_VERSION = 1;
 /** Of the nodes of a primary and of its DR secondaries. */
@@ -135,6 +136,7 @@ const WELCOME = frame(2, 'welcome', {
   strict: flag,
   /** It serves a scan-request, which version 0.2.0 does not. */
   scans: defaulted(flag, false),
+  rootKeyIds: ROOT_KEY_IDS,
 });
 export type Welcome = Of<typeof WELCOME>;
 
@@ -168,6 +170,8 @@ const FOLLOW = frame(4, 'follow', {
   mayLackFilter: defaulted(flag, false),
   /** The set epoch that it last followed, while its hello may name one that it only heard of. '' if it does not say. */
   epochId: defaulted(text, ''),
+  /** Absent during a copy by rows. */
+  rootKeyIds: ROOT_KEY_IDS,
 });
 export type Follow = Of<typeof FOLLOW>;
 
@@ -190,6 +194,10 @@ export type Mark = Pick<Changes, keyof typeof MARK>;
 /** The writes of whole WAL entries that pass the filter, up to the mark. */
 const CHANGES = frame(7, 'changes', { ...MARK, writes: WRITES });
 export type Changes = Of<typeof CHANGES>;
+
+/** The same for one WAL entry that changes the root key. After a restart under another root key, it has all key entries. */
+const ROTATION = frame(83, 'rotation', { ...MARK, writes: WRITES });
+export type Rotation = Of<typeof ROTATION>;
 
 /**
  * The Merkle root under the filter, at the mark. Every change up to there has been sent. `unfilteredRoot` is the one in the
@@ -247,6 +255,7 @@ const FRAMES = [
   ...[FOLLOW, RESTART, MOUNTS, CHANGES, CHECK, CHECK_REQUEST, ACK],
   ...[PING, PONG, MEMBERS],
   ...[CALL, REPLY, PART],
+  ...[ROTATION, ...ROOT_KEY_FRAMES],
   ...ENTRY_FRAMES,
   ...strandedFrames(67, 68),
 ] as const;

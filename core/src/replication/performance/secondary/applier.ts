@@ -24,6 +24,7 @@ import {
   storeAppliedFilter,
   storeProgress,
 } from '../rows.ts';
+import { type NextRootKey } from '../../skeleton/root-key/follower.ts';
 
 /** Room is left for the rows of the commit itself. */
 const WRITES_MAX = RECORD_OPS_MAX - 8;
@@ -168,6 +169,11 @@ export class Applier {
     if (isDue || (always && next !== stored)) await this.#commit(next);
   }
 
+  /** Commits the waiting writes, which put the set keyring under another root key. */
+  flushUnder(next: NextRootKey | undefined): Promise<void> {
+    return this.#commit(this.#next.progress, next);
+  }
+
   #update(progress: Partial<Progress>): void {
     this.#next.progress = { ...this.#next.progress, ...progress };
   }
@@ -176,7 +182,7 @@ export class Applier {
     return this.#writes.length + writes <= WRITES_MAX && this.#bytes + bytes <= BYTES_MAX;
   }
 
-  async #commit(progress: Progress): Promise<void> {
+  async #commit(progress: Progress, next?: NextRootKey): Promise<void> {
     const [{ held, filter }, stored, writes] = [this.#next, this.#stored, this.#writes];
     // Requests must stop before they can read a mixture.
     if (progress.partial) stored.progress = { ...stored.progress, partial: true };
@@ -185,7 +191,7 @@ export class Applier {
         storeProgress(tx, progress);
         if (held !== stored.held) storeHeldMounts(tx, held);
         if (filter !== stored.filter) storeAppliedFilter(tx, filter);
-      });
+      }, next);
     await (this.#hooks?.around({ writes, held, filter, partial: progress.partial }, commit) ?? commit());
     this.#stored = { progress, held, filter };
     this.#writes = [];

@@ -162,6 +162,7 @@ export class PerformanceBootstrap extends Bootstrap {
       signal,
     );
     if (copied.isLost) throw new Fault('the primary has lost writes that were already copied');
+    if (copied.isRotated) throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
     await ledger.settle(ledger.head());
 
     const prepare = async (tx: Tx) => {

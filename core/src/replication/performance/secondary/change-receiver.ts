@@ -1,5 +1,6 @@
 /**
- * A performance secondary's work on one connection. The session's reader is the only writer of shared data.
+ * A performance secondary's work on one connection. The session's reader is the only writer of shared data, but for a root key
+ * rotation, during which the primary sends no data.
  *
  * A Merkle root that differs starts a Merkle sync. One that matches ends a partial state, and adds the mounts that the primary
  * sends to those that this cluster holds. So a mount appears only when all its data is here.
@@ -30,13 +31,15 @@ import { unorderedDepartures } from '../departures/rows.ts';
 import { mayLackFilter, timelineOf } from '../filters/gap.ts';
 import { reportedFilters } from '../filters/lost-filters.ts';
 import { selectionOf } from '../filters/selection.ts';
-import type { Check, Frame, Mark, Mounts, Pong } from '../protocol/frames.ts';
+import { type Check, type Frame, type Mark, type Mounts, type Pong, type Rotation } from '../protocol/frames.ts';
 import { stalenessOf } from '../rows.ts';
 import { filterStrandedSets } from '../stranded/apply-filter.ts';
 import { StrandedKeeper } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
 import { Calls, type Outcome } from './calls.ts';
 import { type Contact, PerformanceReceiver } from './receiver.ts';
+import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
+import { type RootKeyFollowerDeps, withRootKeyOf } from '../../skeleton/root-key/follower.ts';
 
 type Target = {
   /** Of the staged data during the initial sync. */
@@ -73,6 +76,8 @@ const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } =
   verified: ['unverified', 'syncing'],
 };
 
+const DATA_FRAMES: readonly Frame['kind'][] = ['changes', 'rotation', 'restart', 'mounts', 'check', 'entries-answer'];
+
 export class ChangeReceiver extends PerformanceReceiver {
   /** In the WAL of this connection's primary. It rises only while the data is in step. */
   readonly applied: RisingIndex = new RisingIndex(-1);
@@ -83,6 +88,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   /** By Unix time in ms. */
   readonly #announced = new AnnouncedHeads<number>();
   #stage: Stage = { kind: 'waiting' };
+  #isRotating = false;
   /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
   #unordered = mountSet('only', []);
 
@@ -186,6 +192,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       keyring,
       ...filters,
       mayLackFilter: mayLackFilter({ barrier, raft: deps.raft }, applier.progress),
+      rootKeyIds: rootKeyIdsOf(barrier),
       epochId: applier.progress.epoch?.id ?? '',
     });
     this.startPings(() => ({
@@ -200,11 +207,18 @@ export class ChangeReceiver extends PerformanceReceiver {
 
   protected override async take(frame: Frame): Promise<void> {
     const { applier, barrier } = this.#parts;
+    if (this.#isRotating && DATA_FRAMES.includes(frame.kind)) throw new MalformedFrame('data came during a rotation');
     switch (frame.kind) {
       case 'changes':
         this.#copy?.streamed(frame.writes);
         await this.#add(frame.writes);
         return this.#advance(frame);
+      case 'rotation':
+        await this.#flush();
+        this.#isRotating = true;
+        return this.#session.spawn(() => this.#takeRotation(frame));
+      case 'root-key-answer':
+        return this.#session.deliver(frame);
       case 'restart':
         await this.#stranded.keepLost(frame.history, this.#strandedMounts(), this.signal);
         return applier.restart(frame.keyring);
@@ -236,6 +250,29 @@ export class ChangeReceiver extends PerformanceReceiver {
       default:
         return super.take(frame);
     }
+  }
+
+  async #takeRotation(frame: Rotation): Promise<void> {
+    const { deps, barrier, applier, synced, packageKey } = this.#parts;
+    const follower: RootKeyFollowerDeps = {
+      ...deps,
+      barrier,
+      seal: synced === undefined ? deps.seal : undefined,
+      packageKey: packageKey(),
+      ask: (request) => this.#session.request(request, 'root-key-answer'),
+      waitsFor: (id) => {
+        this.awaitedRootKey = id;
+      },
+    };
+    this.#copy?.streamed(frame.writes);
+    await withRootKeyOf(follower, frame.writes, this.signal, async (next) => {
+      await this.#add(frame.writes);
+      this.#advance(frame);
+      await applier.flushUnder(next);
+    });
+    this.#isRotating = false;
+    this.#noteApplied();
+    await this.#session.send({ kind: 'rotation-taken' });
   }
 
   async #add(writes: readonly StoredWrite[]): Promise<void> {
@@ -325,8 +362,13 @@ export class ChangeReceiver extends PerformanceReceiver {
 
   /** Commits what waits, and tells those who wait for it. */
   async #flush(): Promise<void> {
+    if (this.#isRotating) return;
+    await this.#parts.applier.flush();
+    this.#noteApplied();
+  }
+
+  #noteApplied(): void {
     const { applier } = this.#parts;
-    await applier.flush();
     const index = this.#index;
     if (index === undefined || !applier.isInStep) return;
     this.applied.raise(index);

@@ -15,6 +15,7 @@ import { PERFORMANCE_TEXT } from '../texts.ts';
 import { type Connected, connect, type Followed, type Member, PrimaryStopped } from './connect.ts';
 import type { Contact, PerformanceReceiver } from './receiver.ts';
 import { findSuccessor } from './successor-search.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 
 /** Pause after a sync that did not converge, ms. `recover` ends it. */
 const NOT_CONVERGING_MS = 60_000;
@@ -49,6 +50,8 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
   }
 
   override get problem(): string | undefined {
+    const awaited = this.session?.awaitedRootKey;
+    if (awaited !== undefined) return REPLICATION_TEXT.awaitsSeal(awaited);
     return this.session?.isPaused ? PERFORMANCE_TEXT.pausedByPrimary : super.problem;
   }
 
@@ -59,8 +62,9 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     this.#log.write('info', 'connected to the performance primary', { primary: connected.address });
     const advertised = (addresses: readonly string[]) => this.#remember(connected, addresses);
     const { secondaryId } = this.link;
+    const packageKey = () => this.link.packageKey;
     const session = new Session(deps.env, connected.channel, 'primary', signal);
-    const receiver = this.#parts.receiver({ deps, connected, session, secondaryId, advertised });
+    const receiver = this.#parts.receiver({ deps, connected, session, secondaryId, packageKey, advertised });
     session.spawn(async (searching) => {
       const primary = await findSuccessor(deps, this.#member, followed, receiver, searching);
       this.#log.write('warn', 'a DR secondary has replaced the performance primary', { primary });

@@ -14,12 +14,14 @@ import type { PerformanceDeps } from '../deps.ts';
 import { MemberExchange, ownMember } from '../members.ts';
 import type { Frame, Ping, Pong } from '../protocol/frames.ts';
 import { type Connected, PrimaryStopped } from './connect.ts';
+import { type StoredKeyPair } from '../../link/enroll/credentials.ts';
 
 export type Contact = {
   readonly deps: PerformanceDeps;
   readonly connected: Connected;
   readonly session: Session<Frame>;
   readonly secondaryId: string;
+  readonly packageKey: () => StoredKeyPair;
   /** The primary has advertised these addresses. */
   advertised(addresses: readonly string[]): Promise<void>;
 };
@@ -41,6 +43,8 @@ export abstract class PerformanceReceiver implements Receiver {
   abstract readonly isPaused: boolean;
   /** Whether the last check matched. */
   abstract readonly isVerified: boolean;
+  /** The ID of the primary's root key, while this cluster's seal cannot wrap it. */
+  awaitedRootKey: string | undefined;
   readonly #contact: Contact;
   #heartbeat: Heartbeat | undefined;
   #successors: readonly string[] = [];

@@ -30,6 +30,8 @@ export class Copied {
   filter: PathsFilter | undefined;
   /** The primary has lost writes among them, and perhaps their keys. */
   isLost = false;
+  /** They may be under two root keys. */
+  isRotated = false;
 
   constructor(filter: PathsFilter | undefined) {
     this.filter = filter;
@@ -98,6 +100,9 @@ export class RowReceiver extends PerformanceReceiver {
       case 'changes':
         copied.keyring = frame.writes.findLast(({ key }) => key === SET_KEYRING_KEY)?.value ?? copied.keyring;
         return this.#advance(frame);
+      case 'rotation':
+        copied.isRotated = true;
+        return this.#done();
       case 'check':
         return this.#advance(frame);
       case 'stranded-request':

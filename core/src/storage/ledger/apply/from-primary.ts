@@ -25,6 +25,7 @@ type Acknowledged = { readonly head: Head | undefined; readonly onMismatch: OnMi
 export async function applyWalEntries(
   machine: StateMachine,
   records: readonly EncodedRecord[],
+  own?: readonly Write[],
 ): Promise<void> {
   const { head, repairing } = machine.content;
   if (repairing) throw new Divergence('a repair is in progress');
@@ -32,7 +33,7 @@ export async function applyWalEntries(
   function* fresh() {
     for (const encoded of records) if (encoded.index > head.index) yield verified(machine, encoded);
   }
-  await store(machine, fresh());
+  await store(machine, fresh(), { own });
 }
 
 /**
@@ -45,13 +46,13 @@ export function applyAcknowledged(
   how: Acknowledged,
 ): Promise<void> {
   assert(!machine.content.repairing, 'a repair begins with an empty inbox');
-  return store(machine, entries, how);
+  return store(machine, entries, { acknowledged: how });
 }
 
-export function patch(machine: StateMachine, writes: readonly Write[]): Promise<void> {
+export function patch(machine: StateMachine, writes: readonly Write[], own?: readonly Write[]): Promise<void> {
   assert(machine.content.repairing, 'patch: no repair is under way');
   for (const { key } of writes) assertReplicated(key);
-  return store(machine, writes.values());
+  return store(machine, writes.values(), { own });
 }
 
 /** Partially synced data is at no position, so only the writes of these WAL entries count. */
@@ -85,8 +86,9 @@ export function assertReplicated(key: string): void {
 async function store(
   machine: StateMachine,
   changes: Iterator<Change>,
-  acknowledged?: Acknowledged,
+  { acknowledged, own }: { readonly acknowledged?: Acknowledged; readonly own?: readonly Write[] | undefined } = {},
 ): Promise<void> {
+  for (const { key } of own ?? []) assert(keyClassOf(key) === 'own', 'this cluster adds only its own rows');
   const { head: expected, onMismatch = refuse } = acknowledged ?? {};
   const pace = paceOf(machine.env);
   const drafts: Draft[] = [];
@@ -95,7 +97,8 @@ async function store(
     do {
       yield next.value;
       next = changes.next();
-    } while (!next.done && fits(machine, draft, next.value));
+    } while (!next.done && (own !== undefined || fits(machine, draft, next.value)));
+    yield* own ?? [];
   }
   while (!next.done) {
     const draft = machine.draft(drafts.at(-1)?.content());

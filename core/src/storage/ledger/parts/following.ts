@@ -20,16 +20,16 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
   let filling = isFillable ? new BulkFilling(machine) : undefined;
   return {
     inbox,
-    async apply(records) {
+    async apply(records, own) {
       if (inbox !== undefined) await inbox.drain();
-      return machine.applying(records.length, () => applyWalEntries(machine, records));
+      return machine.applying(records.length, () => applyWalEntries(machine, records, own));
     },
 
     async beginRepair() {
       await inbox?.drain();
       return machine.exclusive(() => beginRepair(machine));
     },
-    patch: (writes) => machine.exclusive(() => patch(machine, writes)),
+    patch: (writes, own) => machine.exclusive(() => patch(machine, writes, own)),
     filling() {
       const { shared, local } = machine.content;
       if (shared.count + local.count > 0 || filling?.isFinished) filling = undefined;

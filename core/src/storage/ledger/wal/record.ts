@@ -77,6 +77,19 @@ export function decodeRecord(bytes: Bytes): LogRecord {
   }
 }
 
+/** Whether an intact WAL entry writes or deletes the key with these bytes. Far cheaper than decoding it. */
+export function writesKey(bytes: Bytes, key: Bytes): boolean {
+  const input = new BinaryReader(bytes.subarray(HEADER_BYTES));
+  while (input.left > 0) {
+    const flags = input.uint8();
+    const written = input.view(input.uint16());
+    if (written.length === key.length && written.every((byte, at) => byte === key[at])) return true;
+    if ((flags & HAS_WAS) !== 0) input.view(HASH_BYTES);
+    if ((flags & HAS_VALUE) !== 0) input.bytes32();
+  }
+  return false;
+}
+
 /** Of a log row that is known to be intact. */
 export function walEntryIn(row: Bytes): WalEntry {
   const bytes = row.subarray(0, -HASH_BYTES);

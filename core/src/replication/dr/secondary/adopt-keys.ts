@@ -1,0 +1,17 @@
+/** How a DR secondary stores its primary's key entries, from the stream or from a Merkle sync. */
+import { withRootKeyOf } from '../../skeleton/root-key/follower.ts';
+import type { KeyEntries } from '../../sync/key-entries.ts';
+import type { FollowerContext } from './follower-context.ts';
+import type { PrimaryConnection } from './primary-connection.ts';
+
+export function adoptKeysOver(context: FollowerContext, connection: PrimaryConnection): KeyEntries['adopt'] {
+  const { link, tracker, keyring } = context;
+  const waitsFor = (id: string | undefined) => tracker.waitsForRootKey(id);
+  return (writes, commit) => {
+    const deps = { ...context, packageKey: link.current.packageKey, ask: connection.askRootKey, waitsFor };
+    return withRootKeyOf(deps, writes, connection.signal, async (next) => {
+      await commit(next?.rows ?? []);
+      if (next !== undefined) await keyring.reload(next.rootKey);
+    });
+  };
+}

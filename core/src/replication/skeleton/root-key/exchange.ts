@@ -1,0 +1,54 @@
+/**
+ * How a root key gets from a primary to an admitted secondary: in two sealed boxes, one inside the other.
+ *
+ * The inner box is to the secondary's enrolled package key, so a stolen certificate yields nothing. That key is stored under the
+ * retired root key, so the outer box is to a key that exists only in memory, for one request: recorded frames stay closed to
+ * whoever has the retired keys and every disk. TLS authenticates the primary, and the ID ties the key to the replicated data.
+ */
+import { type Bytes, wipe } from '../../../base/bytes.ts';
+import type { Crypto } from '../../../base/crypto.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { openBox, sealTo } from '../../../base/sealed-box.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { rootKeyId } from '../../../storage/barrier/root-keys.ts';
+import { loadPair, type StoredKeyPair } from '../../link/enroll/credentials.ts';
+import { MalformedFrame } from '../../link/frames/wire.ts';
+import type { RootKeyAnswer, RootKeyRequest } from './frames.ts';
+
+export type AskPrimary = (request: RootKeyRequest) => Promise<RootKeyAnswer>;
+
+const X25519_BYTES = 32;
+
+/** Wipe the key after use. */
+export async function requestRootKey(crypto: Crypto, packageKey: StoredKeyPair, id: string, ask: AskPrimary): Promise<Bytes> {
+  const [enrolled, ephemeral] = [loadPair(packageKey), crypto.x25519Generate()];
+  try {
+    const keys = { packageKey: enrolled.publicKey, ephemeralKey: ephemeral.publicKey };
+    const { sealed } = await ask({ kind: 'root-key-request', rootKeyId: id, ...keys });
+    const inner = openBox(crypto, ephemeral, 'root key', sealed);
+    const rootKey = inner && openBox(crypto, enrolled, 'root key', inner);
+    if (rootKey === undefined || rootKeyId(crypto, rootKey) !== id) throw new Fault(`the primary did not send the root key ${id}`);
+    return rootKey;
+  } finally {
+    wipe(ephemeral.privateKey);
+  }
+}
+
+/** `isEnrolled` reads the registry anew: the secondary may have been revoked since its handshake. */
+export async function answerRootKey(
+  crypto: Crypto,
+  barrier: Pick<BarrierControl, 'heldRootKey'>,
+  { rootKeyId: id, packageKey, ephemeralKey }: RootKeyRequest,
+  isEnrolled: (packageKey: Bytes) => Promise<boolean>,
+): Promise<RootKeyAnswer> {
+  if (packageKey.length !== X25519_BYTES || ephemeralKey.length !== X25519_BYTES) throw new MalformedFrame('not an X25519 key');
+  if (!(await isEnrolled(packageKey))) throw new Fault('requested a root key without valid credentials');
+  const rootKey = barrier.heldRootKey(id);
+  if (rootKey === undefined) throw new Fault('requested a root key that this cluster does not hold');
+  try {
+    const inner = sealTo(crypto, packageKey, 'root key', rootKey);
+    return { kind: 'root-key-answer', sealed: sealTo(crypto, ephemeralKey, 'root key', inner) };
+  } finally {
+    wipe(rootKey);
+  }
+}

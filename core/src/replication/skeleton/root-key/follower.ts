@@ -1,0 +1,85 @@
+/**
+ * Moves a secondary to its primary's root key: a newer one, one of another branch, or an older one after a lost rotation.
+ *
+ * Invariants
+ *   R37  The key entries change in one commit with the root key under this cluster's seal, and with its copies for the other nodes.
+ *   -    While the seal cannot wrap the key, the data stays as it is, so the cluster can still restart and be promoted.
+ */
+import { type Bytes, wipe } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { ROOT_KEYS_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { rootKeyInfoIn } from '../../../storage/barrier/root-keys.ts';
+import type { Entry } from '../../../storage/engine/engine.ts';
+import type { StoredKeyPair } from '../../link/enroll/credentials.ts';
+import type { OwnSeal } from '../own-seal.ts';
+import { rootKeyIdFor, rootKeyIdsOf } from './entries.ts';
+import { type AskPrimary, requestRootKey } from './exchange.ts';
+import { type LostRotationDeps, noteRetired, reportLostRotation } from './lost-rotation.ts';
+
+/** `rows` are below `own/`, in their stored form. */
+export type NextRootKey = { readonly rootKey: Bytes; readonly rows: readonly Entry[] };
+
+export type RootKeyFollowerDeps = LostRotationDeps & {
+  /** Undefined for staged data, which is sealed before its swap. */
+  readonly seal: OwnSeal | undefined;
+  readonly packageKey: StoredKeyPair;
+  readonly ask: AskPrimary;
+  /** For the status: the ID of the key that the seal cannot wrap, and undefined when that wait ends. */
+  waitsFor(id: string | undefined): void;
+};
+
+/**
+ * Runs `commit` once, with the root key that `writes` need if that is another one. It waits for the primary and for the key
+ * service, so the connection's reader must not wait for it.
+ */
+export async function withRootKeyOf(
+  deps: RootKeyFollowerDeps,
+  writes: readonly StoredWrite[],
+  signal: Signal,
+  commit: (next: NextRootKey | undefined) => Promise<void>,
+): Promise<void> {
+  const { env, barrier, packageKey, ask } = deps;
+  const written = writes.findLast(({ key }) => key === ROOT_KEYS_KEY);
+  const present = barrier.rootKeyInfo().id;
+  const id = written === undefined ? present : rootKeyIdFor(barrier, written.value);
+  if (id === present) return commit(undefined);
+  // A promotion may come before the commit, and then reports the rotation as lost.
+  if (written?.value && rootKeyInfoIn(written.value).retired.includes(present)) await noteRetired(barrier, { id: present, isLost: false });
+  await reportLostRotation(deps, id, rootKeyIdsOf(barrier));
+  const rootKey = barrier.heldRootKey(id) ?? (await requestRootKey(env.crypto, packageKey, id, ask));
+  try {
+    await underOwnSeal(deps, id, rootKey, signal, (rows) => commit({ rootKey, rows }));
+    env.log.named('replication').write('info', "adopted the primary's root key", { root_key_id: id });
+  } finally {
+    wipe(rootKey);
+    deps.waitsFor(undefined);
+  }
+}
+
+/** Tries the seal until the connection ends. */
+async function underOwnSeal(
+  { env, barrier, seal, waitsFor }: RootKeyFollowerDeps,
+  id: string,
+  rootKey: Bytes,
+  signal: Signal,
+  commit: (rows: readonly Entry[]) => Promise<void>,
+): Promise<void> {
+  if (seal === undefined) return commit([barrier.keptRootKeys(rootKey)]);
+  let isWrapped = false;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await seal.followRootKey(rootKey, signal, (rows) => {
+        isWrapped = true;
+        return commit(rows);
+      });
+    } catch (error) {
+      if (isWrapped || signal.aborted || !(error instanceof Refusal)) throw error;
+      waitsFor(id);
+      const fields = { root_key_id: id, error: error.message };
+      env.log.named('replication').write(attempt === 1 ? 'error' : 'debug', "could not wrap the primary's root key; replication waits", fields);
+    }
+    await env.timers.sleep(RECONNECT_MS_MAX, signal);
+  }
+}

@@ -1,0 +1,19 @@
+/** The frames of a root key rotation that both protocols share. Each adds its own `rotation`, number 83, with the data. */
+import { appended, bytes, frame, list, type Of, text } from '../../link/frames/fields.ts';
+
+export const ROOT_KEY_IDS_MAX = 64;
+
+/** The IDs of the sender's root key, and then of its retired ones. An earlier release sends none. */
+export const ROOT_KEY_IDS = appended(list(ROOT_KEY_IDS_MAX, text), [], (ids) => ids.length === 0);
+
+/** Both keys are X25519 public keys: the secondary's enrolled one, and one for this request alone. */
+const REQUEST = frame(80, 'root-key-request', { rootKeyId: text, packageKey: bytes, ephemeralKey: bytes });
+export type RootKeyRequest = Of<typeof REQUEST>;
+
+const ANSWER = frame(81, 'root-key-answer', { sealed: bytes });
+export type RootKeyAnswer = Of<typeof ANSWER>;
+
+/** The secondary has committed the last `rotation`. Until then the primary sends no further data. */
+const TAKEN = frame(82, 'rotation-taken', {});
+
+export const ROOT_KEY_FRAMES = [REQUEST, ANSWER, TAKEN] as const;
