@@ -8,6 +8,7 @@ export const PERFORMANCE_CHECK_NAMES = [
   'partial',
   'filter',
   'equality',
+  'keys',
   'version',
   'clock',
   'audit',

@@ -63,8 +63,8 @@ export const KEY_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-carry-over-leaves-the-root-key',
     file: 'replication/dr/keys/carry-over.ts',
-    find: 'tx.put(SEALED_ROOT_KEY, loadBytes(sealedRootKey));',
-    replace: '',
+    find: 'loadBytes(publicKey)',
+    replace: 'loadBytes(publicKey).toReversed()',
     breaks: 'after a carry-over no key shares unseal either cluster',
     profile: 'lost-rekey',
   },

@@ -175,7 +175,12 @@ function linkStatus(follower: PerformanceFollower | undefined, lagMs: number | u
   const syncing = sync?.phase === 'sync' ? 'merkle-sync' : 'merkle-diff';
   const unconnected = problem === undefined ? 'connecting' : 'transient_failure';
   return {
-    state: session === undefined || session.isPaused ? 'idle' : session.isVerified ? 'stream-wals' : syncing,
+    state:
+      session === undefined || session.isPaused || session.awaitedRootKey
+        ? 'idle'
+        : session.isVerified
+          ? 'stream-wals'
+          : syncing,
     connection_state: session === undefined ? unconnected : 'ready',
     primary_cluster_addr: shownAddress(link.primaryAddress),
     known_primary_cluster_addrs: primaryAddresses(link).map(shownAddress),

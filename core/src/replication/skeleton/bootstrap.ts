@@ -11,7 +11,7 @@ import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Log, Signal } from '../../base/env.ts';
-import { Refusal, Fault } from '../../base/refusal.ts';
+import { Fault, Refusal } from '../../base/refusal.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Entry } from '../../storage/engine/engine.ts';

@@ -1,7 +1,8 @@
 /** What a cluster keeps of its own rows when a primary's data replaces its data. */
-import type { Store } from '../../storage/barrier/store.ts';
-import { type Bytes } from '../../base/bytes.ts';
+
+import type { Bytes } from '../../base/bytes.ts';
 import { type BarrierControl, KEPT_ROOT_KEYS_KEY } from '../../storage/barrier/barrier.ts';
+import type { Store } from '../../storage/barrier/store.ts';
 import { rootKeyIdsOf } from './root-key/entries.ts';
 import { isRotationLost, noteRetired } from './root-key/lost-rotation.ts';
 import { putOwn } from './rows.ts';

@@ -17,7 +17,10 @@ import type { Entry } from '../../storage/engine/engine.ts';
 import type { SealControl } from '../../storage/seal/control.ts';
 import { REPLICATION_TEXT } from './texts.ts';
 
-export type OwnSeal = Pick<SealControl, 'health' | 'checkNow' | 'entriesFor' | 'followRootKey' | 'unwrapFrom'>;
+export type OwnSeal = Pick<
+  SealControl,
+  'health' | 'checkNow' | 'entriesFor' | 'followRootKey' | 'presentShares' | 'installShares' | 'unwrapFrom'
+>;
 
 /** Whether the recovery keys of this cluster cannot open its data. */
 export function isStrict(seal: OwnSeal | undefined): boolean {

@@ -54,10 +54,12 @@ export const REPLICATION_TEXT = {
   rotatedMeanwhile: 'the primary rotated its root key during the sync',
   awaitsSeal: (id: string) =>
     `replication waits until the seal of this cluster can wrap the primary's root key ${id}`,
-  repairSeal: 'Repair the key service, or finish the seal migration. The server log names the cause. Replication then resumes by itself.',
+  repairSeal:
+    'Repair the key service, or finish the seal migration. The server log names the cause. Replication then resumes by itself.',
   lostRotation:
-    'A root key rotation is missing here, so a retired root key is in use. Whoever has that key can decrypt new writes, and the stranded writes of a cluster that rejoins.',
-  rotateAgain: 'Repeat sys/rotate/root on the primary, or the rekey if key shares have leaked.',
+    'A root key rotation is missing, so a retired root key is in use. Whoever has that key can decrypt new writes, and the stranded writes of a cluster that rejoins.',
+  rotateAgain:
+    'If a failover has lost it, repeat sys/rotate/root on the primary, or the rekey if key shares have leaked.',
   lacksRootKey: (clusters: string) =>
     `The new root key has not reached ${clusters}. A secondary fetches it when it catches up. Promoting one before that brings the retired key back.`,
   recoveryKeysReplaced:

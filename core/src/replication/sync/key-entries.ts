@@ -41,7 +41,8 @@ export class KeyEntriesApart implements Pick<Ledger, 'patch' | 'patchFromWal'> {
     const writes = this.#changes(mine, theirs);
     if (writes.length === 0) return;
     // A fetch reads no snapshot, but two that agree have no commit within them.
-    if (this.#changes(theirs, await this.#fetch()).length > 0) throw new Fault('the primary changed its keys at the start of the sync');
+    if (this.#changes(theirs, await this.#fetch()).length > 0)
+      throw new Fault('the primary changed its keys at the start of the sync');
     await this.#entries.adopt(writes, async (own) => {
       await ledger.beginRepair();
       await replaced?.(mine.filter(({ key }) => writes.some((write) => write.key === key)));
@@ -50,13 +51,16 @@ export class KeyEntriesApart implements Pick<Ledger, 'patch' | 'patchFromWal'> {
   }
 
   patch(writes: readonly StoredWrite[]): Promise<void> {
-    for (const { key, value } of writes) if (this.#isKeyEntry(key)) this.#held.set(key, { key, value: value?.slice() });
+    for (const { key, value } of writes)
+      if (this.#isKeyEntry(key)) this.#held.set(key, { key, value: value?.slice() });
     return this.#parts.ledger.patch(writes.filter(({ key }) => !this.#held.has(key)));
   }
 
   patchFromWal(records: readonly EncodedRecord[]): Promise<void> {
     const ops = records.flatMap(({ bytes }) => decodeRecord(bytes).ops);
-    return ops.some(({ key }) => this.#isKeyEntry(key)) ? this.patch(ops) : this.#parts.ledger.patchFromWal(records);
+    return ops.some(({ key }) => this.#isKeyEntry(key))
+      ? this.patch(ops)
+      : this.#parts.ledger.patchFromWal(records);
   }
 
   /** Only after the whole replay, which leaves them as they are at its head. */
@@ -71,9 +75,12 @@ export class KeyEntriesApart implements Pick<Ledger, 'patch' | 'patchFromWal'> {
 
   async #fetch(): Promise<readonly Entry[]> {
     const found = new Map<Key, Entry>();
-    await this.#parts.primary.ask({ kind: 'fetch-request', class: 'shared', keys: this.#hashes }, async ({ entries }) => {
-      for (const entry of entries) if (this.#isKeyEntry(entry.key)) found.set(entry.key, entry);
-    });
+    await this.#parts.primary.ask(
+      { kind: 'fetch-request', class: 'shared', keys: this.#hashes },
+      async ({ entries }) => {
+        for (const entry of entries) if (this.#isKeyEntry(entry.key)) found.set(entry.key, entry);
+      },
+    );
     return [...found.values()];
   }
 

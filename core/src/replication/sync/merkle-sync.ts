@@ -19,8 +19,8 @@ import { MalformedFrame } from '../link/frames/wire.ts';
 import { DifferenceCopy, type DifferenceTarget } from './by-differences.ts';
 import { copyByRows } from './by-rows.ts';
 import type { SyncClass, SyncRequest } from './frames.ts';
-import type { CopySource } from './source.ts';
 import { type KeyEntries, KeyEntriesApart } from './key-entries.ts';
+import type { CopySource } from './source.ts';
 
 type SyncOptions = CopySource<SyncRequest['kind']> &
   Pick<DifferenceTarget, 'replaced'> & {

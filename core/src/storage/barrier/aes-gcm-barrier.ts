@@ -369,6 +369,12 @@ class AesGcmBarrier implements BarrierControl {
     };
   }
 
+  resealKeyrings(kept: Bytes, id: string): Bytes {
+    const { own, set } = splitKept(kept);
+    const reseal = (sealed: Bytes) => this.#roots().reseal(sealed, id, this.#env.entropy);
+    return joinKept(reseal(own), set && reseal(set));
+  }
+
   #openKept(sealed: Bytes): OpenKeyring | undefined {
     const { crypto } = this.#env;
     const keyring = openKeyringWith(sealed, this.#open().kept) ?? this.#roots().openKeyring(sealed)?.keyring;

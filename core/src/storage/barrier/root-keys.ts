@@ -13,7 +13,15 @@ import type { Entropy } from '../../base/env.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { KEPT_ROOT_KEYS_KEY, ROOT_KEYS_KEY, type RootKeyInfo } from './barrier.ts';
 import { openEnvelope, type Place, sealEnvelope, USE_KEYRING } from './envelope.ts';
-import { handlesOf, KEY_BYTES, type Keyring, type OpenKeyring, openKeyring } from './keyring.ts';
+import {
+  handlesOf,
+  KEY_BYTES,
+  type Keyring,
+  type OpenKeyring,
+  openKeyring,
+  sealKeyring,
+  wipeKeyring,
+} from './keyring.ts';
 
 export type { RootKeyInfo };
 
@@ -112,7 +120,13 @@ export class RootKeys {
     time: number,
     cipherTermMin: number = this.cipherTermMin,
   ): RootKeys {
-    const ids = [rootKeyId(this.#crypto, next), ...this.#held.keys()];
+    // The first key stays last, also after kept ones: data without a chain names it by nothing else.
+    const first = this.info.retired.at(-1) ?? this.info.id;
+    const ids = [
+      rootKeyId(this.#crypto, next),
+      ...[...this.#held.keys()].filter((id) => id !== first),
+      first,
+    ];
     const out = new BinaryWriter()
       .uint8(VERSION)
       .uint32(this.info.generation + 1)
@@ -142,6 +156,17 @@ export class RootKeys {
       if (keyring !== undefined) return { keyring, rootKey };
     }
     return undefined;
+  }
+
+  /** A stored keyring under the held key `id`. One that none of the keys opens stays as it is. */
+  reseal(sealed: Bytes, id: string, entropy: Entropy): Bytes {
+    const [opened, target] = [this.openKeyring(sealed), this.#held.get(id)];
+    assert(target !== undefined, 'a keyring is resealed under a held key');
+    if (opened === undefined) return sealed;
+    const resealed =
+      opened.rootKey === target ? sealed : sealKeyring(opened.keyring, target, this.#crypto, entropy);
+    wipeKeyring(opened.keyring);
+    return resealed;
   }
 
   /** Of the cluster's own keyring. A leaked root key yields the oldest data key, so own entries leave that at the first rotation. */

@@ -261,7 +261,10 @@ export interface Following {
    */
   beginRepair(): Promise<void>;
   /** Writes fetched entries (value undefined deletes) without records. Only while repairing. `own` is as in `apply`. */
-  patch(writes: readonly { readonly key: Key; readonly value: Bytes | undefined }[], own?: readonly Entry[]): Promise<void>;
+  patch(
+    writes: readonly { readonly key: Key; readonly value: Bytes | undefined }[],
+    own?: readonly Entry[],
+  ): Promise<void>;
   /** The filling of a staged ledger that is being repaired and holds nothing yet, the same until it is finished. */
   filling(): Filling | undefined;
   /** Applies records of the source without checking `was` or the chain to the local head. Only while repairing. */

@@ -14,6 +14,7 @@ import {
   checkClusterAddr,
   createCertificates,
 } from '../../skeleton/commands.ts';
+import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { carryAdoption } from '../adopted-damage.ts';
@@ -103,6 +104,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       record,
     };
     const replaces = replacedPrimaryWarning(dr);
+    const isKeyRetired = await hasRetiredRootKey(deps.barrier);
     const isDamaged = isPartialSync && (await deps.barrier.read(lastCheck))?.corrupted === true;
 
     const { promotion, isSuspended } = await change({
@@ -137,6 +139,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       isDamaged ? TEXT.promotedDamaged : undefined,
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
       replaces,
+      isKeyRetired ? LOST_ROTATION_WARNING : undefined,
       witnessed.isOverridden ? WITNESS_TEXT.overridden : undefined,
       promotion.source?.summary,
       ...(promotion.source ? stepsAfterStandby(promotion.source.lockedNamespaces) : []),

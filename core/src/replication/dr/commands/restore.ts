@@ -33,7 +33,7 @@ import { hashAt } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
 import { unwrapArchived } from '../archived-seal.ts';
 import type { Dr } from '../dr.ts';
-import { RESTORED_KEYS } from '../keys/notes.ts';
+import { RESTORED_KEYS, SHARES_ID } from '../keys/notes.ts';
 import { hasLeftStrictMode, haveSameShares, noteRestoredShares } from '../keys/restored-shares.ts';
 import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, Plan } from '../plan.ts';
@@ -154,7 +154,7 @@ async function restore(dr: Dr, options: Restore): Promise<Restored> {
       : file.read((state) => readState(ledger, sha256, state)));
     return install(dr, { ledger, read: taken, adopt, ...seals }, options);
   });
-  const lacking = await dr.keys.sharesLackedBy();
+  const lacking = await dr.keys.lackedBy(SHARES_ID);
   const ofSecondaries = shares !== 'present' && lacking?.length ? [KEY_TEXT.restoredShares(lacking)] : [];
   return { shares, warnings: [...ofSecondaries, ...(shares === 'earlier' ? [EARLIER_SHARES] : [])] };
 }

@@ -8,6 +8,8 @@ import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import { accepted, parseClusterAddrs, refuseConnection } from '../../skeleton/commands.ts';
 import { mustBeAbleToWrap } from '../../skeleton/own-seal.ts';
+import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
+import { isRotationLost, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { DrContext } from '../context.ts';
 import type { Dr } from '../dr.ts';
@@ -58,8 +60,11 @@ export function updatePrimary(dr: Dr, options: UpdatePrimaryOptions): Promise<Re
       await mustBeAbleToWrap(dr.deps.seal, dr.state.signal());
       return beginBootstrap(dr, change, 'join-other-set', { ...resolved, token });
     }
-    await change(linkPlan(dr, await linkThatAnswers(dr, row, resolved.link, token)));
-    return accepted(WARNING.updatePrimary);
+    const warnings: string[] = [];
+    await change(
+      linkPlan(dr, await linkThatAnswers(dr, row, resolved.link, token, (text) => warnings.push(text))),
+    );
+    return accepted(WARNING.updatePrimary, ...warnings);
   });
 }
 
@@ -99,6 +104,7 @@ export async function linkThatAnswers(
   row: Pick<SecondaryRow, 'setId'>,
   link: Link,
   token: string | undefined,
+  warn?: (text: string) => void,
 ): Promise<Link> {
   const { welcome } = await greet(dr, row, link).catch(refuseConnection);
   const { ledger } = dr.deps.barrier;
@@ -120,6 +126,7 @@ export async function linkThatAnswers(
     const activation = token === undefined ? undefined : activationOf(dr, row.setId, token);
     await checkSharesAt(dr, answered, helloTo(dr, row, link), activation).catch(refuseConnection);
   }
+  if (isRotationLost(welcome.rootKeyIds, rootKeyIdsOf(dr.deps.barrier))) warn?.(LOST_ROTATION_WARNING);
   return answered;
 }
 

@@ -1,66 +1,101 @@
 /**
- * The primary's part in a lost rekey. A rekey changes only what the root key is sealed with, and all clusters of a set have one
- * root key, so the stored result of the ceremony is valid on each of them. No share travels.
+ * Brings a lost rekey to the new primary. That gets the public key of the shares, and seals a fresh root key to it, so the rekey
+ * retires the old root key a second time. Neither a share nor the lost root key travels.
  */
 
 import { assert } from '../../../base/assert.ts';
-import { EMPTY, equalConstantTime, fromHex, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
+import {
+  type Bytes,
+  EMPTY,
+  equalConstantTime,
+  fromHex,
+  toBase64,
+  toHex,
+  utf8,
+  wipe,
+} from '../../../base/bytes.ts';
+import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { type BarrierControl, SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
 import {
   copyRekeyBackup,
   type RekeyBackup,
   readRekeyBackup,
 } from '../../../storage/seal/ceremonies/rekey-backup.ts';
-import { readSealConfig, replacing, type SealConfig } from '../../../storage/seal/seal-config.ts';
+import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import { loadBytes } from '../../link/enroll/credentials.ts';
+import { expectFrame } from '../../link/frames/channel.ts';
+import { rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
+import { requestRootKey } from '../../skeleton/root-key/exchange.ts';
 import { listSecondaries, saveSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
-import type { CarriedRekey } from '../peer-rpc.ts';
+import { type CarriedRekey, Declined } from '../peer-rpc.ts';
+import { dialPrimary } from '../protocol/dial.ts';
+import { helloOf } from '../protocol/greeting.ts';
+import { proven } from '../protocol/lineage-proof.ts';
 import { TEXT } from '../texts.ts';
 import { canCarryOver, haveSameShares } from './lost-rekey.ts';
+import { SHARES_ID } from './notes.ts';
+import type { ShareConflict } from './share-conflict.ts';
 import { KEY_TEXT } from './texts.ts';
 
-type Rekey = { readonly config: SealConfig; readonly sealedRootKey: string; readonly backup?: RekeyBackup };
+/** Release 0.2.0 has one root key, and sends neither its ID nor a public key. */
+type Rekey = {
+  readonly config: SealConfig;
+  readonly sealedRootKey: string;
+  readonly rootKeyId?: string;
+  readonly publicKey?: string | undefined;
+  readonly backup?: RekeyBackup | undefined;
+};
 
 const LABEL = 'holdfast carried rekey v1\n';
 
-export function packRekey(barrier: BarrierControl): Promise<CarriedRekey> {
-  return barrier.read(async (tx) => {
-    const config = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
-    const sealedRootKey = await tx.get(SEALED_ROOT_KEY);
-    assert(config !== undefined && sealedRootKey !== undefined, 'a cluster with a lost rekey has a seal');
-    const backup = await readRekeyBackup(tx);
-    const rekey = JSON.stringify({ config, sealedRootKey: toBase64(sealedRootKey), backup });
-    return { rekey, proof: toHex(barrier.lineageMac(utf8(LABEL + rekey))) };
-  });
+export async function packRekey(dr: DrParts, conflict: ShareConflict): Promise<CarriedRekey> {
+  const { barrier, seal } = dr.deps;
+  assert(seal !== undefined, 'a cluster with a lost rekey has a seal');
+  const { config, sealedRootKey, rootKeyId, publicKey } = await seal.presentShares();
+  const backup = await barrier.read(readRekeyBackup);
+  const keys = {
+    sealedRootKey: toBase64(sealedRootKey),
+    rootKeyId,
+    publicKey: publicKey && toBase64(publicKey),
+  };
+  const rekey = JSON.stringify({ config, ...keys, backup } satisfies Rekey);
+  return { rekey, proof: toHex(proofOf(dr, rekey, await rotatedKeyOfPrimary(dr, conflict))) };
 }
 
 /** Makes the carried shares those of this primary. Gives the clusters that lack them still. */
 export async function takeRekey(dr: DrParts, { rekey, proof }: CarriedRekey): Promise<readonly string[]> {
-  const { barrier, env } = dr.deps;
-  if (dr.state.role() !== 'primary') throw badRequest(TEXT.notPrimary);
-  if (!equalConstantTime(barrier.lineageMac(utf8(LABEL + rekey)), fromHex(proof) ?? EMPTY))
+  const { barrier, seal } = dr.deps;
+  if (dr.state.role() !== 'primary' || seal === undefined) throw badRequest(TEXT.notPrimary);
+  const rotated = barrier.rootKeyInfo().generation > 1 ? barrier.rootKey() : undefined;
+  if (!equalConstantTime(proofOf(dr, rekey, rotated), fromHex(proof) ?? EMPTY))
     throw badRequest(KEY_TEXT.notOfThisSet);
-  // Only `packRekey` of a cluster with this keyring makes what passes the MAC.
-  const { config, sealedRootKey, backup } = JSON.parse(rekey) as Rekey;
-  const isTaken = await barrier.transact(async (tx) => {
-    const present = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
-    assert(present !== undefined, 'an unsealed cluster has a seal configuration');
-    if (haveSameShares(config, present)) return false;
-    if (!canCarryOver({ mine: config, theirs: present })) throw badRequest(KEY_TEXT.rekeyedSince);
-    putJson(tx, SEAL_CONFIG_KEY, config.replaces ? config : replacing(config, present, env.clock.now()));
-    tx.put(SEALED_ROOT_KEY, loadBytes(sealedRootKey));
-    if (backup !== undefined) copyRekeyBackup(tx, backup);
-    return true;
-  });
-  if (isTaken) {
-    dr.log.write('warn', KEY_TEXT.tookRekey);
+  // Only `packRekey` of a cluster with these keys makes what passes the MAC.
+  const {
+    config,
+    sealedRootKey,
+    publicKey,
+    backup,
+    rootKeyId = rootKeyIdFor(barrier, undefined),
+  } = JSON.parse(rekey) as Rekey;
+  if (!haveSameShares(config, (await seal.presentShares()).config)) {
+    const keys = {
+      sealedRootKey: loadBytes(sealedRootKey),
+      publicKey: publicKey ? loadBytes(publicKey) : undefined,
+    };
+    const warnings = await seal.installShares({ config, rootKeyId, ...keys }, async (tx) => {
+      const theirs = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
+      assert(theirs !== undefined, 'an unsealed cluster has a seal configuration');
+      if (!canCarryOver({ mine: config, theirs })) throw badRequest(KEY_TEXT.rekeyedSince);
+      if (backup !== undefined) copyRekeyBackup(tx, backup);
+    });
+    dr.log.write('warn', [KEY_TEXT.tookRekey, ...warnings].join(' '));
     dr.observer.event('rekey-carried-over', 'warn', KEY_TEXT.tookRekey);
   }
-  await dr.keys.awaitShares(dr.guard.settings.durabilityTimeoutMs);
-  return (await dr.keys.sharesLackedBy()) ?? [];
+  await dr.keys.awaitEverywhere(SHARES_ID, dr.guard.settings.durabilityTimeoutMs);
+  return (await dr.keys.lackedBy(SHARES_ID)) ?? [];
 }
 
 /** Keeps with the secondary of `pin` that it has stopped at a rekey which this primary lacks, or that it has no longer. */
@@ -75,4 +110,38 @@ export async function noteLostRekey(
     if (known === undefined) throw badRequest('it does not know this secondary');
     saveSecondary(tx, { ...known, lostRekey: isOpen && against ? { against, time } : undefined });
   });
+}
+
+/** Wipes `rotated`, the primary's root key. A retired key yields the lineage key, and must not suffice to install shares. */
+function proofOf({ deps: { barrier, env } }: DrParts, rekey: string, rotated: Bytes | undefined): Bytes {
+  const mac = barrier.lineageMac(utf8(LABEL + rekey));
+  if (rotated === undefined) return mac;
+  const proof = env.crypto.hkdf(rotated, mac, utf8(LABEL), mac.length);
+  wipe(rotated);
+  return proof;
+}
+
+/** Undefined while the primary has its first root key. This cluster is enrolled there, so it gets a later one as any secondary. */
+async function rotatedKeyOfPrimary(
+  dr: DrParts,
+  { link, activation }: ShareConflict,
+): Promise<Bytes | undefined> {
+  const { env, network, barrier } = dr.deps;
+  const row = dr.state.row();
+  const identity = dr.self.identity(activation?.setId ?? ('setId' in row ? row.setId : ''));
+  const hello = proven(barrier, helloOf(env, identity, link.secondaryId, 'bootstrap', barrier.ledger));
+  const { channel, welcome } = await dialPrimary(env, network, link, hello, dr.state.signal());
+  try {
+    const [id, ...retired] = welcome.rootKeyIds ?? [];
+    // It would store the sealed root key as it is, and no shares would unseal it.
+    if (id === undefined && barrier.rootKeyInfo().generation > 1)
+      throw new Declined(KEY_TEXT.carryNeedsUpgrade);
+    if (id === undefined || retired.length === 0) return undefined;
+    return await requestRootKey(env.crypto, link.packageKey, id, async (request) => {
+      await channel.sendWithin(request, CONNECT_MS_MAX);
+      return expectFrame(await channel.receiveWithin(CONNECT_MS_MAX), 'root-key-answer');
+    });
+  } finally {
+    channel.close();
+  }
 }

@@ -9,9 +9,15 @@
 
 import type { Env } from '../../../base/env.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
-import { type BarrierControl, SEALED_ROOT_KEY } from '../../../storage/barrier/barrier.ts';
+import {
+  type BarrierControl,
+  ROOT_KEY_ENTRIES,
+  ROOT_KEYS_KEY,
+  SEALED_ROOT_KEY,
+} from '../../../storage/barrier/barrier.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
 import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import { readRole } from '../role-store.ts';
@@ -29,15 +35,19 @@ import {
   noteIds,
   OVERFLOW_ID,
   putNote,
+  ROOT_KEY_ID,
   SHARES_ID,
 } from './notes.ts';
 import { KEY_TEXT } from './texts.ts';
 
 /** How long asynchronous mode waits for a connected secondary: several round trips around the world, with a disk sync. */
-export const BRIEF_WAIT_MS = 1000;
+const BRIEF_WAIT_MS = 1000;
 /** Storage keys in one note. A restored transit key may have thousands of versions. */
 const KEYS_PER_NOTE_MAX = 256;
 const NAMES_PER_NOTE_MAX = 16;
+
+/** These notes stay until every secondary has their keys, and readiness has a check for each. */
+const OF_EVERY_CLUSTER: readonly string[] = [SHARES_ID, ROOT_KEY_ID];
 
 type Unconfirmed = {
   readonly note: Note;
@@ -171,12 +181,12 @@ export class KeyGuard {
     return (await this.#await([...this.#open.values()], 0, this.#deps.env.clock.monotonic())).length === 0;
   }
 
-  /** API paths of the keys among `keys`, or among all, that no secondary has confirmed. The unseal key has `sharesLackedBy`. */
+  /** API paths of the keys among `keys`, or among all, that no secondary has confirmed. The unseal key and the root key have `lackedBy`. */
   unprotected(keys?: readonly string[]): readonly string[] {
     const entries = keys === undefined ? [...this.#open.values()] : this.#among(keys);
-    const shares = this.#open.get(SHARES_ID);
+    const apart = OF_EVERY_CLUSTER.map((id) => this.#open.get(id));
     return namesOf(
-      entries.filter((each) => each !== shares && each.index !== undefined && each.holders.size === 0),
+      entries.filter((each) => !apart.includes(each) && each.index !== undefined && each.holders.size === 0),
     );
   }
 
@@ -185,9 +195,9 @@ export class KeyGuard {
     return namesOf(await this.#shownTo(keys, [{ note: { names: this.unprotected(keys) } }]));
   }
 
-  /** The clusters that are not known to have the present unseal key, by name. Undefined when nothing waits for any. */
-  async sharesLackedBy(): Promise<readonly string[] | undefined> {
-    const entry = this.#open.get(SHARES_ID);
+  /** The clusters that are not known to have the keys of the note `id`, by name. Undefined when nothing waits for any. */
+  async lackedBy(id: string): Promise<readonly string[] | undefined> {
+    const entry = this.#open.get(id);
     if (entry?.index === undefined) return undefined;
     const members = await this.members();
     const lacking = members.filter(({ clusterId }) => !entry.holders.has(clusterId));
@@ -196,9 +206,9 @@ export class KeyGuard {
     return lacking.map(({ name }) => name);
   }
 
-  /** Waits, bounded, until every secondary that follows has the present unseal key. */
-  async awaitShares(ms: number): Promise<void> {
-    const have = ({ clusterId }: SessionView) => this.#open.get(SHARES_ID)?.holders.has(clusterId) ?? true;
+  /** Waits, bounded, until every secondary that follows has the keys of the note `id`. */
+  async awaitEverywhere(id: string, ms: number): Promise<void> {
+    const have = ({ clusterId }: SessionView) => this.#open.get(id)?.holders.has(clusterId) ?? true;
     await this.#waiters.until(() => this.#deps.guard.following().every(have), ms);
   }
 
@@ -246,7 +256,8 @@ export class KeyGuard {
       const wanted = guard.wanted(await this.#demandsOf(note));
       if (holders.size < wanted) continue;
       if (index !== undefined && !guard.isWithinLoss(index)) continue;
-      if (id === SHARES_ID && holders.size > 0 && (await this.sharesLackedBy()) !== undefined) continue;
+      if (OF_EVERY_CLUSTER.includes(id) && holders.size > 0 && (await this.lackedBy(id)) !== undefined)
+        continue;
       if (entry.writers > 0 || entry.index !== index || this.#open.get(id) !== entry) continue;
       this.#open.delete(id);
       this.#spent.add(id);
@@ -282,19 +293,34 @@ export class KeyGuard {
       if (material !== undefined) found.push(material);
     }
     if (found.length === 0) return undefined;
-    const isRekey = keys.includes(SEALED_ROOT_KEY);
+    const sealNote = await this.#sealNoteOf(tx, keys);
     const note = noteOf(found);
     const demands = await this.#demandsOf(note);
-    // A rekey is admitted by its ceremony, before that spends the key holders' shares.
-    if (!opensEpoch && !isRekey) await guard.admit(demands);
+    // A rekey is admitted by its ceremony, before that spends the key holders' shares. So is a rotation.
+    if (!opensEpoch && sealNote === undefined) await guard.admit(demands);
     const isSynchronous = demands.some(({ secondaries = guard.settings.durability }) => secondaries > 0);
     const members = membersOf(row, await listSecondaries(tx));
     // After a failover the former primary counts too, but not for the keyring of the promotion itself.
     if (!isSynchronous && !members.some(({ isSecondary }) => isSecondary || !opensEpoch)) return undefined;
-    if (isRekey) return this.#note(tx, SHARES_ID, note);
+    // A note keeps its first keys, and the next rekey may write more of them than this one.
+    if (sealNote !== undefined)
+      return this.#note(tx, sealNote, {
+        names: [sealNote === SHARES_ID ? 'sys/rekey' : 'sys/rotate/root'],
+        keys: ROOT_KEY_ENTRIES,
+      });
     if (this.#open.size >= NOTES_MAX) return this.#note(tx, OVERFLOW_ID, { names: [KEY_TEXT.further] });
     // The head grows with each note, so no id of an earlier process comes back.
     return this.#note(tx, `${this.#deps.barrier.ledger.head().index}-${this.#made++}`, note);
+  }
+
+  /** A rotation of the root key also writes the sealed root key, but for the same shares. */
+  async #sealNoteOf(tx: Tx, keys: readonly string[]): Promise<string | undefined> {
+    if (!keys.includes(ROOT_KEYS_KEY)) return keys.includes(SEALED_ROOT_KEY) ? SHARES_ID : undefined;
+    const [before, after] = [
+      await readSealConfig(this.#deps.barrier.ledger),
+      await readSealConfig({ begin: () => tx }),
+    ];
+    return before?.nonce === after?.nonce ? ROOT_KEY_ID : SHARES_ID;
   }
 
   /** Stores the note and makes it count at once. Gives what ends the attempt, committed or not. */

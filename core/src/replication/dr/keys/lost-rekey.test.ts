@@ -130,7 +130,11 @@ test('follow and failback stop at a lost rekey until it is carried over', async 
   }
 });
 
-test('a rekey that release 0.1.0 strands is named, and put back', async () => {
+test('a rekey that release 0.1.0 strands is named, and put back', async (t) => {
+  // That release keeps the root key.
+  const { features } = ABILITIES;
+  Object.assign(ABILITIES, { features: features.filter((name) => name !== 'root-key-rotation') });
+  t.after(() => Object.assign(ABILITIES, { features }));
   const { sites, a, b, made, heal, old } = await failedOver(async (sites, a) => {
     const { keys } = await rekey(sites, a, [a.keys.unseal]);
     await a.vault.core.store.transact(async (tx) => {

@@ -5,7 +5,12 @@ import { backendAt } from '../../../model/mounts/catalog.ts';
 import { durabilityOf } from '../../../model/mounts/durability.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { mountAt, mountByUuid } from '../../../model/mounts/table.ts';
-import { KEYRING_KEY, SEALED_ROOT_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
+import {
+  KEYRING_KEY,
+  ROOT_KEYS_KEY,
+  SEALED_ROOT_KEY,
+  SET_KEYRING_KEY,
+} from '../../../storage/barrier/barrier.ts';
 import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Demand } from '../safety/write-guard.ts';
@@ -22,6 +27,7 @@ export type StoredKey = {
 const OF_THE_BARRIER: ReadonlyMap<string, string> = new Map([
   [KEYRING_KEY, 'sys/rotate'],
   [SET_KEYRING_KEY, 'sys/rotate'],
+  [ROOT_KEYS_KEY, 'sys/rotate/root'],
   [SEALED_ROOT_KEY, 'sys/rekey'],
 ]);
 

@@ -20,10 +20,12 @@ export type Note = {
   readonly demands?: readonly Demand[];
 };
 
-/** Beyond so many, writes share one note. The unseal key and a restore have one each. */
+/** Beyond so many, writes share one note. The unseal key, the root key and a restore have one each. */
 export const NOTES_MAX = 1000;
 export const OVERFLOW_ID = 'overflow';
 export const SHARES_ID = 'shares';
+/** Of a rotation of the root key that keeps the shares. */
+export const ROOT_KEY_ID = 'root-key';
 
 const PREFIX = 'own/replication/dr/unconfirmed/';
 const RESTORE_ID = 'restore';

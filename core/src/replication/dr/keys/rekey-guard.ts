@@ -1,10 +1,13 @@
-/** What a rekey needs of the other clusters. Each opens with the old shares until it has the rekey. */
+/** What a rekey or a root key rotation needs of the other clusters. Each keeps the old keys until it has the change. */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { RekeyGuard } from '../../../storage/seal/ceremonies.ts';
+import { ROTATION_WAIT_MS } from '../../skeleton/root-key/exchange.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import type { DrParts } from '../parts.ts';
 import { failoverIn } from '../rows.ts';
 import { Uncovered } from '../safety/write-guard.ts';
-import { BRIEF_WAIT_MS, type Member } from './key-guard.ts';
+import type { Member } from './key-guard.ts';
+import { ROOT_KEY_ID, SHARES_ID } from './notes.ts';
 import { KEY_TEXT } from './texts.ts';
 
 /** A link that drops packets looks connected for ten seconds. One that works carries a heartbeat within this time. */
@@ -37,23 +40,31 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
   }
 
   return {
-    async admit(probes) {
+    async admit(probes, only) {
       if (dr.state.row().mode !== 'primary') return [];
       await awaitDesignated();
       const synchronous = await isSynchronous();
       const absent = await unreachable(probes || synchronous);
       const secondaries = absent.filter(({ isSecondary }) => isSecondary).map(({ name }) => name);
-      if (synchronous && secondaries.length > 0) throw new Uncovered(503, KEY_TEXT.rekeyRefused(secondaries));
+      if (synchronous && secondaries.length > 0)
+        throw new Uncovered(503, (only ? KEY_TEXT.rotationRefused : KEY_TEXT.rekeyRefused)(secondaries));
       await guard.admit(await guard.strictest());
-      return absent.length === 0 ? [] : [KEY_TEXT.rekeyWillLack(absent.map(({ name }) => name))];
+      return only || absent.length === 0 ? [] : [KEY_TEXT.rekeyWillLack(absent.map(({ name }) => name))];
     },
-    async confirm() {
+    async confirm(only) {
+      const note = only ? ROOT_KEY_ID : SHARES_ID;
       // The new shares are handed out either way, with the warning below.
       await guard.awaitLossGate(dr.deps.barrier.ledger.head().index);
-      await keys.awaitShares((await isSynchronous()) ? guard.settings.durabilityTimeoutMs : BRIEF_WAIT_MS);
+      await keys.awaitEverywhere(
+        note,
+        (await isSynchronous()) ? guard.settings.durabilityTimeoutMs : ROTATION_WAIT_MS,
+      );
       const former = (await keys.members()).filter(({ isSecondary }) => !isSecondary).map(({ name }) => name);
-      const lacking = (await keys.sharesLackedBy()) ?? former;
-      return lacking.length === 0 ? [] : [KEY_TEXT.keepOldShares(lacking)];
+      const lacking = (await keys.lackedBy(note)) ?? former;
+      if (lacking.length === 0) return [];
+      return only
+        ? [REPLICATION_TEXT.lacksRootKey(KEY_TEXT.listed(lacking))]
+        : [KEY_TEXT.keepOldShares(lacking)];
     },
   };
 }

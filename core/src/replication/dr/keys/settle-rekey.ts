@@ -27,7 +27,7 @@ export interface LostRekeyControl {
 }
 
 export function createLostRekey(dr: DrParts): LostRekeyControl {
-  const { barrier, env } = dr.deps;
+  const { env } = dr.deps;
   const collection = createShareCollection(env.crypto, env.clock);
   const limit = wrongShareLimit(env.clock);
 
@@ -67,13 +67,14 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
       const conflict = await unsettled('carried-over');
       if (conflict.state !== 'open') return shown(conflict, KEY_TEXT.repeatCommand);
       if (!canCarryOver(conflict)) throw badRequest(KEY_TEXT.rekeyedSince);
-      const request = { kind: 'carry-rekey', token, carried: await packRekey(barrier) } as const;
-      const { lacking } = await askOver(dr.deps, conflict.link, request, dr.state.signal()).catch(
-        (error: unknown) => {
+      const { lacking } = await packRekey(dr, conflict)
+        .then((carried) =>
+          askOver(dr.deps, conflict.link, { kind: 'carry-rekey', token, carried }, dr.state.signal()),
+        )
+        .catch((error: unknown) => {
           const text = `${primaryOf(conflict)} did not confirm the carry-over: ${reasonOf(error)}`;
           throw new Refusal(error instanceof Declined ? 400 : 503, text);
-        },
-      );
+        });
       const settled = { ...conflict, state: 'carried-over' } as const;
       await settle(settled);
       const others = lacking.filter((name) => name !== conflict.link.secondaryId);

@@ -28,6 +28,10 @@ export const KEY_TEXT = {
     `the key material of ${listed(names)} has not reached durability remote:${wanted}: a failover could lose it, so it is not used yet. ${WAY_OUT}`,
   rekeyRefused: (secondaries: readonly string[]) =>
     `synchronous mode allows no rekey while a secondary is unreachable: ${listed(secondaries)}. The current shares stay valid. Revoke a secondary that is permanently lost. ${WAY_OUT}`,
+  rotationRefused: (secondaries: readonly string[]) =>
+    `synchronous mode allows no root key rotation while a secondary is unreachable: ${listed(secondaries)}. Revoke a secondary that is lost or no longer trusted. ${WAY_OUT}`,
+  carryNeedsUpgrade:
+    'the rekey has replaced the root key, which the version of the primary does not support: upgrade it',
   rekeyWillLack: (clusters: readonly string[]) =>
     `Not reachable now: ${listed(clusters)}. A cluster without the rekey opens only with the old shares, so ${keepUntil(clusters)}.`,
   restoredShares: (clusters: readonly string[]) =>

@@ -4,6 +4,7 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { type Caller, ClusterPort } from '../../skeleton/cluster-port.ts';
+import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
 import { seekSuccessor } from '../fencing/seek-successor.ts';
@@ -12,11 +13,10 @@ import { ALPN_DR, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { SIBLING_ADDRESSES_MAX } from '../protocol/heartbeat.ts';
 import type { PrimaryDeps } from './deps.ts';
-import { type Admitted, encryptedRootKey, secondaryByPin, mayFollowRootKey } from './enrolment.ts';
+import { type Admitted, encryptedRootKey, mayFollowRootKey, secondaryByPin } from './enrolment.ts';
 import { Handshake } from './handshake.ts';
 import type { SessionView } from './session-view.ts';
 import { WalSender } from './wal-sender.ts';
-import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
 
 /** A load balancer, and the node behind it. */
 const ADDRESSES_PER_SIBLING = 2;
@@ -121,7 +121,8 @@ export class DrServer {
       successorsAt: () => this.#siblingAddresses(id),
       successor,
       encryptedRootKey: (publicKey) => encryptedRootKey(this.#deps, admitted, publicKey),
-      answerRootKey: (request) => answerRootKey(env.crypto, barrier, request, (key) => mayFollowRootKey(this.#deps, admitted, key)),
+      answerRootKey: (request) =>
+        answerRootKey(env.crypto, barrier, request, (key) => mayFollowRootKey(this.#deps, admitted, key)),
     });
   }
 

@@ -18,6 +18,7 @@ import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
+import type { RootKeyAnswer, RootKeyRequest } from '../../skeleton/root-key/frames.ts';
 import type { Session } from '../../skeleton/session.ts';
 import type { Sender } from '../../skeleton/session-table.ts';
 import { type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
@@ -33,12 +34,11 @@ import { type Frame, type FrameKind, HEAL_VERSION, STRANDED_VERSION } from '../p
 import type { Hello, SaidSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
-import { type Ack, type Follow, type Records, type Rotation } from '../protocol/stream.ts';
+import type { Ack, Follow, Records, Rotation } from '../protocol/stream.ts';
 import { TEXT } from '../texts.ts';
 import type { Asked } from '../witness/primary-side.ts';
 import { LeaseRequests } from './lease-requests.ts';
 import type { Heartbeat, LeaseAsked, SessionView } from './session-view.ts';
-import { type RootKeyAnswer, type RootKeyRequest } from '../../skeleton/root-key/frames.ts';
 
 /** Vault's metric for the RPC that each request corresponds to. */
 const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
@@ -204,7 +204,14 @@ export class WalSender implements Sender<SessionView> {
       advanced: (index, signal) => ledger.advanced(index, signal),
       batchOf(records, index, rotates) {
         const head = ledger.head();
-        return { frame: { kind: rotates ? 'rotation' : 'records', records, head: index === head.index ? head : undefined }, index };
+        return {
+          frame: {
+            kind: rotates ? 'rotation' : 'records',
+            records,
+            head: index === head.index ? head : undefined,
+          },
+          index,
+        };
       },
       send: async (frame) => {
         if (ledger.integrity.isIndexLost) throw new Fault(TEXT.primaryDamaged);

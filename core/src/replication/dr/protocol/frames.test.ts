@@ -29,6 +29,17 @@ const RECORD = { index: 7, hash: hash('5'), bytes: Uint8Array.of(1, 2, 3) };
 const WHO = { apiAddress: 'https://a:8200', clusterAddresses: ['a:8201', 'b:8201'] };
 
 const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[] } = {
+  'root-key-request': [
+    {
+      kind: 'root-key-request',
+      rootKeyId: 'id',
+      packageKey: Uint8Array.of(1),
+      ephemeralKey: Uint8Array.of(2),
+    },
+  ],
+  'root-key-answer': [{ kind: 'root-key-answer', sealed: Uint8Array.of(3) }],
+  'rotation-taken': [{ kind: 'rotation-taken' }],
+  rotation: [{ kind: 'rotation', records: [RECORD], head: HEAD }],
   rpc: [{ kind: 'rpc', salt: new Uint8Array(16), sealed: Uint8Array.of(1, 2, 3) }],
   hello: [
     {
@@ -193,6 +204,10 @@ test('the numbers of the kinds are those that other releases use', () => {
   const numbers: Record<Frame['kind'], number> = {
     hello: 1,
     rpc: 32,
+    'root-key-request': 80,
+    'root-key-answer': 81,
+    'rotation-taken': 82,
+    rotation: 83,
     welcome: 2,
     refuse: 3,
     'bootstrap-request': 4,
@@ -241,7 +256,7 @@ test('a frame with fields that a newer version appended is still read', () => {
 test('a hello and a welcome of a release that knew no abilities, no name, or no proof either, are read as having none', () => {
   for (const frame of [EVERY.hello[0], EVERY.welcome[0]]) {
     assert.ok(frame);
-    for (const missing of [1, 3, 4, 5]) {
+    for (const missing of [1, 2, 4, 5, 6]) {
       const shorter = withChecksum(withoutChecksum(DR_CODEC.encode(frame)).subarray(0, -missing));
       assert.deepEqual(DR_CODEC.decode(shorter), frame);
     }

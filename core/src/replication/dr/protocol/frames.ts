@@ -3,13 +3,13 @@ import { type ChannelEnv, FrameChannel } from '../../link/frames/channel.ts';
 import { FrameCodec } from '../../link/frames/codec.ts';
 import type { Of } from '../../link/frames/fields.ts';
 import type { Connection } from '../../link/network.ts';
+import { ROOT_KEY_FRAMES } from '../../skeleton/root-key/frames.ts';
 import { strandedFrames } from '../../skeleton/stranded/frames.ts';
 import { FILE_FRAMES } from '../../sync/file-frames.ts';
 import { SYNC_FRAMES } from '../../sync/frames.ts';
 import { HANDSHAKE_FRAMES } from './handshake.ts';
 import { HEARTBEAT_FRAMES } from './heartbeat.ts';
 import { STREAM_FRAMES } from './stream.ts';
-import { ROOT_KEY_FRAMES } from '../../skeleton/root-key/frames.ts';
 
 /** Vault's name of the DR protocol on the cluster port. */
 export const ALPN_DR = 'replication_dr_v1';

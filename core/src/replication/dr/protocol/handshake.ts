@@ -21,6 +21,7 @@ import {
 } from '../../link/frames/fields.ts';
 import { EPOCH, HEAD, NAMES } from '../../link/frames/ledger-fields.ts';
 import type { Abilities } from '../../link/program.ts';
+import { ROOT_KEY_IDS } from '../../skeleton/root-key/frames.ts';
 import type { Peer } from '../rows.ts';
 
 const NAME_LENGTH_MAX = 128;
@@ -41,6 +42,7 @@ const STANDING = {
   proof: appended(bytes, EMPTY, (proof) => proof.length === 0),
   clusterName: CLUSTER_NAME,
   abilities: appended(ABILITIES, { format: 0, types: [], features: [] }, ({ format }) => format === 0),
+  rootKeyIds: ROOT_KEY_IDS,
 };
 
 const PEER = mapped<Peer, Peer>(

@@ -10,12 +10,13 @@ import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { HEAD } from '../../link/frames/ledger-fields.ts';
 import { FrameWriter } from '../../link/frames/wire.ts';
+import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import type { Hello, Welcome } from './handshake.ts';
 import { EPOCHS } from './handshake.ts';
 
 /** `frame` with its proof. Refusal 503 while the barrier is sealed. */
 export function proven<F extends Hello | Welcome>(barrier: BarrierControl, frame: F): F {
-  return { ...frame, proof: barrier.lineageMac(statementOf(frame)) };
+  return { ...frame, rootKeyIds: rootKeyIdsOf(barrier), proof: barrier.lineageMac(statementOf(frame)) };
 }
 
 /** Whether the sender of `frame` holds the keyring of this lineage. */

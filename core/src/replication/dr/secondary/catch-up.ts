@@ -5,24 +5,27 @@
 
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
+import { ROOT_KEYS_KEY } from '../../../storage/barrier/barrier.ts';
+import { OtherRootKey } from '../../../storage/barrier/root-keys.ts';
+import { KEY_ENTRIES } from '../../skeleton/root-key/entries.ts';
+import { putOwn } from '../../skeleton/rows.ts';
 import type { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { keepReplaced, logStranded } from '../../skeleton/stranded/save.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { findFork } from '../../sync/fork.ts';
+import type { KeyEntries } from '../../sync/key-entries.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
 import { keepStranded } from '../stranded/own-writes.ts';
 import { decideCatchUp } from './decide-catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
-import { type KeyEntries } from '../../sync/key-entries.ts';
-import { KEY_ENTRIES } from '../../skeleton/root-key/entries.ts';
-import { putOwn } from '../../skeleton/rows.ts';
-import { ROOT_KEYS_KEY } from '../../../storage/barrier/barrier.ts';
-import { OtherRootKey } from '../../../storage/barrier/root-keys.ts';
 
-type CatchUpContext = FollowerContext & { readonly quarantine: Quarantine; readonly adoptKeys: KeyEntries['adopt'] };
+type CatchUpContext = FollowerContext & {
+  readonly quarantine: Quarantine;
+  readonly adoptKeys: KeyEntries['adopt'];
+};
 
 /** Resolves when the primary has agreed to stream. Records may arrive at any moment from then on. */
 export async function catchUp(

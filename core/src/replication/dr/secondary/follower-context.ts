@@ -5,6 +5,8 @@ import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';
+import type { OwnSeal } from '../../skeleton/own-seal.ts';
+import type { LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { SaidSuccessor } from '../protocol/handshake.ts';
@@ -17,8 +19,6 @@ import type { KeyringReloader } from './keyring-reloader.ts';
 import type { Redial } from './redial.ts';
 import type { StoredLink } from './stored-link.ts';
 import type { SecondaryTracker } from './tracker.ts';
-import { type OwnSeal } from '../../skeleton/own-seal.ts';
-import { type LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts';
 
 export type FollowerDeps = {
   readonly env: Env;

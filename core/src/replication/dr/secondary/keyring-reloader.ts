@@ -1,6 +1,6 @@
 /** Reloads the barrier's keyring after replication has changed the stored one. */
 
-import { type Bytes } from '../../../base/bytes.ts';
+import type { Bytes } from '../../../base/bytes.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
 

@@ -8,6 +8,7 @@ import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import type { AskPrimary } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { SyncRequests } from '../../sync/client.ts';
@@ -17,9 +18,8 @@ import { serveTrieRequest } from '../../sync/server.ts';
 import { DrRefusal } from '../protocol/dial.ts';
 import type { Channel, Frame, FrameKind, FrameOf } from '../protocol/frames.ts';
 import type { Ping, Pong } from '../protocol/heartbeat.ts';
-import { type FollowAnswer, type Records, type Rotation } from '../protocol/stream.ts';
+import type { FollowAnswer, Records, Rotation } from '../protocol/stream.ts';
 import { RecordBatch } from './record-batch.ts';
-import { type AskPrimary } from '../../skeleton/root-key/exchange.ts';
 
 /** How many unanswered pings are remembered: more than are sent before a silent connection is closed. */
 const PINGS_MAX: number = (2 * LINK_SILENCE_MS_MAX) / HEARTBEAT_MS;

@@ -10,12 +10,12 @@ import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/env.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { newProgress, type SyncProgress } from '../../sync/progress.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Contact } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { type Freshness, newSecondaryView, type SecondaryView } from './view.ts';
-import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 
 type Phase =
   | { readonly kind: 'idle' }

@@ -6,25 +6,25 @@ import { GROUP_COMMIT_TRANSACTIONS_MAX } from '../../../base/limits.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import { Divergence, type Head, type Ledger } from '../../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { abilitiesOf, softwareOf } from '../../link/program.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import type { Receiver } from '../../skeleton/follower.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
-import { ownStrandedRows, type StrandedRows } from '../../skeleton/stranded/rows.ts';
+import { type StrandedRows, strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
 import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
+import type { KeyEntries } from '../../sync/key-entries.ts';
 import type { Dialled } from '../protocol/dial.ts';
 import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
-import { type Records, type Rotation } from '../protocol/stream.ts';
+import type { Records, Rotation } from '../protocol/stream.ts';
 import { keyringOf } from '../stranded/own-writes.ts';
+import { adoptKeysOver } from './adopt-keys.ts';
 import { catchUp } from './catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import { type FrameHandler, type PingFacts, PrimaryConnection } from './primary-connection.ts';
 import type { Freshness } from './view.ts';
-import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { type KeyEntries } from '../../sync/key-entries.ts';
-import { adoptKeysOver } from './adopt-keys.ts';
 
 /** A secondary that is at most one group commit behind keeps up: it applies what arrives at once, with a single sync. */
 const DIRECT_RECORDS_MAX: number = GROUP_COMMIT_TRANSACTIONS_MAX;
@@ -59,7 +59,7 @@ export class WalReceiver implements Receiver, FrameHandler {
       primaryTime: dialled.welcome.time,
       monotonic: helloMonotonic,
     });
-    this.strandedRows = ownStrandedRows(context.barrier);
+    this.strandedRows = strandedRowsToSend(context.barrier);
     this.entries = intactEntriesOf(this.#ledger);
     this.#quarantine = new Quarantine({
       env: context.env,

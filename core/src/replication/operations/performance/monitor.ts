@@ -12,6 +12,7 @@ import type { Performance } from '../../performance/performance.ts';
 import type { OperationsDeps } from '../deps.ts';
 import { PUBLISH_INTERVAL_MS } from '../gauges.ts';
 import { HistoryRecorder } from '../history/history.ts';
+import { rootKeyChecks } from '../readiness/root-key-check.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
 import { Tasks } from '../tasks.ts';
 import { publishGauges } from './gauges.ts';
@@ -101,6 +102,10 @@ export class PerformanceMonitor {
       build: software,
       lackingMounts: lacking.length,
       audit: this.#host.auditDevices?.() ?? [],
+      keyChecks:
+        status.mode === 'primary' || status.mode === 'secondary'
+          ? await rootKeyChecks(barrier, secondary?.follower?.session?.awaitedRootKey)
+          : [],
       loss: secondary?.loss(),
       completeAt: secondary?.applier.progress.completeAt,
     });

@@ -6,10 +6,12 @@ import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { canCarryOver, loadConflict, presentConflict } from '../../dr/keys/lost-rekey.ts';
-import { RESTORED_NAME } from '../../dr/keys/notes.ts';
+import { RESTORED_NAME, ROOT_KEY_ID, SHARES_ID } from '../../dr/keys/notes.ts';
 import { KEY_TEXT, lostRekeyText, settledText } from '../../dr/keys/texts.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
+import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { warn } from './check.ts';
+import { ROOT_KEY_SUBJECT, rootKeyChecks } from './root-key-check.ts';
 import { type StrandedRekeySearch, upgradeNotice } from './stranded-rekey.ts';
 
 type Source = DrContext & Pick<Dr, 'guard' | 'keys'>;
@@ -17,7 +19,12 @@ type Source = DrContext & Pick<Dr, 'guard' | 'keys'>;
 const CHECKS_MAX = 20;
 
 export async function keyMaterialChecks(dr: Source, rekeys: StrandedRekeySearch): Promise<readonly Check[]> {
-  return [...(await sharesChecks(dr)), ...(await rekeys.checks()), ...(await unprotectedChecks(dr))];
+  return [
+    ...(await sharesChecks(dr)),
+    ...(await rekeys.checks()),
+    ...(await rotationChecks(dr)),
+    ...(await unprotectedChecks(dr)),
+  ];
 }
 
 /** For the report of the latest run, which began at `started`: an open problem with the key shares, or which shares apply. */
@@ -31,7 +38,10 @@ export async function sharesNoticeOf(
   if (open !== undefined) return `${open.reason} ${open.remedy}`;
   const conflict = await loadConflict(dr);
   const isOfThisRun = conflict !== undefined && conflict.state !== 'open' && conflict.time >= started;
-  return isOfThisRun ? settledText(conflict) : upgradeNotice(dr);
+  const shares = isOfThisRun ? settledText(conflict) : await upgradeNotice(dr);
+  return (await hasRetiredRootKey(dr.deps.barrier))
+    ? `${shares ?? ''} ${LOST_ROTATION_WARNING}`.trim()
+    : shares;
 }
 
 /** Reported by the cluster that stopped rejoining, and by the primary that it notified. */
@@ -80,7 +90,7 @@ async function unprotectedChecks(dr: Source): Promise<readonly Check[]> {
 
 async function sharesChecks(dr: Source): Promise<readonly Check[]> {
   const lost = await lostRekeyChecks(dr);
-  const lacking = await dr.keys.sharesLackedBy();
+  const lacking = await dr.keys.lackedBy(SHARES_ID);
   if (lacking === undefined || lost.length > 0) return lost;
   if (dr.state.role() !== 'primary' && (await presentConflict(dr)) !== undefined) return [];
   const reason = `The last rekey is not confirmed by ${KEY_TEXT.listed(lacking) || 'any secondary'}.`;
@@ -89,4 +99,16 @@ async function sharesChecks(dr: Source): Promise<readonly Check[]> {
       ? `A cluster without it opens only with the old shares, so ${KEY_TEXT.keepUntil(lacking.length > 0 ? lacking : ['a secondary'])}.`
       : 'Keep the old and the new shares. "holdfast operator dr follow" stops if the new primary lacks the rekey.';
   return [warn('keys', 'sys/rekey', reason, remedy)];
+}
+
+async function rotationChecks(dr: Source): Promise<readonly Check[]> {
+  const own = await rootKeyChecks(dr.deps.barrier, dr.state.view().awaitedRootKey);
+  const lacking = await dr.keys.lackedBy(ROOT_KEY_ID);
+  if (lacking === undefined || own.length > 0) return own;
+  const reason = `The last root key rotation is not confirmed by ${KEY_TEXT.listed(lacking) || 'any secondary'}.`;
+  const remedy =
+    dr.state.role() === 'primary'
+      ? 'Reconnect it, and check its key service. A failover before that brings the retired root key back.'
+      : 'Run sys/rotate/root on the new primary before this cluster follows it.';
+  return [warn('keys', ROOT_KEY_SUBJECT, reason, remedy)];
 }

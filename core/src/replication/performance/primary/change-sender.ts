@@ -11,6 +11,8 @@ import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../model/mounts/mount-set.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
+import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 import type { Session } from '../../skeleton/session.ts';
 import type { Sender } from '../../skeleton/session-table.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
@@ -21,12 +23,10 @@ import { isPaused, openLink } from '../filters/paused-links.ts';
 import { MemberExchange, type SetMember } from '../members.ts';
 import { CallBodies } from '../protocol/call-bodies.ts';
 import type { Call, EpochReport, Follow, Frame, Hello, Ping } from '../protocol/frames.ts';
+import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { FilteredFeed } from './filtered-feed.ts';
 import type { Source } from './source.ts';
-import { SECONDARIES } from '../rows.ts';
-import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
-import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 
 /** Sync requests and check requests that may wait. A secondary sends no more. */
 const QUEUED_REQUESTS_MAX = 2 * SYNC_QUESTIONS_MAX;
@@ -143,7 +143,9 @@ export class ChangeSender implements Sender<SessionView> {
         // The writer of a filter waits there for secondaries of both kinds.
         return deps.dr.wake();
       case 'root-key-request':
-        return this.session.send(await answerRootKey(deps.env.crypto, deps.barrier, frame, (key) => this.#isEnrolled(key)));
+        return this.session.send(
+          await answerRootKey(deps.env.crypto, deps.barrier, frame, (key) => this.#isEnrolled(key)),
+        );
       case 'rotation-taken':
         return this.#feed.shipper.rotationTaken();
       case 'part':
@@ -176,7 +178,9 @@ export class ChangeSender implements Sender<SessionView> {
   }
 
   async #isEnrolled(packageKey: Bytes): Promise<boolean> {
-    const enrolled = await this.#parts.deps.barrier.read((tx) => SECONDARIES.find(tx, this.hello.secondaryId));
+    const enrolled = await this.#parts.deps.barrier.read((tx) =>
+      SECONDARIES.find(tx, this.hello.secondaryId),
+    );
     return enrolled?.packageKey === toBase64(packageKey);
   }
 

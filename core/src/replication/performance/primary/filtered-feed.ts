@@ -21,13 +21,15 @@ import {
   sameMounts,
 } from '../../../model/mounts/mount-set.ts';
 import { findFilter } from '../../../model/mounts/paths-filter.ts';
-import { SET_KEYRING_KEY, type StoredWrite, ROOT_KEYS_KEY } from '../../../storage/barrier/barrier.ts';
+import { ROOT_KEYS_KEY, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
 import type { EncodedRecord, Head, Position, Reading } from '../../../storage/ledger/ledger.ts';
 import type { Selection } from '../../../storage/ledger/merkle/filtered-index.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { tooOldText } from '../../link/program.ts';
+import { KEY_ENTRIES, rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { type Batch, type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
@@ -35,14 +37,12 @@ import type { ScanRequest, TrieRequest, TrieResponse } from '../../sync/frames.t
 import { serveScanRequest, serveTrieRequest } from '../../sync/server.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { scanSelection, selectionOf } from '../filters/selection.ts';
-import { type Frame, type Hello, type Mark, type Follow } from '../protocol/frames.ts';
+import type { Follow, Frame, Hello, Mark } from '../protocol/frames.ts';
 import { loadEpochs } from '../rows.ts';
 import { historyOf } from '../stranded/history.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { awaitDrCover, awaitService } from './dr-cover.ts';
 import type { Source } from './source.ts';
-import { KEY_ENTRIES, rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
-import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 
 /** Writes of several WAL entries in one frame. The secondary commits a frame at once. */
 const BATCH_WRITES_MAX = RECORD_OPS_MAX / 2;
@@ -85,7 +85,9 @@ export class FilteredFeed implements Feed<Frame> {
     const isRolledBack =
       position?.epoch.id === ledger.head().epoch.id && position.index + 1 >= ledger.unbrokenFrom();
     const ids = { mine: this.#deps.barrier.rootKeyInfo().id, theirs: rootKeyIds?.[0] };
-    await this.check((head) => this.#restartAt(head, isRolledBack ? this.#source.startIndex : head.index, ids));
+    await this.check((head) =>
+      this.#restartAt(head, isRolledBack ? this.#source.startIndex : head.index, ids),
+    );
   }
 
   lastIndex(): number {
@@ -112,7 +114,10 @@ export class FilteredFeed implements Feed<Frame> {
     assert(position !== undefined, 'the first WAL entry always fits');
     const keys = writes.map(({ key }) => key);
     if (lastWrite !== undefined) await awaitDrCover(this.#deps, keys, lastWrite, this.#session.signal);
-    return { frame: { kind: rotates ? 'rotation' : 'changes', ...this.#markAt(position), writes }, index: position.index };
+    return {
+      frame: { kind: rotates ? 'rotation' : 'changes', ...this.#markAt(position), writes },
+      index: position.index,
+    };
   }
 
   send(frame: Frame): Promise<void> {
@@ -174,13 +179,18 @@ export class FilteredFeed implements Feed<Frame> {
   }
 
   /** `ids` are those of the two root keys, from before `head` was read. */
-  async #restartAt(head: Position, lastCommon: number, ids: { readonly mine: string; readonly theirs: string | undefined }): Promise<void> {
+  async #restartAt(
+    head: Position,
+    lastCommon: number,
+    ids: { readonly mine: string; readonly theirs: string | undefined },
+  ): Promise<void> {
     // Changes after a restart leave the secondary partially synced until its Merkle sync.
     if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
     const writes = await this.#keyEntries();
     const stored = (name: string) => writes.find(({ key }) => key === name)?.value;
     // The stream after `head` would have keyrings under an older root key than these entries.
-    if (rootKeyIdFor(this.#deps.barrier, stored(ROOT_KEYS_KEY)) !== ids.mine) throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
+    if (rootKeyIdFor(this.#deps.barrier, stored(ROOT_KEYS_KEY)) !== ids.mine)
+      throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
     const keyring = stored(SET_KEYRING_KEY);
     assert(keyring !== undefined, 'a performance primary has a set keyring');
     await awaitDrCover(this.#deps, undefined, this.#ledger.head(), this.#session.signal);

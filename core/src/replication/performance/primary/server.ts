@@ -7,6 +7,7 @@ import type { Scope } from '../../../base/scope.ts';
 import { sealTo } from '../../../base/sealed-box.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
+import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
 import type { Follower } from '../../sync/retention.ts';
@@ -20,7 +21,6 @@ import { greetingOf } from '../protocol/greeting.ts';
 import { currentEpoch, type PrimaryRow, SECONDARIES } from '../rows.ts';
 import { admit, obstacleTo } from './admission.ts';
 import { ChangeSender, lagMsOf, type SenderParts, type SessionView } from './change-sender.ts';
-import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 
 /** What the server needs from its role. */
 export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors'> & {

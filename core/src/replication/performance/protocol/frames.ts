@@ -31,13 +31,13 @@ import {
   whole,
 } from '../../link/frames/fields.ts';
 import { EPOCH_ID, NAMES, WAL_POINT } from '../../link/frames/ledger-fields.ts';
+import { ROOT_KEY_FRAMES, ROOT_KEY_IDS } from '../../skeleton/root-key/frames.ts';
 import { strandedFrames } from '../../skeleton/stranded/frames.ts';
 import { ENTRY_FRAMES } from '../../sync/frames.ts';
 import { VERIFIED } from '../../sync/verification.ts';
 import type { Claim } from '../fencing/claim.ts';
 import { MEMBERS } from '../members.ts';
 import { HISTORY_EPOCHS_MAX, type History } from '../stranded/history.ts';
-import { ROOT_KEY_FRAMES, ROOT_KEY_IDS } from '../../skeleton/root-key/frames.ts';
 
 export const PROTOCOL_VERSION = 1;
 /** Of the nodes of a primary and of its DR secondaries. */

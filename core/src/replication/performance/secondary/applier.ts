@@ -10,7 +10,12 @@ import type { Bytes } from '../../../base/bytes.ts';
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX, SECONDARIES_MAX } from '../../../base/limits.ts';
 import { heldMounts, type MountSet, sameMounts, storeHeldMounts } from '../../../model/mounts/mount-set.ts';
 import type { PathsFilter } from '../../../model/mounts/paths-filter.ts';
-import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import {
+  type BarrierControl,
+  type NextRootKey,
+  SET_KEYRING_KEY,
+  type StoredWrite,
+} from '../../../storage/barrier/barrier.ts';
 import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 import { opBytesMax } from '../../../storage/ledger/wal/record.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
@@ -24,7 +29,6 @@ import {
   storeAppliedFilter,
   storeProgress,
 } from '../rows.ts';
-import { type NextRootKey } from '../../skeleton/root-key/follower.ts';
 
 /** Room is left for the rows of the commit itself. */
 const WRITES_MAX = RECORD_OPS_MAX - 8;
@@ -187,11 +191,15 @@ export class Applier {
     // Requests must stop before they can read a mixture.
     if (progress.partial) stored.progress = { ...stored.progress, partial: true };
     const commit = () =>
-      this.#barrier.replicate(writes, (tx) => {
-        storeProgress(tx, progress);
-        if (held !== stored.held) storeHeldMounts(tx, held);
-        if (filter !== stored.filter) storeAppliedFilter(tx, filter);
-      }, next);
+      this.#barrier.replicate(
+        writes,
+        (tx) => {
+          storeProgress(tx, progress);
+          if (held !== stored.held) storeHeldMounts(tx, held);
+          if (filter !== stored.filter) storeAppliedFilter(tx, filter);
+        },
+        next,
+      );
     await (this.#hooks?.around({ writes, held, filter, partial: progress.partial }, commit) ?? commit());
     this.#stored = { progress, held, filter };
     this.#writes = [];

@@ -7,7 +7,7 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import { EMPTY } from '../../../base/bytes.ts';
+import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, SYNC_ROUNDS_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -22,8 +22,10 @@ import {
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
+import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
+import { type RootKeyFollowerDeps, withRootKeyOf } from '../../skeleton/root-key/follower.ts';
 import type { Session } from '../../skeleton/session.ts';
-import { ownStrandedRows } from '../../skeleton/stranded/rows.ts';
+import { strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
 import { DifferenceCopy, type DifferenceTarget } from '../../sync/by-differences.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
@@ -31,15 +33,13 @@ import { unorderedDepartures } from '../departures/rows.ts';
 import { mayLackFilter, timelineOf } from '../filters/gap.ts';
 import { reportedFilters } from '../filters/lost-filters.ts';
 import { selectionOf } from '../filters/selection.ts';
-import { type Check, type Frame, type Mark, type Mounts, type Pong, type Rotation } from '../protocol/frames.ts';
+import type { Check, Frame, Mark, Mounts, Pong, Rotation } from '../protocol/frames.ts';
 import { stalenessOf } from '../rows.ts';
 import { filterStrandedSets } from '../stranded/apply-filter.ts';
 import { StrandedKeeper } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
 import { Calls, type Outcome } from './calls.ts';
 import { type Contact, PerformanceReceiver } from './receiver.ts';
-import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
-import { type RootKeyFollowerDeps, withRootKeyOf } from '../../skeleton/root-key/follower.ts';
 
 type Target = {
   /** Of the staged data during the initial sync. */
@@ -76,7 +76,14 @@ const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } =
   verified: ['unverified', 'syncing'],
 };
 
-const DATA_FRAMES: readonly Frame['kind'][] = ['changes', 'rotation', 'restart', 'mounts', 'check', 'entries-answer'];
+const DATA_FRAMES: readonly Frame['kind'][] = [
+  'changes',
+  'rotation',
+  'restart',
+  'mounts',
+  'check',
+  'entries-answer',
+];
 
 export class ChangeReceiver extends PerformanceReceiver {
   /** In the WAL of this connection's primary. It rises only while the data is in step. */
@@ -184,7 +191,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   async #follow(): Promise<void> {
     const { applier, barrier, deps } = this.#parts;
     await this.#stranded.load(this.connected.welcome.clusterId, applier.progress.position?.index ?? 0);
-    const keyring = (await barrier.read((tx) => tx.get(SET_KEYRING_KEY))) ?? EMPTY;
+    const keyring = await this.#keyringToSend();
     const filters = await barrier.read((tx) => reportedFilters(tx, this.#parts.secondaryId));
     await this.#session.send({
       kind: 'follow',
@@ -205,9 +212,19 @@ export class ChangeReceiver extends PerformanceReceiver {
     this.#session.spawn((signal) => this.#acknowledge(signal));
   }
 
+  /** Under the newest root key of the primary that this cluster holds, since the primary may have lost a rotation. */
+  async #keyringToSend(): Promise<Bytes> {
+    const { barrier } = this.#parts;
+    const stored = await barrier.read((tx) => tx.get(SET_KEYRING_KEY));
+    const mine = rootKeyIdsOf(barrier);
+    const common = this.connected.welcome.rootKeyIds?.find((id) => mine.includes(id));
+    return stored && common ? barrier.resealKeyrings(stored, common) : (stored ?? EMPTY);
+  }
+
   protected override async take(frame: Frame): Promise<void> {
     const { applier, barrier } = this.#parts;
-    if (this.#isRotating && DATA_FRAMES.includes(frame.kind)) throw new MalformedFrame('data came during a rotation');
+    if (this.#isRotating && DATA_FRAMES.includes(frame.kind))
+      throw new MalformedFrame('data came during a rotation');
     switch (frame.kind) {
       case 'changes':
         this.#copy?.streamed(frame.writes);
@@ -234,7 +251,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       case 'stranded-request':
         return this.#session.send({
           kind: 'stranded-answer',
-          rows: await ownStrandedRows(barrier, 'performance')(frame.prefix, frame.after),
+          rows: await strandedRowsToSend(barrier, 'performance')(frame.prefix, frame.after),
         });
       case 'mounts':
         await filterStrandedSets(barrier, frame.filter, paceOf(this.#parts.deps.env));

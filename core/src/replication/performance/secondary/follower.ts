@@ -8,6 +8,7 @@ import type { PrimaryLink } from '../../link/primary-link.ts';
 import { Follower } from '../../skeleton/follower.ts';
 import type { Next } from '../../skeleton/reconnect.ts';
 import { Session } from '../../skeleton/session.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { EpochReport } from '../protocol/frames.ts';
@@ -15,7 +16,6 @@ import { PERFORMANCE_TEXT } from '../texts.ts';
 import { type Connected, connect, type Followed, type Member, PrimaryStopped } from './connect.ts';
 import type { Contact, PerformanceReceiver } from './receiver.ts';
 import { findSuccessor } from './successor-search.ts';
-import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 
 /** Pause after a sync that did not converge, ms. `recover` ends it. */
 const NOT_CONVERGING_MS = 60_000;

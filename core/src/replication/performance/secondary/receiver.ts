@@ -3,6 +3,7 @@
 import type { Signal } from '../../../base/env.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
+import type { StoredKeyPair } from '../../link/enroll/credentials.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Receiver } from '../../skeleton/follower.ts';
 import type { Session } from '../../skeleton/session.ts';
@@ -14,7 +15,6 @@ import type { PerformanceDeps } from '../deps.ts';
 import { MemberExchange, ownMember } from '../members.ts';
 import type { Frame, Ping, Pong } from '../protocol/frames.ts';
 import { type Connected, PrimaryStopped } from './connect.ts';
-import { type StoredKeyPair } from '../../link/enroll/credentials.ts';
 
 export type Contact = {
   readonly deps: PerformanceDeps;

@@ -17,17 +17,26 @@ import type { RootKeyAnswer, RootKeyRequest } from './frames.ts';
 
 export type AskPrimary = (request: RootKeyRequest) => Promise<RootKeyAnswer>;
 
+/** How long a rotation waits for a connected secondary: the exchange, two calls to its key service, and a commit. */
+export const ROTATION_WAIT_MS = 3000;
+
 const X25519_BYTES = 32;
 
 /** Wipe the key after use. */
-export async function requestRootKey(crypto: Crypto, packageKey: StoredKeyPair, id: string, ask: AskPrimary): Promise<Bytes> {
+export async function requestRootKey(
+  crypto: Crypto,
+  packageKey: StoredKeyPair,
+  id: string,
+  ask: AskPrimary,
+): Promise<Bytes> {
   const [enrolled, ephemeral] = [loadPair(packageKey), crypto.x25519Generate()];
   try {
     const keys = { packageKey: enrolled.publicKey, ephemeralKey: ephemeral.publicKey };
     const { sealed } = await ask({ kind: 'root-key-request', rootKeyId: id, ...keys });
     const inner = openBox(crypto, ephemeral, 'root key', sealed);
     const rootKey = inner && openBox(crypto, enrolled, 'root key', inner);
-    if (rootKey === undefined || rootKeyId(crypto, rootKey) !== id) throw new Fault(`the primary did not send the root key ${id}`);
+    if (rootKey === undefined || rootKeyId(crypto, rootKey) !== id)
+      throw new Fault(`the primary did not send the root key ${id}`);
     return rootKey;
   } finally {
     wipe(ephemeral.privateKey);
@@ -41,7 +50,8 @@ export async function answerRootKey(
   { rootKeyId: id, packageKey, ephemeralKey }: RootKeyRequest,
   isEnrolled: (packageKey: Bytes) => Promise<boolean>,
 ): Promise<RootKeyAnswer> {
-  if (packageKey.length !== X25519_BYTES || ephemeralKey.length !== X25519_BYTES) throw new MalformedFrame('not an X25519 key');
+  if (packageKey.length !== X25519_BYTES || ephemeralKey.length !== X25519_BYTES)
+    throw new MalformedFrame('not an X25519 key');
   if (!(await isEnrolled(packageKey))) throw new Fault('requested a root key without valid credentials');
   const rootKey = barrier.heldRootKey(id);
   if (rootKey === undefined) throw new Fault('requested a root key that this cluster does not hold');

@@ -9,7 +9,7 @@ import { type Bytes, wipe } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { ROOT_KEYS_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { type NextRootKey, ROOT_KEYS_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
 import { rootKeyInfoIn } from '../../../storage/barrier/root-keys.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import type { StoredKeyPair } from '../../link/enroll/credentials.ts';
@@ -17,9 +17,6 @@ import type { OwnSeal } from '../own-seal.ts';
 import { rootKeyIdFor, rootKeyIdsOf } from './entries.ts';
 import { type AskPrimary, requestRootKey } from './exchange.ts';
 import { type LostRotationDeps, noteRetired, reportLostRotation } from './lost-rotation.ts';
-
-/** `rows` are below `own/`, in their stored form. */
-export type NextRootKey = { readonly rootKey: Bytes; readonly rows: readonly Entry[] };
 
 export type RootKeyFollowerDeps = LostRotationDeps & {
   /** Undefined for staged data, which is sealed before its swap. */
@@ -46,7 +43,8 @@ export async function withRootKeyOf(
   const id = written === undefined ? present : rootKeyIdFor(barrier, written.value);
   if (id === present) return commit(undefined);
   // A promotion may come before the commit, and then reports the rotation as lost.
-  if (written?.value && rootKeyInfoIn(written.value).retired.includes(present)) await noteRetired(barrier, { id: present, isLost: false });
+  if (written?.value && rootKeyInfoIn(written.value).retired.includes(present))
+    await noteRetired(barrier, { id: present, isLost: false });
   await reportLostRotation(deps, id, rootKeyIdsOf(barrier));
   const rootKey = barrier.heldRootKey(id) ?? (await requestRootKey(env.crypto, packageKey, id, ask));
   try {
@@ -78,7 +76,13 @@ async function underOwnSeal(
       if (isWrapped || signal.aborted || !(error instanceof Refusal)) throw error;
       waitsFor(id);
       const fields = { root_key_id: id, error: error.message };
-      env.log.named('replication').write(attempt === 1 ? 'error' : 'debug', "could not wrap the primary's root key; replication waits", fields);
+      env.log
+        .named('replication')
+        .write(
+          attempt === 1 ? 'error' : 'debug',
+          "could not wrap the primary's root key; replication waits",
+          fields,
+        );
     }
     await env.timers.sleep(RECONNECT_MS_MAX, signal);
   }

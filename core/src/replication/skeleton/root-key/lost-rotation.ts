@@ -36,7 +36,10 @@ export function noteRetired(barrier: BarrierControl, retired: Retired): Promise<
 }
 
 /** Whether the secondary has retired its primary's root key. Both lists are newest first. */
-export function isRotationLost(ofPrimary: readonly string[] = [], ofSecondary: readonly string[] = []): boolean {
+export function isRotationLost(
+  ofPrimary: readonly string[] = [],
+  ofSecondary: readonly string[] = [],
+): boolean {
   return ofSecondary.slice(1).some((id) => id === ofPrimary[0]);
 }
 

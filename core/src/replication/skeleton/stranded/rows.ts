@@ -2,6 +2,7 @@
 
 import { type Bytes, concat, text, utf8 } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
@@ -16,11 +17,22 @@ import { findStranded, kindOf, padded, STRANDED_PREFIX, STRANDED_VERSION, type S
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;
 
 const WHOLE_ID = /^\d{1,16}-[0-9a-f]{16}$/;
+const KEYRING_ROW = /^[^/]+\/keyring$/;
 const PAGE_BYTES = 512 * 1024;
 
 /** With `only`, the sets of the other kind do not exist for the reader. A performance primary must not get DR's local entries. */
 export function ownStrandedRows(store: Store, only?: ReplicationKind): StrandedRows {
   return (prefix, after) => store.read((tx) => rowsIn(tx, only)(prefix, after));
+}
+
+/** The same for a primary, which lacks the root keys of a lost rotation: each keyring is sent under the present one. */
+export function strandedRowsToSend(barrier: BarrierControl, only?: ReplicationKind): StrandedRows {
+  return async (prefix, after) =>
+    (await ownStrandedRows(barrier, only)(prefix, after)).map((row) =>
+      KEYRING_ROW.test(row.key)
+        ? { ...row, value: barrier.resealKeyrings(row.value, barrier.rootKeyInfo().id) }
+        : row,
+    );
 }
 
 export function rowsIn(tx: ReadTx, only?: ReplicationKind): StrandedRows {

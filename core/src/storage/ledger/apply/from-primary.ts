@@ -49,7 +49,11 @@ export function applyAcknowledged(
   return store(machine, entries, { acknowledged: how });
 }
 
-export function patch(machine: StateMachine, writes: readonly Write[], own?: readonly Write[]): Promise<void> {
+export function patch(
+  machine: StateMachine,
+  writes: readonly Write[],
+  own?: readonly Write[],
+): Promise<void> {
   assert(machine.content.repairing, 'patch: no repair is under way');
   for (const { key } of writes) assertReplicated(key);
   return store(machine, writes.values(), { own });
@@ -86,7 +90,10 @@ export function assertReplicated(key: string): void {
 async function store(
   machine: StateMachine,
   changes: Iterator<Change>,
-  { acknowledged, own }: { readonly acknowledged?: Acknowledged; readonly own?: readonly Write[] | undefined } = {},
+  {
+    acknowledged,
+    own,
+  }: { readonly acknowledged?: Acknowledged; readonly own?: readonly Write[] | undefined } = {},
 ): Promise<void> {
   for (const { key } of own ?? []) assert(keyClassOf(key) === 'own', 'this cluster adds only its own rows');
   const { head: expected, onMismatch = refuse } = acknowledged ?? {};

@@ -2,7 +2,7 @@
 
 import { copyRows, type PutBack } from '../../../../model/logical/lost-writes.ts';
 import { canCarryOver, haveSameShares } from '../../../../replication/dr/keys/lost-rekey.ts';
-import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../../storage/barrier/barrier.ts';
+import { ROOT_KEYS_KEY, SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../../storage/barrier/barrier.ts';
 import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
 import { replacing, type SealConfig } from '../../../../storage/seal/seal-config.ts';
 
@@ -24,6 +24,8 @@ export const REKEY: PutBack = {
     if (haveSameShares(mine, theirs)) return { action: 'write', state: 'same', apply() {} };
     // The rekey of a later release has stopped the rejoin, and key holders have given it up.
     if (mine.replaces !== undefined || !canCarryOver({ mine, theirs })) return undefined;
+    // Its shares open the root key of their time.
+    if ((await at.view.get(ROOT_KEYS_KEY)) !== undefined) return undefined;
     return {
       action: 'write',
       state: 'conflict',

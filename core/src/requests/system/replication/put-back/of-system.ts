@@ -59,6 +59,12 @@ export function systemRules(core: Core): readonly LostRule[] {
     backupSchedules(core),
     REKEY,
     staysLost(
+      'root-key',
+      /^shared\/core\/root-keys$/,
+      'rotate/root',
+      'A root key is never put back. Repeat sys/rotate/root, unless this cluster has replaced its root key since the failover.',
+    ),
+    staysLost(
       'keyring',
       /^shared\/core\/(?:set-)?keyring$/,
       'rotate',

@@ -1,0 +1,22 @@
+/** Whether a cluster of either kind still uses a root key that was retired. */
+import type { Check } from '@holdfast/api/failover';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { hasRetiredRootKey } from '../../skeleton/root-key/lost-rotation.ts';
+import { REPLICATION_TEXT as TEXT } from '../../skeleton/texts.ts';
+import { warn } from './check.ts';
+
+export const ROOT_KEY_SUBJECT = 'sys/rotate/root';
+
+/** `awaited` is the ID of a root key that the seal cannot wrap. It only warns: the cluster can take over with the keys that it has. */
+export async function rootKeyChecks(
+  barrier: BarrierControl,
+  awaited: string | undefined,
+): Promise<readonly Check<'keys'>[]> {
+  if (awaited !== undefined)
+    return [
+      warn('keys', ROOT_KEY_SUBJECT, `No writes arrive: ${TEXT.awaitsSeal(awaited)}.`, TEXT.repairSeal),
+    ];
+  return (await hasRetiredRootKey(barrier))
+    ? [warn('keys', ROOT_KEY_SUBJECT, TEXT.lostRotation, TEXT.rotateAgain)]
+    : [];
+}
