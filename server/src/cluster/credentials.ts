@@ -1,5 +1,6 @@
 /** What core knows of certificates (DER), as node's TLS wants it; and what went wrong, in words. */
 
+import { hash } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
@@ -22,6 +23,14 @@ export function clusterTls(material: TlsMaterial): TlsOptions {
     rejectUnauthorized: true,
     checkServerIdentity: () => undefined,
   };
+}
+
+/**
+ * A caller names the CA that it trusts as a second ALPN protocol, which is never selected. An earlier release ignores it, and
+ * the server name stays as it is for load balancers that route by it.
+ */
+export function authorityHint(authority: Bytes): string {
+  return `ca-${hash('sha256', authority).slice(0, 32)}`;
 }
 
 function pem(label: string, der: Bytes): string {

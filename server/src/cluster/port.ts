@@ -18,8 +18,8 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
 import { CONNECT_MS_MAX, HANDSHAKES_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { Listener, TlsMaterial } from '@holdfast/core/replication/link/network';
-import { credentials, reasonOf, sameMaterial } from './credentials.ts';
+import { type Listener, materialFor, type TlsMaterial } from '@holdfast/core/replication/link/network';
+import { authorityHint, credentials, reasonOf, sameMaterial } from './credentials.ts';
 
 export type BindAddress = { readonly host: string; readonly port: number };
 
@@ -42,7 +42,7 @@ export type ClusterPort = {
   serve(services: readonly Service[]): Promise<Listener>;
 };
 
-type Served = Service & { readonly sockets: Set<Socket>; context?: [TlsMaterial, SecureContext] };
+type Served = Service & { readonly sockets: Set<Socket>; contexts?: readonly [TlsMaterial, SecureContext][] };
 
 /** Listens on `binds`, and holds at most `strangersMax` connections that have not shown a certificate. */
 export function clusterPort(
@@ -60,13 +60,16 @@ export function clusterPort(
   const called = (name: string | undefined): Served | undefined =>
     name ? served.get(name) : [...served.values()].find(({ unnamed }) => unnamed);
 
+  /** In TLS 1.3, OpenSSL handles ALPN before it asks for the certificate. */
+  const offered = new WeakMap<object, readonly string[]>();
   const tls = createTlsServer({
-    SNICallback: (name, done) => {
-      const context = contextOf(served.get(name));
+    SNICallback(name, done) {
+      const context = contextOf(served.get(name), offered.get(this) ?? []);
       if (context === undefined) done(new Error('unknown server name'));
       else done(null, context);
     },
-    ALPNCallback: ({ servername, protocols }) => {
+    ALPNCallback({ servername, protocols }) {
+      offered.set(this, protocols);
       const alpn = called(servername)?.alpn;
       return protocols.find((protocol) => protocol === alpn);
     },
@@ -166,13 +169,15 @@ export function clusterPort(
   };
 }
 
-function contextOf(service: Served | undefined): SecureContext | undefined {
-  const material = service?.material();
-  if (service === undefined || material === undefined) return undefined;
-  const [known, context] = service.context ?? [];
-  if (known !== undefined && context !== undefined && sameMaterial(known, material)) return context;
+function contextOf(service: Served | undefined, protocols: readonly string[]): SecureContext | undefined {
+  const all = service?.material();
+  if (service === undefined || all === undefined) return undefined;
+  const material = materialFor(all, (authority) => protocols.includes(authorityHint(authority)));
+  const { contexts = [] } = service;
+  const [, context] = contexts.find(([known]) => sameMaterial(known, material)) ?? [];
+  if (context !== undefined) return context;
   const made = createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' });
-  service.context = [material, made];
+  service.contexts = [[material, made], ...contexts.slice(0, all.retired?.length ?? 0)];
   return made;
 }
 

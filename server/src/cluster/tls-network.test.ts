@@ -6,7 +6,12 @@ import type { Certificate } from '@holdfast/core/base/crypto';
 import { HANDSHAKES_MAX, REQUEST_FRAME_BYTES_MAX } from '@holdfast/core/base/limits';
 import { createScope } from '@holdfast/core/base/scope';
 import { ALPN_DR } from '@holdfast/core/replication/dr/protocol/frames';
-import type { AlternateIdentity, Connection, TlsMaterial } from '@holdfast/core/replication/link/network';
+import {
+  type AlternateIdentity,
+  type Connection,
+  type TlsMaterial,
+  UnknownAuthority,
+} from '@holdfast/core/replication/link/network';
 import { testEnv } from '../../../core/src/base/testing/env.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
@@ -265,4 +270,23 @@ test('a call for the successor reaches a cluster that took the place of the call
   assert.deepEqual(others, []);
   ours?.close();
   await listener.close();
+});
+
+test('a caller meets the retired certificate of the CA that it trusts, and needs a certificate of that CA', async (t) => {
+  const [present, retired, other] = [await material(), await material(), await material()];
+  const { listener, next, dial, accepted } = await listening(() => ({
+    ...present.server,
+    retired: [retired.server],
+  }));
+  t.after(() => listener.close());
+  for (const { client, server } of [retired, present, retired]) {
+    const connection = await dial(client);
+    assert.deepEqual(connection.peerCertificate, server.identity.certificate);
+    assert.deepEqual((await next()).peerCertificate, client.identity.certificate);
+    connection.close();
+  }
+  await assert.rejects(dial(other.client), UnknownAuthority);
+  const mixed = await dial({ ...present.client, identity: retired.client.identity }).catch(() => undefined);
+  assert.equal(await mixed?.receive(), undefined);
+  assert.deepEqual(accepted, []);
 });

@@ -11,9 +11,10 @@ import {
   PERFORMANCE_ALPN,
   type ReplicationNetwork,
   type TlsMaterial,
+  UnknownAuthority,
 } from '@holdfast/core/replication/link/network';
 import { dialTls } from '../outside/dial.ts';
-import { clusterTls, reasonOf } from './credentials.ts';
+import { authorityHint, clusterTls, reasonOf } from './credentials.ts';
 import { FrameSocket } from './frame-socket.ts';
 import type { ClusterPort, Service } from './port.ts';
 
@@ -22,6 +23,8 @@ export const PRIMARY_NAME = 'primary.replication.holdfast.internal';
 const SUCCESSOR_NAME = 'successor.replication.holdfast.internal';
 const PERFORMANCE_NAME = 'performance.replication.holdfast.internal';
 const TLS_RECORD_BYTES = 16 * 1024;
+const OTHER_AUTHORITY =
+  /^(?:SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_SIGNATURE_FAILURE)$/;
 
 export function serverNameOf(alpn: string): string {
   return alpn === PERFORMANCE_ALPN ? PERFORMANCE_NAME : PRIMARY_NAME;
@@ -67,13 +70,14 @@ export async function dial(
   let connection: FrameSocket | undefined;
   const tls = {
     ...clusterTls(options.material),
-    ALPNProtocols: [options.alpn],
+    ALPNProtocols: [options.alpn, authorityHint(options.material.authority)],
     servername,
     ...readsInto((chunk) => connection?.feed(chunk)),
   };
   const socket = await dialTls(splitAddress(address), tls, { signal, msMax: options.timeoutMs }).catch(
-    (error: Error) => {
-      throw new Fault(`dial ${address}: ${reasonOf(error)}`, error);
+    (error: NodeJS.ErrnoException) => {
+      const Failure = OTHER_AUTHORITY.test(error.code ?? '') ? UnknownAuthority : Fault;
+      throw new Failure(`dial ${address}: ${reasonOf(error)}`, error);
     },
   );
   const certificate = socket.getPeerX509Certificate()?.raw;

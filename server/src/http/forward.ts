@@ -15,7 +15,7 @@ import { Refusal } from '@holdfast/core/base/refusal';
 import { type Owner, ownerOfPath } from '@holdfast/core/base/shares';
 import { FairQueue } from '@holdfast/core/base/turns';
 import type { Elsewhere } from '@holdfast/core/requests/kernel/answer';
-import { clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
+import { authorityHint, clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { racingLookup } from '../outside/dial.ts';
 import { placeOf } from '../outside/proxy.ts';
@@ -130,7 +130,7 @@ function agentOf({ material, pin, to }: Place, connectMsMax: number): Agent {
     lookup: racingLookup(placeOf(new URL(to.clusterAddress)).port, { msMax: connectMsMax }),
     // One for all connections: to read the certificates anew costs more than a handshake.
     ...clusterTls(material),
-    ALPNProtocols: [ALPN_REQUESTS],
+    ALPNProtocols: [ALPN_REQUESTS, authorityHint(material.authority)],
     servername: pin === undefined ? ACTIVE_NAME : SUCCESSOR_REQUESTS_NAME,
     // The name says only what is asked for. The authority of the nodes signs nothing else; that of a set signs every secondary.
     checkServerIdentity: (_name, shown) =>

@@ -4,11 +4,13 @@
  * gave up long ago may still deliver its last frames after its successor is up.
  */
 import { Fault } from '@holdfast/core/base/refusal';
-import type {
-  AlternateIdentity,
-  Connection,
-  ReplicationNetwork,
-  TlsMaterial,
+import {
+  type AlternateIdentity,
+  type Connection,
+  materialFor,
+  type ReplicationNetwork,
+  type TlsMaterial,
+  UnknownAuthority,
 } from '@holdfast/core/replication/link/network';
 import { nameOf, signedBy } from './crypto.ts';
 import type { Process } from './process.ts';
@@ -290,10 +292,10 @@ export class SimNetwork {
           );
           if (signal.aborted) return abort();
           signal.addEventListener('abort', abort, { once: true });
-          const refuse = (why: string) => {
+          const refuse = (why: string, Failure = Fault) => {
             if (this.link(target, machine).up)
               process.after(this.#latency(target, machine), () =>
-                settle(() => reject(new Fault(`connect ${to}: ${why}`))),
+                settle(() => reject(new Failure(`connect ${to}: ${why}`))),
               );
           };
           this.#scheduler.after(2 * this.#latency(machine, target), () => {
@@ -303,13 +305,14 @@ export class SimNetwork {
             if (host === undefined) return refuse('connection refused');
             host.process.deliver(() => {
               const face = faceOf(host);
-              const theirs = face?.material();
+              const all = face?.material();
+              const theirs = all && materialFor(all, (ca) => signedBy(material.identity.certificate, ca));
               if (face === undefined || theirs === undefined) return refuse('handshake failure');
               if (
                 !signedBy(material.identity.certificate, theirs.authority) ||
                 !signedBy(theirs.identity.certificate, material.authority)
               ) {
-                return refuse('unknown certificate authority');
+                return refuse('unknown certificate authority', UnknownAuthority);
               }
               const [near, far] = this.#pair(process, machine, address, host, to, material, theirs);
               host.ends.add(far);

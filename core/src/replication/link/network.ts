@@ -5,6 +5,7 @@
 import type { Bytes } from '../../base/bytes.ts';
 import type { Certificate } from '../../base/crypto.ts';
 import type { Signal } from '../../base/env.ts';
+import { Fault } from '../../base/refusal.ts';
 
 /** A cluster may listen for several protocols at once, each with its own certificates. */
 export const PERFORMANCE_ALPN = 'replication_performance_v1';
@@ -14,7 +15,17 @@ export type TlsMaterial = {
   readonly identity: Certificate;
   /** DER of the one CA that must have signed the peer's certificate. */
   readonly authority: Bytes;
+  /** What a listener presents instead to a caller that trusts one of their CAs. Such a caller may have stolen its certificate. */
+  readonly retired?: readonly TlsMaterial[] | undefined;
 };
+
+/** The peer was reached, and has no certificate from the CA that the caller trusts. */
+export class UnknownAuthority extends Fault {}
+
+/** What a listener presents to a caller that `trusts` one CA. */
+export function materialFor(material: TlsMaterial, trusts: (authority: Bytes) => boolean): TlsMaterial {
+  return [material, ...(material.retired ?? [])].find(({ authority }) => trusts(authority)) ?? material;
+}
 
 /** Memory that a connection reuses for large frames. A frame that is sent from it is recycled by the connection. */
 export interface FrameBuffers {

@@ -3,10 +3,17 @@
  * certificate was signed by the authority that the other expects. Links can be cut, held and counted.
  */
 import { X509Certificate } from 'node:crypto';
-import type { Bytes } from '../../base/bytes.ts';
+import { type Bytes, equalConstantTime } from '../../base/bytes.ts';
 import type { Signal, Timers } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
-import type { AlternateIdentity, Connection, ReplicationNetwork, TlsMaterial } from '../link/network.ts';
+import {
+  type AlternateIdentity,
+  type Connection,
+  materialFor,
+  type ReplicationNetwork,
+  type TlsMaterial,
+  UnknownAuthority,
+} from '../link/network.ts';
 
 /** What a host shows to those who connect, and to whom it gives them. */
 type Face = {
@@ -229,12 +236,13 @@ export class MemoryNetwork {
     if (host === undefined || this.#cut.has(pair(from, to)))
       throw new Fault(`connect ${to}: connection refused`);
     const face = faceOf(host);
-    const theirs = face?.material();
+    const all = face?.material();
+    const theirs = all && materialFor(all, (authority) => equalConstantTime(authority, material.authority));
     if (theirs === undefined) throw new Fault(`connect ${to}: handshake failure`);
     if (!signedBy(material.identity.certificate, theirs.authority))
-      throw new Fault('unknown certificate authority');
+      throw new UnknownAuthority('unknown certificate authority');
     if (!signedBy(theirs.identity.certificate, material.authority))
-      throw new Fault('unknown certificate authority');
+      throw new UnknownAuthority('unknown certificate authority');
     const up = new Pipe();
     const down = new Pipe();
     for (const pipe of [up, down]) pipe.onFrame = (frame) => this.onFrame?.(frame, from);
