@@ -7,6 +7,7 @@ import { MemoryWitness } from '../../replication/dr/witness/testing/memory-witne
 import { UnwrapRefused } from '../../replication/link/enroll/unwrap.ts';
 import { MemoryNetwork } from '../../replication/testing/memory-network.ts';
 import { fileOf, snapshotOf } from '../../replication/testing/snapshot.ts';
+import { ROOT_KEYS_KEY } from '../../storage/barrier/barrier.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 
@@ -184,6 +185,39 @@ test('the standby nodes of a new secondary with an auto seal unseal themselves u
   await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
   await inSync(a, b);
   await allUnderKeyOf(b, a.active());
+  await a.close();
+  await b.close();
+});
+
+test('the nodes of a secondary stay unsealed when its active node stops at the commit of a new root key', async () => {
+  const { a, b } = await pair();
+  await order(a, 'primary/enable');
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+  const first = b.active() ?? assert.fail();
+  const others = b.nodes.filter((node) => node !== first);
+  await b.until('the others are sealed', () => others.every((node) => node.state === 'sealed'));
+  b.keys = a.keys;
+  for (const node of others) await b.unseal(node);
+  const write = async (path: string, body?: Json) => {
+    const { status, json } = await a.settle(a.call(standby(a), 'update', path, body));
+    assert.ok(status < 300, JSON.stringify(json));
+    return json;
+  };
+  const unwatch = first.vault.core.barrier.ledger.onChange((keys) => {
+    if (!keys.includes(ROOT_KEYS_KEY)) return;
+    unwatch();
+    first.pause();
+  });
+  await write('sys/rotate/root');
+  await b.until('another node is active', () => others.some((node) => node === b.active()));
+  const certificate = b.active()?.vault.forwardedBy?.();
+  const { nonce } = await write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 });
+  await write('sys/rekey/update', { nonce, key: a.keys[0] });
+  await inSync(a, b);
+  first.resume();
+  await allUnderKeyOf(b, a.active());
+  await b.until('the certificate is new', () => b.active()?.vault.forwardedBy?.() !== certificate);
   await a.close();
   await b.close();
 });

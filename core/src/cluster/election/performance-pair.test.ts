@@ -25,7 +25,7 @@ async function takeOver(cluster: SeveralNodes): Promise<void> {
 }
 
 for (const kind of ['Shamir', 'auto'] as const) {
-  test(`${kind} seal: the standby node of a new secondary opens with the primary's keys, and takeovers keep the link`, async () => {
+  test(`${kind} seal: the standby node of a new secondary opens with the primary's keys, and takeovers keep the link through a rotation`, async () => {
     const env = testEnv();
     const links = new MemoryNetwork(env.timers);
     const network = (address: string) => links.at(address);
@@ -69,6 +69,7 @@ for (const kind of ['Shamir', 'auto'] as const) {
     await b.until('it is a standby again', () => first.state === 'standby');
 
     await write(a, 'sys/rotate');
+    await write(a, 'sys/rotate/root');
     await takeOver(a);
     await inStep('after-a');
     await takeOver(b);
