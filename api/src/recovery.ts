@@ -1,5 +1,19 @@
 /** The answers of sys/recovery. Paths count from the namespace of the request. None holds a value. */
 
+/** A disabled mount or a deleted namespace. */
+export type Deletion = {
+  readonly path: string;
+  /** That of the mount, or `namespace`. */
+  readonly type: string;
+  readonly time: string;
+  /** The time to recover it from. */
+  readonly existed_at: string;
+  /** A mount or a namespace has the path now: the recovered one, or another. */
+  readonly in_use: boolean;
+};
+
+export type Deletions = { readonly deleted: readonly Deletion[] };
+
 export type RecoveryChange = {
   /** That of a mount or a namespace ends in a slash. */
   readonly path: string;

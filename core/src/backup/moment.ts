@@ -1,18 +1,13 @@
 /** Moments as operators type them, as answers show them, and as names of files carry them. */
+import { completeTime } from '@holdfast/api/typed-time';
 import { badRequest } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
-
-const MOMENT =
-  /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d{1,9})?)? ?(?:Z|UTC|([+-]\d\d):?(\d\d)(?: UTC)?)$/i;
 
 /** Undefined for none. A time without its zone is refused: a guess could be hours off. */
 export function parseMoment(text: string | undefined): number | undefined {
   if (text === undefined || text === '') return undefined;
-  const [, day = '', minute, seconds = ':00', zoneHours = '+00', zoneMinutes = '00'] =
-    MOMENT.exec(text) ?? [];
-  const moment = Date.parse(`${day}T${minute}${seconds}${zoneHours}:${zoneMinutes}`);
-  // The platform takes 30 February for a day in March.
-  if (day === '' || Number.isNaN(moment) || !rfc3339(Date.parse(day)).startsWith(day)) {
+  const moment = completeTime(text);
+  if (moment === undefined) {
     throw badRequest('time must be a date and a time with its zone, such as 2026-03-01T03:12:08Z');
   }
   return moment;

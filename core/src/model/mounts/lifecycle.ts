@@ -16,9 +16,10 @@ import { parseMountConfig } from './config.ts';
 import { scheduleDeletion } from './deletions.ts';
 import { descendShown, isHidden, lackingMountOver } from './hidden.ts';
 import { parseLockout } from './lockout.ts';
-import { type MountEntry, splitTable } from './mount.ts';
+import { type MountEntry, pathInNamespace, splitTable } from './mount.ts';
 import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-path.ts';
 import { quotasFollowMount } from './quotas.ts';
+import { noteDeleted } from './recently-deleted.ts';
 import { unlistRetainedIn } from './retained.ts';
 import { type Part, writingOf } from './stored-table.ts';
 import { dropMount, freeAccessor, type MountTable, mountAt, mountInTheWay, storeMount } from './table.ts';
@@ -183,7 +184,9 @@ async function lackingMountAt(tx: ReadTx, table: MountTable, path: string): Prom
 /** Unmounts what is at `path`: its leases are revoked, its data is deleted soon after. */
 export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, path: string): Promise<void> {
   const entry = await mountToRemove(tx, table, path);
-  if (entry !== undefined) await unmount(tx, deps, entry);
+  if (entry === undefined) return;
+  await unmount(tx, deps, entry);
+  await noteDeleted(tx, { path: pathInNamespace(entry), type: entry.type, time: deps.env.clock.now() });
 }
 
 /** The same for any row, as it was read in `tx`. */

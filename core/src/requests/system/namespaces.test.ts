@@ -289,7 +289,11 @@ test('a deletion revokes everything inside and leaves nothing behind', async () 
   assert.equal((await red.send('delete', 'sys/namespaces/app')).status, 204);
   assert.equal(sites.accounts.accounts.size, 0);
   await clock.advance(3000);
-  assert.deepEqual([...(await entriesOf(site)).keys()], before);
+  // The parent records when it was deleted.
+  assert.deepEqual(
+    [...(await entriesOf(site)).keys()].filter((key) => !key.endsWith('/deleted/000000000001')),
+    before,
+  );
   await Team.create(site, 'red/app');
   for (const old of [app, batch]) assert.equal((await old.read('sys/mounts')).status, 403);
 });
@@ -307,8 +311,10 @@ test('a deletion that is cut short goes on after a restart', async () => {
   await site.write('sys/unseal', { key: site.keys.unseal });
   await clock.advance(3000);
   assert.deepEqual(
-    [...(await entriesOf(site))].filter(([key, value]) => /\bred\//.test(`${key} ${value}`)),
-    [],
+    [...(await entriesOf(site))]
+      .filter(([key, value]) => /\bred\//.test(`${key} ${value}`))
+      .map(([key]) => key),
+    ['local/core/recently-deleted/000000000001'],
   );
   await site.write('sys/namespaces/red');
 });

@@ -11,12 +11,14 @@ import { type Json, NO_CONTENT, type Response } from '../../model/logical/reques
 import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
 import { EVERY_MOUNT } from '../../model/mounts/orders.ts';
+import { noteDeleted } from '../../model/mounts/recently-deleted.ts';
 import { mountsBehind } from '../../model/mounts/table.ts';
 import { checkNamespaceName } from '../../model/namespaces/names.ts';
 import {
   childNames,
   childNamespace,
   type NamespaceEntry,
+  nameOf,
   namespaceById,
   storeNamespace,
 } from '../../model/namespaces/registry.ts';
@@ -131,6 +133,9 @@ async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world
     if (entry === undefined) return;
     await mustBeLeaf(tx, entry);
     storeNamespace(tx, { ...entry, isDeleting: true });
+    if (entry.isDeleting) return;
+    const parent = inNamespace(tx, await namespaceById(tx, entry.parentId));
+    await noteDeleted(parent, { path: `${nameOf(entry)}/`, type: 'namespace', time: core.env.clock.now() });
   });
   await revokeAwaited(order, world, async () => 'stop');
   for (let steps = 0; steps < AWAITED_STEPS_MAX && !world.signal.aborted; steps++) {

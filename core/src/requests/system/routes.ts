@@ -56,6 +56,7 @@ import { quotasConfigRoute } from './quotas/config.ts';
 import { quotasLeaseCountRoute, quotasLeaseCountsRoute } from './quotas/lease-count.ts';
 import { quotasRateLimitRoute, quotasRateLimitsRoute } from './quotas/rate-limit.ts';
 import { rawRoute } from './raw.ts';
+import { recoveryDeletedRoute } from './recovery/deleted.ts';
 import { rekeyBackupRoutes } from './rekey/backup.ts';
 import { rekeyInitRoutes } from './rekey/init.ts';
 import { rekeyUpdateRoutes } from './rekey/update.ts';
@@ -148,6 +149,7 @@ export const systemRoutes: readonly Route[] = [
   quotasRateLimitRoute,
   quotasRateLimitsRoute,
   rawRoute,
+  recoveryDeletedRoute,
   ...rekeyBackupRoutes,
   ...rekeyInitRoutes,
   ...rekeyUpdateRoutes,

@@ -33,6 +33,7 @@ const AREAS: readonly Area[] = [
   { logical: 'shared/token/roles/', root: 'shared/auth/', mount: 'token', folder: 'roles/' },
   { logical: 'shared/core/mount-migrations/', root: 'shared/logical/', mount: 'system', folder: 'remount/' },
   { logical: 'local/core/mount-migrations/', root: 'local/logical/', mount: 'system', folder: 'remount/' },
+  { logical: 'local/core/recently-deleted/', root: 'local/logical/', mount: 'system', folder: 'deleted/' },
   { logical: 'shared/import/', root: 'local/logical/', mount: 'system', folder: 'import/' },
 ];
 

@@ -128,7 +128,7 @@ export function mountRules(core: Core): readonly LostRule[] {
     tunes,
     PATHS_FILTERS,
     bookkeeping(
-      /^\w+\/core\/(?:mount-deletions|mount-migrations|retained|synchronous|tombstones)\//,
+      /^\w+\/core\/(?:mount-deletions|mount-migrations|recently-deleted|retained|synchronous|tombstones)\//,
       'mounts',
     ),
     bookkeeping(/^local\/core\/(?:mount-departures\/|held-mounts$|wal-purge$|adopted-damage$)/, 'mounts'),

@@ -1,0 +1,43 @@
+/** Points in time as operators type them. The API takes only complete ones; the CLI and the Web UI complete the others. */
+
+const COMPLETE =
+  /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d{1,9})?)? ?(?:Z|UTC|([+-]\d\d):?(\d\d)(?: UTC)?)$/i;
+const PARTIAL = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?)(:[\d:.]+)(.*)$/i;
+const AGO =
+  /^(?=\d)(?:(\d{1,4}) ?d ?)?(?:(\d{1,5}) ?h ?)?(?:(\d{1,6}) ?m(?:in)? ?)?(?:(\d{1,6}) ?s ?)?(?:ago)?$/i;
+const DAY_MS = 86_400_000;
+
+export type TypedTime = {
+  /** Ms since 1970. */
+  readonly time: number;
+  /** The text names no zone, and was read as UTC. */
+  readonly lacksZone: boolean;
+};
+
+/** Ms since 1970 of a date and a time with its zone; undefined for any other text. */
+export function completeTime(text: string): number | undefined {
+  const [, day = '', minute, seconds = ':00', zoneHours = '+00', zoneMinutes = '00'] =
+    COMPLETE.exec(text) ?? [];
+  const time = Date.parse(`${day}T${minute}${seconds}${zoneHours}:${zoneMinutes}`);
+  // The platform takes 30 February for a day in March.
+  return day === '' || Number.isNaN(time) || dayOf(Date.parse(day)) !== day ? undefined : time;
+}
+
+/** Also reads `10m ago`, and `03:12` as the last time that the clock showed it. */
+export function typedTime(text: string, now: number): TypedTime | undefined {
+  const ago = AGO.exec(text.trim());
+  if (ago !== null) {
+    const [days = 0, hours = 0, minutes = 0, seconds = 0] = ago.slice(1).map((part) => Number(part ?? 0));
+    const back = ((days * 24 + hours) * 60 + minutes) * 60 + seconds;
+    return { time: (Math.floor(now / 1000) - back) * 1000, lacksZone: false };
+  }
+  const [, day, hours = '', rest, zone] = PARTIAL.exec(text.trim()) ?? [];
+  const time = completeTime(`${day ?? dayOf(now)}T${hours.padStart(2, '0')}${rest}${zone || 'Z'}`);
+  if (time === undefined) return undefined;
+  const days = day === undefined ? Math.floor((now - time) / DAY_MS) : 0;
+  return { time: time + days * DAY_MS, lacksZone: !zone };
+}
+
+function dayOf(time: number): string {
+  return new Date(time).toISOString().slice(0, 10);
+}
