@@ -11,6 +11,7 @@ import { entriesIn } from '../storage/archive/write.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import type { RestorePlan } from './catalog.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
+import { FileKeys } from './file-keys.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, wayBefore } from './gap.ts';
 
@@ -18,9 +19,6 @@ type PlanSink = {
   readonly full: (state: AsyncIterable<Bytes>) => Promise<StateRead>;
   readonly increments: StateSink;
 };
-
-/** The seal changes from one file to the next with a failover, a migration or a rotated service key. */
-const WRAPPED_KEYS_MAX = 8;
 
 /** Refusal 400 names a damaged file, 503 one that could not be fetched. `progress` hears the bytes so far. */
 export async function fill(
@@ -33,9 +31,9 @@ export async function fill(
   const replay = new Replay(ledger, plan.moment, (plan.increments.at(-1) ?? plan.full).time);
   const full: PlanSink['full'] = (state) =>
     readState(ledger, (message) => deps.env.crypto.sha256(message), state);
-  const last = await readPlan(deps, source, { full, increments: replay }, progress);
+  const { keys, ...last } = await readPlan(deps, source, { full, increments: replay }, progress);
   await replay.settle();
-  return { ...last, taken: { ...last.taken, head: ledger.head(), entries: entriesIn(ledger) } };
+  return { ...last, taken: { ...(await keys.of(ledger)), head: ledger.head(), entries: entriesIn(ledger) } };
 }
 
 /** Fetches and checks the files, and gives what the last one says. Throws as `fill`. */
@@ -44,12 +42,12 @@ export async function readPlan(
   source: { readonly destination: Destination; readonly plan: RestorePlan },
   { full, increments: replay }: PlanSink,
   progress: (bytes: number) => void,
-): Promise<ArchiveRead<StateRead>> {
+): Promise<ArchiveRead<StateRead> & { readonly keys: FileKeys }> {
   const { destination, plan } = source;
   const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
   let bytes = 0;
   let good: BackupFile | undefined;
-  let wrappedRootKeys: readonly Bytes[] = [];
+  const keys = new FileKeys();
 
   async function* fetched(file: BackupFile): AsyncGenerator<Bytes> {
     try {
@@ -67,7 +65,7 @@ export async function readPlan(
     try {
       const result = checked(deps, file, await edgeOf(deps).unpack(fetched(file)).read(take));
       good = file;
-      wrappedRootKeys = newestFirst(result.taken.wrappedRootKeys, wrappedRootKeys);
+      keys.add(result.taken);
       return result;
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -92,13 +90,7 @@ export async function readPlan(
   };
   for (const file of plan.increments) last = await read(file, (state) => readMessages(state, sha256, sink));
   if (unseen !== undefined) throw gapRefusal(unseen.gap);
-  return { ...last, taken: { ...last.taken, wrappedRootKeys } };
-}
-
-/** All files of a lineage have one root key, so the seal of any of them opens the result. */
-function newestFirst(newer: readonly Bytes[], older: readonly Bytes[]): readonly Bytes[] {
-  const others = older.filter((old) => !newer.some((wrapped) => equalConstantTime(wrapped, old)));
-  return [...newer, ...others].slice(0, WRAPPED_KEYS_MAX);
+  return { ...last, keys };
 }
 
 function checked(

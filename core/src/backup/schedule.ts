@@ -213,7 +213,7 @@ export class Schedule {
     }
     this.#noteShortfall();
     if (archiver.tip) {
-      const due = this.#isIncrementOwed() ? 0 : this.#past(archiver.tip.time) + increment_interval;
+      const due = this.#nextIncrement(this.#past(archiver.tip.time));
       if (this.#isDue('increment', due, increment_interval)) this.#beginIncrement();
     }
     if (archiver.lastFull && this.#isDue('verify', this.#nextProof(), verify_interval)) {
@@ -291,6 +291,15 @@ export class Schedule {
       now >=
       this.#past(last.ended) + Math.min(interval, RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (last.failures - 1))
     );
+  }
+
+  /** After a rekey, the new key shares open no file until the next one. A full backup would push an older one out of the retention. */
+  #nextIncrement(last: number): number {
+    if (this.#isIncrementOwed()) return 0;
+    const { barrier } = this.#deps;
+    const rotated = barrier.sealed() ? 0 : (barrier.rootKeyInfo().time ?? 0);
+    const due = last + this.settings.increment_interval;
+    return rotated > last ? Math.min(rotated, due) : due;
   }
 
   #nextFull(): number {

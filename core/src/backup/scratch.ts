@@ -18,7 +18,7 @@ const ROW_BYTES_PER_MS = 8 * 1024;
 export type Scratch = {
   /** Empty at first, and to be filled before `open`. */
   readonly ledger: Ledger;
-  /** Starts a vault over the ledger, and unseals it with the root key of this cluster. */
+  /** Starts a vault over the ledger, and unseals it with the present or a retired root key of this cluster. */
   open(): Promise<Copy>;
 };
 
@@ -55,8 +55,8 @@ export async function withScratch<T>(
       // The clock of the primary may be ahead.
       const copiedAt = Math.max(deps.env.clock.now(), opened.head().time + 1);
       copy = await deps.createCopy(opened, { ...isolation, env: { ...isolation.env, copiedAt } });
-      const rootKey = deps.barrier.rootKey();
-      await copy.reopen(rootKey).finally(() => wipe(rootKey));
+      const rootKey = await deps.barrier.rootKeyOf(opened);
+      if (rootKey !== undefined) await copy.reopen(rootKey).finally(() => wipe(rootKey));
       if (copy.core.barrier.sealed()) throw new Fault('the root key of this cluster cannot decrypt the copy');
       return copy;
     };

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../base/bytes.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
 import { TestKeyService } from '../storage/seal/testing/key-service.ts';
 import { type SealedSite, SealedSites, type SealKind } from '../testing/sealed-sites.ts';
+import { DR } from '../testing/sites.ts';
 
 /** The snapshot of a cluster that is lost afterwards. */
 async function lostCluster(kind: SealKind) {
@@ -118,4 +120,80 @@ test('only a strict snapshot has a format that earlier releases refuse', async (
     formats.push(/"format":(\d)/.exec(text(state.subarray(0, 40).filter((byte) => byte < 0x80)))?.[1]);
   }
   assert.deepEqual(formats, ['1', '1', '2']);
+});
+
+async function rekey(sites: SealedSites, site: SealedSite): Promise<void> {
+  const path = site.seal.settings.wrappers.length === 0 ? 'sys/rekey' : 'sys/rekey-recovery-key';
+  const nonce = (await site.write(`${path}/init`, { secret_shares: 1, secret_threshold: 1 })).text('nonce');
+  const made = await sites.settle(site.write(`${path}/update`, { key: site.keys.unseal, nonce }));
+  site.keys.unseal = made.text('keys.0');
+}
+
+for (const [ofPrimary, ofSecondary, path, query] of [
+  ['shamir', 'auto', 'snapshot-force', {}],
+  ['auto', 'shamir', 'snapshot-force', {}],
+  ['strict', 'auto', 'snapshot-force', {}],
+  ['auto', 'shamir', 'snapshot', { keep_keys: ['true'] }],
+] as const) {
+  test(`${ofPrimary}: ${path} from before a rekey keeps the root key, the secondary and the stranded writes`, async () => {
+    const { sites, a, b } = await SealedSites.mixedPair(ofPrimary, ofSecondary);
+    const [upload, earlier] = [fileOf(await snapshotOf(a.vault.core)), a.keys.unseal];
+    await sites.part(a, b);
+    await rekey(sites, a);
+    await a.write('kv/app', { value: 'later' });
+    const rootKey = a.vault.core.barrier.rootKeyInfo();
+    assert.equal(rootKey.generation, 2);
+
+    a.service.state = 'unreachable';
+    const request = testRequest({
+      operation: 'update',
+      path: `sys/storage/raft/${path}`,
+      token: a.keys.root,
+      upload,
+      query,
+    });
+    const answer = await sites.settle(a.vault.handle(request));
+    assert.equal(answer.status, path === 'snapshot' ? 204 : 200, text(answer.body));
+    a.service.state = 'working';
+    if (path === 'snapshot-force') a.keys.unseal = earlier;
+    sites.network.heal(a.address, b.address);
+    await sites.inSync(a, b);
+    for (const site of [a, b]) {
+      await sites.reopen(site);
+      assert.deepEqual(site.vault.core.barrier.rootKeyInfo(), rootKey);
+    }
+    assert.ok(await hasData(a));
+    const [stranded] = await a.vault.core.replication.strandedSets();
+    assert.match(JSON.stringify((await a.read(`${DR}/stranded/${stranded?.id}`)).json), /kv\/app/);
+
+    await sites.settle(a.write('sys/rotate/root'));
+    await rekey(sites, a);
+    await sites.inSync(a, b);
+    await sites.reopen(b);
+  });
+}
+
+test('a snapshot from before sys/rotate/root restores without force, and later writes stay closed to the old key', async () => {
+  const sites = new SealedSites();
+  const a = await sites.primary('a', 'shamir');
+  const [snapshot, oldKey] = [await snapshotOf(a.vault.core), a.vault.core.barrier.rootKey()];
+  await sites.settle(a.write('sys/rotate/root'));
+  const { term } = a.vault.core.barrier.keyStatus();
+  await restore(sites, a, snapshot, false);
+  await sites.reopen(a);
+  assert.equal(await a.vault.core.barrier.verifyRootKey(oldKey), false);
+  assert.ok(a.vault.core.barrier.keyStatus().term > term);
+  assert.ok(await hasData(a));
+});
+
+test('a strict snapshot that spans a root key rotation opens on a new server', async () => {
+  const sites = new SealedSites();
+  const a = await sites.primary('a', 'strict');
+  const snapshot = await sites.settle(snapshotOf(a.vault.core, () => a.write('sys/rotate/root')));
+  await sites.settle(a.vault.close());
+  const fresh = await sites.site('new', 'auto', a.service);
+  await restore(sites, fresh, snapshot, true);
+  fresh.keys = a.keys;
+  assert.equal(fresh.vault.core.barrier.rootKeyInfo().generation, 2);
+  assert.ok(await hasData(fresh));
 });

@@ -8,7 +8,7 @@ import { SECONDARIES_MAX } from '../../base/limits.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { ArchiveRead } from '../../storage/archive/archive.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
-import { type Entry, prefixEnd } from '../../storage/engine/engine.ts';
+import type { Entry } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { dialAddress } from '../link/enroll/address.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
@@ -23,8 +23,19 @@ export const CLUSTER_KEY = 'own/core/cluster';
 export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
   // The snapshot takes its head after this, and so has every WAL entry that a secondary has acknowledged.
   await dr.deps.barrier.ledger.inbox?.drain();
-  const identity = await dr.deps.barrier.ledger.begin().get(CLUSTER_KEY);
-  return [...(identity === undefined ? [] : [{ key: CLUSTER_KEY, value: identity }]), ...(await roleOf(dr))];
+  return [...(await reencrypted(dr.deps.barrier, [CLUSTER_KEY])), ...(await roleOf(dr))];
+}
+
+/** As stored, an entry may be under the root key of a lost rotation, which only this cluster has. */
+function reencrypted(barrier: BarrierControl, keys: readonly string[]): Promise<readonly Entry[]> {
+  return barrier.read(async (tx) => {
+    const entries: Entry[] = [];
+    for (const key of keys) {
+      const value = await tx.get(key);
+      if (value !== undefined) entries.push({ key, value: barrier.ownEntry(key, value) });
+    }
+    return entries;
+  });
 }
 
 async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
@@ -43,8 +54,8 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
     case 'primary': {
       // From now on a copy may serve somewhere, and the startup check must wait for it.
       if (row.copied !== true) await dr.store.amend('primary', (stored) => ({ ...stored, copied: true }));
-      const range = { from: SECONDARIES_PREFIX, to: prefixEnd(SECONDARIES_PREFIX), limit: SECONDARIES_MAX };
-      return [role(asCopy(dr, row)), ...(await barrier.ledger.begin().range(range))];
+      const secondaries = await barrier.read((tx) => tx.scan(SECONDARIES_PREFIX, SECONDARIES_MAX));
+      return [role(asCopy(dr, row)), ...(await reencrypted(barrier, secondaries))];
     }
     case 'secondary': {
       // A certificate is for one cluster: a copy that followed the primary would push the original away.
@@ -83,10 +94,10 @@ export type Origin = 'this-lineage' | 'same-set' | 'unknown-key';
 
 /** Whose snapshot `ledger` holds. Refusal 400 for a changed file that this cluster can open. */
 export async function originOf(barrier: BarrierControl, ledger: Ledger, file: Checksums): Promise<Origin> {
-  const rootKey = barrier.rootKey();
+  const rootKey = await barrier.rootKeyOf(ledger);
+  if (rootKey === undefined) return 'unknown-key';
   const beside = barrier.over(ledger);
   try {
-    if (!(await beside.verifyRootKey(rootKey))) return 'unknown-key';
     await beside.unseal(rootKey);
     mustBeSealedBy(beside, file);
     return equalConstantTime(sealOfSums(barrier, file.sums), file.sealedSums) ? 'this-lineage' : 'same-set';

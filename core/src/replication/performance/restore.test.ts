@@ -26,7 +26,7 @@ test('secondaries follow a restore on the primary by differences, and no revoked
   await regions.join(a, gone);
   const snapshot = await snapshotOf(a.vault.core);
   await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'gone' });
-  await a.write('sys/rotate');
+  await regions.settle(a.write('sys/rotate/root'));
   await put(a, 'app', 'new');
   await regions.inStep(a, b);
   const [token, termBefore] = [await batchToken(b), await term(a)];

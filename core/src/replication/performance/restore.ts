@@ -22,7 +22,6 @@ import { isInSet, isSetReadOnly, READ_ONLY_KEY } from '../../storage/barrier/set
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { FEATURES_PREFIX } from '../../storage/ledger/features.ts';
 import type { RestoreHooks } from '../dr/protection.ts';
-import { keepPresentShares } from '../skeleton/own-seal.ts';
 import { deleteAll } from '../skeleton/rows.ts';
 import { PURGE_KEY } from '../sync/purge.ts';
 import { departuresBy } from './departures/detect.ts';
@@ -122,7 +121,6 @@ async function carryMembership(
   });
   if (role.mode !== 'secondary') return;
   await removeWithheld({ barrier: restored, env }, await present.read(withheldMounts));
-  await keepPresentShares(present, restored);
   await restored.transact(async (tx) => restored.followSet(tx));
 }
 

@@ -10,9 +10,7 @@
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
-import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
 import { KEY_BYTES } from '../../storage/barrier/keyring.ts';
-import type { Store } from '../../storage/barrier/store.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
 import type { SealControl } from '../../storage/seal/control.ts';
 import { REPLICATION_TEXT } from './texts.ts';
@@ -63,13 +61,4 @@ export function canWrap(seal: OwnSeal | undefined, signal: Signal): Promise<bool
     () => true,
     () => false,
   );
-}
-
-/** Both have one root key, so the present shares open the restored data. */
-export async function keepPresentShares(present: Store, restored: Store): Promise<void> {
-  const keys = [SEAL_CONFIG_KEY, SEALED_ROOT_KEY];
-  const values = await present.read((tx) => Promise.all(keys.map((key) => tx.get(key))));
-  await restored.transact(async (tx) => {
-    for (const [n, key] of keys.entries()) if (values[n] !== undefined) tx.put(key, values[n]);
-  });
 }

@@ -12,11 +12,15 @@ const SUMS = utf8('checksums');
 
 export type Snapshot = { readonly state: Bytes; readonly sealedSums: Bytes };
 
-export async function snapshotOf(cluster: {
-  readonly env: Env;
-  readonly barrier: Cluster['barrier'];
-  readonly replication: Pick<Cluster['replication'], 'ownEntries'>;
-}): Promise<Snapshot> {
+/** `meanwhile` runs after the first entries were read. */
+export async function snapshotOf(
+  cluster: {
+    readonly env: Env;
+    readonly barrier: Cluster['barrier'];
+    readonly replication: Pick<Cluster['replication'], 'ownEntries'>;
+  },
+  meanwhile?: () => Promise<unknown>,
+): Promise<Snapshot> {
   const pieces: Bytes[] = [];
   const seal = () => archiveSealOf(cluster.barrier.ledger);
   const facts = {
@@ -26,7 +30,8 @@ export async function snapshotOf(cluster: {
     own: () => cluster.replication.ownEntries(),
     ended: () => undefined,
   };
-  for await (const piece of writeState(cluster.barrier.ledger, facts)) pieces.push(piece);
+  for await (const piece of writeState(cluster.barrier.ledger, facts))
+    if (pieces.push(piece) === 2) await meanwhile?.();
   return { state: concat(...pieces), sealedSums: sealOfSums(cluster.barrier, SUMS) };
 }
 

@@ -93,6 +93,8 @@ export const FEATURES_ARCHIVE_FORMAT = 3;
 export const BEGIN_NAME = 'holdfast/begin';
 /** Begins an increment, which holds records alone. */
 export const INCREMENT_NAME = 'holdfast/increment';
+/** Names a rotated root key. Versions without rotation count it as an entry, and so refuse the file. */
+export const ROOT_KEY_NAME = 'holdfast/root-key';
 export const END_NAME = 'holdfast/end';
 /** Two segments, by which tools for snapshots group what they list. */
 export const OWN_PREFIX = 'own/';

@@ -1,7 +1,7 @@
 /** Reads the state of a snapshot into a ledger that nobody uses yet, and proves that it is the one that was written. */
 
 import { MalformedBinary } from '../../base/binary.ts';
-import { type Bytes, fromBase64, text, toHex } from '../../base/bytes.ts';
+import { type Bytes, equalConstantTime, fromBase64, text, toHex } from '../../base/bytes.ts';
 import { badRequest, Fault } from '../../base/refusal.ts';
 import type { Entry } from '../engine/engine.ts';
 import { isCount } from '../ledger/epochs.ts';
@@ -15,6 +15,7 @@ import {
   INCREMENT_NAME,
   LOG_PREFIX,
   OWN_PREFIX,
+  ROOT_KEY_NAME,
   STRICT_ARCHIVE_FORMAT,
   type StateSink,
 } from './archive.ts';
@@ -28,14 +29,18 @@ export type StateRead = {
   readonly own: readonly Entry[];
   /** The root key under the auto seals of the clusters that wrote the files, newest first. None under a Shamir seal. */
   readonly wrappedRootKeys: readonly Bytes[];
+  /** Of the root key that the cluster had when it ended the file. Absent before the first rotation. */
+  readonly rootKeyId?: string;
 };
 
-type Begin = Pick<StateRead, 'wrappedRootKeys'>;
+type Begin = Pick<StateRead, 'wrappedRootKeys' | 'rootKeyId'>;
 
 /** Of one durable commit: small, so that it holds no request up. */
 const BATCH_RECORDS_MAX = 64;
 const BATCH_ENTRIES_MAX = 512;
 const BATCH_BYTES_MAX = 256 * 1024;
+/** The wrapped root key changes with a failover, a migration, and a rotation of the root key or the service key. */
+const WRAPPED_KEYS_MAX = 8;
 
 const DAMAGED = 'the snapshot is damaged: its data does not match its metadata';
 
@@ -68,6 +73,7 @@ export async function readMessages(
       if (begin === undefined) begin = beginOf(message, sink.begin);
       else if (end !== undefined) throw badRequest(DAMAGED);
       else if (name === END_NAME) end = endOf(value);
+      else if (name === ROOT_KEY_NAME) begin = withRootKey(begin, value);
       else if (name.startsWith(OWN_PREFIX)) own.push({ key: name, value: value.slice() });
       else await batch.add(message);
     }
@@ -81,6 +87,12 @@ export async function readMessages(
   } catch (error) {
     throw refusalOf(error);
   }
+}
+
+/** Joins two lists of wrapped root keys. */
+export function newestFirst(newer: readonly Bytes[], older: readonly Bytes[]): readonly Bytes[] {
+  const others = older.filter((old) => !newer.some((wrapped) => equalConstantTime(wrapped, old)));
+  return [...newer, ...others].slice(0, WRAPPED_KEYS_MAX);
 }
 
 /** What the ledger finds wrong with the data comes from the file, and so does what it cannot decode. */
@@ -115,10 +127,23 @@ function beginOf({ name, value }: Message, expected: string): Begin {
       `the snapshot uses features that this version lacks (${unknown.join(', ')}): restore it with the version that wrote it, or a newer one`,
     );
   }
-  if (wrappedRootKey === undefined) return { wrappedRootKeys: [] };
+  return { wrappedRootKeys: wrappedKeysIn(wrappedRootKey) };
+}
+
+function withRootKey(before: Begin, value: Bytes): Begin {
+  const { id, wrappedRootKey } = (parse(value) ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof id !== 'string') throw badRequest(DAMAGED);
+  return {
+    rootKeyId: id,
+    wrappedRootKeys: newestFirst(wrappedKeysIn(wrappedRootKey), before.wrappedRootKeys),
+  };
+}
+
+function wrappedKeysIn(wrappedRootKey: unknown): readonly Bytes[] {
+  if (wrappedRootKey === undefined) return [];
   const wrapped = typeof wrappedRootKey === 'string' ? fromBase64(wrappedRootKey) : undefined;
   if (wrapped === undefined) throw badRequest(DAMAGED);
-  return { wrappedRootKeys: [wrapped] };
+  return [wrapped];
 }
 
 function endOf(value: Bytes): { readonly head: Head; readonly entries: number; readonly records: number } {

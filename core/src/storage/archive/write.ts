@@ -13,6 +13,8 @@ import { type Bytes, toBase64, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { inTurns, mapInTurns, paceOf } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
+import { ROOT_KEYS_KEY } from '../barrier/barrier.ts';
+import { rootKeyInfoIn } from '../barrier/root-keys.ts';
 import { DamagedData, type Entry } from '../engine/engine.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
 import type { EncodedRecord, Head, Reading } from '../ledger/ledger.ts';
@@ -28,6 +30,7 @@ import {
   FEATURES_ARCHIVE_FORMAT,
   INCREMENT_NAME,
   LOG_PREFIX,
+  ROOT_KEY_NAME,
   STRICT_ARCHIVE_FORMAT,
 } from './archive.ts';
 import { encodeMessages, type Message } from './message.ts';
@@ -108,12 +111,15 @@ export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGene
     }
     await check.finish(await indexed);
     const own = await facts.own();
+    // A rotation may commit between either reading and the head, so one of the two has the key that opens it.
+    const before = await rootKeyMessages(ledger, facts);
     watch.check();
     const head = ledger.head();
     facts.ended(head);
+    const rootKeys = [...before, ...(await rootKeyMessages(ledger, facts))];
     yield* piecesOf(own);
     yield* recordsTo(head.index);
-    yield encodeMessages([endMessage({ head, entries, records: head.index - first })]);
+    yield encodeMessages([...rootKeys, endMessage({ head, entries, records: head.index - first })]);
   } catch (error) {
     if (error instanceof DamagedData) ledger.integrity.report();
     throw error;
@@ -141,7 +147,8 @@ export async function* writeIncrement(
     }
     const own = await facts.own();
     facts.ended(head);
-    yield encodeMessages([...own.map(entryMessage), endMessage({ head, entries: 0, records })]);
+    const rootKeys = await rootKeyMessages(ledger, facts);
+    yield encodeMessages([...own.map(entryMessage), ...rootKeys, endMessage({ head, entries: 0, records })]);
   } finally {
     watch.stop();
   }
@@ -178,7 +185,8 @@ function inBackground<T>(work: Promise<T>): Promise<T> {
 function watchFor(ledger: Reading): { check(): void; stop(): void } {
   let replaced = ledger.repairing();
   let isStopped = false;
-  const named = ledger.features();
+  // A rotation has a message of its own.
+  const named = [...ledger.features(), 'root-key-rotation'];
   const stops = [
     ledger.onReplace(() => {
       replaced = true;
@@ -215,6 +223,15 @@ async function beginMessage(name: string, features: Features, facts: StateFacts)
     ...(seal && { wrappedRootKey: toBase64(seal.wrappedRootKey) }),
   };
   return { name, value: utf8(JSON.stringify(begin)) };
+}
+
+/** None before the first rotation. */
+async function rootKeyMessages(ledger: Reading, facts: StateFacts): Promise<readonly Message[]> {
+  const stored = await ledger.begin().get(ROOT_KEYS_KEY);
+  if (stored === undefined) return [];
+  const seal = await facts.seal?.();
+  const rootKey = { id: rootKeyInfoIn(stored).id, wrappedRootKey: seal && toBase64(seal.wrappedRootKey) };
+  return [{ name: ROOT_KEY_NAME, value: utf8(JSON.stringify(rootKey)) }];
 }
 
 function entryMessage({ key, value }: Entry): Message {

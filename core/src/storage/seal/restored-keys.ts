@@ -19,8 +19,8 @@ export async function bringUnderPresentKey(
   shares: 'present' | 'restored',
 ): Promise<void> {
   const isSameKey = present.rootKeyInfo().id === restored.rootKeyInfo().id;
-  if (isSameKey && shares === 'restored') return;
   const stored = await readSealEntries((shares === 'present' ? present : restored).ledger);
+  if (isSameKey && (shares === 'restored' || stored === undefined)) return;
   assert(stored !== undefined, 'unsealed data has seal entries');
   const entries = shares === 'present' ? stored : forPresentKey(env, stored, present, restored);
   const feature = featureKey('root-key-rotation');

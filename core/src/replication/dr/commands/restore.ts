@@ -5,11 +5,12 @@
  * state, at a WAL index that nobody has seen. Secondaries find no entry that continues their WAL and run a Merkle sync, and
  * none can mistake the restored cluster for one that lost entries. It opens no epoch: only key holders make a new primary, so
  * a cluster that was promoted meanwhile outranks this one however often it is restored. Writes that the snapshot lacks are
- * kept as a stranded set.
+ * kept as a stranded set. The root key never goes back: the data comes under the present one, whichever key shares open it then.
  *
- * A snapshot of another lineage turns this server into a copy of the cluster that it was taken from, as if an old disk of
- * that cluster had come back: with its role, its secondaries and its unseal keys. Its startup check fences it if one of those
- * secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap the snapshot's root key.
+ * A snapshot of another lineage, or under an unknown root key, turns this server into a copy of the cluster that it was taken
+ * from, as if an old disk of that cluster had come back: with its role, its secondaries and its unseal keys. Its startup check
+ * fences it if one of those secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap
+ * the snapshot's root key.
  */
 
 import { type Bytes, toHex, wipe } from '../../../base/bytes.ts';
@@ -23,9 +24,10 @@ import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { copyInKeyOrder } from '../../../storage/ledger/copy/by-rows.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
+import { bringUnderPresentKey } from '../../../storage/seal/restored-keys.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { storeFirstUse } from '../../link/first-use.ts';
-import { hasAutoSeal, keepPresentShares, sealRowsFor } from '../../skeleton/own-seal.ts';
+import { hasAutoSeal, sealRowsFor } from '../../skeleton/own-seal.ts';
 import { putOwn } from '../../skeleton/rows.ts';
 import { isEmpty } from '../../skeleton/stranded/save.ts';
 import { dropStranded } from '../../skeleton/stranded/set.ts';
@@ -34,7 +36,12 @@ import { relate } from '../../sync/lineage.ts';
 import { unwrapArchived } from '../archived-seal.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS, SHARES_ID } from '../keys/notes.ts';
-import { hasLeftStrictMode, haveSameShares, noteRestoredShares } from '../keys/restored-shares.ts';
+import {
+  hasLeftStrictMode,
+  keepRekeyBackup,
+  noteRestoredShares,
+  wasRekeyed,
+} from '../keys/restored-shares.ts';
 import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, Plan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
@@ -58,7 +65,7 @@ export type RestoreOptions = {
 
 export type Restored = {
   /** The key shares that apply now. */
-  readonly shares: 'present' | 'earlier' | 'of-another-cluster';
+  readonly shares: 'present' | 'restored' | 'of-another-cluster';
   readonly warnings: readonly string[];
 };
 
@@ -88,6 +95,7 @@ const REKEYED =
   'the snapshot has other unseal keys than this server: a rekey changed them. Restore with -force only if the key shares of the restore point still exist: the server stays unsealed, those shares become valid again, and the current shares stop working. To keep the current shares, use -keep-keys (keep_keys) instead';
 const EARLIER_SHARES =
   'The key shares of the restore point are valid again, and they open all data, also the backups since then. If they or the root key of that time have leaked, rekey now.';
+const ROTATED = 'the root key was rotated during the restore, which has changed nothing: restore again';
 const STRICT = (reason: string) =>
   `the recovery keys of the snapshot are strict, so only its key service can open it: configure that seal on this server. The data of this server is unchanged: ${reason}`;
 
@@ -156,7 +164,7 @@ async function restore(dr: Dr, options: Restore): Promise<Restored> {
   });
   const lacking = await dr.keys.lackedBy(SHARES_ID);
   const ofSecondaries = shares !== 'present' && lacking?.length ? [KEY_TEXT.restoredShares(lacking)] : [];
-  return { shares, warnings: [...ofSecondaries, ...(shares === 'earlier' ? [EARLIER_SHARES] : [])] };
+  return { shares, warnings: [...ofSecondaries, ...(shares === 'restored' ? [EARLIER_SHARES] : [])] };
 }
 
 /** Discards the staged ledger unless `work` adopts it. */
@@ -192,12 +200,13 @@ async function install(dr: Dr, staged: Staged, options: Restore): Promise<Restor
     await restoreAsCopy(dr, staged, options);
     return 'of-another-cluster';
   }
-  const rootKey = barrier.rootKey();
+  const rootKey = await barrier.rootKeyOf(staged.ledger);
+  if (rootKey === undefined) throw badRequest(OTHER_KEYS);
   const beside = barrier.over(staged.ledger);
   try {
     await beside.unseal(rootKey);
     await options.hooks.check(beside, options.force);
-    return await dr.roles.command((change) => restoreInPlace(dr, change, staged, beside, rootKey, options));
+    return await dr.roles.command((change) => restoreInPlace(dr, change, staged, beside, options));
   } finally {
     beside.seal();
     wipe(rootKey);
@@ -209,16 +218,16 @@ async function sharesAfter(
   barrier: BarrierControl,
   staged: Ledger,
   options: RestoreOptions,
-): Promise<'present' | 'earlier'> {
+): Promise<'present' | 'restored'> {
   if (
     options.keepsKeys ||
-    (await haveSameShares(barrier.ledger, staged)) ||
+    !(await wasRekeyed(barrier.ledger, staged)) ||
     (await barrier.read(isSetReadOnly)) ||
     (await hasLeftStrictMode(barrier.ledger, staged))
   )
     return 'present';
   if (!options.force) throw badRequest(REKEYED);
-  return 'earlier';
+  return 'restored';
 }
 
 /** The data of the snapshot becomes the newest state of this cluster, which keeps its role and its own rows. */
@@ -227,7 +236,6 @@ async function restoreInPlace(
   change: ChangeRole,
   staged: Staged,
   beside: BarrierControl,
-  rootKey: Bytes,
   options: Restore,
 ): Promise<Restored['shares']> {
   const { deps, log } = dr;
@@ -252,17 +260,20 @@ async function restoreInPlace(
     async prepare() {
       // Requests have drained only now, and one of them may have been a rekey.
       shares = await sharesAfter(barrier, staged.ledger, options);
+      const isRekeyed = await wasRekeyed(ledger, staged.ledger);
       stranded = await keepWhatIsMissing(dr, staged, setId);
+      await continueAfter(env, ledger, staged.ledger);
+      await bringUnderPresentKey(env, barrier, beside, shares);
       await carryOwn(ledger, staged.ledger);
       await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
-      await continueAfter(env, ledger, staged.ledger);
       await options.hooks.carry(beside);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await beside.transact((tx) => beside.rotate(tx, barrier.keyStatus().term));
       if (ledger.features().includes(FAILOVER_FEATURE))
         await beside.transact((tx) => storeFirstUse(deps, tx, FAILOVER_FEATURE));
-      if (shares === 'earlier') await noteRestoredShares(env, ledger, beside);
-      else if (!(await beside.read(isSetReadOnly))) await keepPresentShares(barrier, beside);
+      if (shares === 'restored') await noteRestoredShares(env, ledger, beside);
+      else if (isRekeyed && !(await beside.read(isSetReadOnly))) await keepRekeyBackup(barrier, beside);
+      if (beside.rootKeyInfo().id !== barrier.rootKeyInfo().id) throw new Refusal(503, ROTATED);
       beside.seal();
     },
     commit: () =>
@@ -274,8 +285,9 @@ async function restoreInPlace(
         throw error;
       }),
     async reopen() {
+      const rootKey = barrier.rootKey();
       barrier.seal();
-      await barrier.unseal(rootKey);
+      await barrier.unseal(rootKey).finally(() => wipe(rootKey));
     },
   };
   await dr.witness.onlyIfDisarmed(RESTORING, () => change(plan));

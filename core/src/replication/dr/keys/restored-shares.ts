@@ -6,7 +6,13 @@ import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../../storage/barrier/barri
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
+import {
+  copyRekeyBackup,
+  deleteRekeyBackup,
+  readRekeyBackup,
+} from '../../../storage/seal/ceremonies/rekey-backup.ts';
 import { readSealConfig, replacing, type SealConfig } from '../../../storage/seal/seal-config.ts';
+import { haveSameShares } from './lost-rekey.ts';
 import { putNote, SHARES_ID } from './notes.ts';
 
 /** Makes the shares in `restored` the successors of those in `present`, under a new nonce. */
@@ -21,12 +27,19 @@ export async function noteRestoredShares(env: Env, present: Reading, restored: S
   });
 }
 
-/** By the fingerprints, because a root key rotation changes the sealed root key, and a restore the nonce. */
-export async function haveSameShares(present: Reading, restored: Reading): Promise<boolean> {
-  const [now, then] = (await Promise.all([present, restored].map(readSealConfig))).map((config) =>
-    JSON.stringify([config?.fingerprints, config?.keyFingerprint, config?.strict]),
-  );
-  return now === then;
+/** The stored copies of the shares must be of those that stay valid. */
+export async function keepRekeyBackup(present: Store, restored: Store): Promise<void> {
+  const backup = await present.read(readRekeyBackup);
+  await restored.transact(async (tx) => {
+    if ((await readRekeyBackup(tx))?.nonce === backup?.nonce) return;
+    if (backup === undefined) deleteRekeyBackup(tx);
+    else copyRekeyBackup(tx, backup);
+  });
+}
+
+export async function wasRekeyed(present: Reading, restored: Reading): Promise<boolean> {
+  const [now, then] = await Promise.all([present, restored].map(readSealConfig));
+  return now === undefined || then === undefined ? now !== then : !haveSameShares(now, then);
 }
 
 /** Whether the cluster has left the strict mode since `restored`. Its clusters with a Shamir seal could not open those shares. */

@@ -1,0 +1,29 @@
+/**
+ * Each file ends with own entries and a wrapped root key. The last one of a restore may end after a rotation that the restored
+ * time precedes, and the keys of that time could not open them. An earlier file supplies them then.
+ */
+import { newestFirst, type StateRead } from '../storage/archive/read.ts';
+import { ROOT_KEYS_KEY } from '../storage/barrier/barrier.ts';
+import { rootKeyInfoIn } from '../storage/barrier/root-keys.ts';
+import type { Ledger } from '../storage/ledger/ledger.ts';
+
+type Keys = Pick<StateRead, 'own' | 'wrappedRootKeys'>;
+
+export class FileKeys {
+  /** As of the last file under each root key. The full backup precedes every restored time, so it counts under undefined. */
+  readonly #byRootKey = new Map<string | undefined, Keys>();
+  #last: Keys = { own: [], wrappedRootKeys: [] };
+
+  /** Takes the files in the order of the restore. */
+  add({ own, wrappedRootKeys, rootKeyId }: StateRead): void {
+    this.#last = { own, wrappedRootKeys: newestFirst(wrappedRootKeys, this.#last.wrappedRootKeys) };
+    this.#byRootKey.set(this.#byRootKey.size === 0 ? undefined : rootKeyId, this.#last);
+  }
+
+  async of(restored: Ledger): Promise<Keys> {
+    const stored = await restored.begin().get(ROOT_KEYS_KEY);
+    const info = stored && rootKeyInfoIn(stored);
+    const newest = [info?.id, ...(info?.retired ?? [])].find((id) => this.#byRootKey.has(id));
+    return this.#byRootKey.get(newest) ?? this.#last;
+  }
+}

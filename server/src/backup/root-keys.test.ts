@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
+import { until } from '../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+
+const RESTORE = `${DR}/backup/restore`;
+
+async function rekey(site: Site, path = 'sys/rekey'): Promise<void> {
+  const { nonce } = await site.call('POST', `${path}/init`, { secret_shares: 1, secret_threshold: 1 });
+  site.keys.key = (await site.call('POST', `${path}/update`, { key: site.keys.key, nonce })).keys[0];
+}
+
+/** One incremental backup holds a rekey, and a write on each side of it. */
+async function backUpAcrossRekey(world: ReturnType<typeof sites>, a: Site, path?: string) {
+  const write = async (value: string) => {
+    await a.call('POST', 'secret/app', { value });
+    return { value, key: a.keys.key, time: world.pass() };
+  };
+  await a.configure();
+  await a.task('run');
+  const before = await write('before');
+  await rekey(a, path);
+  const after = await write('after');
+  await a.task('run');
+  return { before, after };
+}
+
+for (const kind of ['shamir', 'auto', 'strict'] as const) {
+  test(`${kind}: a new server restores either side of a rekey with the keys of that time`, async (t) => {
+    const world = sites(t);
+    const seals = sealsOf(new TestKeyService(testEnv()).wrapper());
+    const deps = kind === 'shamir' ? {} : { seals: () => seals };
+    const a = await world.start('a', deps, kind === 'strict' ? { recovery_strict: true } : {});
+    await a.call('POST', `${DR}/primary/enable`);
+    if (kind === 'strict') await a.call('POST', 'sys/rotate/root');
+    const moments = await backUpAcrossRekey(
+      world,
+      a,
+      kind === 'shamir' ? undefined : 'sys/rekey-recovery-key',
+    );
+    for (const { time } of Object.values(moments))
+      assert.equal((await a.task('verify', { time })).proof?.error, '');
+    await a.vault.close();
+
+    const fresh = await world.start('new', deps);
+    for (const { time, key, value } of Object.values(moments)) {
+      const order = { path_prefix: world.folder, time };
+      await assert.rejects(fresh.call('POST', RESTORE, { ...order, keep_keys: true }), /other unseal keys/);
+      const { sealed, replaced } = await fresh.call('POST', RESTORE, { ...order, force: true });
+      assert.deepEqual([sealed, replaced], [kind === 'shamir', true]);
+      if (sealed) await fresh.call('POST', 'sys/unseal', { key });
+      fresh.keys.token = a.keys.token;
+      assert.equal((await fresh.call('GET', 'secret/app')).value, value);
+      assert.equal((await fresh.call('GET', `${DR}/status`)).mode, 'primary');
+    }
+  });
+}
+
+test('a cluster goes back and forth across a rekey, with the shares that the operator chooses', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  const { before, after } = await backUpAcrossRekey(world, a);
+  const restore = (time: string, choice = {}) => a.call('POST', RESTORE, { name: 'main', time, ...choice });
+  await assert.rejects(restore(before.time), /a rekey changed them.*keep_keys/);
+  await assert.rejects(restore(before.time, { force: true, keep_keys: true }), /either force or keep_keys/);
+
+  for (const [moment, choice, valid, invalid] of [
+    [before, { keep_keys: true }, after, before],
+    [after, {}, after, before],
+    [before, { force: true }, before, after],
+    [after, { force: true }, after, before],
+  ] as const) {
+    const { sealed, warnings } = await restore(moment.time, choice);
+    assert.equal(sealed, false);
+    assert.equal(/rekey now/.test(warnings.join()), 'force' in choice);
+    await a.call('POST', 'sys/seal');
+    await assert.rejects(a.call('POST', 'sys/unseal', { key: invalid.key }), /400/);
+    await a.call('POST', 'sys/unseal', { key: valid.key });
+    assert.equal((await a.call('GET', 'secret/app')).value, moment.value);
+  }
+});
+
+test('a rotation is backed up at once, and a drill passes after it with the same signing key', async (t) => {
+  const world = sites(t);
+  const { a, b, inSync } = await world.pair();
+  const drills = () => b.call('GET', `${DR}/drill/status`, {}, OPERATION_TOKEN);
+  const { public_key } = await drills();
+  await a.configure({ increment_interval: '1h' });
+  await a.task('run');
+  const stored = world.files('.inc').length;
+  world.pass();
+  await a.call('POST', 'sys/rotate/root');
+  await until('an incremental backup follows', async () => world.files('.inc').length > stored);
+
+  await inSync();
+  await b.call('POST', `${DR}/drill/start`, {}, OPERATION_TOKEN);
+  await b.vault.core.drills.stopped();
+  const status = await drills();
+  assert.deepEqual([status.drills[0].error, status.public_key], ['', public_key]);
+});
