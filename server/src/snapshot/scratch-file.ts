@@ -1,4 +1,4 @@
-/** The file that holds a snapshot of Vault while it is converted. */
+/** The file that holds a snapshot while it is converted or loaded. */
 import { readSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,15 +11,26 @@ import { openNameless } from './pack.ts';
 /** Without `given`, it is among the temporary files of the system. */
 export async function scratchFile(given: string | undefined, bytes: number): Promise<ScratchFile> {
   const folder = given ?? tmpdir();
-  const { bavail, blocks, bsize } = await statfs(folder);
-  const needed = bytes + sizesFor(blocks * bsize).reserve;
+  let [written, promised, reserve] = [0, 0, 0];
   const noRoom = () =>
-    new Refusal(507, `the snapshot needs ${Math.ceil(needed / 1e6)} MB of free disk in ${folder}`);
-  if (blocks > 0 && bavail * bsize < needed) throw noRoom();
+    new Refusal(
+      507,
+      `the snapshot needs ${Math.ceil((promised + reserve) / 1e6)} MB of free disk in ${folder}`,
+    );
+  const mustHaveRoom = async (more: number) => {
+    const { bavail, blocks, bsize } = await statfs(folder);
+    promised = written + more;
+    reserve = sizesFor(blocks * bsize).reserve;
+    if (blocks > 0 && bavail * bsize < more + reserve) throw noRoom();
+  };
+  await mustHaveRoom(bytes);
   const file = await openNameless(folder);
   return {
     async append(parts) {
       const length = parts.reduce((sum, part) => sum + part.length, 0);
+      // An upload need not tell its size, and must leave the live data its reserve too.
+      if (written + length > promised) await mustHaveRoom(length);
+      written += length;
       await writeWhole(file, parts, length).catch((error: unknown) => {
         throw isOutOfSpace(error) ? noRoom() : error;
       });

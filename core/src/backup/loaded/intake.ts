@@ -14,7 +14,7 @@ import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import type { Rows } from './rows.ts';
 
 /**
- * Clients come first, readers too, so a load has a fixed top speed. That is about a fifth of what a slow core can do.
+ * Clients come first, readers too, so a load has a fixed top speed. That takes about a third of a slow core.
  * `npm run bench -- recover` shows the effect.
  */
 const BYTES_PER_MS_MAX = 24_000;
