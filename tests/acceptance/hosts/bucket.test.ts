@@ -165,6 +165,12 @@ test('a pair rehearses, fails over and is lost; the bucket brings back a chosen 
   const [time, { merkle_root }] = [new Date().toISOString(), await b.drStatus()];
   assert.match(await dr(b, ['backup', 'status']), /Last proof +\d{4}/);
   await put(b, 'app', 'mistake');
+  const id = (await b.must('POST', 'sys/replication/dr/backup/load', { time })).data.snapshot_id;
+  await until(
+    'it is loaded',
+    async () => (await b.must('GET', `sys/storage/raft/snapshot-load/${id}`)).data.status !== 'loading',
+  );
+  assert.equal(await get(b, `app?read_snapshot_id=${id}`), 'second');
   await dr(b, ['backup', 'run']);
   await b.node.stop('SIGKILL');
 
