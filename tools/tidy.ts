@@ -116,6 +116,9 @@ const DEFAULT_EXPORTS = ['web/', 'tools/findings.ts', 'tests/acceptance/convert/
 const SILENCED =
   /\b(?:it|test|describe|t|context)\.(?:skip|only|todo)\b|\{\s*(?:skip|only|todo)\b(?!\()|,\s*(?:skip|todo):/;
 
+/** Vault gave this command a flag `-skip`. */
+const HAS_SKIP_FLAG = 'cli/src/commands/operator/diagnose.ts';
+
 /** Default exports, leftovers and silenced tests. */
 export function leftovers(files: readonly File[]): readonly string[] {
   const found: string[] = [];
@@ -123,7 +126,7 @@ export function leftovers(files: readonly File[]): readonly string[] {
     const code = codeOnly(file.text);
     if (/\bexport default\b/.test(code) && !DEFAULT_EXPORTS.some((path) => file.path.startsWith(path)))
       found.push(`${file.path}: default export`);
-    if (SILENCED.test(code)) found.push(`${file.path}: silenced test`);
+    if (file.path !== HAS_SKIP_FLAG && SILENCED.test(code)) found.push(`${file.path}: silenced test`);
     if (new RegExp(`@ts-(?:${['ig', 'nore'].join('')}|${['no', 'check'].join('')})`).test(file.text))
       found.push(`${file.path}: silenced compiler`);
     const marker = new RegExp(
