@@ -93,12 +93,12 @@ export class AutoFailover {
   }
 
   /** For a command that the secondary must not take for an outage. If the pair cannot be disarmed, it warns and goes on. */
-  whileDisarmed<T>(what: string, work: (isFree: boolean) => Promise<T>): Promise<T> {
+  whileDisarmed<T>(what: string, work: () => Promise<T>): Promise<T> {
     const side = this.#armable();
-    if (side === undefined) return work(!this.#mayBeArmed());
+    if (side === undefined) return work();
     return side.whileDisarmed(what, (isFree) => {
       if (!isFree) this.#reportStillArmed(what);
-      return work(isFree);
+      return work();
     });
   }
 
