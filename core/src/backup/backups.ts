@@ -48,6 +48,7 @@ import {
   type Source,
   type SourceOrder,
 } from './source.ts';
+import { readWalSince, type WalReader } from './wal-since.ts';
 
 const BACKUPS_MAX = 32;
 /** A standby keeps the records of one increment and of this time, in which its primary may have been storing it. */
@@ -204,6 +205,20 @@ export class Backups {
       });
     }
     return healed;
+  }
+
+  /** As `readWalSince`, with the configured backups. */
+  async walSince(reader: WalReader): Promise<boolean> {
+    const incremental = (await this.#stored()).filter(({ settings }) => settings.increment_interval > 0);
+    return readWalSince(
+      this.#deps,
+      incremental.map(
+        ({ settings }) =>
+          () =>
+            this.#open(settings),
+      ),
+      reader,
+    );
   }
 
   async files(order: SourceOrder): Promise<BackupFiles> {

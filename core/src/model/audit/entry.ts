@@ -109,6 +109,9 @@ const CLASSES: ReadonlyMap<number, string> = new Map([
   [413, 'invalid request'],
 ]);
 
+/** They say what was recovered, as the path of any other write does. */
+const OF_RECOVERY: readonly string[] = ['snapshot_id', 'path', 'to', 'dry_run'];
+
 /** `auth` and `request`. */
 function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps<string> {
   const { request, caller, mount } = record;
@@ -117,7 +120,8 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
   // As in Vault, `auth` has a long token as it was sent, and `request` the token inside.
   const sent = caller && request.token ? innerToken(request.token) : request.token;
   const isCallers = known !== undefined && caller?.tokenText === sent;
-  const clear = mount?.config.auditNonHmacRequestKeys ?? [];
+  const clear =
+    request.path === 'sys/recovery/recover' ? OF_RECOVERY : (mount?.config.auditNonHmacRequestKeys ?? []);
   const { hmac, longHmac } = style;
   const data = yield* hashed(requestData(request), style, {
     hmac,

@@ -9,6 +9,7 @@ import type { JobContext } from './instance.ts';
 import type { KeyMaterial } from './key-material.ts';
 import type { FindRevived, LostRule } from './lost-writes.ts';
 import type { Reach, World } from './reach.ts';
+import type { Recovery } from './recovery.ts';
 import type { Json } from './request.ts';
 
 /** TTLs from a renewal on. 0: the user or role sets none. Absent: as when the token was created. */
@@ -129,4 +130,6 @@ export type Backend = Plugin & {
   readonly putBack?: readonly LostRule[];
   /** Credentials that a lost write ended, beside the restrictions of those rules. */
   readonly revived?: FindRevived;
+  /** From a snapshot. Absent: nothing of it is recovered. */
+  readonly recovery?: Recovery;
 };

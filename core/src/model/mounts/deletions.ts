@@ -19,6 +19,8 @@ type Order = {
   readonly path: string;
   /** ms since 1970. */
   readonly removedAt: number;
+  /** It has never been mounted (staging.ts). */
+  readonly isStaged?: true;
 };
 
 /** Most keys deleted in one transaction. */
@@ -29,16 +31,29 @@ export const LOCAL_ORDERS = 'local/core/mount-deletions/';
 const ORDERS: readonly string[] = [SHARED_ORDERS, LOCAL_ORDERS];
 
 /** Orders the deletion of the data of `mount`, within `tx`; also of what it keeps on this cluster alone. */
-export function scheduleDeletion(tx: Tx, env: Env, mount: MountEntry): void {
+export function scheduleDeletion(tx: Tx, env: Env, mount: MountEntry, isStaged = false): void {
   for (const prefix of new Set([mountPrefix(mount), localPrefix(mount)])) {
     const order: Order = {
       prefix,
       path: namespacePath(mount.namespace) + mount.path,
       removedAt: env.clock.now(),
+      ...(isStaged && { isStaged }),
     };
     const orders = prefix.startsWith('local/') ? LOCAL_ORDERS : SHARED_ORDERS;
     putJson(tx, orders + mount.uuid, order);
   }
+}
+
+export function cancelDeletion(tx: Tx, { uuid, local }: MountId): void {
+  for (const orders of local ? [LOCAL_ORDERS] : ORDERS) tx.delete(orders + uuid);
+}
+
+/** UUIDs of the shared mounts that a recovery is filling, or has abandoned. */
+export async function stagedMounts(tx: ReadTx): Promise<readonly string[]> {
+  const staged: string[] = [];
+  for (const uuid of await tx.list(SHARED_ORDERS))
+    if ((await getJson<Order>(tx, SHARED_ORDERS + uuid))?.isStaged) staged.push(uuid);
+  return staged;
 }
 
 /** Whether the storage of a removed mount has to stay for now. */
@@ -89,6 +104,13 @@ export function removedBy(
 ): readonly string[] {
   return ops
     .filter(({ key, value }) => value !== undefined && key.startsWith(LOCAL_ORDERS))
+    .map(({ key }) => key.slice(LOCAL_ORDERS.length));
+}
+
+/** Those whose deletion they finish or cancel. */
+export function ordersEndedBy(ops: Parameters<typeof removedBy>[0]): readonly string[] {
+  return ops
+    .filter(({ key, value }) => value === undefined && key.startsWith(LOCAL_ORDERS))
     .map(({ key }) => key.slice(LOCAL_ORDERS.length));
 }
 

@@ -36,6 +36,8 @@ export type MountDeps = {
   revokeLeases(tx: Tx, mount: MountEntry, moved?: MountEntry): Promise<void>;
   /** Called when the removal of a mount was committed. */
   removed(mount: MountEntry): void;
+  /** Whether a recovery is filling the storage of this mount (staging.ts). */
+  isStaged?(uuid: string): boolean;
 };
 
 export type MountInput = {
@@ -97,7 +99,7 @@ function checkPluginVersion(catalog: Catalog, input: MountInput, type: string): 
 }
 
 /** Refusal 400 when a row of the table lies at, above or below `path`, or a child namespace above it. */
-async function checkFree(
+export async function checkFree(
   tx: ReadTx,
   part: Part,
   path: string,

@@ -99,3 +99,13 @@ export function splitTable(path: string): { readonly table: MountEntry['table'];
     ? { table: 'auth', path: path.slice('auth/'.length) }
     : { table: 'mounts', path };
 }
+
+/** All but the last group of a UUID, with at least 74 random bits. A mount that is recovered from a snapshot keeps it. */
+export function uuidStem(uuid: string): string {
+  return uuid.slice(0, uuid.lastIndexOf('-') + 1) || uuid;
+}
+
+/** Whether they are one mount, perhaps before and after a recovery. The caller compares their namespaces. */
+export function isSameMount(a: MountEntry, b: MountEntry): boolean {
+  return a.type === b.type && uuidStem(a.uuid) === uuidStem(b.uuid);
+}

@@ -17,6 +17,7 @@ import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { descend, eachDescendant } from '../namespaces/registry.ts';
 import { SINGLETON_TYPES } from './catalog.ts';
+import { stagedMounts } from './deletions.ts';
 import { addRevision, nextRevision, revisionFrom } from './filter-revisions.ts';
 import { type MountEntry, mountRequestPath, slotOf } from './mount.ts';
 import { mountPath, quoted } from './mount-path.ts';
@@ -116,7 +117,9 @@ export async function resolveFilter(
   const known = new Set([...vacant, ...(present?.paths ?? [])]);
   const byPath = await mountsByPath(tx, { mode, paths }, pace, known);
   // A mount that a restore or a put-back has brought back goes by its path again.
-  const disabled = await absentMounts(tx, present?.disabled ?? [], pace);
+  const absent = await absentMounts(tx, present?.disabled ?? [], pace);
+  // A staged mount has no path yet, and a deny list would let it pass.
+  const disabled = [...new Set([...absent, ...(await stagedMounts(tx))])];
   return {
     id,
     mode,
@@ -211,7 +214,7 @@ async function revised(tx: Tx, filter: PathsFilter): Promise<PathsFilter> {
   };
 }
 
-function passesByPath({ mode, paths }: FilterRule, mount: MountEntry): boolean {
+export function passesByPath({ mode, paths }: FilterRule, mount: MountEntry): boolean {
   const isListed = pathsOver(paths, mount).length > 0;
   if (mode === 'deny') return !isListed;
   const builtinOf = SINGLETON_TYPES.has(mount.type) ? mount.namespace : undefined;

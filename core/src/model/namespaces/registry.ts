@@ -16,6 +16,8 @@ export type NamespaceEntry = Namespace & {
   readonly lock?: string | undefined;
   /** It serves nothing and its tokens are invalid. Its name stays taken until its mounts are gone. */
   readonly isDeleting?: true;
+  /** Of the namespace in a snapshot that it was recovered from. */
+  readonly originId?: string;
 };
 
 /** The namespaces that a path leads through, outermost first, and the path inside the last. */
@@ -100,6 +102,12 @@ export function dropNamespace(tx: Tx, entry: NamespaceEntry): void {
 /** IDs of the namespaces that are being deleted. */
 export function deletingIds(tx: ReadTx): Promise<readonly string[]> {
   return tx.list(DELETING);
+}
+
+/** Whether `now` is the namespace `past` of a snapshot, or was recovered from it. A name alone may have a new owner. */
+export function isSameTenant(past: NamespaceEntry, now: NamespaceEntry): boolean {
+  if (now.id === past.id || now.originId === past.id) return true;
+  return now.path === past.path && now.originId !== undefined && now.originId === past.originId;
 }
 
 /** The last segment of its path. */

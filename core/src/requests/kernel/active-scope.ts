@@ -16,6 +16,7 @@ import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../../model/leases/usa
 import type { Backend } from '../../model/logical/backend.ts';
 import { deleteRemovedMounts } from '../../model/mounts/deletions.ts';
 import type { MountDeps } from '../../model/mounts/lifecycle.ts';
+import { parseMountPrefix } from '../../model/mounts/mount.ts';
 import { expireTombstones } from '../../model/mounts/tombstones.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { BATCH_KEYS_CHECK_MS, expireBatchKeys } from '../../model/tokens/imported/batch-keys.ts';
@@ -156,7 +157,12 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   job('deletion of removed mounts', async (signal) => {
     await mounts.sweep();
     if (deps.mayWrite() && !deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
-    await deleteRemovedMounts(store, signal, needsStorage);
+    await deleteRemovedMounts(
+      store,
+      signal,
+      async (tx, storage, path) =>
+        deps.mountDeps().isStaged?.(parseMountPrefix(storage).uuid) || needsStorage(tx, storage, path),
+    );
     return DELETION_INTERVAL_MS;
   });
   leasedJob('expiry of tombstones', async (signal) => {

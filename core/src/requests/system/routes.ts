@@ -56,7 +56,10 @@ import { quotasConfigRoute } from './quotas/config.ts';
 import { quotasLeaseCountRoute, quotasLeaseCountsRoute } from './quotas/lease-count.ts';
 import { quotasRateLimitRoute, quotasRateLimitsRoute } from './quotas/rate-limit.ts';
 import { rawRoute } from './raw.ts';
+import { recoveryChangesRoute } from './recovery/changes.ts';
 import { recoveryDeletedRoute } from './recovery/deleted.ts';
+import { recoveryRecoverRoute } from './recovery/recover.ts';
+import { recoveryStatusRoute } from './recovery/status.ts';
 import { rekeyBackupRoutes } from './rekey/backup.ts';
 import { rekeyInitRoutes } from './rekey/init.ts';
 import { rekeyUpdateRoutes } from './rekey/update.ts';
@@ -116,6 +119,9 @@ export const systemRoutes: readonly Route[] = [
   internalUiMountsRoute,
   internalUiNamespacesRoute,
   internalUiResultantAclRoute,
+  recoveryChangesRoute,
+  recoveryRecoverRoute,
+  recoveryStatusRoute,
   searchRoute,
   keyStatusRoute,
   leaderRoute,

@@ -4,6 +4,7 @@ import type { Backend } from '../../../model/logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { orphanedSecretIds, secretIdExpiry } from './expiry.ts';
 import { approlePutBack } from './put-back.ts';
+import { approleRecovery } from './recovery.ts';
 import { approleRenewal } from './renewal.ts';
 import { approleRoutes } from './routes.ts';
 
@@ -16,5 +17,6 @@ export const approleBackend: Backend = {
   renewedTimes: approleRenewal,
   userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),
   jobs: [secretIdExpiry, orphanedSecretIds],
+  recovery: approleRecovery,
   putBack: approlePutBack,
 };

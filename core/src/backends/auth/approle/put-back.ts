@@ -31,7 +31,7 @@ import {
   secretIdsOf,
 } from './secret-id.ts';
 
-const SECRET_ID = /^secret-id\/([^/]+)\/id\/(.+)$/;
+export const SECRET_ID: RegExp = /^secret-id\/([^/]+)\/id\/(.+)$/;
 
 /** The names of roles by uuid, for the lost rows of one mount as one request has read them. */
 const ROLE_NAMES: Slot<{ names?: Promise<ReadonlyMap<string, string>> }> = { create: () => ({}) };

@@ -43,7 +43,7 @@ export type FoundSecretId = { readonly hash: string; readonly secretId: SecretId
 
 const SECRET_IDS = 'secret-id/';
 const EXPIRES = 'secret-id-expires/';
-const REMOVED_ROLES = 'removed-role/';
+export const REMOVED_ROLES = 'removed-role/';
 
 /** The storage that the secret ids of `role` are in. */
 export function secretIdsOf(

@@ -1,4 +1,5 @@
 /** Logins of IAM principals and EC2 instances. */
+
 import { isObject } from '@holdfast/api/values';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { keysAt } from '../../../model/logical/key-material.ts';
@@ -6,6 +7,7 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import { ACCESS_LIST } from './access-list.ts';
 import { awsPutBack } from './put-back.ts';
+import { awsAuthRecovery } from './recovery.ts';
 import { awsRenewal, awsRenewalCheck } from './renewal.ts';
 import { rotationJob } from './rotate-root.ts';
 import { awsAuthRoutes } from './routes.ts';
@@ -23,5 +25,6 @@ export const awsAuthBackend: Backend = {
   renewedTimes: awsRenewal,
   renewalCheck: awsRenewalCheck,
   jobs: [tidyJob, rotationJob],
+  recovery: awsAuthRecovery,
   putBack: awsPutBack,
 };

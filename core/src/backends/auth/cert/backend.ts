@@ -4,6 +4,7 @@ import type { Backend } from '../../../model/logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { newerListsJob } from './newer-lists.ts';
 import { certPutBack } from './put-back.ts';
+import { certRecovery } from './recovery.ts';
 import { certRenewal, certRenewalCheck } from './renewal.ts';
 import { certRoutes } from './routes.ts';
 
@@ -16,5 +17,6 @@ export const certBackend: Backend = {
   renewedTimes: certRenewal,
   renewalCheck: certRenewalCheck,
   jobs: [newerListsJob],
+  recovery: certRecovery,
   putBack: certPutBack,
 };

@@ -2,6 +2,7 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { grantingRows, ifPresent, settingRow } from '../../../model/logical/lost-writes.ts';
+import { documents } from '../../../model/logical/recovery.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
 import { CONFIG } from './config.ts';
@@ -15,6 +16,7 @@ export const jwtBackend: Backend = {
   routes: jwtRoutes,
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: renewalByRole(getRole),
+  recovery: { items: () => [documents('role', ROLES, 'role/')] },
   putBack: [grantingRows('role', ROLES, 'role/'), settingRow(CONFIG, 'config', ifPresent)],
 };
 

@@ -2,6 +2,7 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { grantingRows, ifPresent, settingRow } from '../../../model/logical/lost-writes.ts';
+import { documents } from '../../../model/logical/recovery.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
 import { groupsOfNamespace } from './account.ts';
@@ -24,5 +25,6 @@ export const kubernetesBackend: Backend = {
     const groupAliases = [...groupsOfNamespace(namespace), ...(token.groupAliases ?? [])];
     return { ...(await timesByRole(view, token, call)), groupAliases };
   },
+  recovery: { items: () => [documents('role', ROLES, 'role/')] },
   putBack: [grantingRows('role', ROLES, 'role/'), settingRow(CONFIG, 'config', ifPresent)],
 };

@@ -2,8 +2,10 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { grantingRows } from '../../../model/logical/lost-writes.ts';
+import { documents } from '../../../model/logical/recovery.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
+import { ACCOUNT_RECOVERY } from '../../accounts/recovery.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
 import { folded, NAME_LENGTH_MAX } from '../../directory/names.ts';
 import { connectionKeyMaterial, connectionPutBack } from '../../directory/put-back.ts';
@@ -28,6 +30,10 @@ export const ldapAuthBackend: Backend = {
   // All spellings of a name count against one limit.
   userOf: ({ username }) =>
     typeof username === 'string' ? folded(username.slice(0, NAME_LENGTH_MAX)) : undefined,
+  recovery: {
+    ...ACCOUNT_RECOVERY,
+    items: () => [documents('user', USERS, 'users/'), documents('ldap-group', GROUPS, 'groups/')],
+  },
   putBack: [
     grantingRows('user', USERS, 'users/'),
     grantingRows('ldap-group', GROUPS, 'groups/'),

@@ -71,6 +71,6 @@ export async function listRoles(
 }
 
 /** Those of a namespace are shared from the start. */
-async function rolesIn(tx: ReadTx): Promise<Tx> {
+export async function rolesIn(tx: ReadTx): Promise<Tx> {
   return tx.namespace ? viewOf(withoutWrites(tx), ROLES.to) : relocatedView(withoutWrites(tx), ROLES);
 }

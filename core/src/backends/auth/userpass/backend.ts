@@ -3,6 +3,7 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { userpassPutBack } from './put-back.ts';
+import { userpassRecovery } from './recovery.ts';
 import { userpassRenewal } from './renewal.ts';
 import { userpassRoutes } from './routes.ts';
 
@@ -13,5 +14,6 @@ export const userpassBackend: Backend = {
   routes: userpassRoutes,
   renewedTimes: userpassRenewal,
   userOf: ({ username }) => (typeof username === 'string' ? username.toLowerCase() : undefined),
+  recovery: userpassRecovery,
   putBack: [userpassPutBack],
 };

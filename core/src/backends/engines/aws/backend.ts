@@ -13,6 +13,7 @@ import { userLeases } from './iam-user.ts';
 import { leaseConfigRoute } from './lease-config.ts';
 import { SEARCH, searchLostUsers } from './lost-users.ts';
 import { awsPutBack } from './put-back.ts';
+import { awsRecovery } from './recovery.ts';
 import { roleRoutes } from './roles.ts';
 import { attendRoot, rotateRootRoute } from './root-rotation.ts';
 import { RETIRED, STATIC_ROLES } from './static-role.ts';
@@ -49,5 +50,6 @@ export const awsBackend: Backend = {
   jobs: [upkeepJob({ engine: 'aws', duties: DUTIES, before: refreshKept })],
   localPaths: ['findings/', KEPT, SECONDARY_AGENDA, 'series/', 'user/'],
   secrets: userLeases,
+  recovery: awsRecovery,
   putBack: awsPutBack,
 };

@@ -9,6 +9,7 @@ import { credsRoute } from './creds.ts';
 import { KEPT } from './kept.ts';
 import { operationRoutes } from './operations.ts';
 import { databasePutBack } from './put-back.ts';
+import { databaseRecovery } from './recovery.ts';
 import { roleRoutes } from './roles.ts';
 import { staticCredsRoutes } from './static-creds.ts';
 import { staticRoleRoutes } from './static-roles.ts';
@@ -38,5 +39,6 @@ export const databaseBackend: Backend = {
   jobs: [upkeep],
   localPaths: ['findings/', KEPT, 'left-user/', SECONDARY_AGENDA, 'series/', 'user/'],
   secrets: userLeases,
+  recovery: databaseRecovery,
   putBack: databasePutBack,
 };

@@ -9,6 +9,7 @@ import { mfaCleanup } from './mfa/cleanup.ts';
 import { codeCleanup } from './oidc/provider/codes.ts';
 import { providerPutBack } from './oidc/provider/put-back.ts';
 import { oidcPutBack } from './oidc/put-back.ts';
+import { oidcRoleRecovery } from './oidc/recovery.ts';
 import { rotateDueKeys } from './oidc/rotation.ts';
 import { identityRoutes } from './routes.ts';
 
@@ -36,5 +37,6 @@ export const identityBackend: Backend = {
     codeCleanup,
   ],
   migrate: moveLocalAliases,
+  recovery: { items: () => [oidcRoleRecovery] },
   putBack: [...oidcPutBack, ...providerPutBack],
 };

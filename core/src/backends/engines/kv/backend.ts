@@ -7,6 +7,7 @@ import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { kvV1Routes } from '../kv-v1/routes.ts';
 import { kvV2Routes } from '../kv-v2/routes.ts';
 import { kvPutBack } from './put-back.ts';
+import { kvRecovery } from './recovery.ts';
 
 export const kvBackend: Backend = {
   name: 'kv',
@@ -14,6 +15,7 @@ export const kvBackend: Backend = {
   version: 'v0.20.0+builtin',
   routes: [...kvV1Routes, ...kvV2Routes],
   placeOf,
+  recovery: kvRecovery,
   putBack: [kvPutBack, settingRow('config', 'config', unlessDeleted)],
 };
 

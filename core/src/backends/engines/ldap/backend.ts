@@ -17,6 +17,7 @@ import { lendingDuty } from './library/accounts.ts';
 import { type Borrowed, endLoan, lendingRoutes, timesOfLoan } from './library/loans.ts';
 import { setRoute } from './library/sets.ts';
 import { ldapPutBack } from './put-back.ts';
+import { ldapRecovery } from './recovery.ts';
 import { staticCredRoutes } from './static/creds.ts';
 import { staticDuty } from './static/role.ts';
 import { staticRoleRoute } from './static/roles.ts';
@@ -64,6 +65,7 @@ export const ldapBackend: Backend = {
       return secret.kind === 'user' ? roleToRenew(view, secret) : timesOfLoan(view, secret);
     },
   },
+  recovery: ldapRecovery,
   putBack: ldapPutBack,
 };
 

@@ -17,6 +17,7 @@ import { keyRoutes } from './keys.ts';
 import { PKI_LOCAL_PATHS } from './local-paths.ts';
 import { ocspRoutes } from './ocsp.ts';
 import { pkiPutBack } from './put-back.ts';
+import { pkiRecovery } from './recovery.ts';
 import { pkiRevived } from './revived.ts';
 import { revokeLeased, revokeRoutes } from './revoke.ts';
 import { roleRoutes } from './roles.ts';
@@ -59,5 +60,6 @@ export const pkiBackend: Backend = {
   tracksRestores: true,
   revived: pkiRevived,
   secrets: { revoke: revokeLeased },
+  recovery: pkiRecovery,
   putBack: pkiPutBack,
 };

@@ -8,7 +8,7 @@ import { type ListEntry, signList, visitList, writeEntry } from '../../../base/x
 import type { World } from '../../../model/logical/reach.ts';
 import { authorityFor } from './authority.ts';
 import { authorityOf, type Issuer } from './catalog.ts';
-import { lowestListNumber, unifiedListNumber } from './crl-number.ts';
+import { getRecovered, lowestListNumber, unifiedListNumber } from './crl-number.ts';
 import {
   baseOf,
   crlConfig,
@@ -66,10 +66,11 @@ async function ensure(world: World, issuer: Issuer, kind: ListKind): Promise<Sig
 async function build(world: World, issuer: Issuer, kind: ListKind): Promise<SignedList> {
   const { env } = world;
   const base = isDelta(kind) ? await ensure(world, issuer, baseOf(kind)) : undefined;
-  const { authority, config, stamp, heads } = await world.read(async (view) => ({
+  const { authority, config, stamp, heads, recovered } = await world.read(async (view) => ({
     authority: await authorityFor({ view, env }, issuer.id, 'crl-signing'),
     config: await crlConfig.get(view),
     stamp: await getStamp(view, kind),
+    recovered: await getRecovered(view),
     heads: await Promise.all(LIST_KINDS.map((one) => getHead(view, issuer, one))),
   }));
   const thisUpdate = env.clock.now();
@@ -77,6 +78,7 @@ async function build(world: World, issuer: Issuer, kind: ListKind): Promise<Sign
     // All kinds count in one sequence (RFC 5280, 5.2.3).
     number: Math.max(
       lowestListNumber(world.epochs()),
+      recovered?.lowestNumber ?? 0,
       isUnified(kind) ? unifiedListNumber(thisUpdate) : 0,
       ...heads.map((head) => 1 + (head?.number ?? 0)),
     ),

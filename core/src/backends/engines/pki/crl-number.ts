@@ -2,7 +2,10 @@
  * CRL numbers never repeat or fall (RFC 5280, 5.2.3). A failover or a restore may lose the lists that clients already have, and
  * nobody knows how many. So the numbers jump ahead to the time of that event, in microseconds: no mount signs that many lists.
  */
+
 import type { EpochStart } from '../../../model/logical/context.ts';
+import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 
 /** Where a clock was behind that of the previous event, the numbers still jump by this many lists. */
 export const JUMP_MIN = 1_000_000;
@@ -17,4 +20,13 @@ export function lowestListNumber(epochs: readonly EpochStart[]): number {
 /** Each cluster signs the unified lists itself. Numbered by the time, they rise for a client that changes clusters. */
 export function unifiedListNumber(now: number): number {
   return 1000 * Math.floor(now);
+}
+
+/** Stored with a mount that is recovered from a snapshot. Other clusters have lost their lists, so their numbers jump too. */
+export type Recovered = { readonly lowestNumber: number; readonly lacksRevocations: boolean };
+
+export const RECOVERED = 'recovered';
+
+export function getRecovered(view: ReadTx): Promise<Recovered | undefined> {
+  return getFrozenJson<Recovered>(view, RECOVERED);
 }

@@ -117,7 +117,7 @@ export const CATALOG_RULES: readonly LostRule[] = [
   ),
 ];
 
-async function storeKey(at: Mending, lost: ListedKey, here: ListedKey | undefined): Promise<void> {
+export async function storeKey(at: Mending, lost: ListedKey, here: ListedKey | undefined): Promise<void> {
   const catalog = await getCatalog(at.view);
   freeName(catalog, 'key', lost.name, lost.id);
   const pair = at.related.get(`key/${lost.id}`);
@@ -141,7 +141,7 @@ async function deleteKey(at: Mending, key: ListedKey): Promise<void> {
   await removeKeys(at, [key]);
 }
 
-async function storeIssuer(at: Mending, lost: Issuer, here: Issuer | undefined): Promise<void> {
+export async function storeIssuer(at: Mending, lost: Issuer, here: Issuer | undefined): Promise<void> {
   const before = await getCatalog(at.view);
   freeName(before, 'issuer', lost.name, lost.id);
   const stored = here ?? (await addLostIssuer(at, lost));

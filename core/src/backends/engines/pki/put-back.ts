@@ -66,7 +66,7 @@ export const pkiPutBack: readonly LostRule[] = [
   ),
   // Each cluster reports again the revocations that the set lacks.
   bookkeeping(/^(?:unified|outbox)\//, 'unified-crl'),
-  bookkeeping(/^(?:crl\/|listed\/|crl-stamp$)/, 'crl'),
+  bookkeeping(/^(?:crl\/|listed\/|crl-stamp$|recovered$)/, 'crl'),
   bookkeeping(/^tidy\//, 'tidy'),
 ];
 

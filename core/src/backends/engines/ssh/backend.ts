@@ -9,6 +9,7 @@ import { authorityRoutes } from './authority.ts';
 import { issuerRoutes } from './issuers.ts';
 import { credsRoute, lookupRoute, PASSWORDS, revivedPassword, revokePassword, verifyRoute } from './otp.ts';
 import { sshPutBack } from './put-back.ts';
+import { sshRecovery } from './recovery.ts';
 import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
 import { issueRoute, signRoute } from './sign.ts';
 
@@ -32,6 +33,7 @@ export const sshBackend: Backend = {
   ],
   localPaths: [PASSWORDS],
   secrets: { revoke: revokePassword },
+  recovery: sshRecovery,
   putBack: sshPutBack,
   revived: revivedPassword,
 };

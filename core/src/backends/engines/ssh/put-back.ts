@@ -28,7 +28,7 @@ const ENTRY = { path: 'issuers', collectionOf: (key: string) => (key === KEY ? k
 
 const parsed = (stored: Bytes | undefined) => (stored ? parseJsonEntry<Issuers>(stored) : NO_ISSUERS);
 
-const ISSUERS: Collection<Issuer> = {
+export const ISSUERS: Collection<Issuer> = {
   ...ENTRY,
   kind: 'issuer',
   items: (stored) => new Map(parsed(stored).all.map((issuer) => [issuer.id, issuer])),

@@ -6,6 +6,7 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { codeRoute } from './code.ts';
 import { keyRoute, keysRoute } from './keys.ts';
 import { totpPutBack } from './put-back.ts';
+import { totpRecovery } from './recovery.ts';
 import { SPENT, SPENT_FOR, spentCleanup } from './spent.ts';
 
 export const totpBackend: Backend = {
@@ -16,5 +17,6 @@ export const totpBackend: Backend = {
   routes: [keysRoute, keyRoute, codeRoute],
   jobs: [spentCleanup],
   localPaths: [SPENT, SPENT_FOR],
+  recovery: totpRecovery,
   putBack: totpPutBack,
 };

@@ -6,6 +6,7 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { autoRotation } from './auto-rotate.ts';
 import { transitPutBack } from './put-back.ts';
 import { transitSettings } from './put-back-settings.ts';
+import { transitRecovery } from './recovery.ts';
 import { transitRoutes } from './routes.ts';
 
 export const transitBackend: Backend = {
@@ -21,5 +22,6 @@ export const transitBackend: Backend = {
   ),
   routes: transitRoutes,
   jobs: [autoRotation],
+  recovery: transitRecovery,
   putBack: [transitPutBack, ...transitSettings],
 };

@@ -125,12 +125,12 @@ function lostKey(name: string, rows: LostRows, here: Key | undefined): Lost {
 }
 
 /** A version with the keys that were recovered into it, each by itself. */
-function materialOf(key: Key, { recovered = [], ...version }: KeyVersion): readonly RecoveredKey[] {
+export function materialOf(key: Key, { recovered = [], ...version }: KeyVersion): readonly RecoveredKey[] {
   const { type, derived, kdf, convergent, convergentVersion } = key;
   return [{ settings: { type, derived, kdf, convergent, convergentVersion }, version }, ...recovered];
 }
 
-function isSameMaterial(a: KeyVersion, b: KeyVersion): boolean {
+export function isSameMaterial(a: KeyVersion, b: KeyVersion): boolean {
   return (
     a.hmacKey === b.hmacKey &&
     a.secret === b.secret &&
@@ -140,7 +140,11 @@ function isSameMaterial(a: KeyVersion, b: KeyVersion): boolean {
 }
 
 /** What this cluster lacks of the lost versions, by number. */
-async function missingMaterial(view: ReadTx, key: Key, versions: Versions) {
+export async function missingMaterial(
+  view: ReadTx,
+  key: Key,
+  versions: Versions,
+): Promise<ReadonlyMap<number, readonly RecoveredKey[]>> {
   const stored = await getVersions(view, key.name, versions.keys());
   const missing = new Map<number, readonly RecoveredKey[]>();
   for (const [number, version] of versions) {
@@ -174,7 +178,7 @@ async function onlyAdds(
 }
 
 /** Adds the lost material, and leaves the settings of this cluster alone. */
-async function addition(
+export async function addition(
   view: Tx,
   here: Key,
   lost: Key,

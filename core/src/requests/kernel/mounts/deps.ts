@@ -6,6 +6,7 @@ import { needsStorage } from '../../../model/leases/owned.ts';
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
 import type { MountDeps } from '../../../model/mounts/lifecycle.ts';
 import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { STAGED } from '../../../model/mounts/staging.ts';
 import { mountOwner } from '../../../model/tokens/owner.ts';
 import type { Core } from '../core.ts';
 import { tokenDeps } from '../matrix/steps.ts';
@@ -29,6 +30,7 @@ export function mountDeps(core: Core): MountDeps {
         throw new Refusal(409, HAS_SECRETS);
       await revokePrefix(tx, tokenDeps(core), path, { force: false, owner: mountOwner(mount) });
     },
+    isStaged: (uuid) => core.memory.of(STAGED).has(uuid),
     removed: (mount) => core.mounts.disabled(mount),
   };
 }

@@ -1,11 +1,13 @@
 /** The changes of a stranded set by the paths that clients wrote. plan.ts compares each with this cluster. */
 
+import { builtinUuid, type Namespace } from '../../../../base/namespace.ts';
 import { mapInTurns, paceOf } from '../../../../base/pace.ts';
 import type { Collection, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
-import { removedBy } from '../../../../model/mounts/deletions.ts';
+import { ordersEndedBy, removedBy } from '../../../../model/mounts/deletions.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import { withoutWrites } from '../../../../storage/barrier/store.ts';
 import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -64,6 +66,8 @@ export async function lostWrites(
 
   const collected = new Collected();
   const disabled = new Map<string, number>();
+  const lostUuids = new Set(lostMounts.map(({ owner }) => owner.mount.uuid));
+  const halfRecovered = new Set<string>();
   const changes = await lostChanges(core, kept, {
     wants(op) {
       const { owner, key } = op;
@@ -76,6 +80,9 @@ export async function lostWrites(
     each: (change, record) => collected.add(collectionsOf(rulingOf(change)), change, record),
     sees({ ops, time }) {
       for (const uuid of removedBy(ops)) disabled.set(uuid, time);
+      // A recovery orders the deletion of its mount at its start, and takes that back at its end.
+      for (const uuid of ordersEndedBy(ops))
+        if (lostUuids.has(uuid) && !disabled.delete(uuid)) halfRecovered.add(uuid);
     },
     lostMounts: lostMounts.map(({ owner }) => owner.mount),
   });
@@ -123,7 +130,11 @@ export async function lostWrites(
     );
     return {
       ...draft,
-      how: draft.how.kind === 'group' ? ofGroups : draft.how,
+      how: isHalfRecovered(draft, halfRecovered)
+        ? halfRecoveredPutBack(draft.how)
+        : draft.how.kind === 'group'
+          ? ofGroups
+          : draft.how,
       related: relatedOf(uuid),
       mark: markKey(core, kept.set.id, draft.id),
       time: time || undefined,
@@ -170,6 +181,21 @@ async function mountWrites(core: Core, kept: KeptSet, rules: Rules): Promise<rea
     await pace();
   }
   return drafts;
+}
+
+/** `uuids` are those of mounts whose recovery began before the set. A namespace goes by its built-in mounts. */
+function isHalfRecovered({ owner, how, changes }: Draft, uuids: ReadonlySet<string>): boolean {
+  const entry = how.kind === 'namespace' ? changes[0]?.value : undefined;
+  return uuids.has(entry ? builtinUuid('system', parseJsonEntry<Namespace>(entry).id) : owner.mount.uuid);
+}
+
+function halfRecoveredPutBack({ kind }: Draft['how']): Draft['how'] {
+  return {
+    kind,
+    plan: async () => undefined,
+    otherwise:
+      'The stranded set has only the end of a recovery from a snapshot. Repeat the recovery, and export the set for the writes that followed it.',
+  };
 }
 
 function isOfMounts({ path }: Collection): boolean {

@@ -33,6 +33,8 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
         'autopilot/configuration autopilot/state bootstrap/answer bootstrap/challenge configuration demote join promote remove-peer snapshot snapshot-force snapshot-convert snapshot-dry-run snapshot-load snapshot-load/{snapshot_id} snapshot-auto/snapshot-load/{name} conversion',
       ),
     ],
+  'It needs a loaded snapshot, and writes the keys of other endpoints. recovery/replication.test.ts puts its writes back.':
+    below('recovery', 'recover status/{id}'),
   'It stores nothing: it computes an answer, keeps its state in memory, or always refuses.': [
     ...of('sys', 'decode-token generate-root/attempt rekey/init rekey-recovery-key/init sealwrap/rewrap'),
     ...below(

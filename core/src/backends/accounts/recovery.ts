@@ -1,0 +1,74 @@
+/**
+ * Recovery of what rotates credentials in another system. That system has the password that was set last, so a connection or a
+ * static role returns as it was last stored. The agenda is left out, and the job plans every task anew.
+ */
+
+import type { Bytes } from '../../base/bytes.ts';
+import type { LostRule } from '../../model/logical/lost-writes.ts';
+import {
+  asInSnapshot,
+  asLastStored,
+  type Carry,
+  lastStored,
+  mustBeInPlace,
+  planByRule,
+  type Recoverable,
+  type Recovery,
+} from '../../model/logical/recovery.ts';
+import { jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
+import type { Password } from './password.ts';
+
+const OLD_CREDENTIALS =
+  'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
+
+const carryPassword: Carry = (at, key, value) =>
+  asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
+
+/** For a document that belongs with a password. One that was created later stays away. */
+const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);
+
+export const ACCOUNT_RECOVERY: Required<Pick<Recovery, 'omitted' | 'followed' | 'caveat' | 'accounts'>> = {
+  omitted: /^(?:(?:plan|due|secondary|findings)\/|planned-epoch$)/,
+  followed: [
+    [/^password\//, carryPassword],
+    [/^(?:config|static-role)\//, asLastConfigured],
+    [/^(?:(?:series|left-user)\/|root\/key$)/, asLastStored],
+  ],
+  caveat: ({ later }) => (later.isKnown ? undefined : OLD_CREDENTIALS),
+  accounts: async () => [],
+};
+
+/** The dynamic users of an engine ended with their leases. */
+export const ENGINE_RECOVERY: typeof ACCOUNT_RECOVERY = {
+  ...ACCOUNT_RECOVERY,
+  omitted: new RegExp(`${ACCOUNT_RECOVERY.omitted.source}|^(?:user/|kept)`),
+};
+
+/** Documents at `<stored><name>` with a password at `password/<task>/<name>`. Their put-back rule keeps the newer password. */
+export function accountHolders(
+  { kind, folder, stored, task }: Pick<Recoverable, 'kind' | 'folder'> & { stored: string; task: string },
+  rules: readonly LostRule[],
+): Recoverable {
+  return {
+    kind,
+    folder,
+    needsLater: true,
+    async plan(at, from, to) {
+      mustBeInPlace(from, to, 'two keepers would rotate one account');
+      if ((await at.past.view.get(stored + from)) === undefined) return undefined;
+      const isDeleted = (await at.view.get(stored + from)) === undefined;
+      if (isDeleted && !at.later.isKnown) at.note(OLD_CREDENTIALS);
+      const rows = new Map<string, Bytes | undefined>();
+      for (const key of [stored + from, `password/${task}/${from}`]) {
+        const value = await at.past.view.get(key);
+        rows.set(key, isDeleted ? lastStored(at.later, key, value) : value);
+      }
+      return planByRule(at, rules, rows);
+    },
+  };
+}
+
+/** The engine checks it, as after a failover. */
+function inDoubt(stored: Bytes | undefined): Bytes | undefined {
+  return stored && jsonEntry({ ...parseJsonEntry<Password>(stored), epoch: '' } satisfies Password);
+}

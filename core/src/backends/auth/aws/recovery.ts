@@ -1,0 +1,35 @@
+/** Roles and mounts from a snapshot. Without the latest nonces and denied tags a role would accept replayed logins. */
+
+import { uuid } from '../../../base/ids.ts';
+import {
+  asInSnapshot,
+  asLastStored,
+  asLeft,
+  documents,
+  ifKnown,
+  type Recovery,
+} from '../../../model/logical/recovery.ts';
+import { ACCOUNT_RECOVERY } from '../../accounts/recovery.ts';
+import { ROLES, type Role } from './role.ts';
+
+const ROLE = documents<Role>('role', ROLES, ROLES, {
+  // A copy shares neither the entity nor the role tags of its original.
+  changed({ env, here, isCopy }) {
+    if (here !== undefined) return { id: here.id, hmacKey: here.hmacKey };
+    return isCopy ? { id: uuid(env.entropy), hmacKey: uuid(env.entropy) } : undefined;
+  },
+});
+
+export const awsAuthRecovery: Recovery = {
+  ...ACCOUNT_RECOVERY,
+  items: () => [ROLE],
+  followed: [
+    [/^(?:roletag-denylist\/|root\/key$|config\/client$)/, asLastStored],
+    [/^identity-accesslist\//, asLeft],
+    [/^role\//, ifKnown(asInSnapshot)],
+  ],
+  caveat: ({ later }) =>
+    later.isKnown
+      ? undefined
+      : 'Its roles are left out: check its access key, access list and denied role tags, then recover role/.',
+};

@@ -1,0 +1,59 @@
+/** Roles, static roles, deleted connections and mounts from a snapshot. */
+
+import { badRequest } from '../../../base/refusal.ts';
+import { documents, type Recoverable, type Recovery } from '../../../model/logical/recovery.ts';
+import { accountHolders, ENGINE_RECOVERY } from '../../accounts/recovery.ts';
+import { CONNECTIONS, getConnection } from './connection.ts';
+import { databasePutBack } from './put-back.ts';
+import { getStaticRole, ROLES, STATIC_ROLES } from './role.ts';
+import { refuseUserOfOtherMount, serversOf } from './shared-users.ts';
+
+const STATIC_ROLE = accountHolders(
+  { kind: 'static-role', folder: 'static-roles/', stored: STATIC_ROLES, task: 'static' },
+  databasePutBack,
+);
+const CONNECTION = accountHolders(
+  { kind: 'connection', folder: 'config/', stored: CONNECTIONS, task: 'root' },
+  databasePutBack,
+);
+
+const ITEMS: readonly Recoverable[] = [
+  documents('role', ROLES, 'roles/', { rules: databasePutBack }),
+  {
+    ...STATIC_ROLE,
+    async plan(at, from, to) {
+      const plan = await STATIC_ROLE.plan(at, from, to);
+      const apply = async () => {
+        await plan?.apply();
+        const role = await getStaticRole(at.view, to);
+        const connection = role && (await getConnection(at.view, role.connection));
+        if (role && connection) await refuseUserOfOtherMount(at, role, connection);
+      };
+      return plan && { ...plan, apply };
+    },
+  },
+  {
+    ...CONNECTION,
+    async plan(at, from, to) {
+      const plan = await CONNECTION.plan(at, from, to);
+      // The present password would be sent to a former address, or be lost with a former user.
+      if (plan?.here !== undefined && !plan.isSame)
+        throw badRequest('only a deleted connection is recovered: write the settings of this one again');
+      return plan;
+    },
+  },
+];
+
+export const databaseRecovery: Recovery = {
+  ...ENGINE_RECOVERY,
+  items: () => ITEMS,
+  async accounts(view) {
+    const accounts: string[] = [];
+    for (const name of await view.list(STATIC_ROLES)) {
+      const role = await getStaticRole(view, name);
+      const connection = role && (await getConnection(view, role.connection));
+      if (role && connection) accounts.push(...serversOf(connection).map((at) => `${role.username}@${at}`));
+    }
+    return accounts;
+  },
+};

@@ -1,0 +1,164 @@
+/**
+ * Secrets from a snapshot. One that was removed returns with its versions and their numbers. One that exists keeps its newer
+ * versions: those of the snapshot become readable again, and the value of that time is written as a new one.
+ */
+
+import { type Bytes, sameValue } from '../../../base/bytes.ts';
+import { sameJson } from '../../../base/json.ts';
+import { paceOf } from '../../../base/pace.ts';
+import {
+  mendingFor,
+  planByRule,
+  type Recoverable,
+  type Recovering,
+  type Recovery,
+  type RecoveryPlan,
+} from '../../../model/logical/recovery.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { backendOf } from '../../../model/mounts/table.ts';
+import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { V1_PREFIX } from '../kv-v1/secret.ts';
+import { type History, isDeleted, type Version, withUndeleted } from '../kv-v2/history.ts';
+import {
+  loadHistory,
+  loadHistoryToChange,
+  METADATA,
+  storeHistory,
+  storeVersion,
+  versionKey,
+} from '../kv-v2/secrets.ts';
+import { loadSettings } from '../kv-v2/settings.ts';
+import { overwrite } from './put-back.ts';
+
+type Place = Recovering['past'];
+
+const DATA = 'data/';
+const FEWER_VERSIONS =
+  'An existing secret gets no version back that it no longer lists. Recover it under a new name for all of them.';
+
+/** Also of a cubbyhole. */
+export function plainSecrets(stored: string): Recoverable {
+  return {
+    kind: 'secret',
+    folder: '',
+    async plan(at, from, to) {
+      const document = await at.past.view.get(stored + from);
+      return document && planByRule(at, [], new Map([[stored + to, document]]));
+    },
+  };
+}
+
+const PLAIN = plainSecrets(V1_PREFIX);
+
+const VERSIONED: Recoverable = {
+  kind: 'secret',
+  folder: DATA,
+  async exists(place, name) {
+    const history = await historyAt(place, name);
+    return isReadable(history?.versions[history.currentVersion], place.time);
+  },
+  async plan(at, from, to) {
+    const past = await historyAt(at.past, from);
+    if (past === undefined) return undefined;
+    const here = await loadHistory(at, to);
+    return here === undefined
+      ? { here, isSame: false, apply: () => storeVersions(at, { from, to, past }, past, numbersOf(past)) }
+      : merge(at, { from, to, past }, here);
+  },
+};
+
+type Secret = { readonly from: string; readonly to: string; readonly past: History };
+
+export const kvRecovery: Recovery = {
+  items: (mount) => [hasVersions(mount) ? VERSIONED : PLAIN],
+  canonical: (mount, path) =>
+    hasVersions(mount) && path !== '' ? DATA + path.replace(/^(?:data|metadata)\//, '') : path,
+  compared(mount, path) {
+    const name = hasVersions(mount) ? path.slice(DATA.length) : path;
+    return ['config', METADATA + name, V1_PREFIX + name];
+  },
+};
+
+function hasVersions(mount: MountEntry): boolean {
+  return backendOf(mount) === 'kv-v2';
+}
+
+/** The mount may have got versions only after the snapshot. */
+function historyAt({ view, mount, time }: Place, name: string): Promise<History | undefined> {
+  return loadHistory({ view, mount: hasVersions(mount) ? mount : { ...mount, versionedSince: time } }, name);
+}
+
+function numbersOf({ versions }: History): readonly number[] {
+  return Object.entries(versions).flatMap(([number, { destroyed }]) => (destroyed ? [] : Number(number)));
+}
+
+function isReadable(version: Version | undefined, time: number): boolean {
+  return version !== undefined && !version.destroyed && !isDeleted(version, time);
+}
+
+async function documentOf(view: ReadTx, name: string, number: number): Promise<Bytes | undefined> {
+  return (await view.get(versionKey(name, number))) ?? view.get(V1_PREFIX + name);
+}
+
+/** Stores `base` with these versions of the snapshot. For one that has aged out since, deletion by age begins anew. */
+async function storeVersions(
+  at: Recovering,
+  { from, to, past }: Secret,
+  base: History,
+  numbers: readonly number[],
+): Promise<void> {
+  const now = at.env.clock.now();
+  const pace = paceOf(at.env);
+  const versions = { ...base.versions };
+  for (const number of numbers) {
+    const [version, document] = [past.versions[number], await documentOf(at.past.view, from, number)];
+    if (version === undefined || document === undefined) continue;
+    storeVersion(at, to, number, document);
+    versions[number] = version;
+    await pace();
+  }
+  const aged = numbers.filter(
+    (number) => isReadable(versions[number], at.past.time) && !isReadable(versions[number], now),
+  );
+  const history = { ...base, versions, customMetadata: past.customMetadata };
+  storeHistory(at, to, withUndeleted(history, await loadSettings(at.view), aged, now));
+}
+
+async function merge(at: Recovering, secret: Secret, here: History): Promise<RecoveryPlan> {
+  const { from, to, past } = secret;
+  const now = at.env.clock.now();
+  const wasReadable = (number: number) => isReadable(past.versions[number], at.past.time);
+  // A secret that was removed and written again has given out the same numbers.
+  const shared = numbersOf(past).filter(
+    (number) => from === to && here.versions[number]?.createdTime === past.versions[number]?.createdTime,
+  );
+  const ended = shared.filter(
+    (number) =>
+      here.versions[number]?.destroyed || (wasReadable(number) && !isReadable(here.versions[number], now)),
+  );
+  const document = wasReadable(past.currentVersion)
+    ? await documentOf(at.past.view, from, past.currentVersion)
+    : undefined;
+  const isCurrent =
+    document === undefined ||
+    ended.includes(here.currentVersion) ||
+    (isReadable(here.versions[here.currentVersion], now) &&
+      sameValue(document, await documentOf(at.view, to, here.currentVersion)));
+  return {
+    here: jsonEntry(here),
+    isSame: isCurrent && ended.length === 0 && sameJson(here.customMetadata, past.customMetadata),
+    async apply() {
+      if (numbersOf(past).some((number) => number !== past.currentVersion && !shared.includes(number)))
+        at.note(FEWER_VERSIONS);
+      await storeVersions(at, secret, (await loadHistoryToChange(at, to)) ?? here, ended);
+      if (!isCurrent)
+        await overwrite(mendingFor(at, new Map()), {
+          name: to,
+          action: 'write',
+          history: undefined,
+          document,
+        });
+    },
+  };
+}

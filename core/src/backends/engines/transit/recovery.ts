@@ -1,0 +1,141 @@
+/**
+ * Keys from a snapshot. A key returns in the last state that continues the one of the snapshot: with its newer versions, and
+ * with its minimums. Another key of that name stays, and gets the material as a put-back would add it.
+ */
+
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type {
+  Carry,
+  Later,
+  Recoverable,
+  Recovering,
+  Recovery,
+  RecoveryPlan,
+} from '../../../model/logical/recovery.ts';
+import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { getKey, type Key, type KeyVersion, putKey, putVersion, type Versions, versionsFrom } from './key.ts';
+import { addition, isSameMaterial, materialOf, missingMaterial } from './put-back.ts';
+
+type State = { readonly key: Key; readonly versions: Versions };
+
+const POLICIES = 'policy/';
+const ONLY_LATEST =
+  'A deleted key may lack newer versions, and decrypts only with its latest one until you lower min_decryption_version.';
+const TRIMMED = 'Key versions that were trimmed stay trimmed.';
+
+const KEY: Recoverable = {
+  kind: 'key',
+  folder: 'keys/',
+  needsLater: true,
+  isKey: true,
+  async plan(at, from, to) {
+    const { continued } = await statesOf(at, from, await stateIn(at.view, from));
+    if (continued === undefined) return undefined;
+    const here = await stateIn(at.view, to);
+    if (from !== to && here !== undefined && !continues(here, continued))
+      throw badRequest('another key has the new name');
+    return planOf(at.view, to, continued);
+  },
+};
+
+/** A key that was created after the snapshot returns too: clients may have encrypted with it. */
+const carryKey: Carry = async (at, row) => {
+  const name = row.slice(POLICIES.length);
+  const { last, continued } = await statesOf(at, name, undefined);
+  if (last !== undefined) await (await planOf(at.view, name, last)).apply();
+  if (continued !== undefined && continued.key.latestVersion >= (last?.key.minAvailableVersion ?? 0))
+    await (await planOf(at.view, name, continued)).apply();
+};
+
+export const transitRecovery: Recovery = {
+  items: () => [KEY],
+  followed: [
+    [/^policy\//, carryKey],
+    [/^version\//, () => undefined],
+  ],
+  caveat: ({ later }) => (later.isKnown ? undefined : ONLY_LATEST),
+};
+
+async function stateIn(view: ReadTx, name: string): Promise<State | undefined> {
+  const key = await getKey(view, name);
+  return key && { key, versions: await versionsFrom(view, key, Math.max(1, key.minAvailableVersion)) };
+}
+
+/** Whether `next` has the latest material of `state`, and so is no other key of that name. */
+function continues(next: State, { key, versions }: State): boolean {
+  const [latest, there] = [versions.get(key.latestVersion), next.versions.get(key.latestVersion)];
+  return (
+    !!latest && !!there && materialOf(next.key, there).some(({ version }) => isSameMaterial(version, latest))
+  );
+}
+
+/** The last state of the snapshot's key, and the last one that later writes left under its name. */
+async function statesOf(at: Recovering, name: string, live: State | undefined) {
+  const first = await stateIn(at.past.view, name);
+  const pace = paceOf(at.env);
+  let continued = first;
+  let last: State | undefined;
+  const policies = at.later.writes.get(POLICIES + name) ?? [];
+  for (const [position, { value }] of policies.entries()) {
+    const key = value && parseJsonEntry<Key>(value);
+    const before = policies[position + 1]?.index ?? Number.POSITIVE_INFINITY;
+    last = key && { key, versions: versionsBefore(at.later, key, before, first) };
+    if (last && continued && continues(last, continued)) continued = last;
+    await pace();
+  }
+  if (first === undefined || continued === undefined) return { last, continued };
+  if (live !== undefined && continues(live, continued)) continued = live;
+  else if (!at.later.isKnown) {
+    at.note(ONLY_LATEST);
+    const { latestVersion } = continued.key;
+    continued = {
+      ...continued,
+      key: { ...continued.key, minDecryptionVersion: latestVersion, minEncryptionVersion: 0 },
+    };
+  }
+  if (continued.key.minAvailableVersion > Math.max(1, first.key.minAvailableVersion)) at.note(TRIMMED);
+  // What prepared or carried out the deletion is undone with it.
+  const { softDeleted: _later, ...key } = continued.key;
+  const { deletionAllowed, softDeleted } = first.key;
+  return {
+    last,
+    continued: { ...continued, key: { ...key, deletionAllowed, ...(softDeleted && { softDeleted }) } },
+  };
+}
+
+function versionsBefore({ writes }: Later, key: Key, end: number, first: State | undefined): Versions {
+  const versions = new Map<number, KeyVersion>();
+  for (let number = Math.max(1, key.minAvailableVersion); number <= key.latestVersion; number++) {
+    const stored = writes.get(`version/${key.name}/${number}`)?.findLast(({ index }) => index < end)?.value;
+    const version = stored ? parseJsonEntry<KeyVersion>(stored) : first?.versions.get(number);
+    if (version !== undefined) versions.set(number, version);
+  }
+  return versions;
+}
+
+async function planOf(view: Tx, name: string, state: State): Promise<RecoveryPlan> {
+  const key = { ...state.key, name };
+  const here = await getKey(view, name);
+  if (here === undefined) {
+    const apply = () => {
+      for (const [number, version] of state.versions) putVersion(view, name, number, version);
+      putKey(view, key);
+    };
+    return { here, isSame: false, apply };
+  }
+  // The minimum of the other key would not hold these back.
+  const usable = new Map([...state.versions].filter(([number]) => number >= key.minDecryptionVersion));
+  const missing = await missingMaterial(view, key, usable);
+  const { softDeleted, ...restored } = here;
+  const apply =
+    missing.size > 0
+      ? (await addition(view, here, key, missing)).apply
+      : () => putKey(view, key.softDeleted ? here : restored);
+  return {
+    here: jsonEntry(here),
+    isSame: missing.size === 0 && (!softDeleted || key.softDeleted === true),
+    apply,
+  };
+}

@@ -1,0 +1,94 @@
+/** Vault's recovery: a write to the item's own path with `recover_snapshot_id`. The pipeline has authorized both paths. */
+
+import { plainSecrets } from '../../../backends/engines/kv/recovery.ts';
+import { assert } from '../../../base/assert.ts';
+import { badRequest, deniedByPolicy } from '../../../base/refusal.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Later } from '../../../model/logical/recovery.ts';
+import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { snapshotUseOf } from '../../../model/logical/snapshot-use.ts';
+import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
+import { findMount } from '../../../model/mounts/table.ts';
+import { cubbyholePrefix, tokenKey } from '../../../model/tokens/keys.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { SystemContext } from '../../kernel/core.ts';
+import { asHandled } from '../capabilities-on.ts';
+import { type Comparison, comparisonOf, counterpart, tenantOf } from './comparison.ts';
+import { type ItemOrder, isFolderName, itemOrder, notInSnapshot, planItem, recoveringOf } from './item.ts';
+import { askerOf } from './jobs.ts';
+import { LaterWrites } from './later-writes.ts';
+import { checkedPath, inSameMount } from './selection.ts';
+
+type Found = { readonly id: string; readonly order: ItemOrder; readonly later: Later };
+
+async function ask(call: SystemContext) {
+  const { core, request, tx } = call;
+  const use = snapshotUseOf(request);
+  assert(use?.kind === 'recover', 'only a recovery gets here');
+  const { caller } = askerOf(call);
+  const source = checkedPath('path', use.sourcePath ?? request.path);
+  const order = await core.backups.loaded.use(use.id, async (snapshot) => {
+    const comparison = { ...comparisonOf(core, snapshot), live: inNamespace(tx, undefined) };
+    const now = (await findMount(tx, request.path))?.mount;
+    const tenant = await tenantOf(comparison, tx.namespace);
+    const past = now && tenant && (await counterpart(comparison.past, tenant.past, now));
+    if (now === undefined || past === undefined) throw notInSnapshot();
+    const [from, to] = [
+      await itemPath(comparison, now, source),
+      await itemPath(comparison, now, request.path),
+    ];
+    if (now.type !== 'cubbyhole') return itemOrder(core, { past, now }, from, to);
+    if (caller.token.type === 'batch' || caller.token.id === '')
+      throw badRequest("cubbyhole operations are only supported by 'service' type tokens");
+    // A root token may choose the ID of an earlier token.
+    const earlier = await getJson<TokenEntry>(comparison.past, tokenKey(caller.token.id));
+    if (earlier?.accessor !== caller.token.accessor) throw notInSnapshot();
+    return { mounts: { past, now }, rule: plainSecrets(cubbyholePrefix(caller.token.id)), from, to };
+  });
+  if (isFolderName(order.from) || isFolderName(order.to))
+    throw badRequest('a folder is recovered with sys/recovery/recover');
+  if (
+    order.rule.isKey &&
+    order.from !== order.to &&
+    !caller.acl.root &&
+    !caller.acl.capabilities(await asHandled(call, source)).includes('sudo')
+  )
+    throw deniedByPolicy();
+  return { core, id: use.id, order };
+}
+
+/** The right to read the metadata of a secret must not copy its data. */
+async function itemPath(comparison: Comparison, mount: MountEntry, path: string): Promise<string> {
+  const below = await inSameMount(comparison, mount, path);
+  if (mount.type === 'kv' && pathInNamespace(mount) + below !== path)
+    throw badRequest('a versioned secret is recovered at its path below data/');
+  return below;
+}
+
+function handle({ core, tx }: SystemContext, { id, order, later }: Found): Promise<Response> {
+  return core.backups.loaded.use(id, async (snapshot) => {
+    const warnings = new Set<string>();
+    const run = {
+      ...comparisonOf(core, snapshot),
+      note: (_path: string, text: string) => warnings.add(text),
+    };
+    const plan = await planItem(await recoveringOf(run, tx, order.mounts, later), order);
+    if (!plan.isSame) await plan.apply();
+    return warnings.size === 0 ? NO_CONTENT : { warnings: [...warnings] };
+  });
+}
+
+export const recoverPath: NonNullable<Route['recoverPath']> = reaching({
+  // The kernel passes a SystemContext to this handler.
+  ask: (context) => ask(context as SystemContext),
+  reach: ({ core, id, order }, { signal }) =>
+    core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
+      const { past } = order.mounts;
+      const history = new LaterWrites(comparisonOf(core, snapshot, signal), [past]);
+      return { id, order, later: await history.of(order.rule.needsLater && past) };
+    }),
+  handle: (context, found: Found) => handle(context as SystemContext, found),
+});

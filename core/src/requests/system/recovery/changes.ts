@@ -1,0 +1,91 @@
+/** sys/recovery/changes. A cursor is a random name for a paused comparison: a position would reveal paths that the token may not see. */
+
+import { sysRecoveryChanges } from '@holdfast/api/endpoints/sys-recovery';
+import type { RecoveryChange, RecoveryChanges } from '@holdfast/api/recovery';
+import type { LoadedSnapshot } from '../../../backup/loaded/snapshots.ts';
+import { uuid } from '../../../base/ids.ts';
+import type { Slot } from '../../../base/memory.ts';
+import { namespacePath, relativeTo } from '../../../base/namespace.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { type Comparison, comparisonOf, tenantOf } from './comparison.ts';
+import { type Differences, differencesIn } from './differences.ts';
+import { type Asker, askerOf, isSameAsker } from './jobs.ts';
+import { Permits } from './permits.ts';
+import { checkedPath } from './selection.ts';
+
+type Call = SystemContext<typeof sysRecoveryChanges>;
+
+type Paused = { readonly asker: Asker; readonly snapshotId: string; readonly differences: Differences };
+
+/** By cursor, oldest first. */
+const PAUSED: Slot<Map<string, Paused>> = { create: () => new Map() };
+
+const PAUSED_MAX = 64;
+const LIMIT_MAX = 10_000;
+const PAGE_MS_MAX = 5000;
+
+async function ask(call: Call) {
+  const { limit, prefix } = call.fields;
+  if (limit < 1 || limit > LIMIT_MAX) throw badRequest(`limit must be between 1 and ${LIMIT_MAX}`);
+  return {
+    asker: askerOf(call),
+    fields: { ...call.fields, prefix: /^\/?$/.test(prefix) ? '' : checkedPath('prefix', prefix) },
+  };
+}
+
+async function* begin(comparison: Comparison, { namespace }: Asker, prefix: string): Differences {
+  const tenant = await tenantOf(comparison, namespace);
+  if (tenant === undefined)
+    throw new Refusal(404, 'this namespace did not exist at the time of the snapshot');
+  yield* differencesIn(comparison, tenant, namespacePath(namespace) + prefix);
+}
+
+function resume(asker: Asker, { cursor, snapshot_id }: Call['fields']): Differences {
+  const all = asker.core.memory.of(PAUSED);
+  const paused = all.get(cursor);
+  if (paused?.snapshotId !== snapshot_id || !isSameAsker(paused.asker, asker))
+    throw badRequest('the cursor is used or has expired: begin again without one');
+  all.delete(cursor);
+  return paused.differences;
+}
+
+async function page(
+  asker: Asker,
+  fields: Call['fields'],
+  snapshot: LoadedSnapshot,
+): Promise<RecoveryChanges> {
+  const { core, caller, namespace } = asker;
+  const { clock, entropy } = core.env;
+  const differences =
+    fields.cursor === '' ? begin(comparisonOf(core, snapshot), asker, fields.prefix) : resume(asker, fields);
+  const permits = new Permits(core, caller);
+  const changes: RecoveryChange[] = [];
+  for (
+    const end = clock.monotonic() + PAGE_MS_MAX;
+    changes.length < fields.limit && clock.monotonic() < end;
+  ) {
+    const { done, value } = await differences.next();
+    if (done) return { changes, next: '' };
+    if (value === undefined || !(await permits.show(value.permit))) continue;
+    const { path, kind, change, tasks } = value;
+    changes.push({ path: relativeTo(namespace, path), kind, change, recoverable: tasks !== undefined });
+  }
+  const [all, next] = [core.memory.of(PAUSED), uuid(entropy)];
+  all.set(next, { asker, snapshotId: fields.snapshot_id, differences });
+  for (const old of [...all.keys()].slice(0, -PAUSED_MAX)) all.delete(old);
+  return { changes, next };
+}
+
+const read = reaching({
+  // The kernel passes a SystemContext to every sys route.
+  ask: (context) => ask(context as Call),
+  reach: ({ asker, fields }) =>
+    asker.core.backups.loaded.use(fields.snapshot_id, (snapshot) => page(asker, fields, snapshot)),
+  handle: async (_context, data: RecoveryChanges) => ({ data }),
+  onlyLooks: true,
+});
+
+export const recoveryChangesRoute: Route = systemRoute(sysRecoveryChanges, { read });

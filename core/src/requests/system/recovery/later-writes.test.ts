@@ -1,0 +1,241 @@
+/** Nothing that was revoked, used up or rotated after a snapshot returns from it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ListHead } from '../../../backends/engines/pki/crl-store.ts';
+import { mountPrefix } from '../../../model/mounts/mount.ts';
+import { mountAt } from '../../../model/mounts/table.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
+import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
+
+async function approle() {
+  const { world, a } = await RecoveryWorld.with({ 'auth/approle': 'approle' });
+  const role = 'auth/approle/role/r';
+  await a.write(role, { role_id: 'r' });
+  for (const [secret_id, num_uses] of Object.entries({ kept: 0, destroyed: 0, once: 1, twice: 2 }))
+    await a.write(`${role}/custom-secret-id`, { secret_id, num_uses });
+  const login = (secret_id: string, mount = 'approle') =>
+    a.send('update', `auth/${mount}/login`, { role_id: 'r', secret_id }, '');
+  const first = await login('kept');
+  return { world, a, role, login, first, past: await world.snapshot(a) };
+}
+
+test('an AppRole mount returns with its entities and valid secret IDs, and without its tokens', async () => {
+  const { world, a, role, login, first, past } = await approle();
+  await a.write('sys/rotate');
+  await a.write(`${role}/secret-id/destroy`, { secret_id: 'destroyed' });
+  for (const id of ['once', 'twice']) await login(id);
+  await world.remove(a, 'sys/auth/approle');
+  assert.deepEqual((await past.recover('auth/approle/')).notes, []);
+  assert.equal((await login('kept')).at('auth.entity_id'), first.at('auth.entity_id'));
+  const statuses = [];
+  for (const id of ['destroyed', 'once', 'twice', 'twice']) statuses.push((await login(id)).status);
+  assert.deepEqual(statuses, [400, 400, 200, 400]);
+  assert.equal(
+    (await a.send('read', 'auth/token/lookup-self', {}, first.text('auth.client_token'))).status,
+    403,
+  );
+
+  await world.remove(a, 'sys/auth/approle');
+  await past.recover('auth/approle/', 'auth/again/');
+  assert.deepEqual(
+    [(await login('twice', 'again')).status, (await login('kept', 'again')).status],
+    [400, 200],
+    'a second recovery',
+  );
+});
+
+test('no secret ID returns in a copy, with a deleted role, or without the WAL', async () => {
+  const { world, a, role, login, past } = await approle();
+  await past.recover('auth/approle/', 'auth/copy/');
+  assert.equal((await login('kept', 'copy')).status, 400);
+  await a.send('delete', role);
+  await past.atPath(role);
+  assert.equal((await login('kept')).status, 400);
+  for (const hasWal of [true, false]) {
+    await world.remove(a, 'sys/auth/approle');
+    if (!hasWal) await dropWal(a);
+    assert.equal((await past.recover('auth/approle/')).notes.length, hasWal ? 0 : 2);
+    assert.equal((await a.send('list', `${role}/secret-id/`)).status, 404);
+    assert.equal((await a.read(`${role}/role-id`)).at('data.role_id'), 'r');
+  }
+});
+
+test('an auth method keeps its last passwords and its MFA enforcement, and has no copy that escapes it', async () => {
+  const { world, a } = await RecoveryWorld.with({ 'auth/userpass': 'userpass' });
+  await a.write('auth/userpass/users/u', { password: 'leaked' });
+  await a.write('identity/mfa/login-enforcement/e', {
+    mfa_method_ids: [(await a.write('identity/mfa/method/totp', { issuer: 'i' })).at('data.method_id')],
+    auth_method_accessors: [(await a.read('sys/auth/userpass')).at('data.accessor')],
+  });
+  const past = await world.snapshot(a);
+  await assert.rejects(past.recover('auth/userpass/', 'auth/copy/'), /MFA/);
+  await a.write('auth/userpass/users/u/password', { password: 'new' });
+  await world.remove(a, 'sys/auth/userpass');
+  await past.recover('auth/userpass/', 'auth/other/');
+  const login = (password: string) => a.send('update', 'auth/other/login/u', { password }, '');
+  assert.equal((await login('leaked')).status, 400);
+  assert.ok((await login('new')).at('auth.mfa_requirement'));
+});
+
+async function transit() {
+  const { world, a } = await RecoveryWorld.with({ transit: 'transit' });
+  const ciphertexts: unknown[] = [];
+  const encrypt = async () =>
+    ciphertexts.push((await a.write('transit/encrypt/k', { plaintext: 'aGk=' })).at('data.ciphertext'));
+  const rotate = () => a.write('transit/keys/k/rotate').then(encrypt);
+  const decrypts = (name = 'k') =>
+    Promise.all(
+      ciphertexts.map(
+        async (ciphertext) =>
+          (await a.send('update', `transit/decrypt/${name}`, { ciphertext })).status === 200,
+      ),
+    );
+  await encrypt();
+  await rotate();
+  const past = await world.snapshot(a);
+  await rotate();
+  await a.write('transit/keys/k/config', { min_decryption_version: 2, deletion_allowed: true });
+  return { world, a, past, encrypt, decrypts };
+}
+
+test('a transit key keeps its newer versions and its minimum: in place, as a copy, deleted, and with its mount', async () => {
+  const { world, a, past, decrypts } = await transit();
+  assert.equal((await past.recover('transit/keys/k')).counts.same, 1);
+  await past.recover('transit/keys/k', 'transit/keys/copy');
+  for (const path of ['transit/keys/k', 'sys/mounts/transit']) {
+    await world.remove(a, path);
+    await past.recover(path);
+    for (const name of ['k', 'copy']) assert.deepEqual(await decrypts(name), [false, true, true], path);
+  }
+});
+
+test('a transit key that an encryption has created again decrypts the ciphertexts of both', async () => {
+  for (const path of ['transit/keys/k', 'sys/mounts/transit']) {
+    const { world, a, past, encrypt, decrypts } = await transit();
+    await world.remove(a, 'transit/keys/k');
+    await encrypt();
+    if (path.startsWith('sys/')) await world.remove(a, path);
+    await past.recover(path);
+    assert.deepEqual(await decrypts(), [false, true, true, true], path);
+  }
+});
+
+test('without the WAL a deleted transit key decrypts only with its latest version, and says so', async () => {
+  const { world, a, past, decrypts } = await transit();
+  await world.remove(a, 'transit/keys/k');
+  await dropWal(a);
+  assert.match((await past.atPath('transit/keys/k')).text('warnings'), /may lack newer versions/);
+  assert.deepEqual(await decrypts(), [false, true, false]);
+});
+
+async function pki() {
+  const { world, a } = await RecoveryWorld.with({ pki: 'pki' });
+  await a.write('pki/root/generate/internal', {
+    common_name: 'ca',
+    key_type: 'ec',
+    issuer_name: 'ca',
+    ttl: '100h',
+  });
+  for (const name of ['plain', 'leased'])
+    await a.write(`pki/roles/${name}`, {
+      allow_any_name: true,
+      key_type: 'ec',
+      ttl: '1h',
+      generate_lease: name === 'leased',
+    });
+  const issue = (role = 'plain') => a.write(`pki/issue/${role}`, { common_name: 'x' });
+  const [kept, revoked, leased] = [await issue(), await issue(), await issue('leased')];
+  const past = await world.snapshot(a);
+  const later = await issue();
+  for (const one of [revoked, later])
+    await a.write('pki/revoke', { serial_number: one.at('data.serial_number') });
+  const serials = [kept, revoked, leased, later].map((one) => one.text('data.serial_number'));
+  const listed = async () => {
+    const pem = (await world.settle(a.read('pki/cert/crl'))).text('data.certificate');
+    const hex = Buffer.from(pem.replace(/-----.*-----/g, ''), 'base64').toString('hex');
+    return serials.map((serial) => hex.includes(serial.replaceAll(':', '')));
+  };
+  return { world, a, past, issue, leased, listed };
+}
+
+test('a PKI mount returns with every later revocation, a higher CRL number, and no lease', async () => {
+  const { world, a, past, issue, leased, listed } = await pki();
+  const number = () =>
+    a.vault.core.store.read(async (tx) => {
+      const keys = await tx.scan(
+        `${mountPrefix((await mountAt(tx, 'mounts', 'pki/')) ?? assert.fail())}crl/`,
+        100,
+      );
+      return (
+        (await getJson<ListHead>(tx, keys.find((key) => key.endsWith('/complete')) ?? ''))?.number ??
+        assert.fail()
+      );
+    });
+  await listed();
+  const before = await number();
+  await world.remove(a, 'sys/mounts/pki');
+  assert.deepEqual((await past.recover('pki/')).notes, []);
+  assert.deepEqual(await listed(), [false, true, true, true]);
+  assert.ok((await number()) > before);
+  assert.equal(
+    (await a.send('update', 'sys/leases/lookup', { lease_id: leased.at('lease_id') })).status,
+    400,
+  );
+  await issue();
+});
+
+test('an issuer returns with its key, and one that was revoked stays so', async () => {
+  const { world, a, past, issue, listed } = await pki();
+  await world.remove(a, 'pki/root');
+  await past.recover('pki/issuer/ca');
+  await issue();
+  assert.deepEqual(await listed(), [false, true, false, true]);
+  await a.write('pki/issuer/ca/revoke');
+  for (const path of ['pki/issuer/ca', 'sys/mounts/pki']) {
+    await world.remove(a, path);
+    await past.recover(path);
+    assert.equal((await a.read('pki/issuer/ca')).at('data.revoked'), true, path);
+    await assert.rejects(issue());
+  }
+});
+
+test('without the WAL a PKI mount vouches for no certificate', async () => {
+  const { world, a, past } = await pki();
+  await world.remove(a, 'sys/mounts/pki');
+  await dropWal(a);
+  assert.match((await past.recover('pki/')).notes.join(), /read-only/);
+  await past.recover('pki/issuer/ca');
+  assert.equal((await a.read('pki/issuer/ca')).at('data.usage'), 'read-only');
+  assert.equal((await a.send('list', 'pki/certs/')).status, 404);
+});
+
+test('a database mount and a static role return with their last passwords, and never as a second keeper', async () => {
+  const [world, server] = [new RecoveryWorld(), new AclServer()];
+  world.outside = { ...world.accounts, databases: server };
+  const { a } = await RecoveryWorld.with({ db: 'database', new: 'database' }, world);
+  const configure = async (mount: string) => {
+    await world.settle(a.write(`${mount}/config/cache`, CONNECTION));
+    await world.settle(
+      a.write(`${mount}/static-roles/app`, { db_name: 'cache', username: 'app', rotation_period: '1h' }),
+    );
+  };
+  await configure('db');
+  const past = await world.snapshot(a);
+  await assert.rejects(past.recover('db/', 'copy/'), /same credentials/);
+  await assert.rejects(past.atPath('db/static-roles/copy', 'db/static-roles/app'), /two keepers/);
+  await world.settle(a.write('db/rotate-root/cache'));
+  for (const path of ['db/static-roles/app', 'sys/mounts/db']) {
+    await world.settle(a.write('db/rotate-role/app'));
+    await world.remove(a, path);
+    await past.recover(path);
+    const password = (await world.settle(a.read('db/static-creds/app'))).at('data.password');
+    assert.ok(server.letsIn({ username: 'app', password }), path);
+  }
+  await world.settle(a.write('db/rotate-role/app'));
+  assert.equal(server.failedLogins, 0);
+  await world.remove(a, 'sys/mounts/db');
+  for (const [name, hash] of new AclServer().users) server.users.set(name, hash);
+  await configure('new');
+  await assert.rejects(past.recover('db/'), /another mount rotates/);
+});

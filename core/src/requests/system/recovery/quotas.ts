@@ -1,0 +1,50 @@
+/** The quotas that were deleted with a mount or a namespace return in the commit that recovers it. Today's quotas stay as they are. */
+
+import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { quoted } from '../../../model/mounts/mount-path.ts';
+import { getQuota, listQuotas, QUOTA_TYPES, type Quota } from '../../../model/mounts/quotas.ts';
+import { liveChain } from '../../../model/namespaces/registry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { rivalOf, storeQuota } from '../quotas/scope.ts';
+import type { Pair } from './comparison.ts';
+import type { Run } from './task.ts';
+
+/** Without `mounts`, those of the namespace itself and of its built-in mounts. */
+export async function recoverQuotas(
+  run: Run,
+  tx: Tx,
+  home: Pair<Namespace | undefined>,
+  mounts?: Pair<MountEntry>,
+): Promise<void> {
+  const from = mounts ? mountRequestPath(mounts.past) : namespacePath(home.past);
+  const to = mounts ? mountRequestPath(mounts.now) : namespacePath(home.now);
+  const isCovered = ({ namespace, path }: Quota) =>
+    sameNamespace(namespace, home.past) &&
+    path.startsWith(from) &&
+    (mounts !== undefined || /^(?:$|(?:sys|identity|cubbyhole|auth\/token)\/)/.test(path.slice(from.length)));
+  const owners = [undefined, ...((await liveChain(tx, home.now)) ?? [])];
+  for (const [depth, owner] of [undefined, ...((await liveChain(run.past, home.past)) ?? [])].entries()) {
+    const owned = inNamespace(tx, owners[depth]);
+    for (const type of QUOTA_TYPES) {
+      for (const past of (await listQuotas(inNamespace(run.past, owner), type)).filter(isCovered)) {
+        const quota = {
+          ...past,
+          path: to + past.path.slice(from.length),
+          namespace: home.now && { id: home.now.id, path: home.now.path },
+          ...(past.caselessIn && { caselessIn: to + past.caselessIn.slice(from.length) }),
+          ...(past.localMount && mounts && { localMount: mounts.now.uuid }),
+        };
+        if (!isWithin(owned.namespace, run.caller.token.namespace))
+          run.note(to, 'A quota that a parent namespace had set for it is not recovered.');
+        else if ((await getQuota(owned, type, quota.name)) || (await rivalOf(owned, type, quota)))
+          run.note(
+            to,
+            `The quota ${quoted(quota.name)} is not recovered: another one has its name or its path.`,
+          );
+        else await storeQuota(run.core, owned, type, quota);
+      }
+    }
+  }
+}

@@ -1,0 +1,36 @@
+/** sys/recovery/recover. */
+
+import { sysRecoveryRecover } from '@holdfast/api/endpoints/sys-recovery';
+import type { Route } from '../../../model/logical/context.ts';
+import { reaching } from '../../../model/logical/reach.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { recoverPath } from './by-path.ts';
+import { askerOf, startJob } from './jobs.ts';
+import { checkedPath } from './selection.ts';
+
+type Call = SystemContext<typeof sysRecoveryRecover>;
+
+/** Most recoveries end within this time, and their clients need not poll. */
+const WAIT_MS = 5000;
+
+async function ask(call: Call) {
+  const { snapshot_id, dry_run, plan_id } = call.fields;
+  const path = checkedPath('path', call.fields.path);
+  const to = checkedPath('to', call.fields.to || path);
+  return { asker: askerOf(call), order: { snapshot_id, path, to, dry_run }, planId: plan_id };
+}
+
+const update = reaching({
+  // The kernel passes a SystemContext to every sys route.
+  ask: (context) => ask(context as Call),
+  async reach({ asker, order, planId }, { env, signal }) {
+    const job = startJob(asker, order, planId);
+    await Promise.race([job.ended, env.timers.sleep(WAIT_MS, signal)]);
+    if (job.failure !== undefined) throw job.failure;
+    return { data: job.status() };
+  },
+  handle: async (_context, response: Response) => response,
+});
+
+export const recoveryRecoverRoute: Route = { ...systemRoute(sysRecoveryRecover, { update }), recoverPath };

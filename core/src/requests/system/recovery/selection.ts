@@ -1,0 +1,140 @@
+/** What the `path` and `to` of a recovery mean. */
+
+import { utf8 } from '../../../base/bytes.ts';
+import { PATH_BYTES_MAX } from '../../../base/limits.ts';
+import { isPrintable } from '../../../base/printable.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import { isServed } from '../../../model/mounts/builtin.ts';
+import {
+  type MountEntry,
+  mountRequestPath,
+  pathInNamespace,
+  splitTable,
+} from '../../../model/mounts/mount.ts';
+import { mountPath, quoted } from '../../../model/mounts/mount-path.ts';
+import { findMount } from '../../../model/mounts/table.ts';
+import { checkNamespaceName, isNamespaceName } from '../../../model/namespaces/names.ts';
+import { childNamespace, isSameTenant } from '../../../model/namespaces/registry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { type Comparison, counterpart, type Tenant } from './comparison.ts';
+import { type Differences, differencesIn, differencesInMount } from './differences.ts';
+import { canonicalPath, type ItemOrder, isFolderName, itemOrder, itemTask, notInSnapshot } from './item.ts';
+import type { Task } from './task.ts';
+import { mountTask } from './whole-mount.ts';
+import { namespaceTasks } from './whole-namespace.ts';
+
+export type Selected =
+  | { readonly kind: 'item'; readonly task: Task }
+  /** The first task is the mount or the namespace itself. */
+  | { readonly kind: 'whole'; readonly tasks: AsyncIterable<Task> | Iterable<Task> }
+  | { readonly kind: 'folder'; readonly tasks: AsyncIterable<Task> };
+
+const ADMINISTRATIVE = /^sys\/(?:mounts\/|namespaces\/|(?=auth\/))(?=.)/;
+
+/** Refusal 400 for a path that no request could have. */
+export function checkedPath(field: string, given: string): string {
+  const path = given.replace(/^\//, '');
+  const segments = path.replace(/\/$/, '').split('/');
+  if (
+    !isPrintable(path) ||
+    utf8(path).length > PATH_BYTES_MAX ||
+    segments.some((one) => /^\.{0,2}$/.test(one))
+  )
+    throw badRequest(`"${field}" is not a valid path`);
+  return path;
+}
+
+/** Both paths are inside `tenant`. Refusal 404 when the snapshot lacks the mount. */
+export async function select(
+  comparison: Comparison,
+  tenant: Tenant,
+  typed: string,
+  typedTo: string,
+): Promise<Selected> {
+  const [path, to] = [typed.replace(ADMINISTRATIVE, ''), typedTo.replace(ADMINISTRATIVE, '')];
+  const [name = ''] = path.split('/');
+  const past = isNamespaceName(name) ? await childNamespace(comparison.past, tenant.past, name) : undefined;
+  if (past === undefined || !(await isServed(comparison.past, past)))
+    return selectInMount(comparison, tenant, path, to);
+  const now = await childNamespace(comparison.live, tenant.now, name);
+  const child =
+    now && isSameTenant(past, now) && (await isServed(comparison.live, now)) ? { past, now } : undefined;
+  const rest = path.slice(name.length + 1);
+  if (rest !== '') {
+    if (child === undefined)
+      throw badRequest(
+        `the namespace ${quoted(`${name}/`)} of the snapshot was deleted: recover the whole namespace`,
+      );
+    if (!to.startsWith(`${name}/`)) throw badRequest('the new name must be in the same namespace');
+    return select(comparison, child, rest, to.slice(name.length + 1));
+  }
+  const newName = to.replace(/\/$/, '');
+  checkNamespaceName(newName);
+  if (child !== undefined && newName === name)
+    return { kind: 'folder', tasks: undoing(comparison, differencesIn(comparison, child, '')) };
+  return { kind: 'whole', tasks: namespaceTasks(comparison, past, tenant.now, newName) };
+}
+
+async function selectInMount(
+  comparison: Comparison,
+  tenant: Tenant,
+  path: string,
+  to: string,
+): Promise<Selected> {
+  const { core, live } = comparison;
+  const here = await findMount(inNamespace(live, tenant.now), path);
+  const then = await findMount(inNamespace(comparison.past, tenant.past), path);
+  const past = here && (await counterpart(comparison.past, tenant.past, here.mount));
+  const isInPlace = mountPath(path) === mountPath(to);
+  const whole = then?.rest === '' ? then.mount : here?.rest === '' ? past : undefined;
+  if (whole !== undefined && !(isInPlace && whole.uuid === past?.uuid)) {
+    const target = splitTable(mountPath(to));
+    if (target.table !== whole.table)
+      throw badRequest('the new name of an auth method begins with auth/, and no other does');
+    const moved = isInPlace ? await counterpart(live, tenant.now, whole) : undefined;
+    if (moved !== undefined)
+      throw badRequest(
+        `the mount is at ${quoted(pathInNamespace(moved))} now: move it back with sys/remount`,
+      );
+    return { kind: 'whole', tasks: [mountTask(core, whole, tenant.now, target.path)] };
+  }
+  if (here === undefined || past === undefined) {
+    if (then === undefined) throw notInSnapshot();
+    throw badRequest(
+      `the mount ${quoted(pathInNamespace(then.mount))} of the snapshot was disabled or moved: recover the whole mount`,
+    );
+  }
+  const mounts = { past, now: here.mount };
+  const below = await canonicalPath(comparison, here.mount, here.rest);
+  if (isInPlace && isFolderName(below))
+    return { kind: 'folder', tasks: undoing(comparison, differencesInMount(comparison, mounts, below)) };
+  const order = itemOrder(
+    core,
+    mounts,
+    below,
+    await inSameMount(comparison, here.mount, isFolderName(below) ? mountPath(to) : to),
+  );
+  return isFolderName(order.from)
+    ? { kind: 'folder', tasks: copying(comparison, order) }
+    : { kind: 'item', task: itemTask(order) };
+}
+
+/** The canonical path below `mount`. So no copy of an item leaves its tenant, or its paths filter. */
+export function inSameMount(comparison: Comparison, mount: MountEntry, path: string): Promise<string> {
+  const base = pathInNamespace(mount);
+  if (!path.startsWith(base)) throw badRequest('an item is recovered only within its mount');
+  return canonicalPath(comparison, mount, path.slice(base.length));
+}
+
+async function* undoing(comparison: Comparison, differences: Differences): AsyncGenerator<Task> {
+  for await (const difference of differences) yield* difference?.tasks?.(comparison) ?? [];
+}
+
+async function* copying(comparison: Comparison, order: ItemOrder): AsyncGenerator<Task> {
+  const { mounts, rule, from, to } = order;
+  for await (const difference of differencesInMount(comparison, mounts, rule.folder + from, true)) {
+    if (difference?.tasks === undefined) continue;
+    const name = difference.path.slice((mountRequestPath(mounts.now) + rule.folder + from).length);
+    yield itemTask({ ...order, from: from + name, to: to + name });
+  }
+}

@@ -1,0 +1,39 @@
+/** One step of a recovery: an item, a mount, or a namespace without its mounts. A dry run makes the list that the recovery runs. */
+
+import type { RecoveryItem } from '@holdfast/api/recovery';
+import { deniedByPolicy } from '../../../base/refusal.ts';
+import type { Caller } from '../../../model/logical/context.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import type { Comparison } from './comparison.ts';
+import type { LaterWrites } from './later-writes.ts';
+import { type Permit, Permits } from './permits.ts';
+
+export type Run = Comparison & {
+  readonly isDry: boolean;
+  readonly caller: Caller;
+  readonly history: LaterWrites;
+  /** `path` counts from the root namespace. */
+  readonly note: (path: string, text: string) => void;
+  /** Hears of the storage entries that were copied, or in a dry run counted. */
+  readonly advance: (entries: number) => void;
+};
+
+export type Task = {
+  readonly kind: string;
+  /** From the root namespace. */
+  readonly path: string;
+  readonly to: string;
+  /** The first is that of `path`. */
+  readonly permits: readonly [Permit, ...Permit[]];
+  /** The mount that it writes, whose durability counts. */
+  readonly target: MountEntry;
+  /** The mount of the snapshot whose later writes it needs. */
+  readonly follows: MountEntry | undefined;
+  /** A Refusal means that nothing of it serves. */
+  readonly perform: (run: Run) => Promise<Exclude<RecoveryItem['result'], 'refused'>>;
+};
+
+/** For the end of a long task. Refusal 403 when the caller has lost the right to it. */
+export async function confirmPermits({ core, caller }: Run, permits: Task['permits']): Promise<void> {
+  if (!(await (await Permits.renewed(core, caller)).allow(permits))) throw deniedByPolicy();
+}

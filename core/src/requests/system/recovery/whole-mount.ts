@@ -1,0 +1,268 @@
+/**
+ * Recovery of a whole mount. It gets a new UUID, so no token, lease or purge of the former one concerns it, on any cluster.
+ * Unless it is a copy it keeps the stem of that UUID, and its accessor, by which aliases, MFA enforcements and policies name it.
+ */
+
+import { toHex, utf8 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import type { Slot } from '../../../base/memory.ts';
+import { type Namespace, namespaceId, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
+import { needsStorage } from '../../../model/leases/owned.ts';
+import { asInSnapshot, type Later, type Recovery } from '../../../model/logical/recovery.ts';
+import { backendAt, SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
+import { isWritable } from '../../../model/mounts/layout.ts';
+import { checkFree } from '../../../model/mounts/lifecycle.ts';
+import {
+  isSameMount,
+  type MountEntry,
+  mountPrefix,
+  mountRequestPath,
+  uuidStem,
+} from '../../../model/mounts/mount.ts';
+import { checkMountPath, PROTECTED_MOUNTS, quoted } from '../../../model/mounts/mount-path.ts';
+import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
+import { writingOf } from '../../../model/mounts/stored-table.ts';
+import {
+  backendOf,
+  freeAccessor,
+  mountAt,
+  mountByAccessorInCluster,
+  storeMount,
+} from '../../../model/mounts/table.ts';
+import { inAncestors } from '../../../model/namespaces/lineage.ts';
+import { descend, isSameTenant, liveChain, namespaceById } from '../../../model/namespaces/registry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../../kernel/core.ts';
+import { mountDeps } from '../../kernel/mounts/deps.ts';
+import { mountsOfNamespace, type Pair, relativeOf, viewFor } from './comparison.ts';
+import { recoveringOf, recoveryOf } from './item.ts';
+import { MOVED_AWAY } from './later-writes.ts';
+import { mountPermit } from './permits.ts';
+import { recoverQuotas } from './quotas.ts';
+import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
+import { confirmPermits, type Run, type Task } from './task.ts';
+
+/** Stems of the mounts that are being recovered. Two at once would not see each other's revocations. */
+const BUSY: Slot<Set<string>> = { create: () => new Set() };
+
+type Prepared = {
+  readonly mounts: Pair<MountEntry>;
+  readonly original: MountEntry | undefined;
+  readonly recovery: Recovery;
+};
+
+/** In a namespace under a new name. It follows from the IDs, so the namespace's aliases can name it before it is mounted. */
+export function accessorIn({ crypto }: Env, namespace: Namespace | undefined, past: MountEntry): string {
+  if (namespacePath(namespace) === namespacePath(past.namespace)) return past.accessor;
+  const digits = toHex(crypto.sha256(utf8(`${namespaceId(namespace)}/${past.accessor}`)).subarray(0, 4));
+  return past.accessor.replace(/[^_]*$/, digits);
+}
+
+/** `within` are the permits of the namespace that it is recovered with. */
+export function mountTask(
+  core: Core,
+  past: MountEntry,
+  home: Namespace | undefined,
+  path: string,
+  within?: Task['permits'],
+): Task {
+  const namespace = home && { id: home.id, path: home.path };
+  const target = { ...past, namespace, path, accessor: accessorIn(core.env, home, past) };
+  const permits = within ?? [mountPermit(home, past), mountPermit(home, target)];
+  const follows = recoveryOf(core, past)?.followed && past;
+  return {
+    kind: 'mount',
+    path: mountRequestPath(past),
+    to: mountRequestPath(target),
+    permits,
+    target,
+    follows,
+    async perform(run) {
+      const there = await mountAt(inNamespace(run.live, home), past.table, path);
+      if (there && (isSameMount(there, past) || (within && there.accessor === target.accessor)))
+        return 'same';
+      const [busy, stem] = [core.memory.of(BUSY), uuidStem(past.uuid)];
+      if (busy.has(stem)) throw new Refusal(409, 'another recovery of this mount is running');
+      busy.add(stem);
+      try {
+        const prepared = await prepare(run, past, target);
+        await recoverMount(run, prepared, await run.history.of(follows), permits);
+        return 'create';
+      } finally {
+        busy.delete(stem);
+      }
+    },
+  };
+}
+
+async function prepare(run: Run, past: MountEntry, target: MountEntry): Promise<Prepared> {
+  const { core, live } = run;
+  const recovery = recoveryOf(core, past);
+  if (recovery === undefined || SINGLETON_TYPES.has(past.type))
+    throw badRequest(`a mount of the type ${quoted(past.type)} cannot be recovered as a whole`);
+  if (!(await isWritable(live, past))) throw new SharedWrite();
+  const original = await relativeOf(live, past);
+  if (original !== undefined) await mustAllowCopy(run, past, original, recovery);
+  else if (recovery.followed && (await needsStorage(live, mountPrefix(past), mountRequestPath(past))))
+    throw new Refusal(
+      409,
+      'the leases of the disabled mount are not revoked yet: try again, or remove them with sys/leases/revoke-force',
+    );
+  const fresh = uuid(core.env.entropy);
+  const isTaken = (await mountByAccessorInCluster(live, target.accessor)) !== undefined;
+  const now = {
+    ...target,
+    uuid: original ? fresh : uuidStem(past.uuid) + fresh.slice(uuidStem(fresh).length),
+    accessor: isTaken
+      ? await freeAccessor(live, core.env.entropy, past.table === 'auth' ? `auth_${past.type}` : past.type)
+      : target.accessor,
+  };
+  const prepared = { mounts: { past, now }, original, recovery };
+  await check(run, live, prepared);
+  return prepared;
+}
+
+async function mustAllowCopy(
+  { past, live }: Run,
+  mount: MountEntry,
+  original: MountEntry,
+  { accounts }: Recovery,
+): Promise<void> {
+  const then = mount.namespace && (await namespaceById(past, mount.namespace.id));
+  const now = original.namespace && (await namespaceById(live, original.namespace.id));
+  if (then && now ? !isSameTenant(then, now) : !sameNamespace(mount.namespace, original.namespace))
+    throw badRequest(MOVED_AWAY);
+  if (now?.isDeleting) throw new Refusal(409, 'its former namespace is still being deleted; try again');
+  if (accounts !== undefined)
+    throw badRequest(
+      'the mount still exists, and a copy would rotate the same credentials: recover its items instead',
+    );
+}
+
+/** Before the first write, and again in the commit that mounts it. */
+async function check(run: Run, whole: Tx, prepared: Prepared): Promise<void> {
+  const { mounts, original } = prepared;
+  const { past, now } = mounts;
+  const tx = inNamespace(whole, now.namespace);
+  if (!run.isDry && !(await liveChain(tx, now.namespace))) throw badRequest('its namespace does not exist');
+  checkMountPath(now.path);
+  if (now.table === 'mounts' && PROTECTED_MOUNTS.some((taken) => now.path.startsWith(taken)))
+    throw badRequest(`cannot mount ${quoted(now.path)}`);
+  await checkFree(
+    tx,
+    now,
+    now.path,
+    (used) => `choose a new name with "to": path is already in use at ${used}`,
+  );
+  if (
+    (await mountByAccessorInCluster(tx, now.accessor)) ||
+    (await relativeOf(whole, past))?.uuid !== original?.uuid
+  )
+    throw new Refusal(409, 'the mount table has changed during the recovery; try again');
+  await refuseFilterEscape(whole, now, original ? [original] : [past]);
+  if (now.table === 'auth') await checkEnforcements(run, tx, mounts);
+  await refuseSecondKeeper(run, prepared);
+}
+
+/** Under another accessor a login has another entity, and escapes the enforcements that name either. */
+async function checkEnforcements(run: Run, tx: ReadTx, { past, now }: Pair<MountEntry>): Promise<void> {
+  const over = async (home: ReadTx) =>
+    (await Promise.all([home, ...(await inAncestors(home))].map(allEnforcements))).flat();
+  const names = ({ accessors }: Enforcement) => accessors.includes(past.accessor);
+  const present = await over(tx);
+  const hasAliases = now.accessor === accessorIn(run.core.env, now.namespace, past);
+  const isEscaped = (one: Enforcement) =>
+    !one.types.includes(now.type) &&
+    (names(one) || (!hasAliases && one.entityIds.length + one.groupIds.length > 0));
+  if (now.accessor !== past.accessor && present.some(isEscaped))
+    throw badRequest('an MFA login enforcement covers this auth method, and would not cover the copy');
+  if (
+    sameNamespace(past.namespace, now.namespace) &&
+    !present.some(names) &&
+    (await over(inNamespace(run.past, past.namespace))).some(names)
+  )
+    run.note(mountRequestPath(now), 'An MFA login enforcement named it in the snapshot, and none does now.');
+}
+
+/** Somebody may have set up the accounts again in a new mount. */
+async function refuseSecondKeeper(
+  { core, past, live, pace }: Run,
+  { mounts, recovery: { accounts } }: Prepared,
+): Promise<void> {
+  const own = new Set(await accounts?.(await viewFor(core, past, mounts.past)));
+  if (accounts === undefined || own.size === 0) return;
+  const namesake = (await descend(live, undefined, namespacePath(mounts.past.namespace))).chain.at(-1);
+  for (const namespace of [mounts.now.namespace, namesake]) {
+    for await (const other of mountsOfNamespace(live, namespace, pace)) {
+      if (backendOf(other) !== backendOf(mounts.past)) continue;
+      if ((await accounts(await viewFor(core, live, other))).some((account) => own.has(account)))
+        throw badRequest(
+          'another mount rotates one of its accounts now: delete that static role or library set first',
+        );
+    }
+  }
+}
+
+async function recoverMount(
+  run: Run,
+  prepared: Prepared,
+  later: Later,
+  permits: Task['permits'],
+): Promise<void> {
+  const { mounts, original, recovery } = prepared;
+  const placeIn = async (tx: Tx, isLocal = false) => ({
+    ...(await recoveringOf(run, tx, mounts, later, isLocal)),
+    isCopy: original !== undefined,
+  });
+  const preview = await placeIn(run.live);
+  const caveat = recovery.caveat?.(preview);
+  if (caveat !== undefined) preview.note(caveat);
+  if (original !== undefined)
+    run.note(
+      mountRequestPath(mounts.now),
+      'It is a copy: the policies and quotas of the original path do not apply to it.',
+    );
+
+  const fill = async (write?: StagedWrite) => {
+    const copy = async (keys: readonly string[], isLocal: boolean) =>
+      write &&
+      copyKeys(
+        write,
+        keys.filter((key) => !recovery.omitted?.test(key)),
+        async (tx) => {
+          const at = await placeIn(tx, isLocal);
+          return async (key) => {
+            const carry = recovery.followed?.find(([keys]) => keys.test(key))?.[1] ?? asInSnapshot;
+            await carry(at, key, await at.past.view.get(key));
+          };
+        },
+      );
+    const added = new Set(later.writes.keys());
+    // With local paths one view has both prefixes.
+    const hasOneView =
+      mounts.past.local || backendAt(run.core.backends, mounts.past)?.localPaths !== undefined;
+    for (const isLocal of hasOneView ? [false] : [false, true]) {
+      for await (const keys of pagesOf(run, await viewFor(run.core, run.past, mounts.past, isLocal))) {
+        for (const key of keys) added.delete(key);
+        await copy(keys, isLocal);
+      }
+    }
+    await copy([...added], false);
+    await confirmPermits(run, permits);
+  };
+  if (run.isDry) return fill();
+  await stage(run, [mounts.now], {
+    fill,
+    async mount(tx) {
+      await check(run, tx, prepared);
+      await storeMount(tx, mounts.now, writingOf(mountDeps(run.core)));
+      await recovery.finish?.(await placeIn(tx));
+      await recoverQuotas(run, tx, { past: mounts.past.namespace, now: mounts.now.namespace }, mounts);
+    },
+  });
+}

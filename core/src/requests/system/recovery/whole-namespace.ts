@@ -1,0 +1,177 @@
+/**
+ * Recovery of a whole namespace. It gets a new ID: batch tokens are stored nowhere, and would work again under the old one.
+ * It appears with its policies, identities and MFA enforcements. Its mounts and children follow as tasks of their own.
+ */
+
+import { EMPTY, textIn, utf8 } from '../../../base/bytes.ts';
+import { base62 } from '../../../base/ids.ts';
+import {
+  BUILTIN_TYPES,
+  NAMESPACE_ID_LETTERS,
+  type Namespace,
+  namespaceId,
+  namespacePath,
+} from '../../../base/namespace.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { indexForeignMembers, type Members } from '../../../model/identity/foreign-members.ts';
+import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
+import { builtinMount } from '../../../model/mounts/builtin.ts';
+import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
+import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
+import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { mountAt, storeMount } from '../../../model/mounts/table.ts';
+import {
+  childNamespace,
+  isSameTenant,
+  liveChain,
+  type NamespaceEntry,
+  nameOf,
+} from '../../../model/namespaces/registry.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { isSetReadOnly, SharedWrite } from '../../../storage/barrier/set-keys.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
+import { mountDeps } from '../../kernel/mounts/deps.ts';
+import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
+import { type Comparison, mountsOfNamespace, type Pair, servedChildren } from './comparison.ts';
+import { namespacePermit } from './permits.ts';
+import { recoverQuotas } from './quotas.ts';
+import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
+import { confirmPermits, type Run, type Task } from './task.ts';
+import { accessorIn, mountTask } from './whole-mount.ts';
+
+/** What comes back of its built-in mounts. Pending logins and authorization codes do not. */
+const AREAS: readonly string[] = [
+  'shared/core/policy/',
+  'shared/identity/',
+  'shared/token/roles/',
+  'local/identity/alias/',
+  'local/identity/entity/',
+  'local/identity/factor/',
+  'local/identity/mfa/use/',
+];
+
+/** Those that its identity data may need. A restore may have ended their use on this cluster. */
+const FEATURES_OF_IDENTITY: readonly Feature[] = ['login-mfa', 'group-aliases-local'];
+
+const NEW_ID =
+  'It has a new ID. Groups of other namespaces no longer have its entities and groups as members.';
+
+/** A namespace that an interrupted recovery has left gets what it lacks. */
+export async function* namespaceTasks(
+  comparison: Comparison,
+  past: NamespaceEntry,
+  parent: Namespace | undefined,
+  name: string,
+  permits: Task['permits'] = [namespacePermit(parent, nameOf(past)), namespacePermit(parent, name)],
+): AsyncGenerator<Task> {
+  const { core, live, pace } = comparison;
+  const there = await childNamespace(live, parent, name);
+  const path = `${namespacePath(parent)}${name}/`;
+  const originId = (path === past.path && past.originId) || past.id;
+  const isResumed = there !== undefined && !there.isDeleting && isSameTenant(past, there);
+  const now = isResumed
+    ? there
+    : {
+        ...past,
+        id: base62(core.env.entropy, NAMESPACE_ID_LETTERS),
+        path,
+        parentId: namespaceId(parent),
+        originId,
+      };
+  yield {
+    kind: 'namespace',
+    path: past.path,
+    to: path,
+    permits,
+    target: builtinMount(now, 'system'),
+    follows: undefined,
+    perform: async (run) => (isResumed ? 'same' : recoverNamespace(run, { past, now }, parent, permits)),
+  };
+  if (there !== undefined && !isResumed) return;
+  for await (const mount of mountsOfNamespace(comparison.past, past, pace))
+    if (!SINGLETON_TYPES.has(mount.type)) yield mountTask(core, mount, now, mount.path, permits);
+  for await (const child of servedChildren(comparison.past, past))
+    yield* namespaceTasks(comparison, child, now, nameOf(child), permits);
+}
+
+async function check(
+  run: Run,
+  tx: Tx,
+  { past, now }: Pair<NamespaceEntry>,
+  parent: Namespace | undefined,
+): Promise<void> {
+  if (await isSetReadOnly(tx)) throw new SharedWrite();
+  if (!run.isDry && !(await liveChain(tx, parent))) throw badRequest('its parent namespace does not exist');
+  const there = await childNamespace(tx, parent, nameOf(now));
+  if (there?.isDeleting) throw new Refusal(409, 'the namespace is still being deleted; try again');
+  if (there !== undefined)
+    throw badRequest('another namespace has this name now: choose a new name with "to"');
+  // It refuses the names that a creation refuses.
+  await newNamespace(inNamespace(tx, parent), run.core.env, nameOf(now));
+  await refuseFilterEscape(tx, builtinMount(now, 'system'), [builtinMount(past, 'system')]);
+}
+
+async function recoverNamespace(
+  run: Run,
+  pair: Pair<NamespaceEntry>,
+  parent: Namespace | undefined,
+  permits: Task['permits'],
+): Promise<'create'> {
+  const { core } = run;
+  const { now } = pair;
+  const past = inNamespace(run.past, pair.past);
+  await check(run, run.live, pair, parent);
+  if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
+  run.note(now.path, NEW_ID);
+  const renamed = await accessorRenaming(run, pair);
+  const fill = async (write?: StagedWrite) => {
+    for (const area of AREAS) {
+      for await (const keys of pagesOf(run, past, area)) {
+        if (write === undefined) continue;
+        await copyKeys(write, keys, async (tx) => async (key) => {
+          const value = (await past.get(key)) ?? EMPTY;
+          const document = textIn(value);
+          inNamespace(tx, now).put(renamed(key), document === undefined ? value : utf8(renamed(document)));
+        });
+      }
+    }
+    await confirmPermits(run, permits);
+  };
+  const builtins = BUILTIN_TYPES.map((type) => builtinMount(now, type));
+  const mount = async (tx: Tx) => {
+    await check(run, tx, pair, parent);
+    for (const feature of FEATURES_OF_IDENTITY)
+      if (await past.get(featureKey(feature))) await core.replication.versionGate.use(tx, feature);
+    await createNamespace(inNamespace(tx, parent), core, now);
+    for (const builtin of builtins) {
+      const { config, description } = (await mountAt(past, builtin.table, builtin.path)) ?? builtin;
+      await storeMount(tx, { ...builtin, config, description }, writingOf(mountDeps(core)));
+    }
+    for (const id of await past.list(OPEN_GROUPS))
+      indexForeignMembers(
+        inNamespace(tx, now),
+        id,
+        [],
+        (await getJson<Members>(past, groupKey(id)))?.ancestorMembers,
+      );
+    await recoverQuotas(run, tx, pair);
+  };
+  await (run.isDry ? fill() : stage(run, builtins, { fill, mount }));
+  return 'create';
+}
+
+/** Replaces the accessors of its auth methods wherever they stand: in aliases, enforcements and templates. */
+async function accessorRenaming(
+  run: Run,
+  { past, now }: Pair<NamespaceEntry>,
+): Promise<(text: string) => string> {
+  const accessors = new Map<string, string>();
+  for await (const mount of mountsOfNamespace(run.past, past, run.pace))
+    accessors.set(
+      mount.accessor,
+      mount.type === 'token' ? builtinMount(now, 'token').accessor : accessorIn(run.core.env, now, mount),
+    );
+  return (text) => text.replace(/\bauth_[\w-]+/g, (word) => accessors.get(word) ?? word);
+}
