@@ -5,6 +5,7 @@ import { testEnv } from '../base/testing/env.ts';
 import { candidate } from '../cluster/testing/memory-raft.ts';
 import type { Json } from '../model/logical/request.ts';
 import { messagesIn } from '../storage/archive/message.ts';
+import { SEALED_ROOT_KEY } from '../storage/barrier/barrier.ts';
 import { FEATURES } from '../storage/ledger/features.ts';
 import { errorsOf, RaftNodes } from '../testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
@@ -153,5 +154,55 @@ test('a Raft member without a heartbeat blocks the first use, and an older node 
     /the version of node "c" lacks \(performance-replication, raft-format-4\)/,
   );
   assert.deepEqual(members.ids(), ['a', 'b']);
+  await raft.close();
+});
+
+test('an older secondary keeps the root key in place, and one that is away counts with its last version', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const rotate = () => sites.settle(a.send('update', 'sys/rotate/root'));
+  const generation = async () => (await a.read('sys/key-status')).at('data.root_key_generation');
+  let key = a.keys.unseal;
+  const restartAlone = async () => {
+    await sites.part(a, b);
+    await a.restart();
+    await sites.settle(a.write('sys/unseal', { key }));
+  };
+  await clock.advance(6000);
+  await withOlderSecondaries(async () => {
+    sites.network.reset(a.address, b.address);
+    await clock.advance(8000);
+  });
+  assert.match((await rotate()).text('errors'), /root-key-rotation yet: DR secondary "b" .* without it/);
+  const started = await sites.settle(a.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }));
+  const rekeyed = await sites.settle(a.write('sys/rekey/update', { key, nonce: started.text('nonce') }));
+  key = rekeyed.text('keys.0');
+  assert.match(rekeyed.text('warnings'), /root key was not replaced.*DR secondary "b"/);
+  await sites.inSync(a, b);
+  const { ledger } = b.vault.core.barrier;
+  assert.deepEqual([ledger.features(), (await ledger.begin().get(SEALED_ROOT_KEY))?.[0]], [[], 1]);
+  await restartAlone();
+  assert.match((await rotate()).text('errors'), /its version is unknown/);
+
+  sites.network.heal(a.address, b.address);
+  await clock.advance(10_000);
+  await restartAlone();
+  await rotate();
+  assert.equal(await generation(), 2);
+});
+
+test('a Raft member that has long been down does not block a rotation, unless it was never seen', async () => {
+  const raft = new RaftNodes();
+  const a = await raft.startLone('a');
+  await raft.startJoined('b', a);
+  const c = await raft.startJoined('c', a);
+  await raft.pass(6000);
+  raft.kill(c);
+  await raft.pass(70_000);
+  const members = raft.machine('a').member?.raft ?? assert.fail('a is a member');
+  members.add(candidate('down'));
+  assert.match(errorsOf(await raft.write(a, 'sys/rotate/root')), /yet: node "down" is not connected[^;]*$/);
+  await members.of('a').remove('down');
+  assert.match(errorsOf(await raft.write(a, ENABLE)), /node "c" is not connected/);
+  assert.equal((await raft.write(a, 'sys/rotate/root')).status, 204);
   await raft.close();
 });

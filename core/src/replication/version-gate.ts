@@ -5,7 +5,7 @@
 
 import { badRequest } from '../base/refusal.ts';
 import type { RaftCluster } from '../model/ha/raft.ts';
-import { getJson } from '../storage/barrier/json-entry.ts';
+import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../storage/barrier/store.ts';
 import { type Feature, type Features, featureKey, isLocalFeature } from '../storage/ledger/features.ts';
 import type { DrContext } from './dr/context.ts';
@@ -23,7 +23,13 @@ export type VersionGateDeps = {
 };
 
 /** A node or cluster that reads this cluster's data. `features` is undefined when its version is unknown. */
-type Reader = { readonly name: string; readonly features: Features | undefined };
+type Reader = { readonly id: string; readonly name: string; readonly features: Features | undefined };
+
+/** It answers a leak, so a reader that is away counts with the version that it last reported. */
+const URGENT: Feature = 'root-key-rotation';
+/** The IDs of the readers that supported it when they were last seen. */
+const SEEN_KEY = 'own/replication/rotation-ready';
+const SEEN_MAX = 512;
 
 export class VersionGate {
   readonly #deps: VersionGateDeps;
@@ -44,8 +50,9 @@ export class VersionGate {
       ...(await this.#drSecondaries(tx)),
       ...(isLocalFeature(feature) ? [] : await this.#performanceSecondaries(tx)),
     ];
+    const seen = feature === URGENT ? await seenIn(tx) : [];
     return readers
-      .filter(({ features }) => !features?.includes(feature))
+      .filter(({ id, features }) => !(features?.includes(feature) ?? seen.includes(id)))
       .map(({ name, features }) =>
         features === undefined
           ? `${name} is not connected, so its version is unknown`
@@ -69,12 +76,37 @@ export class VersionGate {
     await storeFirstUse(this.#deps.dr.deps, tx, feature);
   }
 
+  /** Stores who supports the rotation of the root key, for the next active node. It writes only when that has changed. */
+  async remember(): Promise<void> {
+    const { dr, raft } = this.#deps;
+    const { barrier, otherNodes } = dr.deps;
+    if (barrier.ledger.features().includes(URGENT)) return;
+    const nodes = raft ? [{ id: raft.nodeId, features: [URGENT] }, ...(otherNodes?.() ?? [])] : [];
+    const changed = await barrier.read(async (tx) => {
+      const readers: readonly Omit<Reader, 'name'>[] = [
+        ...nodes.map(({ id, features = [] }) => ({ id: `node/${id}`, features })),
+        ...(await this.#drSecondaries(tx)),
+        // The replicated entries of a DR secondary may be in the middle of a sync.
+        ...(barrier.ledger.frozen() ? [] : await this.#performanceSecondaries(tx)),
+      ];
+      const before = readers.length === 0 ? [] : await seenIn(tx);
+      const seen = new Set(before);
+      for (const { id, features } of readers) {
+        if (features?.includes(URGENT)) seen.add(id);
+        else if (features !== undefined) seen.delete(id);
+      }
+      return seen.size === before.length && before.every((id) => seen.has(id)) ? undefined : [...seen];
+    });
+    if (changed) await barrier.transact(async (tx) => putJson(tx, SEEN_KEY, changed.slice(-SEEN_MAX)));
+  }
+
   /** A Raft cluster knows its members. With other storage, a node is known while its heartbeat is listed. */
   async #nodes(): Promise<readonly Reader[]> {
     const { dr, raft } = this.#deps;
     const heard = dr.deps.otherNodes?.() ?? [];
     if (raft === undefined) {
-      return heard.map(({ hostname, apiAddress, features = [] }) => ({
+      return heard.map(({ id, hostname, apiAddress, features = [] }) => ({
+        id: `node/${id}`,
         name: `node "${hostname}" (${apiAddress})`,
         features,
       }));
@@ -82,7 +114,7 @@ export class VersionGate {
     const others = (await raft.servers()).filter(({ id }) => id !== raft.nodeId);
     return others.map(({ id }) => {
       const heartbeat = heard.find((node) => node.id === id);
-      return { name: `node "${id}"`, features: heartbeat && (heartbeat.features ?? []) };
+      return { id: `node/${id}`, name: `node "${id}"`, features: heartbeat && (heartbeat.features ?? []) };
     });
   }
 
@@ -95,21 +127,27 @@ export class VersionGate {
       const session =
         sessions.find(({ clusterId, connected }) => clusterId === usedBy && connected) ??
         sessions.find((one) => one.id === id);
-      if (session === undefined) return [{ name: `DR secondary "${id}"`, features: undefined }];
+      if (session === undefined)
+        return [{ id: `dr/${usedBy}`, name: `DR secondary "${id}"`, features: undefined }];
       const { features } = session.abilities;
       const { nodesLack = [] } = session;
       const ofEveryNode = features.filter((name) => !nodesLack.includes(name));
       return nodesLack.length === 0
-        ? [{ name: `DR secondary "${id}" (${session.software})`, features }]
-        : [{ name: `a standby node of DR secondary "${id}"`, features: ofEveryNode }];
+        ? [{ id: `dr/${usedBy}`, name: `DR secondary "${id}" (${session.software})`, features }]
+        : [{ id: `dr/${usedBy}`, name: `a standby node of DR secondary "${id}"`, features: ofEveryNode }];
     });
   }
 
   async #performanceSecondaries(tx: ReadTx): Promise<readonly Reader[]> {
     const activated = (await SECONDARIES.list(tx)).filter(({ usedBy }) => usedBy !== undefined);
-    return activated.map(({ id }) => ({
+    return activated.map(({ id, usedBy }) => ({
+      id: `performance/${usedBy}`,
       name: `performance secondary "${id}"`,
       features: this.#deps.performanceHello(id)?.features,
     }));
   }
+}
+
+async function seenIn(tx: ReadTx): Promise<readonly string[]> {
+  return (await getJson<readonly string[]>(tx, SEEN_KEY)) ?? [];
 }

@@ -48,6 +48,7 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly versionGate?: () => {
     check(tx: ReadTx, feature: Feature): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;
+    remember(): Promise<void>;
   };
   /** For a warm standby. Absent in an isolated copy. */
   readonly loadSourceReader?: (() => Promise<SourceReader>) | undefined;

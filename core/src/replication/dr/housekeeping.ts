@@ -1,4 +1,4 @@
-/** Periodic work in every role: reviews the write guard, deletes spent key notes, trims and purges the WAL, and stores the last quorum. */
+/** Periodic work in every role: reviews the write guard, deletes spent key notes, trims and purges the WAL, and stores the last quorum and versions. */
 
 import { LOG_RETAINED_BYTES_MAX } from '../../base/limits.ts';
 import { isSealedRefusal } from '../../base/refusal.ts';
@@ -53,6 +53,7 @@ export function runHousekeeping(
       await trimLog(env, barrier.ledger, readers, config.logRetainedBytesMax ?? LOG_RETAINED_BYTES_MAX);
       if (!isPurging) purge(readers);
       await saveLastQuorum(deps);
+      await deps.versionGate?.().remember();
     },
     failed(error) {
       const level = isSealedRefusal(error) ? 'debug' : 'error';
