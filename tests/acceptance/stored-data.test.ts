@@ -8,7 +8,7 @@ import { until } from '../../tools/cluster/node.ts';
 import { call, Sample } from './stored/sample.ts';
 
 for (const format of [1, 2, 3]) {
-  test(`a pair of format ${format} opens with everything that was in it, and follows again`, (t) =>
+  test(`a pair of format ${format} opens with everything that was in it, follows again, and rotates its root key`, (t) =>
     opens(t, format));
 }
 
@@ -55,9 +55,18 @@ async function opens(t: TestContext, format: number): Promise<void> {
   assert.equal((await read('sys/replication/merkle-check')).merkle_corruption_report.corrupted_root, false);
 
   const status = async (address: string) => (await call(address, 'sys/replication/dr/status')).data;
-  await until('the secondary follows and has the same root', async () => {
-    const [one, two] = [await status(A), await status(B)];
-    return two.state === 'stream-wals' && one.merkle_root === two.merkle_root;
-  });
+  const follows = () =>
+    until('the secondary follows and has the same root', async () => {
+      const [one, two] = [await status(A), await status(B)];
+      return two.state === 'stream-wals' && one.merkle_root === two.merkle_root;
+    });
+  await follows();
   assert.deepEqual((await status(A)).known_secondaries, ['b']);
+
+  await call(A, 'sys/rotate/root', root, 'PUT');
+  await follows();
+  await call(A, 'sys/seal', root, 'PUT');
+  for (const key of keys.unseal_keys_b64.slice(1)) await call(A, 'sys/unseal', '', 'PUT', { key });
+  assert.equal((await read('sys/key-status')).root_key_generation, 2);
+  assert.equal((await read('secret/data/app/db')).data.password, 'pässword-3');
 }

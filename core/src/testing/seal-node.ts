@@ -8,7 +8,7 @@ import { nobodyOutside } from '../base/testing/outside.ts';
 import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS } from '../node/handlers.ts';
-import { createVault, type Vault } from '../node/vault.ts';
+import { createVault, type NodeVault } from '../node/vault.ts';
 import type { Core } from '../requests/kernel/core.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
 import { openFolderEngine } from '../storage/ledger/folder/testing/store.ts';
@@ -27,14 +27,19 @@ export class SealedSite {
   seals: SealSettings = sealsOf();
   keys: readonly string[] = [];
   token = '';
-  /** While true, the disk takes no commit. */
-  diskFails = false;
+  /** While true, the disk takes no commit. With 'after-write' it stores the commit, and reports a failure. */
+  diskFails: boolean | 'after-write' = false;
   #disk = new VolumeDisk();
-  #vault: Vault | undefined;
+  #vault: NodeVault | undefined;
 
   get core(): Core {
     assert.ok(this.#vault);
     return this.#vault.core;
+  }
+
+  get node(): NodeVault['node'] {
+    assert.ok(this.#vault);
+    return this.#vault.node;
   }
 
   /** Starts the node, or restarts it. */
@@ -44,8 +49,11 @@ export class SealedSite {
     this.#disk = this.#disk.crashed();
     const engine = await openFolderEngine(this.#disk, env);
     const commit = engine.commit.bind(engine);
-    engine.commit = (...asked) =>
-      this.diskFails ? Promise.reject(new Fault('the disk is full')) : commit(...asked);
+    engine.commit = async (...asked) => {
+      if (!this.diskFails) return commit(...asked);
+      if (this.diskFails === 'after-write') await commit(...asked);
+      throw new Fault('the disk is full');
+    };
     const absent = () => Promise.reject(new Fault('there is none'));
     this.seals = sealsOf(...wrappers);
     this.#vault = await createVault({

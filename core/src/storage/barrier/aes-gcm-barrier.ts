@@ -666,7 +666,12 @@ class AesGcmBarrier implements BarrierControl {
     const roots = this.#sealedHere.get(written);
     this.#sealedHere.delete(written);
     const before = this.#keyring?.active ?? 0;
-    if (roots === undefined || before > keyring.active) return;
+    // Only the first keyring opens a barrier. One that was sealed during a later commit stays sealed.
+    const isSealed = this.sealed() && keyring.terms.length > 1;
+    if (roots === undefined || before > keyring.active || isSealed) {
+      roots?.wipe();
+      return;
+    }
     this.#install(keyring, roots, this.#keyring?.set);
     if (before < keyring.active) this.#encryptions = count;
   }

@@ -201,6 +201,4 @@ export type SealHooks = {
     check(tx: ReadTx, feature: Feature): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;
   };
-  /** Before a rotation of the root key. The result writes in its commit, under the new keys, and may be retried. */
-  prepareRotation?(): Promise<(tx: Tx) => Promise<void>>;
 };

@@ -32,7 +32,7 @@ export class Rewrapper {
   readonly #log: Log;
   readonly #mutex = new Mutex();
   /** Of the latest calls to the key services. */
-  #calls: Scope | undefined;
+  #calls: { readonly scope: Scope; refusal?: Refusal } | undefined;
 
   constructor(deps: RewrapperDeps) {
     this.#deps = deps;
@@ -88,9 +88,11 @@ export class Rewrapper {
     });
   }
 
-  /** The node was sealed: a rewrap that waits for a key service must not keep its copy of the root key. */
-  interrupt(): void {
-    void this.#calls?.end();
+  /** Ends the calls to the key services. A sealed node must not keep their copy of the root key. */
+  interrupt(refusal: Refusal = sealedRefusal()): void {
+    if (this.#calls === undefined) return;
+    this.#calls.refusal = refusal;
+    void this.#calls.scope.end();
   }
 
   #rewrap(entries: SealEntries, plan: SealPlan, slots: readonly SealSlot[]): ReturnType<typeof rewrap> {
@@ -101,11 +103,11 @@ export class Rewrapper {
 
   async #calling<T>(parent: Signal, work: (signal: Signal) => Promise<T>): Promise<T> {
     const calls = createScope(parent);
-    this.#calls = calls;
+    this.#calls = { scope: calls };
     try {
       return await work(calls.signal);
     } catch (error) {
-      throw calls.signal.aborted && !parent.aborted ? sealedRefusal() : error;
+      throw calls.signal.aborted && !parent.aborted ? this.#calls.refusal : error;
     } finally {
       void calls.end();
     }

@@ -11,9 +11,11 @@ import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { Refusal } from '../../base/refusal.ts';
+import { createScope } from '../../base/scope.ts';
 import { type BarrierControl, SEAL_CONFIG_KEY } from '../barrier/barrier.ts';
 import { getJson } from '../barrier/json-entry.ts';
 import { KEY_BYTES } from '../barrier/keyring.ts';
+import { rootKeyId } from '../barrier/root-keys.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import type { Entry } from '../engine/engine.ts';
 import type { RotationOptions, SealHooks } from './control.ts';
@@ -35,13 +37,16 @@ export type RootRotationDeps = {
   readonly barrier: BarrierControl;
   readonly memory: SealMemory;
   readonly rewrapper: Rewrapper;
-  readonly hooks: Pick<SealHooks, 'versionGate' | 'prepareRotation'>;
+  readonly hooks: Pick<SealHooks, 'versionGate' | 'writeAccess'>;
   readonly handOver: ((rootKey: Bytes) => Promise<readonly Entry[]>) | undefined;
   readonly signal: Signal;
 };
 
 /** The root key cannot be replaced now. No commit was attempted. */
 export class NotRotated extends Refusal {}
+
+/** How long a rekey waits for the key services, ms. A client that has given up by then would never get the new shares. */
+export const REKEY_WRAP_MS_MAX = 8000;
 
 const FEATURE = 'root-key-rotation';
 
@@ -59,7 +64,7 @@ export class RootRotation {
 
   rotate(options: RotationOptions): Promise<void> {
     return this.#mutex.run(() =>
-      this.#rotate(options, async (tx, rootKey) => {
+      this.#rotate(options, this.#deps.signal, async (tx, rootKey) => {
         const shares = await this.#sharesIn(tx);
         if (!shares.config.strict) putShareEntries(tx, this.#resealed(shares, rootKey));
       }),
@@ -68,7 +73,7 @@ export class RootRotation {
 
   /** Gives the warnings. */
   installShares(shares: SealedShares, extra: (tx: Tx) => void | Promise<void>): Promise<readonly string[]> {
-    const { env, barrier, hooks } = this.#deps;
+    const { env, barrier, hooks, rewrapper, signal } = this.#deps;
     const write = async (tx: Tx, rootKey: Bytes) => {
       await extra(tx);
       const { config, sealedRootKey } = this.#resealed(shares, rootKey);
@@ -80,13 +85,22 @@ export class RootRotation {
       });
       if (sealedRootKey !== shares.sealedRootKey) await hooks.versionGate?.().use(tx, FEATURE);
     };
+    const patience = createScope(signal);
+    const giveUp = () => {
+      void patience.end();
+      // A rewrap or another rotation may be ahead in the queue.
+      rewrapper.interrupt(new Refusal(503, SEAL_TEXT.slowKeyService));
+    };
+    env.timers.sleep(REKEY_WRAP_MS_MAX, patience.signal).then(giveUp, () => undefined);
     return this.#mutex.run(async () => {
+      const { id } = barrier.rootKeyInfo();
       try {
-        await this.#rotate({}, write);
+        await this.#rotate({}, patience.signal, write).finally(() => patience.end());
         return [];
       } catch (error) {
         if (!(error instanceof NotRotated)) throw error;
         await barrier.transact((tx) => {
+          this.#mustStillServe(id);
           const rootKey = barrier.rootKey();
           return write(tx, rootKey).finally(() => wipe(rootKey));
         });
@@ -108,36 +122,43 @@ export class RootRotation {
 
   async #rotate(
     { revokesBatchTokens }: RotationOptions,
+    signal: Signal,
     writeShares: (tx: Tx, rootKey: Bytes) => Promise<void>,
   ): Promise<void> {
-    const { env, barrier, rewrapper, hooks, handOver, signal } = this.#deps;
+    const { env, barrier, rewrapper, hooks, handOver } = this.#deps;
     const retired = barrier.rootKeyInfo().id;
     const rootKey = env.entropy.bytes(KEY_BYTES);
     let isCommitting = false;
     try {
       await barrier.read(async (tx) => hooks.versionGate?.().check(tx, FEATURE));
       await rewrapper.withNewKey(rootKey, { failuresMax: 0, signal }, async (wrapped) => {
-        const writeCredentials = await hooks.prepareRotation?.();
         const rows = [...wrapped, ...((await handOver?.(rootKey)) ?? [])];
         isCommitting = true;
         await barrier.transact(async (tx) => {
-          if (barrier.rootKeyInfo().id !== retired) throw new Refusal(503, SEAL_TEXT.replacedMeanwhile);
+          this.#mustStillServe(retired);
           await writeShares(tx, rootKey);
           await hooks.versionGate?.().use(tx, FEATURE);
           await barrier.changeRootKey(tx, rootKey, revokesBatchTokens);
           for (const { key, value } of rows) tx.put(key, value);
-          await writeCredentials?.(tx);
-          tx.afterCommit(() => {
-            const { id, generation } = barrier.rootKeyInfo();
-            env.log.named('core').write('info', 'rotated the root key', { id, generation, retired });
-          });
         });
       });
+      env.log
+        .named('core')
+        .write('info', 'rotated the root key', { id: rootKeyId(env.crypto, rootKey), retired });
     } catch (error) {
-      throw error instanceof Refusal && !isCommitting ? new NotRotated(error.status, error.errors) : error;
+      if (isCommitting || this.#deps.signal.aborted) throw error;
+      if (signal.aborted && error === signal.reason) throw new NotRotated(503, SEAL_TEXT.slowKeyService);
+      throw error instanceof Refusal ? new NotRotated(error.status, error.errors) : error;
     } finally {
       wipe(rootKey);
     }
+  }
+
+  /** A role change does not wait for these requests, and the swap of a restore would discard their acknowledged commit. */
+  #mustStillServe(id: string): void {
+    const { barrier, hooks } = this.#deps;
+    if (barrier.rootKeyInfo().id !== id || hooks.writeAccess?.() === 'none')
+      throw new Refusal(503, SEAL_TEXT.changingRole);
   }
 
   async #sharesIn(tx: ReadTx): Promise<SealedShares> {

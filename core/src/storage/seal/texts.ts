@@ -35,8 +35,9 @@ export const SEAL_TEXT = {
   rewrapDuringMigration: 'cannot rewrap while a seal migration is pending',
   rotationDuringMigration:
     'cannot replace the root key while a seal migration is pending: finish the migration first',
-  replacedMeanwhile: 'the data of this cluster was replaced during the rotation; try again',
+  changingRole: 'this node is changing its role or its data, so no key was replaced; try again',
   unknownReach: 'The root key was replaced. It is not known whether the secondaries have the new one.',
+  slowKeyService: 'the key service did not respond in time',
   needsQuorum:
     'an earlier version created the key shares, so the first rotation of the root key needs a quorum of them: run "holdfast operator rekey". Under an auto seal, that keeps the recovery keys',
   notRotated: (reason: string) =>
