@@ -148,6 +148,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator raft snapshot save': () => import('./operator/raft/snapshot/save.ts').then((m) => m.snapshotSave),
   'operator rekey': () => import('./operator/rekey.ts').then((m) => m.rekey),
   'operator rotate': () => import('./operator/rotate.ts').then((m) => m.rotate),
+  'operator rotate-root': () => import('./operator/rotate-root.ts').then((m) => m.rotateRoot),
   'operator seal': () => import('./operator/seal.ts').then((m) => m.seal),
   'operator step-down': () => import('./operator/step-down.ts').then((m) => m.stepDown),
   'operator unseal': () => import('./operator/unseal.ts').then((m) => m.unseal),

@@ -8,7 +8,7 @@ import { goRfc3339, goValue } from '../../output/go-format.ts';
 import { printTree } from '../../output/print.ts';
 import { columns } from '../../output/table.ts';
 import type { Struct } from '../../output/tree.ts';
-import { textOf } from '../../output/tree.ts';
+import { textOf, textsOf } from '../../output/tree.ts';
 
 export const keyStatus = command({
   name: 'operator key-status',
@@ -17,7 +17,7 @@ export const keyStatus = command({
 Usage: {program} operator key-status [options]
 
   Shows the term, install time and encryption count of the active encryption
-  key.
+  key, and the last rotation of the root key.
 
       $ {program} operator key-status
 `,
@@ -41,6 +41,12 @@ export async function readKeyStatus(client: Client): Promise<Struct> {
     term: data.get('term') ?? 0,
     install_time: goRfc3339(textOf(data.get('install_time'))),
     encryptions: data.get('encryptions') ?? 0,
+    ...(data.has('root_key_rotation_time') && {
+      root_key_id: textOf(data.get('root_key_id')),
+      root_key_generation: data.get('root_key_generation') ?? 0,
+      root_key_rotation_time: goRfc3339(textOf(data.get('root_key_rotation_time'))),
+      credentials_pending: textsOf(data.get('credentials_pending')),
+    }),
   };
 }
 
@@ -49,7 +55,19 @@ export function keyStatusText(status: Struct): string {
     ['Key Term', goValue(status['term'])],
     ['Install Time', rfc822(textOf(status['install_time']))],
     ['Encryption Count', goValue(status['encryptions'])],
+    ...rootKeyRows(status),
   ]);
+}
+
+/** None before the first rotation, so that the output is Vault's. */
+function rootKeyRows(status: Struct): readonly (readonly [string, string])[] {
+  if (status['root_key_id'] === undefined) return [];
+  return [
+    ['Root Key ID', goValue(status['root_key_id'])],
+    ['Root Key Generation', goValue(status['root_key_generation'])],
+    ['Root Key Rotated', rfc822(textOf(status['root_key_rotation_time']))],
+    ['Credentials Pending', textsOf(status['credentials_pending']).join(', ') || 'none'],
+  ];
 }
 
 /** Go's RFC822: `18 Jun 18 15:58 UTC`. */

@@ -65,6 +65,7 @@ Usage: {program} operator rekey [options] [KEY]
 
   Replaces the key shares, optionally with a new share count and threshold.
   Requires a quorum of the current shares. The server keeps serving requests.
+  The root key is replaced too, unless the last step prints a warning about it.
 
   Start a rekey, then have each key holder enter a share:
 
