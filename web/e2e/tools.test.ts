@@ -88,6 +88,11 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   await visitor.confirm('Rotate');
   await visitor.see('The encryption key was rotated.');
   assert.equal((await server.call('GET', 'sys/key-status'))['term'], 2);
+  await visitor.press('Rotate the root key');
+  await page.getByLabel('Revoke all batch tokens').check();
+  await visitor.confirm('Rotate');
+  await visitor.see('The root key was rotated.');
+  assert.equal((await server.call('GET', 'sys/key-status'))['root_key_generation'], 2);
   await visitor.follow('Migration');
   const download = page.waitForEvent('download');
   await visitor.press('Download a snapshot');

@@ -85,7 +85,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         to: '/seal',
         label: 'Seal',
         icon: Lock,
-        words: 'rekey rotate encryption key migration unseal',
+        words: 'rekey rotate root encryption key migration unseal',
         rootOnly: true,
         needs: [
           { path: 'sys/rekey' },

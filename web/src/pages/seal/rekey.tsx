@@ -142,7 +142,8 @@ function Start({ seal, start }: { readonly seal: Seal; readonly start: (fields: 
     >
       <p>
         A quorum of the current key holders approves the new keys, which then apply to every cluster of the
-        replication set. To encrypt the new keys with PGP, use <code>holdfast operator rekey</code>.
+        replication set. The root key is replaced too. To encrypt the new keys with PGP, use{' '}
+        <code>holdfast operator rekey</code>.
       </p>
       <TextField label="Key shares" inputMode="numeric" {...member(typed, 'shares')} error={errors.shares} />
       <TextField
