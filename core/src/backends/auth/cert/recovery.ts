@@ -2,16 +2,29 @@
 import {
   asInSnapshot,
   asLastStored,
+  type Carry,
   documents,
   ifKnown,
+  lastStored,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { LISTS, type Origin } from './lists.ts';
 import { ROLES } from './role.ts';
+
+/** A group that its list no longer names could never be deleted. */
+const carryGroup: Carry = async (at, key, value) => {
+  const [, group = '', ...name] = key.split('/');
+  const list = LISTS + name.join('/');
+  const origin = lastStored(at.later, list, await at.past.view.get(list));
+  if (origin && parseJsonEntry<Origin>(origin).groups.includes(group)) await asLastStored(at, key, value);
+};
 
 export const certRecovery: Recovery = {
   items: () => [documents('role', ROLES, 'certs/')],
   followed: [
-    [/^(?:crl|serials)\//, asLastStored],
+    [/^crl\//, asLastStored],
+    [/^serials\//, carryGroup],
     [/^cert\//, ifKnown(asInSnapshot)],
   ],
   caveat: ({ later }) =>

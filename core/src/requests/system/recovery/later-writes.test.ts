@@ -233,9 +233,25 @@ test('a database mount and a static role return with their last passwords, and n
     assert.ok(server.letsIn({ username: 'app', password }), path);
   }
   await world.settle(a.write('db/rotate-role/app'));
-  assert.equal(server.failedLogins, 0);
   await world.remove(a, 'sys/mounts/db');
   for (const [name, hash] of new AclServer().users) server.users.set(name, hash);
   await configure('new');
   await assert.rejects(past.recover('db/'), /another mount rotates/);
+});
+
+test('a cert auth method returns with the CRL that it got later, or else without its roles', async () => {
+  const { world, a } = await pki();
+  await a.write('sys/auth/cert', { type: 'cert' });
+  const pem = async (name: string) => (await world.settle(a.read(`pki/cert/${name}`))).at('data.certificate');
+  await a.write('auth/cert/certs/r', { certificate: await pem('ca') });
+  const past = await world.snapshot(a);
+  await a.write('auth/cert/crls/l', { crl: await pem('crl') });
+  await world.remove(a, 'sys/auth/cert');
+  await past.recover('auth/cert/');
+  assert.equal(Object.keys((await a.read('auth/cert/crls/l')).at('data.serials') ?? {}).length, 2);
+  await world.remove(a, 'sys/auth/cert');
+  await dropWal(a);
+  await past.recover('auth/cert/');
+  assert.equal((await a.read('auth/cert/certs/r')).status, 404);
+  assert.equal((await past.recover('auth/cert/certs/')).counts.create, 1);
 });

@@ -1,11 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { text } from '../../../base/bytes.ts';
+import { testRequest } from '../../../model/logical/testing/request.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
 import type { Site } from '../../../testing/sites.ts';
 
 const put = (site: Site, path: string, v: string) => site.write(path, { data: { v } });
-const value = async (site: Site, path: string, version = 0) =>
-  (await site.send('read', path, { version })).at('data.data.v');
+async function value({ vault, keys }: Site, path: string, version = 0): Promise<unknown> {
+  const request = testRequest({
+    operation: 'read',
+    path,
+    token: keys.root,
+    query: { version: [`${version}`] },
+  });
+  return JSON.parse(text((await vault.handle(request)).body)).data?.data?.v;
+}
 const POLICY = { policy: 'path "kv/*" { capabilities = ["read"] }' };
 
 test('a removed secret returns with its versions, and an existing one keeps its newer ones', async () => {
@@ -243,6 +252,11 @@ test('a namespace returns with its children, identities and quotas, and without 
     return a.write(`${home}auth/approle/login`, { role_id: 'r', secret_id }, '');
   };
   const first = await login('team/');
+  await a.write('team/identity/oidc/key/k', { algorithm: 'ES256', allowed_client_ids: '*' });
+  await a.write('team/identity/oidc/role/r', { key: 'k' });
+  const keyIds = async (home: string) =>
+    (await a.read(`${home}identity/oidc/.well-known/keys`)).rows('keys', 'kid');
+  const formerKeyIds = await keyIds('team/');
   const batch = await a.write('team/auth/token/create-orphan', { type: 'batch', policies: ['reader'] });
   await a.write('auth/token/roles/r', { allowed_entity_aliases: 'guest' });
   const guest = await a.write('auth/token/create/r', { entity_alias: 'guest', policies: ['default'] });
@@ -258,6 +272,7 @@ test('a namespace returns with its children, identities and quotas, and without 
   for (const home of ['team/', 'copy/']) {
     const { counts } = await past.recover('sys/namespaces/team', home);
     assert.deepEqual([counts.create, counts.refused], [5, 0]);
+    assert.equal(new Set([...formerKeyIds, ...(await keyIds(home))]).size, 4);
     const again = await login(home);
     assert.equal(again.at('auth.entity_id'), first.at('auth.entity_id'));
     const reads = [again, guest, first, batch].map(

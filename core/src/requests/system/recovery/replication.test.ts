@@ -108,7 +108,7 @@ test('a mount reaches a performance secondary with and without an allow list', a
     if (hasFilter) await world.settle(a.write(FILTER, { mode: 'allow', paths: ['kv/'] }));
     await world.remove(a, 'sys/mounts/kv');
     assert.equal(await count(b), undefined);
-    await past.recover('kv/');
+    await (await past.on(a)).recover('kv/');
     await world.until('the secondary has it', async () => (await count(b)) === SECRETS);
   }
 });

@@ -3,7 +3,9 @@
  * It appears with its policies, identities and MFA enforcements. Its mounts and children follow as tasks of their own.
  */
 
-import { EMPTY, textIn, utf8 } from '../../../base/bytes.ts';
+import { KEYS as OIDC_KEYS } from '../../../backends/engines/identity/oidc/named-key.ts';
+import { withNewPairs } from '../../../backends/engines/identity/oidc/recovery.ts';
+import { type Bytes, EMPTY, textIn, utf8 } from '../../../base/bytes.ts';
 import { base62 } from '../../../base/ids.ts';
 import {
   BUILTIN_TYPES,
@@ -56,7 +58,7 @@ const AREAS: readonly string[] = [
 const FEATURES_OF_IDENTITY: readonly Feature[] = ['login-mfa', 'group-aliases-local'];
 
 const NEW_ID =
-  'It has a new ID. Groups of other namespaces no longer have its entities and groups as members.';
+  'It has a new ID, and new keys for identity tokens. Groups of other namespaces no longer have its entities and groups as members.';
 
 /** A namespace that an interrupted recovery has left gets what it lacks. */
 export async function* namespaceTasks(
@@ -130,8 +132,11 @@ async function recoverNamespace(
     for (const area of AREAS) {
       for await (const keys of pagesOf(run, past, area)) {
         if (write === undefined) continue;
+        const rekeyed = new Map<string, Bytes>();
+        for (const key of keys.filter((one) => one.startsWith(OIDC_KEYS)))
+          rekeyed.set(key, await withNewPairs(core.env, run.snapshot.signal, (await past.get(key)) ?? EMPTY));
         await copyKeys(write, keys, async (tx) => async (key) => {
-          const value = (await past.get(key)) ?? EMPTY;
+          const value = rekeyed.get(key) ?? (await past.get(key)) ?? EMPTY;
           const document = textIn(value);
           inNamespace(tx, now).put(renamed(key), document === undefined ? value : utf8(renamed(document)));
         });
