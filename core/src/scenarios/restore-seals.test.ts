@@ -124,7 +124,9 @@ test('only a strict snapshot has a format that earlier releases refuse', async (
 
 async function rekey(sites: SealedSites, site: SealedSite): Promise<void> {
   const path = site.seal.settings.wrappers.length === 0 ? 'sys/rekey' : 'sys/rekey-recovery-key';
-  const nonce = (await site.write(`${path}/init`, { secret_shares: 1, secret_threshold: 1 })).text('nonce');
+  const nonce = (
+    await sites.settle(site.write(`${path}/init`, { secret_shares: 1, secret_threshold: 1 }))
+  ).text('nonce');
   const made = await sites.settle(site.write(`${path}/update`, { key: site.keys.unseal, nonce }));
   site.keys.unseal = made.text('keys.0');
 }

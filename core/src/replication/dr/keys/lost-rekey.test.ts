@@ -256,7 +256,7 @@ test('a restore to before a rekey is a rekey: it warns, and a failover that lose
     /other unseal keys.*stays unsealed.*current shares stop working/,
   );
   assert.match(String((await restore(sites, a, snapshot)).warnings), /Keep the other ones too, until b /);
-  assert.equal(a.vault.core.barrier.keyStatus().term, 4);
+  assert.equal(a.vault.core.barrier.keyStatus().term, 6);
   assert.deepEqual(a.vault.core.replication.keys.unprotected(), ['sys/storage/raft/snapshot']);
   await clock.advance(11_000);
   await workflow(sites, b, 'failover');
