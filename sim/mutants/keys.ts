@@ -76,4 +76,28 @@ export const KEY_MUTANTS: readonly Mutant[] = [
     breaks: 'two keys in the keyring have the same term',
     profile: 'lost-rekey',
   },
+  {
+    name: 'a-new-root-key-keeps-the-data-key',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
+    find: 'withNewTerm(keyring, entropy, clock.now(), above)',
+    replace: 'roots.chain && above === 0 ? keyring : withNewTerm(keyring, entropy, clock.now(), above)',
+    breaks: 'an old snapshot and the old root key open later writes',
+    profile: 'root-keys',
+  },
+  {
+    name: 'own-entries-keep-their-first-key',
+    file: 'storage/barrier/aes-gcm-barrier.ts',
+    find: 'const [own] = keyring.own;',
+    replace: 'const own = keyring.own.at(-1);',
+    breaks: 'the old root key opens later replication credentials',
+    profile: 'root-keys',
+  },
+  {
+    name: 'a-secondary-adopts-a-root-key-unwrapped',
+    file: 'replication/skeleton/root-key/follower.ts',
+    find: 'if (seal === undefined) return commit(',
+    replace: 'return commit(',
+    breaks: 'after a rotation a secondary with an auto seal needs key holders',
+    profile: 'root-keys',
+  },
 ];

@@ -55,6 +55,7 @@ import { R51 } from './r51-the-loss-is-bounded.ts';
 import { R52 } from './r52-maintenance-causes-no-failover.ts';
 import { R53 } from './r53-the-pair-recovers-by-itself.ts';
 import { R54 } from './r54-hooks-follow-the-roles.ts';
+import { R55 } from './r55-old-keys-open-nothing-later.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -95,6 +96,7 @@ export const INVARIANTS: readonly Invariant[] = [
   R36,
   R37,
   R38,
+  R55,
 ];
 
 export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43, R44, R45];

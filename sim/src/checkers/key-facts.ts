@@ -21,8 +21,8 @@ const ACTIVE_TERM_AT = 17;
 
 /** The active term, when what is being sealed is a keyring. */
 export function activeTermIn(aad: Uint8Array, plaintext: Uint8Array): number | undefined {
-  // The associated data of a peer RPC may begin with the same byte.
-  const isKeyring = aad[0] === USE_KEYRING && plaintext.length >= ACTIVE_TERM_AT + 4;
+  // The associated data of a peer RPC, and of the retired root keys, may begin with the same byte.
+  const isKeyring = aad[0] === USE_KEYRING && Buffer.from(aad).includes(KEYRING_KEY);
   return isKeyring ? Buffer.from(plaintext).readUInt32BE(ACTIVE_TERM_AT) : undefined;
 }
 

@@ -32,7 +32,7 @@ export function simCrypto(options: {
   const named = (name: string, ...parts: readonly Bytes[]): Bytes => sha256(concat(utf8(name), ...parts));
 
   const aeadKey = (key: Bytes): AeadKey => {
-    const name = toHex(named('key', key)).slice(0, 16);
+    const name = keyName(sha256, key);
     const inner = real?.aeadKey(key) ?? cheapAead(key.slice());
     return {
       seal(nonce, plaintext, aad, room) {
@@ -92,6 +92,8 @@ export function simCrypto(options: {
       return { privateKey, publicKey: named('x25519', privateKey) };
     },
     x25519Shared: (privateKey, publicKey) => {
+      // The product with the base point, 9, is the public key.
+      if (publicKey.every((byte, at) => byte === (at === 0 ? 9 : 0))) return named('x25519', privateKey);
       const pair = [toHex(named('x25519', privateKey)), toHex(publicKey)].sort();
       return named('shared', utf8(pair.join('/')));
     },
@@ -108,6 +110,11 @@ export function simCrypto(options: {
       throw new Error('there is no OpenPGP in the simulation');
     },
   };
+}
+
+/** The name by which a `SealWatch` knows `key`. */
+export function keyName(hash: (message: Bytes) => Bytes, key: Bytes): string {
+  return toHex(hash(concat(utf8('key'), key))).slice(0, 16);
 }
 
 /** The hash of a world with or without real cryptography. */

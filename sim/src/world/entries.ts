@@ -13,7 +13,7 @@ import type { Machine } from './machine.ts';
 /** Offsets in an envelope and in its additional data: docs/formats/barrier-entry.md. */
 const NONCE_FROM = 5;
 const NONCE_TO = 17;
-const NAME_AT = 22;
+export const NAME_AT = 22;
 
 export type Entry = {
   readonly key: string;
@@ -47,7 +47,7 @@ export class Entries implements Checker {
 
   /** Undefined for what the barrier does not encrypt, and for what an image held before the run. */
   of(stored: Bytes | undefined): Entry | undefined {
-    return stored && this.#byNonce.get(toHex(stored.subarray(NONCE_FROM, NONCE_TO)));
+    return stored && this.#byNonce.get(nonceOf(stored));
   }
 
   text(stored: Bytes | undefined): string {
@@ -67,6 +67,10 @@ export class Entries implements Checker {
       return entry?.fact === fact ? [entry] : [];
     });
   }
+}
+
+export function nonceOf(envelope: Bytes): string {
+  return toHex(envelope.subarray(NONCE_FROM, NONCE_TO));
 }
 
 /** Every value of `key` in the history that ends with the WAL entry `hash`, the oldest first. */

@@ -94,6 +94,8 @@ export type Scenario = {
   readonly borrows?: true;
   /** Whether keys are watched: those that a client `uses` and rotates, or those that the story `rekeys`. */
   readonly keys?: 'uses' | 'rekeys';
+  /** Whether an operator rotates the root key beside the story. */
+  readonly rootKeys?: true;
   /** Whether each cluster draws a seal of its own. All have a Shamir seal otherwise. */
   readonly seals?: true;
   /** Synchronous mode and the write lease, on every cluster. */

@@ -6,6 +6,7 @@ import type { PerformanceSet, Region } from '../../world/performance-set.ts';
 import { runClient } from '../client.ts';
 import { startFaults } from '../faults.ts';
 import { runOperator, setUp } from '../operator.ts';
+import { runRootKeyOperator } from '../root-keys.ts';
 import { SharedClient } from './client.ts';
 import { enablePrimary, enableSecondary, mountLocally, primaryOf } from './commands.ts';
 import { changeRoles, changeSettings, troubleLinks } from './operator.ts';
@@ -69,4 +70,5 @@ function startActors(set: PerformanceSet, region: Region): void {
   void new SharedClient(set, region).run();
   for (let i = 0; i < region.world.scenario.clients; i++) void runClient(region.world, i);
   if (hasDr(region)) void runOperator(region.world);
+  if (region.world.scenario.rootKeys) void runRootKeyOperator(region.world);
 }
