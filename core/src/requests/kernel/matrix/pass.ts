@@ -10,7 +10,7 @@ import type { Caller, Context, Route } from '../../../model/logical/context.ts';
 import type { AuthBlock, Json, Request, Response } from '../../../model/logical/request.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
-import type { AccessQuestion } from '../../../model/policy/acl.ts';
+import type { Acl } from '../../../model/policy/acl.ts';
 import { clientId } from '../../../model/tokens/client-id.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
@@ -39,7 +39,7 @@ export type Target = {
   /** The request names a loaded snapshot. With `read-removed`, `mount` exists only there. */
   readonly snapshot?: 'read' | 'read-removed' | 'recover' | 'malformed';
   /** What the policies must grant besides the request itself. */
-  readonly alsoAsked?: readonly AccessQuestion[];
+  readonly isGranted?: (acl: Acl) => boolean;
 };
 
 /** How far the effects of a request have got. It decides whether a failed request may be forwarded, and what is undone. */

@@ -168,7 +168,7 @@ function decide(pass: Pass, caller: Caller, operation: NonNullable<Pass['operati
   pass.asked = question;
   pass.operation = operation;
   pass.allowed = answer.allowed && (target.declaration.access !== 'sudo' || answer.sudo);
-  if (target.alsoAsked?.some((other) => !caller.acl.decide(other).allowed)) pass.allowed = false;
+  if (target.isGranted?.(caller.acl) === false) pass.allowed = false;
 }
 
 async function authorizeDrOperation(pass: Pass): Promise<void> {

@@ -1,20 +1,21 @@
 /**
  * Which mount of a loaded snapshot a path means. Policies name paths, and a path may have had another owner. So a mount counts only
- * with today's UUID and namespace ID, or when nothing has taken its place and the caller may recover it whole.
+ * as the counterpart of today's, or when nothing has taken its place and the caller may recover it whole.
  */
 
 import { type Namespace, relativeTo } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
+import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
-import { ofPartWith } from '../../../model/mounts/part-search.ts';
-import { type FoundMount, findMount, mountByUuid } from '../../../model/mounts/table.ts';
-import { descend, liveChain } from '../../../model/namespaces/registry.ts';
-import type { AccessQuestion } from '../../../model/policy/acl.ts';
+import { type FoundMount, findMount } from '../../../model/mounts/table.ts';
+import { descend } from '../../../model/namespaces/registry.ts';
+import type { Acl } from '../../../model/policy/acl.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+import { counterpart, relativeOf, tenantOf } from './counterparts.ts';
 
-export type Removed = FoundMount & { readonly question: AccessQuestion };
+export type Removed = FoundMount & { readonly isGranted: (acl: Acl) => boolean };
 
 export function notInSnapshot(): Refusal {
   return new Refusal(
@@ -23,16 +24,17 @@ export function notInSnapshot(): Refusal {
   );
 }
 
-/** Refusal 404 when `past` lacks the mount, or has it in another namespace. */
-export async function confirmSameMount(
+/** Today's `mount` where the snapshot has its data. Refusal 404 when `past` lacks it, or has it in another namespace. */
+export async function sameMount(
+  live: ReadTx,
   past: ReadTx,
   namespace: Namespace | undefined,
   mount: MountEntry,
-): Promise<void> {
-  if ((await liveChain(past, namespace)) === undefined) throw notInSnapshot();
-  if (mount === SYSTEM_MOUNT) return;
-  const then = await mountByUuid(past, mount, mount.uuid);
-  if (then === undefined || then.namespace?.id !== mount.namespace?.id) throw notInSnapshot();
+): Promise<MountEntry> {
+  const tenant = await tenantOf({ past, live }, namespace);
+  const then = tenant && (mount === SYSTEM_MOUNT ? mount : await counterpart(past, tenant.past, mount));
+  if (then === undefined) throw notInSnapshot();
+  return { ...mount, uuid: then.uuid, namespace: tenant?.past };
 }
 
 /** For a path that leads to no mount today. Undefined for a mount that was only moved, or is filtered out here. */
@@ -42,17 +44,24 @@ export async function removedMount(
   namespace: Namespace | undefined,
   path: string,
 ): Promise<Removed | undefined> {
-  if ((await liveChain(past, namespace)) === undefined) return undefined;
-  const { chain, rest } = await descend(past, namespace, path);
-  const found = await findMount(inNamespace(past, chain.at(-1) ?? namespace), rest);
+  const tenant = await tenantOf({ past, live: now }, namespace);
+  if (tenant === undefined) return undefined;
+  const { chain, rest } = await descend(past, tenant.past, path);
+  const found = await findMount(inNamespace(past, chain.at(-1) ?? tenant.past), rest);
   if (found === undefined || (await descend(now, namespace, path)).chain.length > 0) return undefined;
   const { mount } = found;
-  if ((await ofPartWith(now, mount, 'uuid', mount.uuid)) !== undefined) return undefined;
+  if (!SINGLETON_TYPES.has(mount.type) && (await relativeOf(now, mount)) !== undefined) return undefined;
   const whole = chain[0]
     ? `sys/namespaces/${relativeTo(namespace, chain[0].path)}`
     : `sys/${mount.table}/${mount.path}`;
-  return {
-    ...found,
-    question: { operation: 'recover', path: whole.slice(0, -1), body: {}, wrapTtlMs: undefined },
+  const isGranted = (acl: Acl) => {
+    const { allowed, sudo } = acl.decide({
+      operation: 'recover',
+      path: whole.slice(0, -1),
+      body: {},
+      wrapTtlMs: undefined,
+    });
+    return allowed && sudo;
   };
+  return { ...found, isGranted };
 }

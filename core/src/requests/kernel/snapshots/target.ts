@@ -20,7 +20,7 @@ import { inactiveMounts } from '../mounts/instances.ts';
 import type { Entered } from '../namespaces/enter.ts';
 import { hasValidIdentifiers, type Match } from '../routing/path-router.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
-import { confirmSameMount, notInSnapshot, removedMount } from './mount-then.ts';
+import { notInSnapshot, type Removed, removedMount, sameMount } from './mount-then.ts';
 import { isReadableInSnapshot } from './readable.ts';
 
 const UNREADABLE = 'this path cannot be read from a loaded snapshot';
@@ -58,10 +58,10 @@ async function readTarget(deps: HelpDeps, { request, found }: Entered, id: strin
     core.store.read((now) => removedMount(now, past, request.namespace, path)),
   );
   if (removed === undefined) throw notInSnapshot();
-  return { ...readerOf(deps, request, removed, id), snapshot: 'read-removed', alsoAsked: [removed.question] };
+  return { ...readerOf(deps, request, removed, id), snapshot: 'read-removed', isGranted: removed.isGranted };
 }
 
-function readerOf(deps: HelpDeps, request: Request, found: FoundMount, id: string): Target {
+function readerOf(deps: HelpDeps, request: Request, found: FoundMount | Removed, id: string): Target {
   const { core } = deps;
   const { mount } = found;
   const match = matchOf(deps, request, found);
@@ -74,9 +74,9 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount, id: strin
   if (!isReadableInSnapshot(endpoint)) throw badRequest(UNREADABLE);
   const reading = (context: Context) =>
     readSnapshot(core, id, async (past) => {
-      await confirmSameMount(past, request.namespace, mount);
+      const then = 'isGranted' in found ? mount : await sameMount(context.tx, past, request.namespace, mount);
       // A static role shows the password that it had, and attempts no rotation.
-      return handler(await contextIn(past, context), handler.ahead && []);
+      return handler(await contextIn(past, { ...context, mount: then }), handler.ahead && []);
     });
   const isHere = core.backups.loaded.has(id) || endpoint.backend === 'cubbyhole';
   return { ...standIn(request, mount, match, reading, isHere ? 'serve' : 'forward'), snapshot: 'read' };
@@ -84,8 +84,8 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount, id: strin
 
 /** Nothing in it can write, call an external system, or leave something in the memory of a live mount. */
 async function contextIn(past: ReadTx, live: Context): Promise<Context> {
-  const { mount, request, backends } = live;
-  const tx = withoutWrites(inNamespace(past, mount.namespace ?? request.namespace));
+  const { mount, backends } = live;
+  const tx = withoutWrites(inNamespace(past, mount.namespace));
   const mounts = inactiveMounts({
     backends,
     store: { read: (work) => work(past), transact: () => Promise.reject(badRequest(UNREADABLE)) },
@@ -118,7 +118,10 @@ function recoverTarget(deps: HelpDeps, { request, found }: Entered, sourcePath: 
     throw badRequest('the source of a recovery must be an item of the same kind in the same mount');
   // The copy discloses the source.
   const read = { operation: 'read', path: sourcePath, body: {}, query: {}, wrapTtlMs: undefined } as const;
-  return { ...target, alsoAsked: [accessQuestion(endpoint, source.parameters, read)] };
+  return {
+    ...target,
+    isGranted: (acl) => acl.decide(accessQuestion(endpoint, source.parameters, read)).allowed,
+  };
 }
 
 function matchOf(

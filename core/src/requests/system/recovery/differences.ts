@@ -20,21 +20,13 @@ import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { LedgerTransaction } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
+import { counterpart, type Pair, type Tenant } from '../../kernel/snapshots/counterparts.ts';
 import { CORS_KEY } from '../config/cors.ts';
 import { UI_HEADERS_KEY } from '../config/ui/headers.ts';
 import { digestOf } from '../replication/put-back/items.ts';
 import { apiPath, Rules } from '../replication/put-back/rules.ts';
 import { keyOfOwner } from '../replication/stranded/lost-changes.ts';
-import {
-  type Comparison,
-  counterpart,
-  mountsOfNamespace,
-  ownerFor,
-  type Pair,
-  servedChildren,
-  type Tenant,
-  viewFor,
-} from './comparison.ts';
+import { type Comparison, mountsOfNamespace, ownerFor, servedChildren, viewFor } from './comparison.ts';
 import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
 import { mountPermit, namespacePermit, type Permit } from './permits.ts';
 import type { Task } from './task.ts';

@@ -7,8 +7,8 @@ import { getQuota, listQuotas, QUOTA_TYPES, type Quota } from '../../../model/mo
 import { liveChain } from '../../../model/namespaces/registry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
+import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { rivalOf, storeQuota } from '../quotas/scope.ts';
-import type { Pair } from './comparison.ts';
 import type { Run } from './task.ts';
 
 /** Without `mounts`, those of the namespace itself and of its built-in mounts. */

@@ -35,8 +35,9 @@ import { isSetReadOnly, SharedWrite } from '../../../storage/barrier/set-keys.ts
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
 import { mountDeps } from '../../kernel/mounts/deps.ts';
+import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
-import { type Comparison, mountsOfNamespace, type Pair, servedChildren } from './comparison.ts';
+import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
 import { namespacePermit } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';

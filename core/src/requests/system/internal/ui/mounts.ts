@@ -64,7 +64,7 @@ async function readOne({
   const use = snapshotUseOf(request);
   if (found === undefined && use?.kind === 'read') {
     const removed = await readSnapshot(core, use.id, (past) => removedMount(tx, past, tx.namespace, path));
-    if (removed !== undefined && caller.acl.decide(removed.question).allowed) {
+    if (removed?.isGranted(caller.acl)) {
       const { mount } = removed;
       return {
         data: {

@@ -1,0 +1,66 @@
+/** What in a loaded snapshot corresponds to what in the live data. IDs decide that, never names. */
+
+import { type Namespace, sameNamespace } from '../../../base/namespace.ts';
+import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
+import { isHidden } from '../../../model/mounts/hidden.ts';
+import { isSameMount, type MountEntry, mountPrefix, uuidStem } from '../../../model/mounts/mount.ts';
+import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { mountAt } from '../../../model/mounts/table.ts';
+import {
+  descend,
+  isSameTenant,
+  type NamespaceEntry,
+  namespaceById,
+} from '../../../model/namespaces/registry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+
+/** One namespace, or one mount, in the snapshot and today. */
+export type Pair<T> = { readonly past: T; readonly now: T };
+
+export type Tenant = Pair<NamespaceEntry | undefined>;
+
+/** Storage folders that may share the stem of a UUID: the mount, and those that are being purged. */
+const RELATIVES_MAX = 64;
+
+/** Undefined when the snapshot lacks the namespace, or has an earlier owner of its name. */
+export async function tenantOf(
+  { past, live }: { readonly past: ReadTx; readonly live: ReadTx },
+  namespace: Namespace | undefined,
+): Promise<Tenant | undefined> {
+  if (namespace === undefined) return { past: undefined, now: undefined };
+  const now = await namespaceById(live, namespace.id);
+  const then = (await descend(past, undefined, namespace.path)).chain.at(-1);
+  return now && then?.path === now.path && isSameTenant(then, now) ? { past: then, now } : undefined;
+}
+
+/** The mount of `tx` that is the same as `mount`, in whichever namespace. Not for built-in mounts. */
+export async function relativeOf(tx: ReadTx, mount: MountEntry): Promise<MountEntry | undefined> {
+  const found =
+    (await ofPartWith(tx, mount, 'uuid', mount.uuid)) ??
+    (await ofPartWith(tx, mount, 'accessor', mount.accessor));
+  if (found !== undefined && isSameMount(found, mount)) return found;
+  const stem = uuidStem(mount.uuid);
+  const area = mountPrefix(mount).slice(0, -mount.uuid.length - 1);
+  for (let after = stem, seen = 0; seen < RELATIVES_MAX; seen++) {
+    const [folder] = await tx.list(area, { after, limit: 1 });
+    if (!folder?.startsWith(stem)) break;
+    const relative = await ofPartWith(tx, mount, 'uuid', folder.slice(0, -1));
+    if (relative !== undefined) return relative;
+    after = folder;
+  }
+  return undefined;
+}
+
+/** The same, if `namespace` has it and this cluster holds its data. */
+export async function counterpart(
+  tx: ReadTx,
+  namespace: Namespace | undefined,
+  mount: MountEntry,
+): Promise<MountEntry | undefined> {
+  if (SINGLETON_TYPES.has(mount.type)) return mountAt(inNamespace(tx, namespace), mount.table, mount.path);
+  const found = await relativeOf(tx, mount);
+  return found && sameNamespace(found.namespace, namespace) && !(await isHidden(tx, found))
+    ? found
+    : undefined;
+}
