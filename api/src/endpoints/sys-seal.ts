@@ -207,7 +207,8 @@ export const sysKeyStatus = declare({
   path: 'key-status',
   synopsis: 'Shows which encryption key is in use.',
   description: `Shows the term of the key that encrypts new data, its install time, and its approximate number of
-encryptions. The root key has a public ID, a generation and the time of its last rotation.`,
+encryptions. The root key has a public ID, a generation and the time of its last rotation. After a rotation,
+"credentials_pending" lists the credentials that are not replaced yet.`,
   fields: {},
   operations: { read: { summary: 'Show the encryption key in use.', access: 'token' } },
 });

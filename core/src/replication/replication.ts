@@ -1,5 +1,6 @@
 /** DR and performance replication of one cluster, wired. DESIGN.md tells how the parts fit. */
 
+import { createScope, type Scope } from '../base/scope.ts';
 import type { DrMode, ReplicationControl, ReplicationLifecycle } from './control.ts';
 import { authorizeDrRequest } from './dr/authorize.ts';
 import { demote } from './dr/commands/demote.ts';
@@ -38,6 +39,7 @@ import { Performance } from './performance/performance.ts';
 import { guardRekey } from './performance/rekey-guard.ts';
 import { restoreHooks } from './performance/restore.ts';
 import { purgeStrandedSets } from './performance/stranded/apply-filter.ts';
+import { renewPasswordSalts } from './renewals.ts';
 import { accepted, publicKeyResponse } from './skeleton/commands.ts';
 import { exportStranded, readStranded } from './skeleton/stranded/export.ts';
 import { dropStranded, listStranded } from './skeleton/stranded/set.ts';
@@ -48,8 +50,9 @@ export type ReplicationDeps = DrDeps & OperationsDeps & NodeDeps & Partial<Pick<
 
 export function createReplication(deps: ReplicationDeps): ReplicationControl & ReplicationLifecycle {
   const logReaders = async () => [...((await deps.logReaders?.()) ?? []), ...(await performance.followers())];
+  let salting: { readonly scope: Scope; readonly wake: () => void } | undefined;
   const changeRole: DrDeps['changeRole'] = (reason, change) =>
-    deps.changeRole(reason, () => operations.hooks.aroundRoleChange(change));
+    deps.changeRole(reason, () => operations.hooks.aroundRoleChange(change)).finally(() => salting?.wake());
   const dr = createDr({
     ...deps,
     changeRole,
@@ -107,6 +110,8 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     async start(options) {
       await dr.roles.start(options?.continues ? 'takeover' : 'unseal');
       performance.roles.nodeStarting(!options?.continues && dr.state.row().mode !== 'secondary');
+      const scope = createScope(dr.state.signal());
+      salting = { scope, wake: renewPasswordSalts(deps, scope) };
     },
     settled() {
       const [first, second] = [dr.state.settled(), performance.settled()];
@@ -116,6 +121,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       // The swap of an initial sync reopens the barrier, so it must end before the seal closes that.
       await performance.roles.idle();
       await dr.roles.stop();
+      await salting?.scope.end();
     },
     drMode: (): DrMode => dr.state.row().mode,
     drSetId() {

@@ -4,6 +4,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import type { Entropy } from '../../base/env.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
+import { loadPasswordSalts } from '../../model/logical/password-salts.ts';
 import type { World } from '../../model/logical/reach.ts';
 import {
   type PasswordPolicy,
@@ -81,6 +82,44 @@ export function derivedPasswordEntropy(
   return derivedEntropy(crypto, seed, JSON.stringify([owner, name, salt, current]));
 }
 
+/** `stored` with the salt for its next rotation, which leaves the chain that an old root key yields. */
+export async function withActiveSalt(world: World, stored: Password): Promise<Password> {
+  // An unfinished rotation repeats its password.
+  if (stored.pending !== undefined) return stored;
+  const { active, newer } = await saltsAfter(world, stored);
+  return active !== undefined && newer.includes(active) ? withSalt(stored, active) : stored;
+}
+
+/** Where the next rotation of `stored` may have started, on any cluster of the set. */
+export async function chainsOf(world: World, stored: Password): Promise<readonly Password[]> {
+  return [...(await saltsAfter(world, stored)).newer.map((salt) => withSalt(stored, salt)), stored];
+}
+
+/**
+ * The passwords after up to `count` unrecorded rotations, nearest first. Only a restore loses rotations on both sides of a change of
+ * the salt. Each guess is a failed login, so such chains are tried to a lesser depth.
+ */
+export async function* successorsOf(
+  world: World,
+  stored: Password,
+  count: number,
+  next: (password: Password) => Promise<string>,
+): AsyncGenerator<string> {
+  let chains = await chainsOf(world, stored);
+  const unmixed = chains.length;
+  for (let depth = 1; depth <= count; depth++) {
+    const reached: Password[] = [];
+    for (const chain of chains) {
+      const current = await next(chain);
+      yield current;
+      reached.push({ ...chain, current });
+    }
+    const { current } = reached[unmixed - 1] ?? stored;
+    const branches = reached.slice(0, unmixed - 1).map((chain) => ({ ...chain, current }));
+    chains = depth * depth < count ? [...reached, ...branches] : reached.slice(0, unmixed);
+  }
+}
+
 /** Vault's default for ''. `tx` is the whole store. */
 export async function passwordPolicy(tx: ReadTx, name: string): Promise<PasswordPolicy> {
   if (name === '') {
@@ -93,4 +132,14 @@ export async function passwordPolicy(tx: ReadTx, name: string): Promise<Password
     if (!(failure instanceof Refusal) || failure.status !== 404) throw failure;
     throw badRequest(`failed to generate password: password policy ${JSON.stringify(name)} does not exist`);
   }
+}
+
+async function saltsAfter(world: World, { salt }: Password) {
+  const { known, active } = await world.readAll(loadPasswordSalts);
+  const at = known.indexOf(salt.split('/')[1] ?? '');
+  return { active, newer: at < 0 ? known : known.slice(0, at) };
+}
+
+function withSalt(stored: Password, salt: string): Password {
+  return { ...stored, salt: `${stored.salt.split('/')[0]}/${salt}` };
 }

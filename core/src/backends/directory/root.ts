@@ -8,7 +8,7 @@ import { DirectoryFailure } from '../../base/directories.ts';
 import { sameJson } from '../../base/json.ts';
 import type { Slot } from '../../base/memory.ts';
 import { type World, writesMount } from '../../model/logical/reach.ts';
-import { replacePassword, rotated } from '../accounts/password.ts';
+import { type Password, replacePassword, rotated, successorsOf } from '../accounts/password.ts';
 import { AFTERMATH_MS, currentEpoch } from '../accounts/seed.ts';
 import { getRoot, ROOT, type Root } from './connection.ts';
 import { successor } from './passwords.ts';
@@ -106,9 +106,8 @@ async function search(
   if (stored.current === '' || (isWriter && !isAftermath && stored.epoch === currentEpoch(world)))
     return undefined;
   const account = { owner: ROOT, name: root.connection.settings.binddn };
-  let password = denied;
-  for (let step = 0; step < GUESSES_MAX; step++) {
-    password = await successor(world, root, account, { ...stored, current: password });
+  const next = (one: Password) => successor(world, root, account, one);
+  for await (const password of successorsOf(world, { ...stored, current: denied }, GUESSES_MAX, next)) {
     if (await binds(password)) return recovered(password);
   }
   return undefined;

@@ -15,7 +15,15 @@ import type { World } from '../../model/logical/reach.ts';
 import { AT_ONCE, setPlan, type Task } from '../accounts/agenda.ts';
 import { failure } from '../accounts/failure.ts';
 import { exclusively } from '../accounts/locks.ts';
-import { getPassword, isInDoubt, type Password, replacePassword, rotated } from '../accounts/password.ts';
+import {
+  chainsOf,
+  getPassword,
+  isInDoubt,
+  type Password,
+  replacePassword,
+  rotated,
+  withActiveSalt,
+} from '../accounts/password.ts';
 import { nextRotation } from '../accounts/schedule.ts';
 import { currentEpoch } from '../accounts/seed.ts';
 import type { Duty } from '../accounts/upkeep.ts';
@@ -105,7 +113,7 @@ async function visiting<T>(world: World, account: Account, work: (visit: Visit) 
 
 async function change(visit: Visit, before: Password): Promise<Password> {
   const { world, root, session, account, dn } = visit;
-  const { pending: retried, ...settledOn } = before;
+  const { pending: retried, ...settledOn } = await withActiveSalt(world, before);
   // A refusal of this attempt says nothing about the earlier one.
   const stored = retried === undefined ? settledOn : { ...settledOn, abandoned: retried };
   const replace = (after: Password) => replacePassword(world, account.owner, stored, after);
@@ -163,9 +171,14 @@ async function newestSuccessor(
   let newest: { found?: string; previous: string } = { previous: '' };
   for (let step = 0; step < GUESSES_MAX; step++) {
     const current = newest.found ?? stored.current;
-    const next =
-      (step === 0 && stored.pending) || (await successor(world, root, account, { ...stored, current }));
-    if (!(await binds(visit, next))) break;
+    const chains = await chainsOf(world, { ...stored, current });
+    const candidates =
+      step === 0 && stored.pending
+        ? [stored.pending]
+        : await Promise.all(chains.map((chain) => successor(world, root, account, chain)));
+    let next: string | undefined;
+    for (const candidate of candidates) next ??= (await binds(visit, candidate)) ? candidate : undefined;
+    if (next === undefined) break;
     newest = { found: next, previous: current };
     // Within an epoch no rotation goes unrecorded.
     if (stored.epoch === currentEpoch(world)) break;

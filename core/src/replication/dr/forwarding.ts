@@ -10,8 +10,9 @@
 import { type Bytes, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import type { Store } from '../../storage/barrier/store.ts';
+import { holdsPin } from '../link/enroll/registry.ts';
 import type { TlsMaterial } from '../link/network.ts';
-import { materialOf } from '../link/primary-link.ts';
+import { linkWithPin, materialOf } from '../link/primary-link.ts';
 import { listSecondaries } from './known-secondaries.ts';
 import type { RoleStore } from './role-store.ts';
 import type { HandedOver, Link } from './rows.ts';
@@ -130,7 +131,7 @@ export class Forwarding {
     if (store.row().mode !== 'primary') return false;
     const pin = toHex(env.crypto.spkiFingerprint(certificate));
     const known = await barrier.read(listSecondaries);
-    return known.some((secondary) => secondary.pin === pin && secondary.handedOver === true);
+    return known.some((secondary) => holdsPin(secondary, pin) && secondary.handedOver === true);
   }
 
   #link(): Link | undefined {
@@ -143,7 +144,7 @@ export class Forwarding {
     const current = store.row();
     if (current.mode !== 'secondary' || current.handedOver === undefined || store.role() === 'replaced')
       return undefined;
-    return current.handedOver.to === current.link?.primaryPin ? current.handedOver : undefined;
+    return linkWithPin(current.link, current.handedOver.to) && current.handedOver;
   }
 
   #sinceMs({ time }: HandedOver): number {

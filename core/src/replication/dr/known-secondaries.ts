@@ -7,13 +7,17 @@ export const SECONDARIES_PREFIX = 'own/replication/dr/secondaries/';
 export type KnownSecondary = EnrolledSecondary & {
   /** It has sent a valid lineage proof once, and must send one on every connection from then on. */
   readonly proves?: boolean;
+  /** A former secondary from before a root key rotation. It cannot be revoked, so it fences only with the present root key. */
+  readonly isRetired?: true;
   /** It was the primary until a switchover to this cluster, and may forward its clients' requests. */
   readonly handedOver?: boolean;
   /** It stopped at a rekey of `time` that this primary lacks. `against` is the nonce of this primary's shares then. */
   readonly lostRekey?: { readonly against: string; readonly time: number | undefined } | undefined;
 };
 
-const REGISTRY = new SecondaryRegistry<KnownSecondary>(SECONDARIES_PREFIX);
+export const REGISTRY: SecondaryRegistry<KnownSecondary> = new SecondaryRegistry<KnownSecondary>(
+  SECONDARIES_PREFIX,
+);
 
 export const listSecondaries = (tx: ReadTx): Promise<readonly KnownSecondary[]> => REGISTRY.list(tx);
 export const findSecondary = (tx: ReadTx, id: string): Promise<KnownSecondary | undefined> =>

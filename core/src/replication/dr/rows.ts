@@ -4,6 +4,7 @@
  */
 
 import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
+import type { Certificates } from '../link/enroll/certificates.ts';
 import type { StoredCertificate } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
@@ -58,9 +59,7 @@ export type FencedState = {
  * What a demoted primary keeps until it follows another one. If it is promoted again, its former peers can still reach it and
  * report a newer epoch (R8).
  */
-export type FormerPrimary = {
-  readonly authority: StoredCertificate;
-  readonly server: StoredCertificate;
+export type FormerPrimary = Certificates & {
   readonly secondaries: readonly KnownSecondary[];
   /** The epoch of its successor, when it has learned of one. */
   readonly successor: Epoch | undefined;
@@ -98,6 +97,8 @@ export type RoleRow =
       readonly primaryClusterAddr: string;
       readonly authority: StoredCertificate;
       readonly server: StoredCertificate;
+      readonly rotation?: Certificates['rotation'];
+      readonly retired?: Certificates['retired'];
       readonly fence: FencedState | undefined;
       readonly suspension?: Suspension | undefined;
       readonly autoFailover?: FailoverSettings | undefined;

@@ -59,7 +59,9 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
     }
     case 'secondary': {
       // A certificate is for one cluster: a copy that followed the primary would push the original away.
-      const announceTo = untoldBy(row, dr.state.view().contact?.sealed === true);
+      const untold = untoldBy(row, dr.state.view().contact?.sealed === true);
+      // With the package key, a snapshot would yield the root keys of later rotations.
+      const announceTo = untold && { ...untold, packageKey: { publicKey: '', privateKey: '' } };
       return [role({ ...row, link: undefined, announceTo })];
     }
   }

@@ -10,7 +10,8 @@
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { ActivationPayload } from '../link/enroll/activation.ts';
-import type { StoredCertificate } from '../link/enroll/credentials.ts';
+import { type Certificates, certificatesIn, pairsIn } from '../link/enroll/certificates.ts';
+import { linkWithPin } from '../link/primary-link.ts';
 import type { DrContext } from './context.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
 import { withAddressesOf } from './protocol/dial.ts';
@@ -27,18 +28,16 @@ const LINKS_MAX = 4;
 
 type Purpose = keyof typeof AGREEMENT_KEYS;
 
-export type SwitchoverAgreement = {
+export type SwitchoverAgreement = Certificates & {
   /** The agreement holds while this cluster follows the primary with this key. */
   readonly primaryPin: string;
-  readonly authority: StoredCertificate;
-  readonly server: StoredCertificate;
   readonly former: KnownSecondary;
   readonly activation: ActivationPayload;
   /** Own wall clock when the primary was told to go on: it stopped its writes no earlier. */
   readonly agreed: number | undefined;
 };
 
-/** They hold while this cluster is the primary with this server certificate. Newest first. */
+/** They hold while this cluster is the primary with this server certificate, or has renewed it. Newest first. */
 type AgreedLinks = { readonly certificate: string; readonly links: readonly Link[] };
 
 export async function loadAgreement(
@@ -48,7 +47,7 @@ export async function loadAgreement(
   const row = dr.state.row();
   if (row.mode !== 'secondary') return undefined;
   const kept = await dr.deps.barrier.read((tx) => getJson<SwitchoverAgreement>(tx, AGREEMENT_KEYS[purpose]));
-  return kept?.primaryPin === row.link?.primaryPin ? kept : undefined;
+  return linkWithPin(row.link, kept?.primaryPin) && kept;
 }
 
 export function saveAgreement(
@@ -66,13 +65,11 @@ export function saveAgreement(
 export async function agreementAtPromotion(
   dr: DrContext,
   isAutomatic: boolean,
-): Promise<
-  (Pick<SwitchoverAgreement, 'authority' | 'server'> & { readonly former?: KnownSecondary }) | undefined
-> {
+): Promise<(Certificates & { readonly former?: KnownSecondary }) | undefined> {
   const switchover = await loadAgreement(dr);
   if (switchover !== undefined) return switchover;
   const failover = await loadAgreement(dr, 'failover');
-  return isAutomatic ? failover : failover && { authority: failover.authority, server: failover.server };
+  return isAutomatic ? failover : failover && certificatesIn(failover);
 }
 
 /** On the primary: it follows `link` if that cluster replaces it. */
@@ -100,5 +97,7 @@ async function loadLinks({ state }: DrContext, tx: ReadTx): Promise<AgreedLinks>
   const row = state.row();
   const certificate = row.mode === 'primary' ? row.server.certificate : '';
   const stored = await getJson<AgreedLinks>(tx, LINKS_KEY);
-  return stored?.certificate === certificate ? stored : { certificate, links: [] };
+  const holds =
+    row.mode === 'primary' && pairsIn(row).some(({ server }) => server.certificate === stored?.certificate);
+  return { certificate, links: (holds && stored?.links) || [] };
 }

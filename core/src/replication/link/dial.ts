@@ -5,10 +5,11 @@ import type { Env, Signal } from '../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
+import { ENROLL_TEXT } from './enroll/texts.ts';
 import { FrameChannel } from './frames/channel.ts';
 import type { AnyFrame, FrameCodec } from './frames/codec.ts';
-import type { Connection, ReplicationNetwork } from './network.ts';
-import { addressesOf, materialOf, type PrimaryLink } from './primary-link.ts';
+import { type Connection, type ReplicationNetwork, UnknownAuthority } from './network.ts';
+import { addressesOf, materialOf, type PrimaryLink, retiredLinks } from './primary-link.ts';
 
 /** How long an address has before the next one is dialled as well, ms. */
 const NEXT_ADDRESS_MS = 500;
@@ -23,6 +24,13 @@ export class RefusedByPrimary extends Error {
   constructor(message: string, isFinal: boolean) {
     super(message);
     this.isFinal = isFinal;
+  }
+}
+
+/** The peer lacks the certificates that the primary of a link created after a root key rotation. */
+export class OlderPrimary extends Fault {
+  constructor(address: string, cause: unknown) {
+    super(ENROLL_TEXT.olderPrimary(address), cause);
   }
 }
 
@@ -68,7 +76,10 @@ export async function dial<F extends AnyFrame, Welcome>(
       return await handshakeOver(env, link, protocol, connection, address, signal);
     } catch (error) {
       // A refusal is more informative than a later node that is merely down.
-      if (!(failure instanceof RefusedByPrimary)) failure = error;
+      if (failure instanceof RefusedByPrimary) continue;
+      if (error instanceof UnknownAuthority && link.retired !== undefined)
+        failure = new OlderPrimary(address, error);
+      else if (error instanceof RefusedByPrimary || !(failure instanceof OlderPrimary)) failure = error;
     }
   }
   throw failure;
@@ -109,8 +120,36 @@ export async function dialStaggered<F extends AnyFrame, Welcome>(
   if (first !== undefined) return first;
   if (signal.aborted) throw signal.reason;
   throw (
-    failures.find((error) => error instanceof RefusedByPrimary) ?? failures.at(-1) ?? new Fault(NO_ADDRESS)
+    failures.find((error) => error instanceof RefusedByPrimary) ??
+    failures.find((error) => error instanceof OlderPrimary) ??
+    failures.at(-1) ??
+    new Fault(NO_ADDRESS)
   );
+}
+
+/**
+ * Runs `attempt` with `link`, then with each of its retired credentials for as long as the peer does not know them. Only for telling
+ * a former primary that it was replaced: the answer may come from whoever has the old keys, so it needs a key proof.
+ */
+export async function withAnyCredentials<L extends PrimaryLink, T>(
+  link: L,
+  attempt: (link: L) => Promise<T>,
+  isUnknown: (error: unknown) => boolean = isUnknownAuthority,
+): Promise<T> {
+  let latest = link;
+  for (const older of retiredLinks(link)) {
+    try {
+      return await attempt(latest);
+    } catch (error) {
+      if (!isUnknown(error)) throw error;
+    }
+    latest = older;
+  }
+  return attempt(latest);
+}
+
+export function isUnknownAuthority(error: unknown): boolean {
+  return error instanceof UnknownAuthority || error instanceof OlderPrimary;
 }
 
 /** Checks the pin and runs the handshake on an open connection, which is closed if either fails. */

@@ -29,7 +29,38 @@ export type PrimaryLink = {
   readonly packageKey: StoredKeyPair;
   /** A performance primary has revoked these credentials. A cluster that replaces it may not know that. */
   readonly isRevoked?: true;
+  /** The root key rotation after which these credentials were renewed. Absent in those of an activation token. */
+  readonly rotation?: string | undefined;
+  /** Newest first. They reach a peer that missed a rotation, or whoever has the keys of that time. */
+  readonly retired?: readonly LinkCertificates[] | undefined;
+  /** The pins of the primary's other secondaries whose credentials are not renewed yet. */
+  readonly awaited?: readonly string[] | undefined;
 };
+
+export type LinkCertificates = Pick<PrimaryLink, 'authority' | 'primaryPin' | 'identity'>;
+
+/** A former primary that has missed more rotations than this is not reached. */
+export const RETIRED_MAX = 8;
+
+export function retiredLinks<L extends PrimaryLink>(link: L): readonly L[] {
+  return (link.retired ?? []).map((retired) => ({ ...link, ...retired, retired: undefined }));
+}
+
+/** `link` with the credentials under which its primary has, or had, the key `pin`. */
+export function linkWithPin<L extends PrimaryLink>(
+  link: L | undefined,
+  pin: string | undefined,
+): L | undefined {
+  return link && [link, ...retiredLinks(link)].find(({ primaryPin }) => primaryPin === pin);
+}
+
+/** `link` with the credentials of `other`, if a renewal has replaced its own by those. A stale copy must not bring them back. */
+export function withRenewalOf<L extends PrimaryLink>(link: L, other: PrimaryLink | undefined): L {
+  if (!other?.retired?.some(({ identity }) => identity.certificate === link.identity.certificate))
+    return link;
+  const { authority, primaryPin, identity, packageKey, rotation, retired, awaited } = other;
+  return { ...link, authority, primaryPin, identity, packageKey, rotation, retired, awaited };
+}
 
 /** The primary's advertised addresses, or the one from the activation token until it has advertised any. */
 export function primaryAddresses(link: PrimaryLink): readonly string[] {

@@ -13,10 +13,10 @@ import { PROGRESS_KEY } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
+import type { Certificates } from '../link/enroll/certificates.ts';
 import { type EnrolledSecondary, SecondaryRegistry } from '../link/enroll/registry.ts';
 import type { Enrolment } from '../link/enroll/resolve.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
-import type { Certificates } from '../skeleton/commands.ts';
 
 export const FEATURE: Feature = 'performance-replication';
 

@@ -7,19 +7,13 @@
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Log, Signal } from '../../base/env.ts';
-import { CONNECT_MS_MAX, LINKS_MAX, LINKS_PER_CERTIFICATE_MAX } from '../../base/limits.ts';
+import { CONNECT_MS_MAX, HEARTBEAT_MS, LINKS_MAX, LINKS_PER_CERTIFICATE_MAX } from '../../base/limits.ts';
 import type { Scope } from '../../base/scope.ts';
 import { peerPin } from '../link/dial.ts';
-import { loadBytes, loadCertificate, type StoredCertificate } from '../link/enroll/credentials.ts';
+import { type Certificates, serverMaterial } from '../link/enroll/certificates.ts';
 import { FrameChannel } from '../link/frames/channel.ts';
 import type { AnyFrame, FrameCodec } from '../link/frames/codec.ts';
-import type {
-  AlternateIdentity,
-  Connection,
-  Listener,
-  ReplicationNetwork,
-  TlsMaterial,
-} from '../link/network.ts';
+import type { AlternateIdentity, Connection, Listener, ReplicationNetwork } from '../link/network.ts';
 
 const LISTEN_RETRY_MS = 2000;
 
@@ -36,7 +30,7 @@ export type Caller<F extends AnyFrame> = {
 export type ServerProtocol<F extends AnyFrame> = {
   readonly alpn: string;
   readonly codec: FrameCodec<F>;
-  readonly certificates: { readonly authority: StoredCertificate; readonly server: StoredCertificate };
+  readonly certificates: () => Certificates;
   readonly alternate?: AlternateIdentity | undefined;
   /** The connection is closed afterwards. */
   serve(caller: Caller<F>, signal: Signal): Promise<void>;
@@ -45,7 +39,6 @@ export type ServerProtocol<F extends AnyFrame> = {
 type Deps = { readonly env: Env; readonly network: ReplicationNetwork };
 
 export class ClusterPort<F extends AnyFrame> {
-  readonly material: TlsMaterial;
   readonly #deps: Deps;
   readonly #protocol: ServerProtocol<F>;
   readonly #scope: Scope;
@@ -58,8 +51,6 @@ export class ClusterPort<F extends AnyFrame> {
 
   /** Connections are tasks of `scope`. */
   constructor(deps: Deps, scope: Scope, protocol: ServerProtocol<F>) {
-    const { server, authority } = protocol.certificates;
-    this.material = { identity: loadCertificate(server), authority: loadBytes(authority.certificate) };
     this.#deps = deps;
     this.#protocol = protocol;
     this.#scope = scope;
@@ -121,8 +112,8 @@ export class ClusterPort<F extends AnyFrame> {
   }
 
   async #listen(): Promise<void> {
-    const { alpn, alternate } = this.#protocol;
-    const material = () => (this.#scope.signal.aborted ? undefined : this.material);
+    const { alpn, alternate, certificates } = this.#protocol;
+    const material = () => (this.#scope.signal.aborted ? undefined : serverMaterial(certificates()));
     const accept = (connection: Connection) => this.accept(connection);
     try {
       this.#listener = await this.#deps.network.listen({ alpn, material, accept, alternate });
@@ -146,4 +137,14 @@ export class ClusterPort<F extends AnyFrame> {
       connection.close();
     }
   }
+}
+
+/** Sends the only frame of a connection, and gives the peer time to close: closing first could discard the frame. */
+export async function sendLast<F extends AnyFrame>(
+  channel: FrameChannel<F>,
+  frame: NoInfer<F> | undefined,
+): Promise<void> {
+  if (frame === undefined) return;
+  await channel.sendWithin(frame, CONNECT_MS_MAX);
+  await channel.receiveWithin(HEARTBEAT_MS).catch(() => undefined);
 }

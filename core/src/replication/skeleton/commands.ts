@@ -1,11 +1,9 @@
 /** The steps that the commands of both kinds have in common. Activation tokens are issued and resolved in `link/enroll/`. */
 
-import type { Env, Signal } from '../../base/env.ts';
+import type { Signal } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Response } from '../../model/logical/request.ts';
 import { dialAddress } from '../link/enroll/address.ts';
-import { createSetCa } from '../link/enroll/ca.ts';
-import { type StoredCertificate, storeCertificate } from '../link/enroll/credentials.ts';
 import { generateKeyPair } from '../link/enroll/public-key.ts';
 import { connectRefusal } from '../link/enroll/resolve.ts';
 import { ENROLL_TEXT } from '../link/enroll/texts.ts';
@@ -13,17 +11,9 @@ import type { ConnectOptions } from '../link/enroll/unwrap.ts';
 import type { SkeletonDeps } from './deps.ts';
 import { mustBeAbleToWrap } from './own-seal.ts';
 
-/** The CA of a primary, and the certificate of its cluster port. */
-export type Certificates = { readonly authority: StoredCertificate; readonly server: StoredCertificate };
-
 /** Refusal 400 for an address that cannot be dialled. */
 export function checkClusterAddr(address: string): void {
   if (address !== '') parseClusterAddrs([address]);
-}
-
-export async function createCertificates(env: Env, setId: string): Promise<Certificates> {
-  const { authority, server } = await createSetCa(env, setId);
-  return { authority: storeCertificate(authority), server: storeCertificate(server) };
 }
 
 /** `host:port` of each. Refusal 400 if one cannot be dialled. */

@@ -69,6 +69,12 @@ export class SessionTable<S extends Sender<View>, View extends Seen> {
     this.#entries.delete(id);
   }
 
+  /** Disconnects the secondary `id`, unless its process is `instanceId`. */
+  keepOnly(id: string, instanceId: string): void {
+    const sender = this.connected(id);
+    if (sender?.hello.instanceId !== instanceId) sender?.session.close();
+  }
+
   connected(id: string): S | undefined {
     const entry = this.#entries.get(id);
     return entry?.kind === 'connected' ? entry.sender : undefined;

@@ -1,5 +1,6 @@
 import { sysKeyStatus } from '@holdfast/api/endpoints/sys-seal';
 import { rfc3339 } from '../../base/time.ts';
+import { pendingCredentials } from '../../replication/renewals.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const read: SystemHandler<typeof sysKeyStatus> = async ({ core }) => {
@@ -12,6 +13,9 @@ const read: SystemHandler<typeof sysKeyStatus> = async ({ core }) => {
     root_key_id: id,
     root_key_generation: generation,
     ...(time !== undefined && { root_key_rotation_time: rfc3339(time) }),
+    ...(generation > 1 && {
+      credentials_pending: await core.barrier.read((tx) => pendingCredentials(core.barrier, tx)),
+    }),
   };
   return {
     data: { term, install_time: rfc3339(installTime), encryptions, ...local, ...root },

@@ -5,7 +5,7 @@ import { fileOf, type Snapshot } from '../../replication/testing/snapshot.ts';
 import type { TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { sealsOf } from '../../storage/seal/testing/key-service.ts';
 import { performanceStatus, type Regions } from '../regions.ts';
-import { type Answer, DR, type Site, type SiteSeal } from '../sites.ts';
+import { type Answer, DR, type Site, type SiteSeal, type Sites } from '../sites.ts';
 
 export const put = (site: Site, name: string, value: string): Promise<Answer> =>
   site.write(`kv/data/${name}`, { data: { value } });
@@ -87,4 +87,13 @@ export async function batchToken(site: Site): Promise<string> {
 
 export async function accepts(site: Site, token: string): Promise<boolean> {
   return (await site.send('read', 'auth/token/lookup-self', {}, token)).status === 200;
+}
+
+/** Until all that `site` has yet to replace after a root key rotation is `pending`. */
+export function untilRenewed(sites: Sites, site: Site, ...pending: string[]): Promise<void> {
+  return sites.until(
+    `${site.name} has renewed all but [${pending}]`,
+    async () =>
+      (await sites.settle(site.read('sys/key-status'))).text('data.credentials_pending') === String(pending),
+  );
 }

@@ -15,6 +15,7 @@ import {
   passwordPolicy,
   replacePassword,
   rotated,
+  successorsOf,
 } from '../../accounts/password.ts';
 import { AFTERMATH_MS, currentEpoch } from '../../accounts/seed.ts';
 import type { Connection } from './connection.ts';
@@ -145,9 +146,7 @@ export async function guess(
 ): Promise<string | undefined> {
   if (stored.pending !== undefined && (await denialOf(world, account, stored.pending)) === undefined)
     return stored.pending;
-  let current = stored.current;
-  for (let step = 0; step < count; step++) {
-    current = await successor(world, account, { ...stored, current });
+  for await (const current of successorsOf(world, stored, count, (one) => successor(world, account, one))) {
     if (current !== stored.pending && (await denialOf(world, account, current)) === undefined) return current;
   }
   return undefined;

@@ -5,7 +5,13 @@ import { base62 } from '../../../base/ids.ts';
 import { type World, writesMount } from '../../../model/logical/reach.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import { exclusively } from '../../accounts/locks.ts';
-import { isInDoubt, type Password, replacePassword, rotated } from '../../accounts/password.ts';
+import {
+  isInDoubt,
+  type Password,
+  replacePassword,
+  rotated,
+  withActiveSalt,
+} from '../../accounts/password.ts';
 import { nextRotation, type Schedule } from '../../accounts/schedule.ts';
 import { currentEpoch } from '../../accounts/seed.ts';
 import {
@@ -45,7 +51,8 @@ export function attend(world: World, account: Account, schedule?: Schedule): Pro
   });
 }
 
-async function change(world: World, account: Account, stored: Password): Promise<Password> {
+async function change(world: World, account: Account, before: Password): Promise<Password> {
+  const stored = await withActiveSalt(world, before);
   const pending = await successor(world, account, stored);
   await replacePassword(world, account.owner, stored, { ...stored, pending });
   await send(world, account, stored, pending).catch(async (error: unknown) => {

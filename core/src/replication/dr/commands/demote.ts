@@ -3,6 +3,8 @@ import { assert } from '../../../base/assert.ts';
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { certificatesIn } from '../../link/enroll/certificates.ts';
+import { isSameEnrolment } from '../../link/enroll/registry.ts';
 import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
@@ -15,6 +17,7 @@ import {
 } from '../known-secondaries.ts';
 import type { Plan } from '../plan.ts';
 import { mustAllow } from '../role.ts';
+import { readRole } from '../role-store.ts';
 import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { withRivals } from '../witness/settings.ts';
@@ -55,7 +58,10 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
       commit: (setRole) =>
         barrier.transact(async (tx) => {
           assert(barrier.ledger.frozen(), 'a primary stops its commits before it is demoted');
-          setRole(tx, secondaryRow(was, await listSecondaries(tx), onward, env.clock.now()));
+          // A root key rotation may have renewed the certificates meanwhile.
+          const stored = await readRole(tx);
+          const last = stored.mode === 'primary' ? { ...was, ...certificatesIn(stored) } : was;
+          setRole(tx, secondaryRow(last, await listSecondaries(tx), onward, env.clock.now()));
           if (onward !== undefined) tx.delete(PUBLIC_KEY_KEY);
           await deleteAll(tx, SECONDARIES_PREFIX);
         }),
@@ -73,7 +79,7 @@ async function checkOnward(dr: Dr, onward: Onward | undefined): Promise<void> {
   if (onward === undefined) return;
   const { target } = onward;
   const known = target && (await dr.deps.barrier.read((tx) => findSecondary(tx, target.id)));
-  if (dr.state.role() !== (target ? 'primary' : 'fenced') || known?.pin !== target?.pin)
+  if (dr.state.role() !== (target ? 'primary' : 'fenced') || !isSameEnrolment(known, target))
     throw new Refusal(400, 'the role of the primary or its secondaries have changed meanwhile');
 }
 
@@ -83,7 +89,7 @@ function secondaryRow(
   onward: Onward | undefined,
   now: number,
 ): SecondaryRow {
-  const { setId, authority, server, fence, copied, formerSecondaries = [] } = was;
+  const { setId, fence, copied, formerSecondaries = [] } = was;
   const promotable = enrolled.flatMap(({ proves, usedBy }) => (proves && usedBy ? [usedBy] : []));
   const autoFailover = was.autoFailover && withRivals(was.autoFailover, promotable);
   const announceTo = was.original ?? was.announceTo;
@@ -91,8 +97,7 @@ function secondaryRow(
     const secondaries = [...enrolled, ...formerSecondaries].slice(0, SECONDARIES_MAX);
     const successor = { successor: fence?.epoch, successorPeer: fence?.successor };
     const formerPrimary = {
-      authority,
-      server,
+      ...certificatesIn(was),
       ...successor,
       copied,
       secondaries,

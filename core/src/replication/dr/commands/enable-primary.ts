@@ -2,12 +2,8 @@
 
 import { uuid } from '../../../base/ids.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import {
-  accepted,
-  type Certificates,
-  checkClusterAddr,
-  createCertificates,
-} from '../../skeleton/commands.ts';
+import { type Certificates, certificatesIn, createCertificates } from '../../link/enroll/certificates.ts';
+import { accepted, checkClusterAddr } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
@@ -21,7 +17,7 @@ export function enablePrimary(dr: Dr, options: { readonly primaryClusterAddr: st
     mustAllow(dr.state.role(), 'enable-primary');
     checkClusterAddr(options.primaryClusterAddr);
     const setId = uuid(env.entropy);
-    const row = primaryRow(setId, options.primaryClusterAddr, await createCertificates(env, setId));
+    const row = primaryRow(setId, options.primaryClusterAddr, await createCertificates(dr.deps, setId));
     await change({
       transition: 'enable-primary',
       reason: 'enabled as DR primary',
@@ -40,14 +36,13 @@ export function enablePrimary(dr: Dr, options: { readonly primaryClusterAddr: st
 export function primaryRow(
   setId: string,
   primaryClusterAddr: string,
-  { authority, server }: Certificates,
+  certificates: Certificates,
 ): PrimaryRow {
   return {
     mode: 'primary',
     setId,
     primaryClusterAddr,
-    authority,
-    server,
+    ...certificatesIn(certificates),
     fence: undefined,
     announceTo: undefined,
   };

@@ -7,13 +7,9 @@ import { beginGrace } from '../../../model/tokens/grace.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Epoch, Head, Ledger } from '../../../storage/ledger/ledger.ts';
+import { type Certificates, createCertificates } from '../../link/enroll/certificates.ts';
 import { versionOf } from '../../link/program.ts';
-import {
-  accepted,
-  type Certificates,
-  checkClusterAddr,
-  createCertificates,
-} from '../../skeleton/commands.ts';
+import { accepted, checkClusterAddr } from '../../skeleton/commands.ts';
 import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
@@ -93,7 +89,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     const row = state.row();
     assert(row.mode === 'secondary', 'only a secondary is promoted');
     const agreement = await agreementAtPromotion(dr, options.claim !== undefined);
-    const certificates = agreement ?? row.formerPrimary ?? (await createCertificates(deps.env, row.setId));
+    const certificates = agreement ?? row.formerPrimary ?? (await createCertificates(deps, row.setId));
     const isPartialSync = ledger.repairing();
     const prepared = {
       ...options,

@@ -4,6 +4,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/issue.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import type { DrContext } from '../context.ts';
 import { addSecondary } from '../known-secondaries.ts';
 import { mustAllow } from '../role.ts';
@@ -25,6 +26,7 @@ export async function secondaryToken(
       setId,
       authority,
       server,
+      rotation: rotationOf(dr.deps.barrier),
       ...dr.self.addresses(),
       nodeAddresses: dr.self.identity(setId).clusterAddresses,
       enroll: (one) => addSecondary(tx, one),

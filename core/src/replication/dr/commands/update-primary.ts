@@ -6,6 +6,7 @@ import type { Response } from '../../../model/logical/request.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
+import { withRenewalOf } from '../../link/primary-link.ts';
 import { accepted, parseClusterAddrs, refuseConnection } from '../../skeleton/commands.ts';
 import { mustBeAbleToWrap } from '../../skeleton/own-seal.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
@@ -157,7 +158,7 @@ function linkPlan({ deps, state }: DrContext, link: Link | undefined): Plan {
         if (isOtherPrimary(row.link, link)) tx.delete(CONTACT_KEY);
         setRole(tx, {
           ...row,
-          link,
+          link: link && withRenewalOf(link, row.link),
           announceTo: untold?.primaryClusterId === link?.primaryClusterId ? undefined : untold,
           formerPrimary: link === undefined ? row.formerPrimary : undefined,
           succession: link === undefined ? row.succession : undefined,

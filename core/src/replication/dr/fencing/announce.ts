@@ -4,10 +4,13 @@ import type { Env, Signal } from '../../../base/env.ts';
 import { ANNOUNCE_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
+import { withAnyCredentials } from '../../link/dial.ts';
+import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import type { Announcement } from '../../skeleton/announcer.ts';
-import { type Dialled, DrRefusal, dialPrimary, greetOver } from '../protocol/dial.ts';
+import { type Dialled, DrRefusal, dialPrimary, greetOver, isUnknownLink } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { isProven, proven } from '../protocol/lineage-proof.ts';
@@ -36,9 +39,14 @@ export function announcementOf(deps: AnnounceDeps): Announcement {
     isDue: () => !isOutranked,
     async tell(address, signal) {
       try {
-        const dialled = await dialPrimary(env, network, link, helloFrom(deps), signal, [address]);
-        if ((await checkAnswer(deps, dialled)) === 'fenced') isOutranked = true;
-        return { isConfirmed: false, intervalMs: ANNOUNCE_MS };
+        const dialled = await withAnyCredentials(
+          link,
+          (one) => dialPrimary(env, network, one, helloFrom(deps), signal, [address]),
+          isUnknownLink,
+        );
+        const outcome = await checkAnswer(deps, dialled);
+        if (outcome === 'fenced') isOutranked = true;
+        return { isConfirmed: false, intervalMs: outcome === 'ignored' ? RECONNECT_REFUSED_MS : ANNOUNCE_MS };
       } catch (error) {
         if (!(error instanceof DrRefusal)) throw error;
         // It is reachable, and is fenced already or rejects the announcement. The next attempt is not urgent.
@@ -67,7 +75,10 @@ function helloFrom({ env, barrier, identity, link }: AnnounceDeps): Hello {
   return proven(barrier, helloOf(env, identity, link.secondaryId, 'announce', barrier.ledger));
 }
 
-async function checkAnswer(deps: AnnounceDeps, { channel, welcome }: Dialled): Promise<'fenced' | undefined> {
+async function checkAnswer(
+  deps: AnnounceDeps,
+  { channel, welcome }: Dialled,
+): Promise<'fenced' | 'ignored' | undefined> {
   const { env, barrier, identity } = deps;
   channel.close();
   const threat =
@@ -78,6 +89,10 @@ async function checkAnswer(deps: AnnounceDeps, { channel, welcome }: Dialled): P
     const text = 'the old primary speaks of another one without proof that it is of this lineage';
     env.log.named('replication').write('warn', text);
     return undefined;
+  }
+  if (!isProven(barrier, welcome, rotationOf(barrier))) {
+    env.log.named('replication').write('warn', ENROLL_TEXT.outdatedNews, { reported_by: welcome.apiAddress });
+    return 'ignored';
   }
   await deps.fence(threat, welcome);
   return 'fenced';

@@ -4,9 +4,9 @@
  * before it acknowledges anything, and announces that epoch as a promoted cluster does. It has no secondary's certificate, so
  * it presents the primary's, which is in the snapshot.
  */
-import { toHex } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
-import { loadCertificate } from '../../link/enroll/credentials.ts';
+import type { CertificatePair } from '../../link/enroll/certificates.ts';
+import { pinOf } from '../../link/enroll/credentials.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
 import { helloOf } from '../protocol/greeting.ts';
@@ -26,6 +26,11 @@ export function linkToOriginal(
   original: Peer,
 ): Link {
   const { clusterAddresses } = original;
+  const asCaller = ({ authority, server }: CertificatePair) => ({
+    authority: authority.certificate,
+    primaryPin: pinOf(crypto, server),
+    identity: server,
+  });
   return {
     secondaryId: COPY_ID,
     primaryAddress: clusterAddresses[0] ?? '',
@@ -33,9 +38,8 @@ export function linkToOriginal(
     primaryClusterId: original.clusterId,
     primaryClusterName: original.clusterName,
     primaryApiAddress: original.apiAddress,
-    authority: row.authority.certificate,
-    primaryPin: toHex(crypto.spkiFingerprint(loadCertificate(row.server).certificate)),
-    identity: row.server,
+    ...asCaller(row),
+    retired: row.retired?.map(asCaller),
     // It has the root key, and asks for none.
     packageKey: { publicKey: '', privateKey: '' },
   };

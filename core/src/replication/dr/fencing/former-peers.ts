@@ -8,7 +8,7 @@ import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import type { Scope } from '../../../base/scope.ts';
 import { peerPin } from '../../link/dial.ts';
 import type { AlternateIdentity, Connection } from '../../link/network.ts';
-import { materialOf } from '../../link/primary-link.ts';
+import { linkWithPin, materialOf, retiredLinks } from '../../link/primary-link.ts';
 import { announce } from '../../skeleton/announcer.ts';
 import type { DrParts } from '../parts.ts';
 import { welcomeTo } from '../protocol/greeting.ts';
@@ -93,7 +93,7 @@ export class FormerPeers {
     const former = this.#announcements()[0] ?? (formerly && this.#over(formerly));
     if (fence !== undefined || former === undefined) return undefined;
     return {
-      material: materialOf(former.link),
+      material: { ...materialOf(former.link), retired: retiredLinks(former.link).map(materialOf) },
       accept: (connection) =>
         this.#scope.run(
           (signal) => this.#answer(former, connection, signal).finally(() => connection.close()),
@@ -106,8 +106,9 @@ export class FormerPeers {
   #answer(former: AnnounceDeps, connection: Connection, signal: Signal): Promise<void> {
     const { deps, self, store, observer } = this.#parts;
     const { env, barrier } = deps;
-    const { identity, link } = former;
-    if (peerPin(env, connection) === link.primaryPin) return answerCall(former, connection, signal);
+    const { identity } = former;
+    const link = linkWithPin(former.link, peerPin(env, connection));
+    if (link !== undefined) return answerCall({ ...former, link }, connection, signal);
     const welcome = (hello: Hello) =>
       store.role() === 'primary' && !this.#fencer.isFenced()
         ? welcomeTo(hello, {

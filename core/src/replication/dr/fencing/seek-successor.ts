@@ -6,7 +6,12 @@
 import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX, RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { createScope } from '../../../base/scope.ts';
-import type { Connection, ReplicationNetwork, TlsMaterial } from '../../link/network.ts';
+import {
+  type Connection,
+  type ReplicationNetwork,
+  type TlsMaterial,
+  UnknownAuthority,
+} from '../../link/network.ts';
 import { ALPN_DR } from '../protocol/frames.ts';
 
 export type SeekDeps = {
@@ -29,9 +34,17 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
   const call = async (address: string, signal: Signal) => {
     underWay.add(address);
     try {
-      const options = { material: material(), alpn: ALPN_DR, timeoutMs: CONNECT_MS_MAX };
-      const connection = await network.connectAlternate?.(address, options, signal);
-      if (connection !== undefined) deps.accept(connection);
+      // The successor may have missed a root key rotation.
+      const present = material();
+      for (const one of [present, ...(present.retired ?? [])]) {
+        try {
+          const options = { material: one, alpn: ALPN_DR, timeoutMs: CONNECT_MS_MAX };
+          const connection = await network.connectAlternate?.(address, options, signal);
+          if (connection !== undefined) return deps.accept(connection);
+        } catch (error) {
+          if (!(error instanceof UnknownAuthority)) throw error;
+        }
+      }
     } finally {
       underWay.delete(address);
     }

@@ -10,10 +10,12 @@ import { CONNECT_MS_MAX, STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
+import { peerPin, withAnyCredentials } from '../../link/dial.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import { materialOf } from '../../link/primary-link.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 import { ALPN_DR, type Channel, channelOver } from '../protocol/frames.ts';
 import { helloOf } from '../protocol/greeting.ts';
@@ -54,15 +56,20 @@ export async function askSiblings(
 
 async function ask(deps: SiblingDeps, address: string, signal: Signal): Promise<Welcome | undefined> {
   const { env, network, barrier, identity, link } = deps;
-  const options = { material: materialOf(link), alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
-  const connection = await network.connectAlternate?.(address, options, signal);
+  const options = { alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
+  const connection = await withAnyCredentials(link, async (one) =>
+    network.connectAlternate?.(address, { ...options, material: materialOf(one) }, signal),
+  );
   if (connection === undefined) return undefined;
   const channel = channelOver(connection, env);
   try {
     const hello = helloOf(env, identity, link.secondaryId, 'follow', barrier.ledger);
     await channel.sendWithin(proven(barrier, hello), STARTUP_CHECK_MS_MAX);
     const welcome = expectFrame(await channel.receiveWithin(STARTUP_CHECK_MS_MAX), 'welcome');
-    return isProven(barrier, welcome) ? welcome : undefined;
+    // A revoked secondary has a certificate of the old CA too. Only one that the primary still awaited may lack the root key.
+    const rotation = rotationOf(barrier);
+    const isAwaited = link.rotation === rotation && link.awaited?.includes(peerPin(env, connection));
+    return isProven(barrier, welcome, isAwaited ? undefined : rotation) ? welcome : undefined;
   } finally {
     channel.close();
   }

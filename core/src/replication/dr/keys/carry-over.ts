@@ -25,6 +25,7 @@ import {
 } from '../../../storage/seal/ceremonies/rekey-backup.ts';
 import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-config.ts';
 import { loadBytes } from '../../link/enroll/credentials.ts';
+import { holdsPin } from '../../link/enroll/registry.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
 import { requestRootKey } from '../../skeleton/root-key/exchange.ts';
@@ -106,7 +107,7 @@ export async function noteLostRekey(
 ): Promise<void> {
   const against = (await readSealConfig(deps.barrier.ledger))?.nonce;
   await deps.barrier.transact(async (tx) => {
-    const known = (await listSecondaries(tx)).find((secondary) => secondary.pin === pin);
+    const known = (await listSecondaries(tx)).find((secondary) => holdsPin(secondary, pin));
     if (known === undefined) throw badRequest('it does not know this secondary');
     saveSecondary(tx, { ...known, lostRekey: isOpen && against ? { against, time } : undefined });
   });

@@ -1,6 +1,8 @@
 /** Decides whether a primary admits the sender of a hello. Pure, so that every refusal is tested. */
 
 import { type Features, unsupported } from '../../../storage/ledger/features.ts';
+import { isExpired } from '../../link/enroll/registry.ts';
+import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import { AUTO_UNSEAL_FORMAT, abilitiesOf, tooOldText } from '../../link/program.ts';
 import type { History } from '../../sync/lineage.ts';
 import { type Threat, threatOf } from '../fencing/threat.ts';
@@ -30,6 +32,10 @@ export type AdmissionFacts = {
   readonly copy: boolean;
   /** The hello has a valid lineage proof (`protocol/lineage-proof.ts`). */
   readonly proven: boolean;
+  /** The sender is not enrolled, and has only keys from before the last root key rotation. It may ask, but not fence. */
+  readonly outdated?: boolean;
+  /** `rotationOf` now. */
+  readonly rotation?: string | undefined;
   /** Another process of the same secondary was active on another connection a moment ago. */
   readonly elsewhere: boolean;
   /** Recovery keys cannot open the data, so a secondary needs an auto seal. */
@@ -50,7 +56,7 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
   if (row.id !== hello.secondaryId)
     return refuse('identity', 'the certificate belongs to another secondary id');
   if (hello.setId !== facts.setId) return refuse('set', 'this primary belongs to another replication set');
-  if (row.usedBy === undefined && facts.now > row.expires) {
+  if (isExpired(row, facts.now, facts.rotation)) {
     return refuse('expired', 'the activation token has expired: revoke this id and make a new token');
   }
   if (row.usedBy !== undefined && row.usedBy !== hello.clusterId) {
@@ -69,6 +75,7 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
   const yields = threat?.kind === 'log' && facts.copy;
   // A bootstrapping cluster still holds its old data, which is unrelated to this set or about to be discarded.
   if (threat !== undefined && !yields && hello.purpose !== 'bootstrap') {
+    if (facts.outdated) return refuse('unproven', ENROLL_TEXT.outdatedNews);
     if (facts.proven) return { kind: 'threat', threat };
     return refuse('unproven', 'news of another primary without proof that the sender is of this lineage');
   }

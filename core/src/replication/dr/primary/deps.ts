@@ -9,6 +9,7 @@ import type { KeyGuard } from '../keys/key-guard.ts';
 import type { RpcHandler } from '../peer-rpc.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
+import type { RoleStore } from '../role-store.ts';
 import type { Peer, PrimaryRow, Succession } from '../rows.ts';
 import type { WriteGuard } from '../safety/write-guard.ts';
 import type { PrimarySide } from '../witness/primary-side.ts';
@@ -17,7 +18,8 @@ export type PrimaryDeps = {
   readonly env: Env;
   readonly barrier: BarrierControl;
   readonly network: ReplicationNetwork;
-  readonly row: PrimaryRow;
+  readonly row: () => PrimaryRow;
+  readonly store: Pick<RoleStore, 'amendIn'>;
   readonly guard: Pick<WriteGuard, 'recount' | 'wake'>;
   readonly ask: PrimarySide['ask'];
   readonly keys: Pick<KeyGuard, 'wake'>;

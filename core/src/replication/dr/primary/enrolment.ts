@@ -3,6 +3,7 @@
 import { type Bytes, toBase64, wipe } from '../../../base/bytes.ts';
 import { sealTo } from '../../../base/sealed-box.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
+import { holdsPackageKey, holdsPin, isSameEnrolment } from '../../link/enroll/registry.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { findSecondary, type KnownSecondary, listSecondaries, saveSecondary } from '../known-secondaries.ts';
 import type { Hello } from '../protocol/handshake.ts';
@@ -20,7 +21,7 @@ export type Admitted = {
 type Deps = Pick<PrimaryDeps, 'env' | 'barrier'>;
 
 export function secondaryByPin(store: Store, pin: string): Promise<KnownSecondary | undefined> {
-  return store.read(async (tx) => (await listSecondaries(tx)).find((known) => known.pin === pin));
+  return store.read(async (tx) => (await listSecondaries(tx)).find((known) => holdsPin(known, pin)));
 }
 
 /**
@@ -29,12 +30,16 @@ export function secondaryByPin(store: Store, pin: string): Promise<KnownSecondar
  */
 export function claimActivation(store: Store, { secondary, hello, proven }: Admitted): Promise<boolean> {
   const { clusterId } = hello;
-  if (secondary.usedBy === clusterId && (secondary.proves === true || !proven)) return Promise.resolve(true);
+  // Bound now, before the keys that prove the lineage can become those of a revoked cluster.
+  const binds = proven && secondary.packageKey === undefined && hello.packageKey !== undefined;
+  if (secondary.usedBy === clusterId && (secondary.proves === true || !proven) && !binds)
+    return Promise.resolve(true);
   return store.transact(async (tx) => {
     const current = await findSecondary(tx, secondary.id);
-    if (current === undefined || current.pin !== secondary.pin) return false;
+    if (current === undefined || !isSameEnrolment(current, secondary)) return false;
     if (current.usedBy !== undefined && current.usedBy !== clusterId) return false;
-    saveSecondary(tx, { ...current, usedBy: clusterId, ...(proven && { proves: true }) });
+    const packageKey = current.packageKey ?? (binds ? hello.packageKey : undefined);
+    saveSecondary(tx, { ...current, usedBy: clusterId, packageKey, ...(proven && { proves: true }) });
     return true;
   });
 }
@@ -69,8 +74,8 @@ function bindPackageKey(
 ): Promise<boolean> {
   return barrier.transact(async (tx) => {
     const current = await findSecondary(tx, secondary.id);
-    if (current?.pin !== secondary.pin || current.usedBy !== hello.clusterId) return false;
-    if (current.packageKey !== undefined) return current.packageKey === packageKey;
+    if (current?.usedBy !== hello.clusterId || !isSameEnrolment(current, secondary)) return false;
+    if (current.packageKey !== undefined) return holdsPackageKey(current, packageKey);
     const activates = hello.purpose === 'bootstrap' && env.clock.now() <= current.expires;
     if (!activates && !proven) return false;
     saveSecondary(tx, { ...current, packageKey });

@@ -1,10 +1,12 @@
 /** The primary's side of one handshake: gathers the facts for `decideAdmission` and acts on the result. */
 import { assert } from '../../../base/assert.ts';
-import { toHex } from '../../../base/bytes.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
-import { loadCertificate } from '../../link/enroll/credentials.ts';
+import { pairsIn } from '../../link/enroll/certificates.ts';
+import { pinOf } from '../../link/enroll/credentials.ts';
+import { holdsPin } from '../../link/enroll/registry.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import type { Caller } from '../../skeleton/cluster-port.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { rowOfCopy } from '../fencing/copy.ts';
@@ -32,16 +34,16 @@ export class Handshake {
 
   /** Undefined when no session follows: the peer was refused, made a peer RPC, or is a restored copy of this cluster. */
   async run(signal: Signal): Promise<Admitted | undefined> {
-    const { env, barrier, row, instanceId, rpc } = this.#deps;
+    const { env, barrier, instanceId, rpc } = this.#deps;
     const { channel, first, pin } = this.#incoming;
     if (first?.kind === 'rpc') return rpc(channel, first, signal).then(() => undefined);
     const hello = expectFrame(first, 'hello');
     const mineAtTheirHead = await hashAt(barrier.ledger, hello.head.index);
-    const proven = isProven(barrier, hello);
-    const copy = pin === toHex(env.crypto.spkiFingerprint(loadCertificate(row.server).certificate));
+    const copy = pairsIn(this.#deps.row()).some(({ server }) => pinOf(env.crypto, server) === pin);
     // This process has dialled itself.
     if (copy && hello.instanceId === instanceId) return undefined;
     const known = await secondaryByPin(barrier, pin);
+    const proven = isProven(barrier, hello, known?.rotation);
     // Nothing is awaited between reading the facts and acting on them, so the fenced state cannot change in between.
     const facts = this.#factsOf(hello, known, { mineAtTheirHead, proven, copy });
     const admission = decideAdmission(hello, facts);
@@ -56,13 +58,18 @@ export class Handshake {
     known: AdmissionFacts['row'],
     peer: Pick<AdmissionFacts, 'mineAtTheirHead' | 'proven' | 'copy'>,
   ): AdmissionFacts {
-    const { env, barrier, row, clusterId, fenced, isStrict } = this.#deps;
+    const { env, barrier, clusterId, fenced, isStrict } = this.#deps;
+    const [row, rotation] = [this.#deps.row(), rotationOf(barrier)];
     const { pin, isConnectedElsewhere } = this.#incoming;
     const formerRow =
-      known === undefined ? row.formerSecondaries?.find((secondary) => secondary.pin === pin) : undefined;
+      known === undefined ? row.formerSecondaries?.find((secondary) => holdsPin(secondary, pin)) : undefined;
     const former = peer.copy ? rowOfCopy(pin, hello) : formerRow;
+    const needsKey =
+      peer.copy || (formerRow !== undefined && (formerRow.isRetired || row.rotation !== rotation));
     return {
       ...peer,
+      rotation,
+      outdated: needsKey && !isProven(barrier, hello, rotation),
       setId: row.setId,
       clusterId,
       history: { epochs: barrier.ledger.epochs(), head: barrier.ledger.head() },
@@ -88,17 +95,21 @@ export class Handshake {
     return undefined;
   }
 
-  async #refuse(hello: Hello, refusal: Refuse, { proven, former, row }: AdmissionFacts): Promise<undefined> {
+  async #refuse(
+    hello: Hello,
+    refusal: Refuse,
+    { proven, former, row, outdated }: AdmissionFacts,
+  ): Promise<undefined> {
     const deps = this.#deps;
     const fenced = refusal.code === 'fenced';
     const announces = hello.purpose === 'announce';
     if (fenced) await deps.fenceRaised();
-    if (fenced && proven && announces) deps.successorSpoke(hello);
+    if (fenced && proven && announces && !outdated) deps.successorSpoke(hello);
     // A successor keeps announcing itself to a primary that is already fenced, which is no cause for a warning.
     this.#log.write(fenced && announces ? 'debug' : 'warn', 'the primary refused a secondary', {
       secondary: hello.secondaryId,
       code: refusal.code,
-      ...(refusal.code === 'version' && { reason: refusal.text }),
+      ...((refusal.code === 'version' || outdated) && { reason: refusal.text }),
     });
     // A former secondary that knows of no other primary has answered the startup check, though it may not follow.
     if (former && row !== undefined && proven && refusal.code === 'revoked') deps.answered(row.id);

@@ -204,7 +204,7 @@ export class DrPrimaryRole {
   }
 
   #createServer(): DrServer {
-    const { deps, self, guard, keys, observer } = this.#parts;
+    const { deps, self, guard, keys, observer, store } = this.#parts;
     const { env, barrier, network, keyProofs } = deps;
     const { clusterId, clusterName, instanceId, software } = self.identity(this.#row.setId);
     const fencer = this.#fencer;
@@ -212,7 +212,12 @@ export class DrPrimaryRole {
       env,
       barrier,
       network,
-      row: this.#row,
+      row: () => {
+        const row = store.row();
+        // A demoted primary keeps its port for a moment.
+        return row.mode === 'primary' ? row : this.#row;
+      },
+      store,
       guard,
       ask: (to) => this.#witness.ask(to),
       keys,

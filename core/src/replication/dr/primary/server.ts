@@ -3,15 +3,18 @@ import type { Signal } from '../../../base/env.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
-import { type Caller, ClusterPort } from '../../skeleton/cluster-port.ts';
+import { serverMaterial } from '../../link/enroll/certificates.ts';
+import { type Caller, ClusterPort, sendLast } from '../../skeleton/cluster-port.ts';
+import { CredentialIssuer } from '../../skeleton/renewal/issuer.ts';
 import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
 import { seekSuccessor } from '../fencing/seek-successor.ts';
-import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
+import { type KnownSecondary, listSecondaries, REGISTRY } from '../known-secondaries.ts';
 import { ALPN_DR, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { SIBLING_ADDRESSES_MAX } from '../protocol/heartbeat.ts';
+import { readRole } from '../role-store.ts';
 import type { PrimaryDeps } from './deps.ts';
 import { type Admitted, encryptedRootKey, mayFollowRootKey, secondaryByPin } from './enrolment.ts';
 import { Handshake } from './handshake.ts';
@@ -25,15 +28,32 @@ export class DrServer {
   readonly sessions: SessionTable<WalSender, SessionView>;
   readonly port: ClusterPort<Frame>;
   readonly #deps: PrimaryDeps;
+  readonly #issuer: CredentialIssuer<KnownSecondary>;
   readonly #scope: Scope = createScope();
 
   constructor(deps: PrimaryDeps) {
     this.#deps = deps;
     this.sessions = new SessionTable(deps.env, 'a secondary');
+    this.#issuer = new CredentialIssuer(deps, deps.row(), {
+      registry: REGISTRY,
+      async stored(tx) {
+        const row = await readRole(tx);
+        return row.mode === 'primary' && !deps.fenced() ? row : undefined;
+      },
+      store: (tx, certificates) =>
+        deps.store.amendIn(tx, 'primary', ({ formerSecondaries, ...row }) => ({
+          ...row,
+          ...certificates,
+          ...(formerSecondaries && {
+            formerSecondaries: formerSecondaries.map((one) => ({ ...one, isRetired: true })),
+          }),
+        })),
+      confirmed: (id, instanceId) => this.sessions.keepOnly(id, instanceId),
+    });
     this.port = new ClusterPort(deps, this.#scope, {
       alpn: ALPN_DR,
       codec: DR_CODEC,
-      certificates: deps.row,
+      certificates: () => this.#issuer.certificates,
       alternate: deps.alternate,
       serve: (caller, signal) => this.#serve(caller, signal),
     });
@@ -42,6 +62,7 @@ export class DrServer {
   start(): void {
     const log = this.#deps.env.log.named('replication');
     void this.port.open();
+    this.#issuer.start(this.#scope);
     this.#scope.run(
       (signal) => this.#seekSuccessor(signal),
       (error) => log.write('error', 'the search for a successor ended', { error: String(error) }),
@@ -73,8 +94,8 @@ export class DrServer {
       {
         env,
         network,
-        material: () => this.port.material,
-        addresses: () => [...new Set([...self().clusterAddresses, ...(row.successorsAt ?? [])])],
+        material: () => serverMaterial(this.#issuer.certificates),
+        addresses: () => [...new Set([...self().clusterAddresses, ...(row().successorsAt ?? [])])],
         open: async () => !fenced() && (await this.#couldBeReplaced()),
         accept: (connection) => this.port.accept(connection),
       },
@@ -84,17 +105,19 @@ export class DrServer {
 
   /** Only a cluster that has used its activation token holds data that can be promoted. */
   async #couldBeReplaced(): Promise<boolean> {
-    const secondaries = [...(await this.#knownSecondaries()), ...(this.#deps.row.formerSecondaries ?? [])];
+    const secondaries = [...(await this.#knownSecondaries()), ...(this.#deps.row().formerSecondaries ?? [])];
     return secondaries.some(({ usedBy }) => usedBy !== undefined);
   }
 
   async #serve(caller: Caller<Frame>, signal: Signal): Promise<void> {
     const { env, barrier } = this.#deps;
+    const { channel, first, pin } = caller;
+    if (first?.kind === 'renewal') return sendLast(channel, await this.#issuer.answer(first, pin, signal));
     const isConnectedElsewhere = (hello: Hello) => this.sessions.elsewhere(hello) !== undefined;
     const admitted = await new Handshake(this.#deps, { ...caller, isConnectedElsewhere }).run(signal);
     if (admitted === undefined) return;
-    const { id, pin } = admitted.secondary;
-    const sender = this.#senderOf(new Session(env, caller.channel, 'secondary', signal), admitted);
+    const { id } = admitted.secondary;
+    const sender = this.#senderOf(new Session(env, channel, 'secondary', signal), admitted);
     await this.sessions.serve(sender, async () => (await secondaryByPin(barrier, pin))?.id === id);
   }
 

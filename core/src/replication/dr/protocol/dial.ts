@@ -4,6 +4,7 @@ import {
   type ClientProtocol,
   dial,
   handshakeOver,
+  isUnknownAuthority,
   RefusedByPrimary,
   type Welcomed,
 } from '../../link/dial.ts';
@@ -23,6 +24,11 @@ export class DrRefusal extends RefusedByPrimary {
     this.code = code;
     this.successor = successor;
   }
+}
+
+/** The peer does not know the credentials of the link. It may know retired ones. */
+export function isUnknownLink(error: unknown): boolean {
+  return isUnknownAuthority(error) || (error instanceof DrRefusal && error.code === 'revoked');
 }
 
 export type Dialled = Welcomed<Frame, Welcome>;

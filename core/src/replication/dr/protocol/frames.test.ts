@@ -29,6 +29,7 @@ const RECORD = { index: 7, hash: hash('5'), bytes: Uint8Array.of(1, 2, 3) };
 const WHO = { apiAddress: 'https://a:8200', clusterAddresses: ['a:8201', 'b:8201'] };
 
 const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[] } = {
+  renewal: [{ kind: 'renewal', body: Uint8Array.of(1), mac: Uint8Array.of(2) }],
   'root-key-request': [
     {
       kind: 'root-key-request',
@@ -204,6 +205,7 @@ test('the numbers of the kinds are those that other releases use', () => {
   const numbers: Record<Frame['kind'], number> = {
     hello: 1,
     rpc: 32,
+    renewal: 90,
     'root-key-request': 80,
     'root-key-answer': 81,
     'rotation-taken': 82,
@@ -256,7 +258,7 @@ test('a frame with fields that a newer version appended is still read', () => {
 test('a hello and a welcome of a release that knew no abilities, no name, or no proof either, are read as having none', () => {
   for (const frame of [EVERY.hello[0], EVERY.welcome[0]]) {
     assert.ok(frame);
-    for (const missing of [1, 2, 4, 5, 6]) {
+    for (const missing of frame.kind === 'hello' ? [1, 2, 3, 4, 6, 7, 8] : [1, 2, 3, 5, 6, 7]) {
       const shorter = withChecksum(withoutChecksum(DR_CODEC.encode(frame)).subarray(0, -missing));
       assert.deepEqual(DR_CODEC.decode(shorter), frame);
     }

@@ -3,6 +3,7 @@ import { type ChannelEnv, FrameChannel } from '../../link/frames/channel.ts';
 import { FrameCodec } from '../../link/frames/codec.ts';
 import type { Of } from '../../link/frames/fields.ts';
 import type { Connection } from '../../link/network.ts';
+import { RENEWAL } from '../../skeleton/renewal/exchange.ts';
 import { ROOT_KEY_FRAMES } from '../../skeleton/root-key/frames.ts';
 import { strandedFrames } from '../../skeleton/stranded/frames.ts';
 import { FILE_FRAMES } from '../../sync/file-frames.ts';
@@ -30,6 +31,7 @@ export const HEAL_VERSION = 5;
 
 const FRAMES = [
   ...HANDSHAKE_FRAMES,
+  RENEWAL,
   ...STREAM_FRAMES,
   ...HEARTBEAT_FRAMES,
   ...SYNC_FRAMES,

@@ -21,6 +21,7 @@ import {
 } from '../../link/frames/fields.ts';
 import { EPOCH, HEAD, NAMES } from '../../link/frames/ledger-fields.ts';
 import type { Abilities } from '../../link/program.ts';
+import { KEY_PROOFS } from '../../link/rotation.ts';
 import { ROOT_KEY_IDS } from '../../skeleton/root-key/frames.ts';
 import type { Peer } from '../rows.ts';
 
@@ -43,6 +44,8 @@ const STANDING = {
   clusterName: CLUSTER_NAME,
   abilities: appended(ABILITIES, { format: 0, types: [], features: [] }, ({ format }) => format === 0),
   rootKeyIds: ROOT_KEY_IDS,
+  /** Of `proof`. */
+  keyProofs: KEY_PROOFS,
 };
 
 const PEER = mapped<Peer, Peer>(
@@ -71,6 +74,8 @@ const HELLO = frame(1, 'hello', {
   instanceId: text,
   secondaryId: text,
   ...STANDING,
+  /** Its X25519 public key in base64, for a primary that has not bound one yet. */
+  packageKey: appended(text, ''),
 });
 export type Hello = Of<typeof HELLO>;
 export type Purpose = Hello['purpose'];

@@ -10,18 +10,20 @@ import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { HEAD } from '../../link/frames/ledger-fields.ts';
 import { FrameWriter } from '../../link/frames/wire.ts';
+import { keyProofsOf, provesKey } from '../../link/rotation.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import type { Hello, Welcome } from './handshake.ts';
 import { EPOCHS } from './handshake.ts';
 
 /** `frame` with its proof. Refusal 503 while the barrier is sealed. */
 export function proven<F extends Hello | Welcome>(barrier: BarrierControl, frame: F): F {
-  return { ...frame, rootKeyIds: rootKeyIdsOf(barrier), proof: barrier.lineageMac(statementOf(frame)) };
+  const proof = barrier.lineageMac(statementOf(frame));
+  return { ...frame, rootKeyIds: rootKeyIdsOf(barrier), proof, keyProofs: keyProofsOf(barrier, proof) };
 }
 
-/** Whether the sender of `frame` holds the keyring of this lineage. */
-export function isProven(barrier: BarrierControl, frame: Hello | Welcome): boolean {
-  if (frame.proof === undefined) return false;
+/** Whether the sender of `frame` holds the keyring of this lineage, and the root key of `rotation`. */
+export function isProven(barrier: BarrierControl, frame: Hello | Welcome, rotation?: string): boolean {
+  if (frame.proof === undefined || !provesKey(barrier, rotation, frame.proof, frame.keyProofs)) return false;
   return equalConstantTime(barrier.lineageMac(statementOf(frame)), frame.proof);
 }
 

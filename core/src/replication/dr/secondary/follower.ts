@@ -5,13 +5,18 @@ import type { Signal } from '../../../base/env.ts';
 import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import { Divergence } from '../../../storage/ledger/ledger.ts';
+import { retiredLinks } from '../../link/primary-link.ts';
 import { Follower } from '../../skeleton/follower.ts';
 import type { Next } from '../../skeleton/reconnect.ts';
+import { CredentialRenewer } from '../../skeleton/renewal/renewer.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
-import { DrRefusal } from '../protocol/dial.ts';
+import { DrRefusal, dialPrimary, isUnknownLink } from '../protocol/dial.ts';
+import { ALPN_DR } from '../protocol/frames.ts';
 import { helloOf } from '../protocol/greeting.ts';
+import type { Hello } from '../protocol/handshake.ts';
 import { proven } from '../protocol/lineage-proof.ts';
+import type { Link } from '../rows.ts';
 import { Divergences } from './divergences.ts';
 import type { FollowerContext, FollowerDeps } from './follower-context.ts';
 import { KeyringReloader } from './keyring-reloader.ts';
@@ -23,6 +28,9 @@ import { WalReceiver } from './wal-receiver.ts';
 export class DrFollower extends Follower<WalReceiver> {
   readonly #context: FollowerContext;
   readonly #scope: Scope = createScope();
+  readonly #renewer: CredentialRenewer;
+  /** Of the latest session. */
+  #address: string | undefined;
 
   constructor({ link, saveLink, ...deps }: FollowerDeps) {
     super(deps.env, 'not connected to the primary');
@@ -34,6 +42,13 @@ export class DrFollower extends Follower<WalReceiver> {
       redial: new Redial(deps.env, deps.network),
       divergences: new Divergences(),
     };
+    this.#renewer = new CredentialRenewer(deps, {
+      alpn: ALPN_DR,
+      instanceId: deps.identity.instanceId,
+      link: () => this.#context.link.current,
+      store: (change) => this.#context.link.renew(change),
+      address: () => this.session && this.#address,
+    });
   }
 
   start(): void {
@@ -46,6 +61,7 @@ export class DrFollower extends Follower<WalReceiver> {
       (signal) => this.run(signal),
       (error) => this.#halt(error),
     );
+    this.#renewer.start(this.#scope);
   }
 
   /** The primary, while it is connected. */
@@ -65,7 +81,15 @@ export class DrFollower extends Follower<WalReceiver> {
     await orAborted(this.#applyInbox(), signal);
     const hello = proven(barrier, helloOf(env, identity, link.current.secondaryId, 'follow', barrier.ledger));
     const helloMonotonic = env.clock.monotonic();
-    const dialled = await redial.dial(link.current, hello, signal);
+    const { current } = link;
+    const dialled = await redial
+      .dial(current, { ...hello, packageKey: current.packageKey.publicKey }, signal)
+      .catch(async (error: unknown) => {
+        if (isUnknownLink(error) && current === link.current) await this.#greetOlderPrimary(hello, signal);
+        throw error;
+      });
+    this.#address = dialled.address;
+    this.#renewer.connected();
     return new WalReceiver(this.#context, dialled, helloMonotonic, signal);
   }
 
@@ -78,6 +102,15 @@ export class DrFollower extends Follower<WalReceiver> {
     tracker.disconnected(error, refusedAs(refusal));
     if (refusal?.successor !== undefined) succeeded(refusal.successor);
     return refusal === undefined ? 'back-off' : { pauseMs: RECONNECT_REFUSED_MS };
+  }
+
+  /** A primary on an older disk knows only retired credentials. The hello fences it if it lacks writes (R8). Nothing is taken from it. */
+  async #greetOlderPrimary(hello: Hello, signal: Signal): Promise<void> {
+    const { env, network, link } = this.#context;
+    const greet = async (older: Link) =>
+      (await dialPrimary(env, network, older, hello, signal)).channel.close();
+    const greeted = await Promise.allSettled(retiredLinks(link.current).map(greet));
+    if (greeted.some(({ status }) => status === 'fulfilled')) this.#renewer.forgotten();
   }
 
   /** The hello names the head, which must cover every WAL entry that was acknowledged: it may have to fence the primary (R8). */

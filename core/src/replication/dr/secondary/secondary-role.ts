@@ -12,6 +12,7 @@ import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { FEATURES } from '../../../storage/ledger/features.ts';
+import { withRenewalOf } from '../../link/primary-link.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { successorOf } from '../fencing/fence.ts';
 import { askSiblings, promotionOf } from '../fencing/siblings.ts';
@@ -156,7 +157,8 @@ export class DrSecondaryRole {
       identity: self.identity(setId),
       tracker: this.#tracker,
       syncBytesPerSecond: deps.config.syncBytesPerSecond ?? 0,
-      saveLink: (next) => store.amend('secondary', (stored) => ({ ...stored, link: next })),
+      saveLink: (next) =>
+        store.amend('secondary', (stored) => ({ ...stored, link: withRenewalOf(next, stored.link) })),
       saveContact: () => this.saveContact(),
       // If that cannot be stored, the overlap ends at its upper bound.
       linked: () => void forwarding.linked().catch(() => undefined),

@@ -17,6 +17,12 @@ export class StoredLink {
     return this.#link;
   }
 
+  /** Renewed credentials are used only once they are stored. */
+  async renew(change: Partial<Link>): Promise<void> {
+    await this.#save({ ...this.#link, ...change });
+    this.#link = { ...this.#link, ...change };
+  }
+
   /** Takes the primary's identity from `welcome` and its addresses from `latest`. Writes only when something changed. */
   async update(welcome: Welcome, latest: Welcome | Pong): Promise<void> {
     const link = this.#link;

@@ -1,9 +1,13 @@
 /** Reads and writes the record of this replication set, each call within a deadline, and remembers how the last call went. */
-import type { Bytes } from '../../../base/bytes.ts';
+import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
+import { unrenewed } from '../../link/enroll/registry.ts';
+import { keyProofsOf, provesKey, rotationOf } from '../../link/rotation.ts';
 import { reasonOf } from '../../skeleton/words.ts';
+import { isPast } from '../fencing/threat.ts';
+import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
 import { probeWitness } from './probe.ts';
 import { decodeRecord, encodeRecord, type WitnessRecord } from './record.ts';
@@ -15,6 +19,7 @@ import type { WitnessView } from './view.ts';
 const WRITE_CHECK_MS = 60_000;
 /** For all calls of the probe. */
 const PROBE_MS_MAX = 15_000;
+const KEY_PROOFS_MAX = 8;
 
 export type Found = {
   readonly kind: 'ok';
@@ -59,7 +64,9 @@ export class WitnessClient {
       if (stored === undefined) return { kind: 'missing', error: REASON.missing };
       const { value, version } = stored;
       const record = decodeRecord(value, setId, this.#mac);
-      return record ? found(record, version) : { kind: 'invalid', error: REASON.invalid, version };
+      return record && (await this.#isCredible(record))
+        ? found(record, version)
+        : { kind: 'invalid', error: REASON.invalid, version };
     });
     this.#note(reading);
     return reading;
@@ -71,7 +78,8 @@ export class WitnessClient {
     next: Omit<WitnessRecord, 'setId' | 'nonce'>,
     signal: Signal,
   ): Promise<Reading | { readonly kind: 'conflict'; readonly error: string }> {
-    const record = { ...next, setId: this.#setId(), nonce: uuid(this.#parts.deps.env.entropy) };
+    const keyProofs = this.#keyProofsFor(next);
+    const record = { ...next, keyProofs, setId: this.#setId(), nonce: uuid(this.#parts.deps.env.entropy) };
     const written = await this.#call(signal, CALL_MS_MAX, async (store, deadline) => {
       const version = await store.swap(record.setId, from.version, encodeRecord(record, this.#mac), deadline);
       return version === undefined ? undefined : found(record, version);
@@ -126,6 +134,36 @@ export class WitnessClient {
   }
 
   readonly #mac = (message: Bytes): Bytes => this.#parts.deps.barrier.lineageMac(message);
+
+  /** A claim repeats the epoch of the record before it, for which this cluster vouches only if it has that epoch. */
+  #keyProofsFor({
+    epoch,
+    keyProofs,
+  }: Pick<WitnessRecord, 'epoch' | 'keyProofs'>): WitnessRecord['keyProofs'] {
+    const { barrier } = this.#parts.deps;
+    if (!barrier.ledger.epochs().some(({ id }) => id === epoch.id)) return keyProofs;
+    return keyProofsOf(barrier, statementOf(epoch), KEY_PROOFS_MAX)?.map((proof) => toHex(proof));
+  }
+
+  /** A revoked cluster has the key of the MAC. Once every secondary has the present root key, an epoch that would fence needs that too. */
+  async #isCredible({ epoch, keyProofs = [] }: WitnessRecord): Promise<boolean> {
+    const {
+      deps: { barrier },
+      store,
+    } = this.#parts;
+    if (store.row().mode !== 'primary' || isPast(barrier.ledger.epochs(), epoch)) return true;
+    const rotation = rotationOf(barrier);
+    if (
+      provesKey(
+        barrier,
+        rotation,
+        statementOf(epoch),
+        keyProofs.flatMap((proof) => fromHex(proof) ?? []),
+      )
+    )
+      return true;
+    return unrenewed(await barrier.read(listSecondaries), rotation).length > 0;
+  }
 
   #setId(): string {
     const row = this.#parts.store.row();
@@ -197,4 +235,8 @@ export class WitnessClient {
 
 function found(record: WitnessRecord, version: string): Found {
   return { kind: 'ok', record, version, stamp: `${version} ${record.nonce}` };
+}
+
+function statementOf({ counter, id }: WitnessRecord['epoch']): Bytes {
+  return utf8(`witness epoch ${counter} ${id}`);
 }

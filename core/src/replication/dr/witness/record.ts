@@ -27,6 +27,8 @@ export type WitnessRecord = {
   readonly claims: readonly { readonly clusterId: string; readonly attempt: string }[];
   /** A node of the holder wrote this just before its seal. The next renewal drops it. */
   readonly sealing?: true;
+  /** Of `epoch`, in hex (`link/rotation.ts`). */
+  readonly keyProofs?: readonly string[] | undefined;
   /** New with each write, so that no value and no ETag repeats. */
   readonly nonce: string;
 };

@@ -1,7 +1,7 @@
 /** Certificates and key pairs in their stored form. */
 import { assert } from '../../../base/assert.ts';
-import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
-import type { Certificate } from '../../../base/crypto.ts';
+import { type Bytes, fromBase64, toBase64, toHex } from '../../../base/bytes.ts';
+import type { Certificate, Crypto } from '../../../base/crypto.ts';
 
 /** Certificate and key in base64 DER. */
 export type StoredCertificate = { readonly certificate: string; readonly privateKey: string };
@@ -30,4 +30,8 @@ export function loadBytes(base64: string): Bytes {
   const bytes = fromBase64(base64);
   assert(bytes !== undefined, 'a stored base64 field is damaged');
   return bytes;
+}
+
+export function pinOf(crypto: Pick<Crypto, 'spkiFingerprint'>, stored: StoredCertificate): string {
+  return toHex(crypto.spkiFingerprint(loadBytes(stored.certificate)));
 }

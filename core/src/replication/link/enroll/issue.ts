@@ -24,6 +24,8 @@ export type Issuer = {
   readonly setId: string;
   readonly authority: StoredCertificate;
   readonly server: StoredCertificate;
+  /** `rotationOf` now. */
+  readonly rotation: string | undefined;
   readonly apiAddress: string;
   readonly clusterAddresses: readonly string[];
   /** Without a configured `primary_cluster_addr`. */
@@ -52,6 +54,7 @@ export async function issueActivation(
     created: now,
     expires: now + options.ttlMs,
     usedBy: undefined,
+    tokenRotation: issuer.rotation,
     packageKey: publicKey === undefined ? undefined : toBase64(publicKey),
   });
   const payload = activationPayload(env.crypto, {

@@ -25,7 +25,57 @@ export type EnrolledSecondary = {
    * to, or else the key of its first request. Its certificate alone therefore decrypts no root key.
    */
   readonly packageKey?: string | undefined;
+  /** `rotationOf` when the activation token was issued. */
+  readonly tokenRotation?: string | undefined;
+  /** The root key rotation after which `pin` and `packageKey` were renewed. */
+  readonly rotation?: string | undefined;
+  /** The pin under which it knows its primary. Absent until the first rotation after its enrolment. */
+  readonly primaryPin?: string | undefined;
+  /** Renewed credentials that it may have stored, newest first. All are valid until it confirms one. */
+  readonly offers?: readonly Offer[] | undefined;
+  /** The pin of its activation token, once that is replaced. */
+  readonly firstPin?: string | undefined;
 };
+
+export type Offer = {
+  readonly pin: string;
+  readonly packageKey: string;
+  readonly rotation: string;
+  readonly primaryPin: string;
+};
+
+export function pinsOf(row: EnrolledSecondary): readonly string[] {
+  return [row, ...(row.offers ?? [])].map(({ pin }) => pin);
+}
+
+export function holdsPin(row: EnrolledSecondary | undefined, pin: string): boolean {
+  return row !== undefined && pinsOf(row).includes(pin);
+}
+
+export function holdsPackageKey(row: EnrolledSecondary, key: string): boolean {
+  return [row, ...(row.offers ?? [])].some(({ packageKey }) => packageKey === key);
+}
+
+/** Whether both rows stem from one activation token. */
+export function isSameEnrolment(
+  one: EnrolledSecondary | undefined,
+  other: EnrolledSecondary | undefined,
+): boolean {
+  return (one?.firstPin ?? one?.pin) === (other?.firstPin ?? other?.pin);
+}
+
+/** A rotation ends an unused activation token, because the old keys decrypt it from a snapshot or the WAL. */
+export function isExpired(row: EnrolledSecondary, now: number, rotation: string | undefined): boolean {
+  return row.usedBy === undefined && (now > row.expires || row.tokenRotation !== rotation);
+}
+
+/** The secondaries whose credentials are older than `rotation`. */
+export function unrenewed<Row extends EnrolledSecondary>(
+  rows: readonly Row[],
+  rotation: string | undefined,
+): readonly Row[] {
+  return rows.filter((row) => row.usedBy !== undefined && row.rotation !== rotation);
+}
 
 /** Vault's generic name pattern: letters, digits and "_", with "." and "-" inside. */
 const ID_PATTERN = /^\w(?:[\w.-]{0,126}\w)?$/;

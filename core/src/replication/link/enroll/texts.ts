@@ -25,6 +25,10 @@ export const ENROLL_TEXT = {
     `error fetching secondary bootstrap package: error authing for bootstrap: rpc error: code = Unavailable desc = ${why}; the activation token is used up, ask the primary for a new one`,
   refusedByPrimary: (why: string) =>
     `error fetching secondary bootstrap package: the primary refused: ${why}`,
+  olderPrimary: (address: string) =>
+    `${address} lacks the replication certificates of the last root key rotation; if it is the right primary, run update-primary with a new activation token`,
+  outdatedNews:
+    'a cluster without the present root key reports another primary, and is ignored; if that one serves clients, stop it',
   otherMode: (mode: string) =>
     `the secondary activation token is for another type of replication; ask for one at sys/replication/${mode}/primary/secondary-token`,
 } as const;

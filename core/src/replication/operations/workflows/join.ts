@@ -9,23 +9,30 @@ import { linkThatAnswers } from '../../dr/commands/update-primary.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { servingFacts, servingOf } from '../../dr/facts/serving.ts';
+import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { ask, Declined, type PeerResponses } from '../../dr/peer-rpc.ts';
 import { ALPN_DR } from '../../dr/protocol/frames.ts';
 import { type Link, type Peer, PUBLIC_KEY_KEY, type RoleRow } from '../../dr/rows.ts';
 import { loadAgreement } from '../../dr/switchover-agreement.ts';
 import { TEXT } from '../../dr/texts.ts';
+import { peerPin } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { createSecondaryLeaf } from '../../link/enroll/ca.ts';
+import { pairsIn } from '../../link/enroll/certificates.ts';
 import { loadCertificate } from '../../link/enroll/credentials.ts';
 import { publicKeyOf } from '../../link/enroll/public-key.ts';
+import { pinsOf, unrenewed } from '../../link/enroll/registry.ts';
 import type { Connection, TlsMaterial } from '../../link/network.ts';
-import { addressesOf, materialOf } from '../../link/primary-link.ts';
+import { addressesOf, materialOf, retiredLinks } from '../../link/primary-link.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { selfOf } from '../facts/peers.ts';
 import { idFor, nameOf } from '../facts/words.ts';
 import type { WorkflowRequest } from './request.ts';
 
 type Route = (signal: Signal) => Promise<Connection>;
+/** The operator's token goes to whoever answers. So under a retired CA, which a revoked cluster shares, only `pins` may. */
+type Credentials = { readonly material: TlsMaterial; readonly pins?: readonly string[] };
 type Found = PeerResponses['introduce'] & { readonly route: Route };
 
 /** After the first response, a cluster with a newer epoch has this long to respond. */
@@ -113,27 +120,47 @@ function addressesToTry(row: RoleRow, peers: readonly Peer[]): readonly string[]
 function routesTo(
   { deps }: DrContext,
   addresses: readonly string[],
-  materials: readonly TlsMaterial[],
+  materials: readonly Credentials[],
 ): Route[] {
   const { network } = deps;
   const dials = [network.connect, network.connectAlternate].filter((dial) => dial !== undefined);
-  return materials.flatMap((material) => {
+  return materials.flatMap(({ material, pins }) => {
     const options = { material, alpn: ALPN_DR, timeoutMs: CONNECT_MS_MAX };
     return addresses.flatMap((address) =>
-      dials.map((dial) => (signal: Signal) => dial.call(network, address, options, signal)),
+      dials.map((dial) => async (signal: Signal) => {
+        const connection = await dial.call(network, address, options, signal);
+        if (pins === undefined || pins.includes(peerPin(deps.env, connection))) return connection;
+        connection.close();
+        throw new Fault(`another cluster answers at ${address}`);
+      }),
     );
   });
 }
 
 /** A successor responds to its former primary's server key with an announcement, so the former primary uses a new leaf of its CA. */
-async function credentials(dr: DrContext): Promise<readonly TlsMaterial[]> {
+async function credentials(dr: DrContext): Promise<readonly Credentials[]> {
+  const { env, barrier } = dr.deps;
   const row = dr.state.row();
   if (row.mode !== 'primary' && row.mode !== 'secondary') return [];
   const link = row.mode === 'primary' ? row.formerly : row.link;
   const own = row.mode === 'primary' ? row : (row.formerPrimary ?? (await loadAgreement(dr)));
-  const enrolled = link === undefined ? [] : [materialOf(link)];
-  if (own === undefined) return enrolled;
-  const authority = loadCertificate(own.authority);
-  const identity = await createSecondaryLeaf(dr.deps.env, authority, 'errand');
-  return [...enrolled, { identity, authority: authority.certificate }];
+  const all: Credentials[] = [];
+  if (link !== undefined && (row.mode === 'secondary' || link.rotation === rotationOf(barrier))) {
+    all.push({ material: materialOf(link) });
+    const { awaited: pins = [] } = link;
+    if (pins.length > 0)
+      all.push(...retiredLinks(link).map((older) => ({ material: materialOf(older), pins })));
+  }
+  if (own === undefined) return all;
+  const secondaries =
+    row.mode === 'primary' ? await barrier.read(listSecondaries) : row.formerPrimary?.secondaries;
+  const pins = unrenewed(secondaries ?? [], own.rotation)
+    .filter(({ isRetired }) => !isRetired)
+    .flatMap(pinsOf);
+  for (const [at, pair] of (pins.length > 0 ? pairsIn(own) : [own]).entries()) {
+    const authority = loadCertificate(pair.authority);
+    const identity = await createSecondaryLeaf(env, authority, 'errand');
+    all.push({ material: { identity, authority: authority.certificate }, ...(at > 0 && { pins }) });
+  }
+  return all;
 }

@@ -34,6 +34,7 @@ import { loadCertificate, storeCertificate } from '../../link/enroll/credentials
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Connection } from '../../link/network.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { primaryIn, selfOf } from '../facts/peers.ts';
 import { idFor, nameOf } from '../facts/words.ts';
@@ -46,7 +47,9 @@ export async function prepareAgreement(
   dr: DrContext,
   primaryClusterAddr: string,
 ): Promise<SwitchoverAgreement> {
-  const kept = (await loadAgreement(dr)) ?? (await loadAgreement(dr, 'failover'));
+  const rotation = rotationOf(dr.deps.barrier);
+  const failover = await loadAgreement(dr, 'failover');
+  const kept = (await loadAgreement(dr)) ?? (failover?.rotation === rotation ? failover : undefined);
   const { env } = dr.deps;
   const { setId, link } = requireLink(dr);
   const { apiAddress, clusterAddresses } = dr.self.addresses();
@@ -64,6 +67,7 @@ export async function prepareAgreement(
     primaryPin: link.primaryPin,
     authority: storeCertificate(authority),
     server: storeCertificate(server),
+    rotation,
     former: { id, pin, created: now, expires: now, usedBy: link.primaryClusterId, proves: true },
     activation: activationPayload(env.crypto, {
       mode: 'dr',

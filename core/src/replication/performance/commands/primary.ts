@@ -6,9 +6,11 @@ import type { Response } from '../../../model/logical/request.ts';
 import { beginMigration } from '../../../model/mounts/layout.ts';
 import { allFilters, findFilter } from '../../../model/mounts/paths-filter.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
+import { createCertificates } from '../../link/enroll/certificates.ts';
 import { issueActivation, type SecondaryTokenOptions } from '../../link/enroll/issue.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
-import { accepted, checkClusterAddr, createCertificates } from '../../skeleton/commands.ts';
+import { rotationOf } from '../../link/rotation.ts';
+import { accepted, checkClusterAddr } from '../../skeleton/commands.ts';
 import { REPLICATION_TEXT, WARNING } from '../../skeleton/texts.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
@@ -79,7 +81,8 @@ export async function secondaryToken(
   const { env, config } = roles.deps;
   const primary = primaryOf(roles);
   await refuseWhileMigrating(tx);
-  const { setId, authority, server } = primary.row;
+  const { setId } = primary.row;
+  const { authority, server } = primary.server.issuer.certificates;
   const response = await issueActivation(
     env,
     {
@@ -87,6 +90,7 @@ export async function secondaryToken(
       setId,
       authority,
       server,
+      rotation: rotationOf(roles.deps.barrier),
       apiAddress: config.apiAddress,
       clusterAddresses: primary.addresses(),
       nodeAddresses: roles.deps.identity(setId).clusterAddresses,
@@ -124,7 +128,7 @@ export async function primaryRow(
 ): Promise<PrimaryRow> {
   checkClusterAddr(address);
   const configured = { address, clusterId: deps.identity(setId).clusterId };
-  return { mode: 'primary', setId, memberId, configured, ...(await createCertificates(deps.env, setId)) };
+  return { mode: 'primary', setId, memberId, configured, ...(await createCertificates(deps, setId)) };
 }
 
 /** Refusal 400 on any other cluster. */

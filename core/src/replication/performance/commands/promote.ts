@@ -32,7 +32,10 @@ export function promote(
     const secondary = secondaryOf(roles);
     const { former, forgotten, formerly, isCopy } = secondary.row;
     // A former primary keeps its certificates, so that a cluster that replaced it still reaches it and is fenced.
-    const row = { ...(await primaryRow(roles.deps, secondary.row, primaryClusterAddr)), ...former };
+    const row = {
+      ...(await primaryRow(roles.deps, secondary.row, primaryClusterAddr)),
+      ...(former && { rotation: undefined, ...former }),
+    };
     await change('promoted to performance primary', async (tx) => {
       const progress = await loadProgress(tx);
       const { partial, position } = progress;

@@ -6,7 +6,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { resolveActivation } from '../../link/enroll/resolve.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
-import type { PrimaryLink } from '../../link/primary-link.ts';
+import { linkWithPin, type PrimaryLink, withRenewalOf } from '../../link/primary-link.ts';
 import {
   accepted,
   parseClusterAddrs,
@@ -118,8 +118,8 @@ function withLink({ row, follower }: PerformanceSecondaryRole, link: PrimaryLink
     mode,
     setId,
     memberId,
-    link,
-    formerly: formerly?.primaryPin === link.primaryPin ? undefined : formerly,
+    link: withRenewalOf(link, follower?.link),
+    formerly: linkWithPin(formerly, link.primaryPin) ? undefined : formerly,
   };
 }
 

@@ -5,10 +5,11 @@
 
 import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import type { Scope } from '../../../base/scope.ts';
-import { dial } from '../../link/dial.ts';
+import { dial, withAnyCredentials } from '../../link/dial.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
+import { provesKey, rotationOf } from '../../link/rotation.ts';
 import { announce } from '../../skeleton/announcer.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { CODEC, type Frame } from '../protocol/frames.ts';
@@ -35,8 +36,14 @@ export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, a
     link,
     isDue: () => !isFollowing?.(),
     async tell(address, signal) {
-      const { channel, welcome } = await dial(deps.env, deps.network, link, protocol, signal, [address]);
+      const { channel, welcome } = await withAnyCredentials(link, (one) =>
+        dial(deps.env, deps.network, one, protocol, signal, [address]),
+      );
       channel.close();
+      // A former primary cannot be revoked. It loses its say with the next root key rotation.
+      const { claim, keyProofs } = welcome;
+      if (!provesKey(deps.barrier, rotationOf(deps.barrier), claim.proof, keyProofs))
+        return { isConfirmed: true, intervalMs: RECONNECT_MS_MAX };
       const standing = await fencer.learn(welcome.claim);
       answered?.(standing);
       return { isConfirmed: true, intervalMs: RECONNECT_MS_MAX };

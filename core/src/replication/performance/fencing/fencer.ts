@@ -6,6 +6,9 @@
  */
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { certificatesIn } from '../../link/enroll/certificates.ts';
+import { holdsPin, isExpired } from '../../link/enroll/registry.ts';
+import { keyProofsOf, rotationOf } from '../../link/rotation.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Announce, EpochReport, Hello } from '../protocol/frames.ts';
 import { greetingOf } from '../protocol/greeting.ts';
@@ -53,7 +56,8 @@ export class SharedDataFencer {
     const claim =
       peer.kind === 'announce' ? peer.claim : { epoch: peer.epoch, proof: peer.proof, ...UNNAMED };
     await barrier.transact(async (tx) => {
-      if (await isEnrolled(tx, peer.secondaryId, pin, env.clock.now())) await this.#learn(tx, claim);
+      if (await isEnrolled(tx, peer.secondaryId, pin, env.clock.now(), rotationOf(barrier)))
+        await this.#learn(tx, claim);
     });
     return this.standing();
   }
@@ -82,7 +86,10 @@ export class SharedDataFencer {
         proof: proofOf(barrier, member.setId, epoch),
       };
       const { stoppedAt } = await loadProgress(tx);
-      return { isPrimary: role.mode === 'primary', report: { kind: 'epoch-report', claim, stoppedAt } };
+      return {
+        isPrimary: role.mode === 'primary',
+        report: { kind: 'epoch-report', claim, stoppedAt, keyProofs: keyProofsOf(barrier, claim.proof) },
+      };
     });
   }
 
@@ -113,7 +120,7 @@ export class SharedDataFencer {
 export async function stopWriting(barrier: BarrierControl, tx: Tx): Promise<void> {
   const role = await loadRole(tx);
   if (role.mode !== 'primary') return;
-  const { setId, memberId, authority, server } = role;
+  const { setId, memberId } = role;
   const formerly = (await loadPromotion(tx))?.hasRejoined ? undefined : role.formerly;
   barrier.followSet(tx);
   storeRole(tx, {
@@ -121,7 +128,7 @@ export async function stopWriting(barrier: BarrierControl, tx: Tx): Promise<void
     setId,
     memberId,
     link: undefined,
-    former: { authority, server },
+    former: certificatesIn(role),
     formerly,
   });
   storeProgress(tx, undefined);
@@ -131,7 +138,13 @@ export async function stopWriting(barrier: BarrierControl, tx: Tx): Promise<void
   }
 }
 
-async function isEnrolled(tx: ReadTx, id: string, pin: string, now: number): Promise<boolean> {
+async function isEnrolled(
+  tx: ReadTx,
+  id: string,
+  pin: string,
+  now: number,
+  rotation: string | undefined,
+): Promise<boolean> {
   const rows = [await SECONDARIES.find(tx, id), await FORMER_SECONDARIES.find(tx, id)];
-  return rows.some((row) => row?.pin === pin && (row.usedBy !== undefined || now <= row.expires));
+  return rows.some((row) => row !== undefined && holdsPin(row, pin) && !isExpired(row, now, rotation));
 }

@@ -4,7 +4,9 @@ import { toBase64 } from '../../../base/bytes.ts';
 import { loadMigration } from '../../../model/mounts/layout.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
+import { holdsPackageKey, holdsPin, isExpired } from '../../link/enroll/registry.ts';
 import { tooOldText } from '../../link/program.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Hello, Refuse } from '../protocol/frames.ts';
 import { compareEpochs, currentEpoch, NO_EPOCH, type PrimaryRow, SECONDARIES } from '../rows.ts';
@@ -19,12 +21,14 @@ export async function admit(
   pin: string,
 ): Promise<Refuse | undefined> {
   const enrolled = await SECONDARIES.find(tx, hello.secondaryId);
-  if (enrolled?.pin !== pin) return { ...refuse(TEXT.unknownSecondary), unknownAt: barrier.ledger.head() };
+  if (enrolled === undefined || !holdsPin(enrolled, pin))
+    return { ...refuse(TEXT.unknownSecondary), unknownAt: barrier.ledger.head() };
   if (hello.setId !== row.setId) return refuse(TEXT.wrongSet);
   const packageKey = toBase64(hello.packageKey);
-  if (enrolled.usedBy === undefined && env.clock.now() > enrolled.expires) return refuse(TEXT.expired);
+  if (isExpired(enrolled, env.clock.now(), rotationOf(barrier))) return refuse(TEXT.expired);
   if ((enrolled.usedBy ?? hello.memberId) !== hello.memberId) return refuse(TEXT.usedByOther);
-  if ((enrolled.packageKey ?? packageKey) !== packageKey) return refuse(TEXT.otherPackageKey);
+  if (enrolled.packageKey !== undefined && !holdsPackageKey(enrolled, packageKey))
+    return refuse(TEXT.otherPackageKey);
   if (hello.isRevoked) {
     await SECONDARIES.remove(tx, enrolled.id);
     tx.afterCommit(() => recordEvent('secondary-revoked', 'warn', TEXT.revokedAgain(enrolled.id)));
@@ -38,7 +42,12 @@ export async function admit(
   // Every attempt at the initial sync has another first epoch, so only later ones are recorded.
   const failedOver = order > 0 && hello.walEpoch.counter > 1 && { walEpoch: hello.walEpoch };
   if (enrolled.usedBy === undefined || failedOver)
-    SECONDARIES.save(tx, { ...enrolled, usedBy: hello.memberId, packageKey, ...failedOver });
+    SECONDARIES.save(tx, {
+      ...enrolled,
+      usedBy: hello.memberId,
+      packageKey: enrolled.packageKey ?? packageKey,
+      ...failedOver,
+    });
   return undefined;
 }
 

@@ -10,6 +10,7 @@ import { HEARTBEAT_MS, HTTP_REQUESTS_IN_FLIGHT_MAX, SYNC_QUESTIONS_MAX } from '.
 import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../model/mounts/mount-set.ts';
+import { holdsPackageKey } from '../../link/enroll/registry.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
 import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
@@ -181,7 +182,7 @@ export class ChangeSender implements Sender<SessionView> {
     const enrolled = await this.#parts.deps.barrier.read((tx) =>
       SECONDARIES.find(tx, this.hello.secondaryId),
     );
-    return enrolled?.packageKey === toBase64(packageKey);
+    return enrolled !== undefined && holdsPackageKey(enrolled, toBase64(packageKey));
   }
 
   #isPaused(): Promise<boolean> {

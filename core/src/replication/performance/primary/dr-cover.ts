@@ -8,6 +8,7 @@
  */
 
 import type { Signal } from '../../../base/env.ts';
+import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -34,6 +35,19 @@ export async function awaitDrCover(
   if (deps.dr.mode() !== 'primary') return;
   await deps.dr.awaitDurable({ keys, last, demandsOf: (some) => demandsOf(deps, some) }, signal);
   await awaitService(deps, signal);
+}
+
+/** Whether every DR secondary has all that this cluster has written, after a short wait for the connected ones. */
+export async function isInherited({ dr, barrier }: PerformanceDeps): Promise<boolean> {
+  if (dr.mode() !== 'primary') return true;
+  const { index } = barrier.ledger.head();
+  const heirs = (await dr.members()).filter(({ isSecondary }) => isSecondary);
+  const holds = () =>
+    heirs.every(({ clusterId }) =>
+      dr.secondaries().some((one) => one.clusterId === clusterId && one.durable >= index),
+    );
+  if (!holds() && dr.isFollowed()) await dr.until(holds, 2 * HEARTBEAT_MS);
+  return holds();
 }
 
 /** For a restriction that is written while every DR secondary is away. */

@@ -97,6 +97,7 @@ export class PerformancePrimaryRole {
     this.absences.watch(this.#scope.signal, () => void this.#recordAbsences());
     await this.#recordAbsences();
     await this.server.port.open();
+    this.server.issuer.start(this.#scope);
     if (this.row.formerly !== undefined) this.#announce(this.row.formerly, promotion?.formerMemberId);
     const failed = this.#failed('a task of the performance primary failed; retrying');
     repeat(this.#scope, env.timers, INDEX_IDLE_MS, { run: async () => this.#source.sweep(), failed });

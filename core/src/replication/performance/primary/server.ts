@@ -6,8 +6,12 @@ import { CONNECT_MS_MAX, DEMOTE_DRAIN_MS_MAX, LINK_SILENCE_MS_MAX } from '../../
 import type { Scope } from '../../../base/scope.ts';
 import { sealTo } from '../../../base/sealed-box.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
+import { holdsPin } from '../../link/enroll/registry.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
+import { sendLast } from '../../skeleton/cluster-port.ts';
+import { CredentialIssuer } from '../../skeleton/renewal/issuer.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
+import { deleteAll } from '../../skeleton/rows.ts';
 import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
 import type { Follower } from '../../sync/retention.ts';
@@ -15,12 +19,20 @@ import type { PerformanceDeps } from '../deps.ts';
 import type { SharedDataFencer, Standing } from '../fencing/fencer.ts';
 import { keepReportedFilters } from '../filters/lost-filters.ts';
 import { ownMember, remembered, type SetMember } from '../members.ts';
-import { type PerformancePort, performancePort, sendLast } from '../protocol/cluster-port.ts';
+import { type Issuer, type PerformancePort, performancePort } from '../protocol/cluster-port.ts';
 import type { Announce, Channel, Follow, Hello, Ping, Welcome } from '../protocol/frames.ts';
 import { greetingOf } from '../protocol/greeting.ts';
-import { currentEpoch, type PrimaryRow, SECONDARIES } from '../rows.ts';
+import {
+  currentEpoch,
+  FORMER_SECONDARIES_PREFIX,
+  loadRole,
+  type PrimaryRow,
+  SECONDARIES,
+  storeRole,
+} from '../rows.ts';
 import { admit, obstacleTo } from './admission.ts';
 import { ChangeSender, lagMsOf, type SenderParts, type SessionView } from './change-sender.ts';
+import { isInherited } from './dr-cover.ts';
 
 /** What the server needs from its role. */
 export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors'> & {
@@ -36,6 +48,7 @@ export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors
 export class PerformanceServer {
   readonly sessions: SessionTable<ChangeSender, SessionView>;
   readonly port: PerformancePort;
+  readonly issuer: Issuer;
   readonly #deps: PerformanceDeps;
   readonly #row: PrimaryRow;
   readonly #parts: ServerParts;
@@ -45,7 +58,21 @@ export class PerformanceServer {
     this.#row = row;
     this.#parts = parts;
     this.sessions = new SessionTable(deps.env, 'a performance secondary');
-    this.port = performancePort(deps, row, scope, (...peer) => this.#greet(...peer));
+    this.issuer = new CredentialIssuer(deps, row, {
+      registry: SECONDARIES,
+      async stored(tx) {
+        const role = await loadRole(tx);
+        return role.mode === 'primary' ? role : undefined;
+      },
+      async store(tx, certificates) {
+        storeRole(tx, { ...(await loadRole(tx)), ...certificates });
+        // Their credentials are never renewed. They still learn of this primary's epoch.
+        await deleteAll(tx, FORMER_SECONDARIES_PREFIX);
+      },
+      isInherited: () => isInherited(deps),
+      confirmed: (id, instanceId) => this.sessions.keepOnly(id, instanceId),
+    });
+    this.port = performancePort(deps, this.issuer, scope, (...peer) => this.#greet(...peer));
   }
 
   /** The IDs of the activated secondaries that lack a shared write, after up to `waitMs` for the connected ones. */
@@ -116,7 +143,7 @@ export class PerformanceServer {
       hello,
       follow,
     );
-    const isEnrolled = async () => (await deps.barrier.read((tx) => SECONDARIES.find(tx, id)))?.pin === pin;
+    const isEnrolled = async () => holdsPin(await deps.barrier.read((tx) => SECONDARIES.find(tx, id)), pin);
     await this.sessions.serve(sender, isEnrolled);
     await this.#parts.disconnected();
   }

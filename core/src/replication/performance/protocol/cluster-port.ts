@@ -1,22 +1,15 @@
 /** The performance protocol on the cluster port, for a primary or a former primary. */
 import type { Signal } from '../../../base/env.ts';
-import { CONNECT_MS_MAX, HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { Scope } from '../../../base/scope.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
-import { ClusterPort } from '../../skeleton/cluster-port.ts';
-import type { Certificates } from '../../skeleton/commands.ts';
+import { ClusterPort, sendLast } from '../../skeleton/cluster-port.ts';
+import type { CredentialIssuer } from '../../skeleton/renewal/issuer.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import {
-  type Announce,
-  type Channel,
-  CODEC,
-  type EpochReport,
-  type Frame,
-  type Hello,
-  type Refuse,
-} from './frames.ts';
+import type { KnownSecondary } from '../rows.ts';
+import { type Announce, type Channel, CODEC, type Frame, type Hello } from './frames.ts';
 
+export type Issuer = CredentialIssuer<KnownSecondary>;
 export type PerformancePort = ClusterPort<Frame>;
 
 export type ServePeer = (
@@ -28,21 +21,18 @@ export type ServePeer = (
 
 export function performancePort(
   deps: PerformanceDeps,
-  certificates: Certificates,
+  /** A former primary renews nothing. */
+  issuer: Pick<Issuer, 'certificates'> & Partial<Pick<Issuer, 'answer'>>,
   scope: Scope,
   serve: ServePeer,
 ): PerformancePort {
   return new ClusterPort(deps, scope, {
     alpn: PERFORMANCE_ALPN,
     codec: CODEC,
-    certificates,
-    serve: ({ channel, first, pin }, signal) =>
-      serve(channel, first?.kind === 'announce' ? first : expectFrame(first, 'hello'), pin, signal),
+    certificates: () => issuer.certificates,
+    serve: async ({ channel, first, pin }, signal) =>
+      first?.kind === 'renewal'
+        ? sendLast(channel, await issuer.answer?.(first, pin, signal))
+        : serve(channel, first?.kind === 'announce' ? first : expectFrame(first, 'hello'), pin, signal),
   });
-}
-
-/** Sends the only frame of a connection, and gives the peer time to close: closing first could discard the frame. */
-export async function sendLast(channel: Channel, frame: Refuse | EpochReport): Promise<void> {
-  await channel.sendWithin(frame, CONNECT_MS_MAX);
-  await channel.receiveWithin(HEARTBEAT_MS).catch(() => undefined);
 }

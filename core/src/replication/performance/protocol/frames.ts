@@ -31,6 +31,8 @@ import {
   whole,
 } from '../../link/frames/fields.ts';
 import { EPOCH_ID, NAMES, WAL_POINT } from '../../link/frames/ledger-fields.ts';
+import { KEY_PROOFS } from '../../link/rotation.ts';
+import { RENEWAL } from '../../skeleton/renewal/exchange.ts';
 import { ROOT_KEY_FRAMES, ROOT_KEY_IDS } from '../../skeleton/root-key/frames.ts';
 import { strandedFrames } from '../../skeleton/stranded/frames.ts';
 import { ENTRY_FRAMES } from '../../sync/frames.ts';
@@ -156,7 +158,11 @@ export type Announce = Of<typeof ANNOUNCE>;
  * The newest epoch that the sender knows. It answers an announcement, and is a former primary's last frame to a secondary.
  * `stoppedAt`: the sender's WAL has no shared write after this.
  */
-const EPOCH_REPORT = frame(65, 'epoch-report', { claim: CLAIM, stoppedAt: optional(POINT) });
+const EPOCH_REPORT = frame(65, 'epoch-report', {
+  claim: CLAIM,
+  stoppedAt: optional(POINT),
+  keyProofs: KEY_PROOFS,
+});
 export type EpochReport = Of<typeof EPOCH_REPORT>;
 
 /** Asks for the changes after `position`. `keyring` is the secondary's set keyring as it is stored; empty if it has none. */
@@ -251,7 +257,7 @@ const PART = frame(30, 'part', { id: number, bytes });
 export type Part = Of<typeof PART>;
 
 const FRAMES = [
-  ...[HELLO, WELCOME, REFUSE, ANNOUNCE, EPOCH_REPORT],
+  ...[HELLO, WELCOME, REFUSE, ANNOUNCE, EPOCH_REPORT, RENEWAL],
   ...[FOLLOW, RESTART, MOUNTS, CHANGES, CHECK, CHECK_REQUEST, ACK],
   ...[PING, PONG, MEMBERS],
   ...[CALL, REPLY, PART],

@@ -2,15 +2,19 @@
 
 import type { Log, Signal } from '../../../base/env.ts';
 import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
+import type { Scope } from '../../../base/scope.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
-import type { PrimaryLink } from '../../link/primary-link.ts';
+import { PERFORMANCE_ALPN } from '../../link/network.ts';
+import { type PrimaryLink, withRenewalOf } from '../../link/primary-link.ts';
 import { Follower } from '../../skeleton/follower.ts';
 import type { Next } from '../../skeleton/reconnect.ts';
+import { CredentialRenewer } from '../../skeleton/renewal/renewer.ts';
 import { Session } from '../../skeleton/session.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { PerformanceDeps } from '../deps.ts';
+import { isInherited } from '../primary/dr-cover.ts';
 import type { EpochReport } from '../protocol/frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { type Connected, connect, type Followed, type Member, PrimaryStopped } from './connect.ts';
@@ -35,6 +39,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
   readonly #parts: FollowerParts<R>;
   readonly #log: Log;
   #member: Member;
+  #renewer: CredentialRenewer | undefined;
   /** The only address of the next attempt: the former primary could answer first. */
   #successor: string | undefined;
 
@@ -55,6 +60,20 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     return this.session?.isPaused ? PERFORMANCE_TEXT.pausedByPrimary : super.problem;
   }
 
+  /** Renews the credentials after each root key rotation, until `scope` ends. */
+  startRenewals(scope: Scope): void {
+    const { deps } = this.#parts;
+    this.#renewer = new CredentialRenewer(deps, {
+      alpn: PERFORMANCE_ALPN,
+      instanceId: deps.identity(this.#member.setId).instanceId,
+      link: () => this.link,
+      store: (change) => this.#store({ ...this.link, ...change }),
+      address: () => this.session?.connected.address,
+      isInherited: () => isInherited(deps),
+    });
+    this.#renewer.start(scope);
+  }
+
   protected override async connect(signal: Signal): Promise<R> {
     const { deps } = this.#parts;
     const followed = await this.#parts.followed();
@@ -66,11 +85,12 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     const session = new Session(deps.env, connected.channel, 'primary', signal);
     const receiver = this.#parts.receiver({ deps, connected, session, secondaryId, packageKey, advertised });
     session.spawn(async (searching) => {
-      const primary = await findSuccessor(deps, this.#member, followed, receiver, searching);
+      const primary = await findSuccessor(deps, () => this.#member, followed, receiver, searching);
       this.#log.write('warn', 'a DR secondary has replaced the performance primary', { primary });
       this.#successor = primary;
       session.close();
     });
+    this.#renewer?.connected();
     return receiver;
   }
 
@@ -87,9 +107,11 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
   async #dial(followed: Followed, signal: Signal): Promise<Connected> {
     const only = this.#successor === undefined ? {} : { addresses: [this.#successor] };
     this.#successor = undefined;
+    const { identity } = this.link;
     let isRevoked = false;
     const revoked = () => {
-      isRevoked = true;
+      // The refusal may be of credentials that were renewed meanwhile.
+      isRevoked = identity === this.link.identity;
     };
     try {
       return await connect(this.#parts.deps, this.#member, followed, signal, { ...only, revoked });
@@ -114,6 +136,6 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
   async #store(link: PrimaryLink): Promise<void> {
     if (JSON.stringify(link) === JSON.stringify(this.link)) return;
     await this.#parts.storeLink(link);
-    this.#member = { ...this.#member, link };
+    this.#member = { ...this.#member, link: withRenewalOf(link, this.link) };
   }
 }

@@ -4,14 +4,15 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS } from '../../../model/mounts/mount-set.ts';
 import { FilteredIndex } from '../../../storage/ledger/merkle/filtered-index.ts';
-import type { PrimaryLink } from '../../link/primary-link.ts';
+import { type PrimaryLink, withRenewalOf } from '../../link/primary-link.ts';
+import { sendLast } from '../../skeleton/cluster-port.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { announceEpoch } from '../fencing/announcer.ts';
 import type { SharedDataFencer } from '../fencing/fencer.ts';
 import { type NewerPrimary, replacedText } from '../fencing/newer-primary.ts';
 import { hasReached, type Loss } from '../fencing/promotion.ts';
 import { selectionOf } from '../filters/selection.ts';
-import { type PerformancePort, performancePort, type ServePeer, sendLast } from '../protocol/cluster-port.ts';
+import { type PerformancePort, performancePort, type ServePeer } from '../protocol/cluster-port.ts';
 import type { EpochReport } from '../protocol/frames.ts';
 import {
   compareEpochs,
@@ -64,13 +65,13 @@ export class PerformanceSecondaryRole {
     this.#fencer = fencer;
     const answer: ServePeer = async (channel, first, pin) =>
       sendLast(channel, (await fencer.hear(first, pin)).report);
-    this.#port = row.former && performancePort(deps, row.former, this.#scope, answer);
+    this.#port = row.former && performancePort(deps, { certificates: row.former }, this.#scope, answer);
     const { barrier } = deps;
     this.#index = new FilteredIndex(barrier.ledger, deps.env, selectionOf(ALL_MOUNTS));
     const storeLink = (link: PrimaryLink) =>
       barrier.transact(async (tx) => {
         const stored = await loadRole(tx);
-        if (stored.mode === 'secondary') storeRole(tx, { ...stored, link });
+        if (stored.mode === 'secondary') storeRole(tx, { ...stored, link: withRenewalOf(link, stored.link) });
       });
     const primaryStopped = async ({ claim, stoppedAt }: EpochReport) => {
       this.#primaryStoppedAt = stoppedAt;
@@ -93,6 +94,7 @@ export class PerformanceSecondaryRole {
     if (row.formerly !== undefined)
       announceEpoch(this.#scope, { deps: this.#deps, fencer: this.#fencer, link: row.formerly });
     if (follower === undefined) return;
+    follower.startRenewals(this.#scope);
     const log = this.#deps.env.log.named('replication');
     this.#scope.run(
       (signal) => follower.run(signal),

@@ -14,7 +14,7 @@ const SEARCH_MS: number = 2 * HEARTBEAT_MS;
 /** Resolves with the address of a cluster that has replaced the primary of `session`. */
 export async function findSuccessor(
   deps: PerformanceDeps,
-  member: Member,
+  member: () => Member,
   followed: Followed,
   session: PerformanceReceiver,
   signal: Signal,
@@ -24,7 +24,7 @@ export async function findSuccessor(
     await deps.env.timers.sleep(SEARCH_MS, signal);
     const addresses = session.successors;
     if (addresses.length === 0) continue;
-    const found = await connect(deps, member, followed, signal, { addresses }).catch(() => undefined);
+    const found = await connect(deps, member(), followed, signal, { addresses }).catch(() => undefined);
     if (found === undefined) continue;
     found.channel.close();
     const { epoch, head } = found.welcome;

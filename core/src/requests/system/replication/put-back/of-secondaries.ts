@@ -1,6 +1,7 @@
 /** Lost revocations of performance secondaries. A lost enrolment is not put back. */
 
 import { namedRows, onlyRow, type PutBack } from '../../../../model/logical/lost-writes.ts';
+import { isSameEnrolment } from '../../../../replication/link/enroll/registry.ts';
 import {
   type KnownSecondary,
   ROLE_KEY,
@@ -24,7 +25,7 @@ export function revokedSecondaries({ replication }: Core): PutBack {
       const [key, lost] = onlyRow(rows);
       const here = await getJson<KnownSecondary>(tx, key);
       if (here === undefined) return lost ? undefined : { action: 'delete', state: 'same', apply() {} };
-      if (lost && parseJsonEntry<KnownSecondary>(lost).pin === here.pin) return undefined;
+      if (lost && isSameEnrolment(parseJsonEntry<KnownSecondary>(lost), here)) return undefined;
       return {
         action: 'delete',
         name: here.id,

@@ -1,0 +1,19 @@
+/**
+ * Secrets that take rotated passwords out of the reach of an old root key, which opens the seed of their mount. Each derives from a
+ * rotated root key, so all clusters of a set arrive at the same ones, and a restore of older data brings none back.
+ */
+
+import { getJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+export const PASSWORD_SALTS_KEY = 'own/core/password-salts';
+
+export type PasswordSalts = {
+  /** Those that any cluster of the set may have used, newest first. */
+  readonly known: readonly string[];
+  /** For new passwords. Every secondary has its root key, and so finds them after a failover. */
+  readonly active?: string | undefined;
+};
+
+export async function loadPasswordSalts(tx: ReadTx): Promise<PasswordSalts> {
+  return (await getJson<PasswordSalts>(tx, PASSWORD_SALTS_KEY)) ?? { known: [] };
+}

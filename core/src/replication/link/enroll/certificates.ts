@@ -1,0 +1,48 @@
+/** The certificates of a primary as it stores them, with those that root key rotations have retired. */
+
+import type { Env } from '../../../base/env.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { TlsMaterial } from '../network.ts';
+import { rotationOf } from '../rotation.ts';
+import { createSetCa } from './ca.ts';
+import { loadBytes, loadCertificate, type StoredCertificate, storeCertificate } from './credentials.ts';
+/** A CA, and the certificate of the cluster port. */
+export type CertificatePair = { readonly authority: StoredCertificate; readonly server: StoredCertificate };
+
+export type Certificates = CertificatePair & {
+  /** `rotationOf` at their creation. */
+  readonly rotation?: string | undefined;
+  /** Newest first. They let a peer of their time connect. Its pinned key decides what it may do. */
+  readonly retired?: readonly CertificatePair[] | undefined;
+};
+
+export async function createCertificates(
+  { env, barrier }: { readonly env: Env; readonly barrier: BarrierControl },
+  setId: string,
+): Promise<Certificates> {
+  const rotation = rotationOf(barrier);
+  const { authority, server } = await createSetCa(env, setId);
+  return certificatesIn({
+    authority: storeCertificate(authority),
+    server: storeCertificate(server),
+    rotation,
+  });
+}
+
+/** Without the other fields of a row. */
+export function certificatesIn({ authority, server, rotation, retired }: Certificates): Certificates {
+  return { authority, server, ...(rotation && { rotation }), ...(retired && { retired }) };
+}
+
+/** The present pair first. */
+export function pairsIn({ authority, server, retired = [] }: Certificates): readonly CertificatePair[] {
+  return [{ authority, server }, ...retired];
+}
+
+export function serverMaterial({ authority, server, retired }: Certificates): TlsMaterial {
+  return {
+    identity: loadCertificate(server),
+    authority: loadBytes(authority.certificate),
+    retired: retired?.map(serverMaterial),
+  };
+}

@@ -1,0 +1,68 @@
+/** What a root key rotation has yet to replace in both kinds of replication, and its last step: the salt of rotated passwords. */
+
+import { toHex, utf8 } from '../base/bytes.ts';
+import type { Scope } from '../base/scope.ts';
+import { loadPasswordSalts, PASSWORD_SALTS_KEY } from '../model/logical/password-salts.ts';
+import type { BarrierControl } from '../storage/barrier/barrier.ts';
+import { putJson } from '../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../storage/barrier/store.ts';
+import { listSecondaries } from './dr/known-secondaries.ts';
+import { readRole } from './dr/role-store.ts';
+import { type EnrolledSecondary, unrenewed } from './link/enroll/registry.ts';
+import { rotationOf, rotationsOf } from './link/rotation.ts';
+import { loadRole, SECONDARIES } from './performance/rows.ts';
+import { followRotations, type RenewalDeps } from './skeleton/renewal/follow-up.ts';
+
+/** Each one is another chain of passwords to try after a failover. */
+const SALTS_MAX = 4;
+const SALT_LABEL = utf8('holdfast password salt v1');
+
+/** The credentials that the old keys still yield, by their names in `sys/key-status`. */
+export async function pendingCredentials(barrier: BarrierControl, tx: ReadTx): Promise<readonly string[]> {
+  const rotation = rotationOf(barrier);
+  if (rotation === undefined) return [];
+  const isSalted = (await loadPasswordSalts(tx)).active === saltsOf(barrier)[0];
+  return [...(await pendingLinks(tx, rotation)), ...(isSalted ? [] : ['password-seeds'])];
+}
+
+/** Until `scope` ends. Call the result when the role or the data has changed. */
+export function renewPasswordSalts(deps: RenewalDeps, scope: Scope): () => void {
+  const { barrier } = deps;
+  return followRotations(deps, scope, 'the seeds of rotated passwords', (rotation) =>
+    barrier.transact(async (tx) => {
+      const known = saltsOf(barrier);
+      if (rotation !== rotationOf(barrier)) return false;
+      const before = await loadPasswordSalts(tx);
+      // Without a rotation, stored salts are those of a lost one, or of other data.
+      const isReady =
+        rotation === undefined ||
+        before.active === known[0] ||
+        (await pendingLinks(tx, rotation)).length === 0;
+      const after = { known, active: isReady ? known[0] : known.find((salt) => salt === before.active) };
+      if (JSON.stringify(after) !== JSON.stringify(before)) putJson(tx, PASSWORD_SALTS_KEY, after);
+      return isReady;
+    }),
+  );
+}
+
+function saltsOf(barrier: BarrierControl): readonly string[] {
+  const macs = rotationsOf(barrier)
+    .slice(0, SALTS_MAX)
+    .flatMap((id) => barrier.rootMac(SALT_LABEL, id) ?? []);
+  return macs.map((mac) => toHex(mac));
+}
+
+async function pendingLinks(tx: ReadTx, rotation: string): Promise<readonly string[]> {
+  const dr = await readRole(tx);
+  // A DR secondary rotates no password, and the performance role in its data is not its own.
+  if (dr.mode === 'secondary' || dr.mode === 'bootstrapping') return [];
+  const kinds = [
+    { kind: 'dr', role: dr, secondaries: await listSecondaries(tx) },
+    { kind: 'performance', role: await loadRole(tx), secondaries: await SECONDARIES.list(tx) },
+  ];
+  return kinds.flatMap(({ kind, role, secondaries }) => [
+    ...(role.mode === 'primary' && role.rotation !== rotation ? [`${kind}-ca`] : []),
+    ...(role.mode === 'secondary' && role.link && role.link.rotation !== rotation ? [`${kind}-link`] : []),
+    ...unrenewed<EnrolledSecondary>(secondaries, rotation).map(({ id }) => `${kind}-secondary:${id}`),
+  ]);
+}

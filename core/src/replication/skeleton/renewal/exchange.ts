@@ -1,0 +1,59 @@
+/**
+ * How a secondary gets new credentials after a root key rotation (docs/formats/frames.md). Each call has its own connection.
+ *
+ *   secondary                                         primary
+ *   request {new package key}, old certificate ───▶   stores an offer; old and new credentials are valid
+ *   stores the link                            ◀───   offer {CA, pin, certificate}, encrypted to the package key
+ *   confirm, new certificate                   ───▶   deletes the old credentials
+ *
+ * Every message has a MAC under the present root key, so neither side stores a new secret under an old key, and the old keys can
+ * pass as neither side. The MAC of a call covers the caller's pin, and that of a response the call, which has a nonce.
+ */
+
+import { assert } from '../../../base/assert.ts';
+import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../../../base/bytes.ts';
+import { bytes, frame, type Of } from '../../link/frames/fields.ts';
+import { FrameWriter } from '../../link/frames/wire.ts';
+import type { RenewalDeps } from './follow-up.ts';
+export const RENEWAL = frame(90, 'renewal', { body: bytes, mac: bytes });
+export type RenewalFrame = Of<typeof RENEWAL>;
+
+export type Call =
+  | { readonly kind: 'request'; readonly packageKey: string }
+  | { readonly kind: 'confirm'; readonly instanceId: string };
+
+export type Answer =
+  /** A box with the `LinkCertificates`, in base64. */
+  | { readonly kind: 'offer'; readonly sealed: string }
+  | { readonly kind: 'confirmed'; readonly awaited: readonly string[] }
+  | { readonly kind: 'later' };
+
+const NONCE_BYTES = 16;
+
+/** `context` is the caller's pin in a call, and the call's MAC in a response. */
+export function renewalFrame(
+  { env, barrier }: RenewalDeps,
+  rotation: string,
+  context: Bytes,
+  message: Call | Answer,
+): RenewalFrame {
+  const body = utf8(JSON.stringify({ ...message, nonce: toHex(env.entropy.bytes(NONCE_BYTES)) }));
+  const mac = barrier.rootMac(statementOf(context, body), rotation);
+  assert(mac !== undefined, 'a cluster keeps every root key that it has used');
+  return { kind: 'renewal', body, mac };
+}
+
+/** Undefined unless the sender has the root key of `rotation`. */
+export function messageIn<M extends Call | Answer>(
+  { barrier }: RenewalDeps,
+  rotation: string,
+  context: Bytes,
+  { body, mac }: RenewalFrame,
+): M | undefined {
+  const expected = barrier.rootMac(statementOf(context, body), rotation);
+  return expected !== undefined && equalConstantTime(expected, mac) ? JSON.parse(text(body)) : undefined;
+}
+
+function statementOf(context: Bytes, body: Bytes): Bytes {
+  return new FrameWriter().text('holdfast renewal v1').bytes(context).bytes(body).finish();
+}
