@@ -1,10 +1,13 @@
 /** Nothing that was revoked, used up or rotated after a snapshot returns from it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CONFIG, MemoryDirectory } from '../../../backends/directory/testing/memory-directory.ts';
 import type { ListHead } from '../../../backends/engines/pki/crl-store.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
+import { awsWorld } from '../../../testing/backends/aws.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
 import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
 
@@ -254,4 +257,48 @@ test('a cert auth method returns with the CRL that it got later, or else without
   await past.recover('auth/cert/');
   assert.equal((await a.read('auth/cert/certs/r')).status, 404);
   assert.equal((await past.recover('auth/cert/certs/')).counts.create, 1);
+});
+
+test('an LDAP mount returns with its last passwords, and without its check-outs', async () => {
+  const [world, directory] = [new RecoveryWorld(), new MemoryDirectory('svc1', 'svc2')];
+  world.outside = { ...world.accounts, directories: directory };
+  const { a } = await RecoveryWorld.with({ ldap: 'ldap' }, world);
+  const write = async (path: string, body: Json = {}) =>
+    (await world.settle(a.write(`ldap/${path}`, body))).at('data') as Json;
+  await write('config', CONFIG);
+  await write('static-role/app', { username: 'svc1', rotation_period: '1h' });
+  await write('library/pool', { service_account_names: 'svc2' });
+  const loan = await write('library/pool/check-out');
+  const past = await world.snapshot(a);
+  await write('rotate-root');
+  for (const path of ['ldap/static-role/app', 'sys/mounts/ldap']) {
+    await write('rotate-role/app');
+    await world.remove(a, path);
+    await past.recover(path);
+    assert.ok(
+      directory.letsIn((await world.settle(a.read('ldap/static-cred/app'))).at('data') as Json),
+      path,
+    );
+  }
+  await world.env.clock.advance(6000);
+  assert.deepEqual(
+    [directory.letsIn(loan), directory.letsIn(await write('library/pool/check-out'))],
+    [false, true],
+  );
+});
+
+test('an AWS mount returns with its last root key, and a static role with a key that works', async () => {
+  const world = new RecoveryWorld();
+  const { a, works, pass } = await awsWorld(world);
+  await world.settle(a.write('aws/static-roles/app', { username: 'app', rotation_period: '1h' }));
+  const leased = await world.settle(a.read('aws/creds/reader'));
+  const past = await world.snapshot(a);
+  await world.settle(a.write('aws/config/rotate-root'));
+  for (const path of ['aws/static-roles/app', 'sys/mounts/aws']) {
+    await world.remove(a, path);
+    await past.recover(path);
+    await pass(20);
+    assert.ok(works(await world.settle(a.read('aws/static-creds/app'))), path);
+  }
+  assert.deepEqual([works(leased), works(await world.settle(a.read('aws/creds/reader')))], [false, true]);
 });

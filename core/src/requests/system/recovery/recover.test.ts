@@ -286,3 +286,26 @@ test('a namespace returns with its children, identities and quotas, and without 
     assert.equal((await past.recover('team/', home)).counts.create, 1, 'a repeat adds what is missing');
   }
 });
+
+test('the audit log names what is recovered, and nothing is recovered while it fails', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv-v2' });
+  const lines: string[] = [];
+  let isFull = false;
+  const nothing = async () => undefined;
+  const write = async (line: string) => (isFull ? Promise.reject(new Error('full')) : void lines.push(line));
+  world.openAuditDevice = async () => ({ write, reopen: nothing, close: nothing });
+  await put(a, 'kv/data/x', '1');
+  const past = await world.snapshot(a);
+  await world.settle(a.write('sys/audit/file', { type: 'file', options: { file_path: '/audit.log' } }));
+  await past.send({ path: 'kv/x', to: 'kv/y' });
+  assert.deepEqual(JSON.parse(lines.at(-1) ?? '').request.data, {
+    snapshot_id: past.id,
+    path: 'kv/x',
+    to: 'kv/y',
+  });
+  isFull = true;
+  await assert.rejects(past.send({ path: 'kv/x', to: 'kv/z' }), /500/);
+  isFull = false;
+  await world.env.clock.advance(2000);
+  assert.deepEqual(await past.changes(), ['kv/data/y created', 'sys/audit/file created']);
+});
