@@ -240,6 +240,7 @@ async function recoverMount(
           return async (key) => {
             const carry = recovery.followed?.find(([keys]) => keys.test(key))?.[1] ?? asInSnapshot;
             await carry(at, key, await at.past.view.get(key));
+            await run.pace();
           };
         },
       );

@@ -140,6 +140,7 @@ async function recoverNamespace(
           const value = rekeyed.get(key) ?? (await past.get(key)) ?? EMPTY;
           const document = textIn(value);
           inNamespace(tx, now).put(renamed(key), document === undefined ? value : utf8(renamed(document)));
+          await run.pace();
         });
       }
     }
