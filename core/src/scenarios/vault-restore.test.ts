@@ -485,3 +485,14 @@ test('a sealed namespace needs its own shares, or an exclusion', async (t) => {
     );
   }
 });
+
+test("the root key rotates before and after a restore, and the source's shares open the result", async (t) => {
+  const [cluster, vault] = [await clusterOf(t, 1), vaultOf()];
+  const rotate = () => cluster.send(cluster.first, 'update', 'sys/rotate/root');
+  for (const replace of [() => cluster.upload(vault), () => cluster.restart()]) {
+    assert.equal((await rotate()).status, 204);
+    await replace();
+    await cluster.submit(cluster.first, vault.shares.slice(0, 2));
+    await cluster.serves('converted');
+  }
+});

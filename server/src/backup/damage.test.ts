@@ -6,12 +6,13 @@ import { DR, type Site, sites } from './testing/sites.ts';
 
 const isDamaged = async (site: Site) => (await site.call('GET', 'sys/health')).storage_damaged === true;
 
-test('damaged entries are repaired from a full and an incremental backup', async (t) => {
+test('damaged entries are repaired from a full and an incremental backup, each under a retired root key', async (t) => {
   const a = await sites(t).start('a');
   await a.configure({ increment_interval: '1h' });
   for (const name of ['early', 'late']) {
     await a.call('POST', `secret/${name}`, { name });
     await a.task('run');
+    await a.call('POST', 'sys/rotate/root');
   }
   (await storedEntry(a, '/early')).remove();
   (await storedEntry(a, '/late')).flip();

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { createReadStream } from 'node:fs';
 import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
+import { createRootToken } from '@holdfast/core/model/tokens/create';
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import { until } from '../../../tools/cluster/node.ts';
+import { SAMPLE_FILE, UNSEAL_KEY } from '../snapshot/testing/sample.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
 
 const RESTORE = `${DR}/backup/restore`;
@@ -99,4 +102,24 @@ test('a rotation is backed up at once, and a drill passes after it with the same
   await b.vault.core.drills.stopped();
   const status = await drills();
   assert.deepEqual([status.drills[0].error, status.public_key], ['', public_key]);
+});
+
+test("a forced restore of a release's snapshot brings its share back, and keeps the rotated root key", async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  const { env, barrier, replication, seal } = a.vault.core;
+  const restoreAndUnseal = async () => {
+    const file = world.edge.unpack(createReadStream(SAMPLE_FILE));
+    await replication.restore({ file, force: true, seal: (swap) => seal.seal(swap) });
+    await seal.seal();
+    await a.call('POST', 'sys/unseal', { key: UNSEAL_KEY });
+    const token = await barrier.transact((tx) => createRootToken(tx, { env, cipher: barrier.cipher }));
+    Object.assign(a.keys, { key: UNSEAL_KEY, token });
+  };
+  await restoreAndUnseal();
+  await rekey(a);
+  await restoreAndUnseal();
+  await a.call('POST', 'sys/rotate/root');
+  await restoreAndUnseal();
+  assert.equal(barrier.rootKeyInfo().generation, 3);
 });

@@ -19,10 +19,9 @@ import { inspectSnapshot } from './inspect.ts';
 import { openSnapshot } from './open.ts';
 import { packSnapshot } from './pack.ts';
 import { TAR_BLOCK_BYTES } from './tar.ts';
+import { SAMPLE_FILE, UNSEAL_KEY } from './testing/sample.ts';
 
-const SAMPLE = readFileSync(new URL('testing/format-1.snap', import.meta.url));
-/** That of the cluster which the sample was taken from. */
-const UNSEAL_KEY = 'tQSyb9OgG/DPB7SeJ4BPQJ6viTGKuks7SLEDJnVnVP8=';
+const SAMPLE = readFileSync(SAMPLE_FILE);
 
 async function* pieces(bytes: Uint8Array, size = 1000): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);

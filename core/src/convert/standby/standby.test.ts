@@ -253,6 +253,21 @@ test('after a rekey the old shares stay valid until the holders give the new one
   assert.equal(await failOver(), 'two');
 });
 
+test('a cluster with a rotated root key becomes a warm standby, and rotates again after the cut-over', async (t) => {
+  const { sites, site, source, enable, submit, reaches, isQuorum, failOver } = await apart(t);
+  await sites.settle(site.write('sys/rotate/root'));
+  await enable();
+  await submit();
+  await reaches('following');
+  await sites.reopen(site);
+  await reaches('following');
+  assert.equal(await failOver(), 'one');
+  await sites.settle(site.write('sys/rotate/root'));
+  await sites.reopen(site);
+  assert.equal((await site.read('kv/app')).at('data.value'), 'one');
+  assert.ok(await isQuorum(source.vault.shares));
+});
+
 test("another cluster with the source's public IDs does not pass as a rekey", async (t) => {
   const { source, env, reaches, submit, failOver } = await following(t);
   const salt = source.vault.raw.get('sys/token/salt');
