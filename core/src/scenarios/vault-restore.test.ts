@@ -492,7 +492,7 @@ test("the root key rotates before and after a restore, and the source's shares o
   for (const replace of [() => cluster.upload(vault), () => cluster.restart()]) {
     assert.equal((await rotate()).status, 204);
     await replace();
-    await cluster.submit(cluster.first, vault.shares.slice(0, 2));
+    for (const node of cluster.nodes) await cluster.submit(node, vault.shares.slice(0, 2));
     await cluster.serves('converted');
   }
 });
