@@ -169,3 +169,40 @@ test('a DR secondary gives a snapshot for a DR operation token, and for no other
   assert.equal((await fresh.drStatus()).mode, 'secondary');
   await inSync(a, b);
 });
+
+test('the CLI recovers items from a snapshot file and from the backups, with the policy of the manual', async (t) => {
+  const a = await startSite(t, 'a');
+  const manual = readFileSync(new URL('../../docs/recover-item.md', import.meta.url), 'utf8');
+  await a.must('POST', 'sys/policies/acl/recovery', { policy: /```hcl\n(.*?)```/s.exec(manual)?.[1] });
+  const token = (await a.must('POST', 'auth/token/create', { policies: ['recovery'] })).auth.client_token;
+  const run = async (line: string, status = 0, stdin = '') => {
+    const done = await a.cli(line.split(' '), { token, stdin });
+    assert.equal(done.status, status, `${line}: ${done.stdout}${done.stderr}`);
+    return status === 0 ? done.stdout : done.stderr;
+  };
+  for (const mount of ['secret', 'payments']) await a.must('POST', `sys/mounts/${mount}`, { type: 'kv-v2' });
+  await a.cli(['operator', 'dr', 'backup', 'configure', `-to=${a.node.folder}/backups`, 'nightly']);
+  await a.must('POST', 'secret/data/app', { data: { v: 'old' } });
+  const id = await run(`operator raft snapshot load -field=snapshot_id ${await save(a)}`);
+  await a.must('DELETE', 'secret/metadata/app');
+  assert.equal(await run(`kv get -snapshot-id=${id} -field=v secret/app`), 'old');
+  await run(`recover -snapshot-id=${id} -from=secret/data/app secret/data/copy`);
+  await run(`recover -snapshot-id=${id} -dry-run secret/`);
+  assert.match(
+    await run(`operator dr backup changes -snapshot-id=${id}`),
+    /secret\/data\/app +secret +deleted/,
+  );
+  await run(`recover -snapshot-id=${id} secret/app`);
+  await run(`operator raft snapshot unload ${id}`);
+
+  await a.must('POST', 'payments/data/card', { data: { v: 'old' } });
+  assert.match(await run('recover payments/', 1), /Specify -time/);
+  await a.must('DELETE', 'sys/mounts/payments');
+  assert.match(await run('operator dr deleted'), /payments\/ +kv .* UTC/);
+  assert.match(await run('recover payments/', 1, 'no\n'), /Dry run: .*Nothing was recovered/s);
+  assert.match(await run('recover payments/', 0, 'yes\n'), /Success!/);
+  assert.match(await run('recover -yes payments/', 2), /exists again/);
+  for (const path of ['secret/data/app', 'secret/data/copy', 'payments/data/card'])
+    assert.equal((await a.must('GET', path)).data.data.v, 'old');
+  assert.equal((await a.call('LIST', 'sys/storage/raft/snapshot-load')).status, 404);
+});

@@ -234,7 +234,8 @@ export class Client {
 
   private generated(request: Exchange, path: string, options: Request): string {
     if (this.settings.generate === 'policy') {
-      return samplePolicy(request.method, path.replace(/^\/+|\/+$/g, ''), options.query?.['list'] === 'true');
+      const method = options.query?.['recover_snapshot_id'] ? 'RECOVER' : request.method;
+      return samplePolicy(method, path.replace(/^\/+|\/+$/g, ''), options.query?.['list'] === 'true');
     }
     return curlCommand(request, this.settings.transport.tls.names, this.settings.program);
   }

@@ -22,6 +22,7 @@ const SUDO_PATHS: readonly RegExp[] = [
   /^sys\/replication\/((dr|performance)\/)?reindex$/,
   /^sys\/replication\/(dr|performance)\/(doctor|put-back|revived|stranded)(\/.+)?$/,
   /^sys\/replication\/primary\/secondary-token$/,
+  /^sys\/replication\/dr\/backup\/load$/,
   /^sys\/revoke-(force|prefix)\/.+$/,
   /^sys\/rotate$/,
   /^sys\/seal$/,
@@ -33,6 +34,7 @@ const CAPABILITIES: Readonly<Record<string, readonly string[]>> = {
   PUT: ['create', 'update'],
   POST: ['create', 'update'],
   PATCH: ['patch'],
+  RECOVER: ['recover'],
   DELETE: ['delete'],
 };
 

@@ -6,6 +6,7 @@ import { listKeys, type Secret } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure, orFail } from '../failure.ts';
 import { printList, printSecret, printTree } from '../output/print.ts';
+import { snapshotFlag, snapshotQuery } from './recover/snapshot-flag.ts';
 
 export const list = command({
   name: 'list',
@@ -23,12 +24,13 @@ Usage: {program} list [options] PATH
 
       $ {program} list auth/userpass/users
 `,
+  flags: snapshotFlag,
   output: ['detailed', 'format'],
   async run(call) {
     exactly(1, call.args);
     const client = await call.connect();
     const path = sanitizePath(call.args[0] ?? '');
-    const secret = await orFail(`Error listing ${path}`, client.list(path));
+    const secret = await orFail(`Error listing ${path}`, client.list(path, snapshotQuery(call.flags)));
     return printListed(call, path, secret);
   },
 });

@@ -4,6 +4,7 @@ import { command } from '../command.ts';
 import { Failure, orFail } from '../failure.ts';
 import { queryValues } from '../input/key-values.ts';
 import { printSecret, printSecretField } from '../output/print.ts';
+import { snapshotFlag, snapshotQuery } from './recover/snapshot-flag.ts';
 
 export const read = command({
   name: 'read',
@@ -26,6 +27,7 @@ Usage: {program} read [options] PATH [K=V...]
 
       $ {program} read -format=json sys/replication/status
 `,
+  flags: snapshotFlag,
   output: ['field', 'format'],
   raw: true,
   async run(call) {
@@ -33,7 +35,8 @@ Usage: {program} read [options] PATH [K=V...]
     const client = await call.connect();
     const path = sanitizePath(call.args[0] ?? '');
     const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const query = await queryValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const given = await queryValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const query = { ...given, ...snapshotQuery(call.flags) };
     if (call.terminal.format === 'raw') {
       const answer = await orFail(`Error reading: ${path}`, client.request('GET', path, { query }));
       if (answer.body === '') throw new Failure(2, `No value found at ${path}`);

@@ -62,6 +62,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr auto-failover status': () =>
     import('./operator/dr/auto-failover/status.ts').then((m) => m.autoFailoverStatus),
   'operator dr backup': () => import('./operator/dr/backup.ts').then((m) => m.backup),
+  'operator dr backup changes': () => import('./operator/dr/backup/changes.ts').then((m) => m.backupChanges),
   'operator dr backup configure': () =>
     import('./operator/dr/backup/configure.ts').then((m) => m.backupConfigure),
   'operator dr backup delete': () => import('./operator/dr/backup/delete.ts').then((m) => m.backupDelete),
@@ -70,6 +71,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr backup run': () => import('./operator/dr/backup/run.ts').then((m) => m.backupRun),
   'operator dr backup status': () => import('./operator/dr/backup/status.ts').then((m) => m.backupStatus),
   'operator dr backup verify': () => import('./operator/dr/backup/verify.ts').then((m) => m.backupVerify),
+  'operator dr deleted': () => import('./operator/dr/deleted.ts').then((m) => m.drDeleted),
   'operator dr drill': () => import('./operator/dr/drill.ts').then((m) => m.drill),
   'operator dr drill list': () => import('./operator/dr/drill/list.ts').then((m) => m.drillList),
   'operator dr drill verify': () => import('./operator/dr/drill/verify.ts').then((m) => m.drillVerify),
@@ -143,9 +145,12 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator raft snapshot': () => import('./operator/raft/snapshot.ts').then((m) => m.snapshot),
   'operator raft snapshot inspect': () =>
     import('./operator/raft/snapshot/inspect.ts').then((m) => m.snapshotInspect),
+  'operator raft snapshot load': () => import('./operator/raft/snapshot/load.ts').then((m) => m.snapshotLoad),
   'operator raft snapshot restore': () =>
     import('./operator/raft/snapshot/restore.ts').then((m) => m.snapshotRestore),
   'operator raft snapshot save': () => import('./operator/raft/snapshot/save.ts').then((m) => m.snapshotSave),
+  'operator raft snapshot unload': () =>
+    import('./operator/raft/snapshot/unload.ts').then((m) => m.snapshotUnload),
   'operator rekey': () => import('./operator/rekey.ts').then((m) => m.rekey),
   'operator rotate': () => import('./operator/rotate.ts').then((m) => m.rotate),
   'operator rotate-root': () => import('./operator/rotate-root.ts').then((m) => m.rotateRoot),
@@ -171,6 +176,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   print: () => import('./print.ts').then((m) => m.print),
   'print token': () => import('./print/token.ts').then((m) => m.printToken),
   read: () => import('./read.ts').then((m) => m.read),
+  recover: () => import('./recover.ts').then((m) => m.recover),
   secrets: () => import('./secrets.ts').then((m) => m.secrets),
   'secrets disable': () => import('./secrets/disable.ts').then((m) => m.secretsDisable),
   'secrets enable': () => import('./secrets/enable.ts').then((m) => m.secretsEnable),

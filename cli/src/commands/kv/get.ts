@@ -12,6 +12,7 @@ import {
   printWarnings,
 } from '../../output/print.ts';
 import { isMap } from '../../output/tree.ts';
+import { snapshotFlag, snapshotQuery } from '../recover/snapshot-flag.ts';
 import { locate, mountFlag } from './mount.ts';
 import { printHeaded, printPath } from './print.ts';
 
@@ -34,6 +35,7 @@ Usage: {program} kv get [options] KEY
 `,
   flags: {
     ...mountFlag,
+    ...snapshotFlag,
     ...flags({
       version: { kind: 'int', usage: 'Version to read. The default is the current version.' },
     }),
@@ -43,11 +45,12 @@ Usage: {program} kv get [options] KEY
   async run(call) {
     const key = exactly(1, call.args).replace(/^\//, '');
     const client = await call.connect();
-    const location = await locate(client, call.flags.mount, key);
+    const snapshot = snapshotQuery(call.flags);
+    const location = await locate(client, call.flags.mount, key, snapshot);
     const path = location.versioned ? location.path('data') : location.plainPath;
     const version =
       location.versioned && call.flags.version > 0 ? { version: String(call.flags.version) } : {};
-    const secret = await orFail(`Error reading ${path}`, client.read(path, version));
+    const secret = await orFail(`Error reading ${path}`, client.read(path, { ...version, ...snapshot }));
     if (secret === undefined) throw new Failure(2, `No value found at ${path}`);
     if (call.field !== '') return printField(call, path, secret, location.versioned);
     if (secret.wrapInfo !== undefined || call.terminal.format !== 'table')

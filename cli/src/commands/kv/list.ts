@@ -4,6 +4,7 @@ import { sanitizePath } from '../../client/address.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { printListed } from '../list.ts';
+import { snapshotFlag, snapshotQuery } from '../recover/snapshot-flag.ts';
 import { locate, mountFlag } from './mount.ts';
 
 export const kvList = command({
@@ -17,16 +18,17 @@ Usage: {program} kv list [options] PATH
       $ {program} kv list -mount=secret my-app/
       $ {program} kv list secret/my-app/
 `,
-  flags: mountFlag,
+  flags: { ...mountFlag, ...snapshotFlag },
   flagsTitle: 'Common Options',
   output: ['format'],
   async run(call) {
     const whole = call.args.length === 0 && call.flags.mount !== '';
     const key = sanitizePath(whole ? '' : exactly(1, call.args));
     const client = await call.connect();
-    const location = await locate(client, call.flags.mount, key);
+    const snapshot = snapshotQuery(call.flags);
+    const location = await locate(client, call.flags.mount, key, snapshot);
     const path = location.versioned ? location.path('metadata') : location.plainPath;
-    const secret = await orFail(`Error listing ${path}`, client.list(path));
+    const secret = await orFail(`Error listing ${path}`, client.list(path, snapshot));
     if (
       secret !== undefined &&
       secret.wrapInfo === undefined &&

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import { sanitizePath } from '../../client/address.ts';
-import type { Client } from '../../client/client.ts';
+import type { Client, Query } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { parseSecret } from '../../client/secret.ts';
 import { Failure, RequestError } from '../../failure.ts';
@@ -28,10 +28,15 @@ export type KvLocation = {
   path(branch: 'data' | 'metadata' | 'delete' | 'undelete' | 'destroy'): string;
 };
 
-/** Throws Failure 2. */
-export async function locate(client: Client, mount: string, key: string): Promise<KvLocation> {
+/** `query` may name a loaded snapshot, whose mounts then count. Throws Failure 2. */
+export async function locate(
+  client: Client,
+  mount: string,
+  key: string,
+  query: Query = {},
+): Promise<KvLocation> {
   const asked = mount === '' ? key : sanitizePath(mount);
-  const { mountPath, versioned } = await preflight(client, asked);
+  const { mountPath, versioned } = await preflight(client, asked, query);
   const partial = mount !== '' && versioned ? posix.join(mountPath, key) : key;
   return {
     versioned,
@@ -42,9 +47,9 @@ export async function locate(client: Client, mount: string, key: string): Promis
 
 type Mount = { readonly mountPath: string; readonly versioned: boolean };
 
-async function preflight(client: Client, path: string): Promise<Mount> {
+async function preflight(client: Client, path: string, query: Query): Promise<Mount> {
   try {
-    const answer = await client.forPreflight().request('GET', `sys/internal/ui/mounts/${path}`);
+    const answer = await client.forPreflight().request('GET', `sys/internal/ui/mounts/${path}`, { query });
     const data = parseSecret(answer.body)?.data;
     if (data === undefined) throw new Failure(2, 'nil response from pre-flight request');
     const version = textOf(mapOf(data.get('options')).get('version'));

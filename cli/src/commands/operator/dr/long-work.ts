@@ -1,6 +1,6 @@
 /** What the commands for backups and drills share: typed answers, and the wait for work that the server does. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Client } from '../../../client/client.ts';
+import type { Client, Query } from '../../../client/client.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import type { Host } from '../../../host.ts';
 import type { Tree } from '../../../output/tree.ts';
@@ -10,12 +10,20 @@ const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 2000;
 
 /** The `data` of a path below sys/replication/dr/. With a body it is a POST. `what` begins the text of a Failure. */
-export async function askDr<T>(client: Client, what: string, path: string, body?: Tree): Promise<T> {
-  const [method, options] = body === undefined ? ['GET', {}] : ['POST', { body }];
-  const answer = await orFail(
-    what,
-    client.with({ wrapTtl: '' }).request(method, `sys/replication/dr/${path}`, options),
-  );
+export function askDr<T>(client: Client, what: string, path: string, body?: Tree): Promise<T> {
+  return askData(client, what, `sys/replication/dr/${path}`, body);
+}
+
+/** The same for any path. */
+export async function askData<T>(
+  client: Client,
+  what: string,
+  path: string,
+  body?: Tree,
+  query: Query = {},
+): Promise<T> {
+  const [method, options] = body === undefined ? ['GET', { query }] : ['POST', { body }];
+  const answer = await orFail(what, client.with({ wrapTtl: '' }).request(method, path, options));
   try {
     return JSON.parse(answer.body || '{}').data;
   } catch {
@@ -25,15 +33,19 @@ export async function askDr<T>(client: Client, what: string, path: string, body?
 
 /** Asks `look` until it gives undefined. Meanwhile a terminal shows what it gives. */
 export async function watch(host: Host, look: () => Promise<string | undefined>): Promise<void> {
-  const show = (line: string) => host.stderr.isTerminal && host.stderr.write(`\r${line}\x1b[K`);
   try {
     for (let ms = PAUSE_MS_MIN; ; ms = Math.min(PAUSE_MS_MAX, 1.3 * ms)) {
       const line = await look();
       if (line === undefined) return;
-      show(line);
+      showProgress(host, line);
       await pause(ms);
     }
   } finally {
-    show('');
+    showProgress(host, '');
   }
+}
+
+/** Replaces the line of progress on a terminal; '' removes it. */
+export function showProgress({ stderr }: Host, line: string): void {
+  if (stderr.isTerminal) stderr.write(`\r${line}\x1b[K`);
 }

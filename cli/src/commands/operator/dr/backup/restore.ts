@@ -19,7 +19,8 @@ export const backupRestore = command({
 Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
 
   WARNING: This replaces the live data of the cluster and its DR secondaries,
-  and does NOT ask for confirmation. Run it with -dry-run first.
+  and does NOT ask for confirmation. Run it with -dry-run first. To get back
+  one secret, mount or namespace, use "{program} recover" instead.
 
   The server stages the restored data and verifies its Merkle root before it
   changes anything. Later writes are kept as stranded writes.

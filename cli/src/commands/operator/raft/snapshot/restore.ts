@@ -3,18 +3,17 @@ import { createReadStream } from 'node:fs';
 import { CONVERSION_PATH, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import type { Client } from '../../../../client/client.ts';
 import { parseSecret } from '../../../../client/secret.ts';
-import { type Answer, answerOf } from '../../../../client/transport.ts';
+import type { Answer } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
 import { Failure, hinting, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
-import { fileCause } from '../../../../input/file-cause.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Terminal } from '../../../../terminal.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
 import { completeDryRun, followRestore, type Session, statusIn } from './conversion.ts';
 import { printConversion } from './conversion-report.ts';
-import { oneFile, progressOf } from './one-file.ts';
-import { isForeign, type SourceFile, sourceFile } from './source-file.ts';
+import { oneFile } from './one-file.ts';
+import { isForeign, type SourceFile, sendFile, sourceFile } from './source-file.ts';
 
 export const snapshotRestore = command({
   name: 'operator raft snapshot restore',
@@ -91,10 +90,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     if (exclude.length > 0 && !force && !isDryRun)
       throw new Failure(1, '-exclude requires -force or -dry-run');
     const named = oneFile(call.args, 'Snapshot file name is required');
-    await using source = await sourceFile(named).catch((error: unknown) => {
-      if (error instanceof Failure) throw error;
-      throw new Failure(2, `Error opening snapshot file: open ${named}: ${fileCause(error)}`);
-    });
+    await using source = await sourceFile(named);
     const client = await call.connect();
     const session = { client, host, program, nonInteractive };
     if (isDryRun) {
@@ -121,22 +117,22 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
 async function upload(
   { client, host }: Session,
-  { path, size }: SourceFile,
+  source: SourceFile,
   endpoint: string,
   query: Readonly<Record<string, readonly string[]>>,
 ): Promise<Answer> {
   const isDryRun = endpoint === 'snapshot-dry-run';
-  const progress = progressOf(host, isDryRun ? 'Uploading' : 'Restoring', size);
-  const open = () => createReadStream(path).on('data', (bytes) => progress.add(bytes.length));
-  const sent = client.transfer('POST', `sys/storage/raft/${endpoint}`, { length: size, open }, query);
-  return orFail(isDryRun ? 'Error in the dry run' : 'Error installing the snapshot', sent.then(answerOf))
-    .catch(
-      hinting(
-        /unsupported path|failed to parse JSON|http: request body too large/,
-        '-dry-run and -exclude need a server of Holdfast 0.3 or later.',
-      ),
-    )
-    .finally(() => progress.end());
+  const sent = sendFile(host, client, source, {
+    path: `sys/storage/raft/${endpoint}`,
+    label: isDryRun ? 'Uploading' : 'Restoring',
+    query,
+  });
+  return orFail(isDryRun ? 'Error in the dry run' : 'Error installing the snapshot', sent).catch(
+    hinting(
+      /unsupported path|failed to parse JSON|http: request body too large/,
+      '-dry-run and -exclude need a server of Holdfast 0.3 or later.',
+    ),
+  );
 }
 
 async function showStatus(client: Client, terminal: Terminal): Promise<ExitCode> {

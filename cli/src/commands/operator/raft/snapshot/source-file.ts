@@ -4,12 +4,40 @@ import { mkdtempDisposable, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
+import type { Client, Query } from '../../../../client/client.ts';
+import { type Answer, answerOf } from '../../../../client/transport.ts';
 import { Failure } from '../../../../failure.ts';
+import type { Host } from '../../../../host.ts';
+import { fileCause } from '../../../../input/file-cause.ts';
+import { progressOf } from './one-file.ts';
 
 export type SourceFile = AsyncDisposable & { readonly path: string; readonly size: number };
 
+/** Throws Failure 2. */
+export function sourceFile(path: string): Promise<SourceFile> {
+  return openSource(path).catch((error: unknown) => {
+    if (error instanceof Failure) throw error;
+    throw new Failure(2, `Error opening snapshot file: open ${path}: ${fileCause(error)}`);
+  });
+}
+
+/** Uploads it, with progress under `label`. */
+export function sendFile(
+  host: Host,
+  client: Client,
+  { path, size }: SourceFile,
+  to: { readonly path: string; readonly label: string; readonly query?: Query },
+): Promise<Answer> {
+  const progress = progressOf(host, to.label, size);
+  const open = () => createReadStream(path).on('data', (bytes) => progress.add(bytes.length));
+  return client
+    .transfer('POST', to.path, { length: size, open }, to.query)
+    .then(answerOf)
+    .finally(() => progress.end());
+}
+
 /** A pipe gives its bytes once, so they go into a private file first. So does the directory of Vault's file storage. */
-export async function sourceFile(path: string): Promise<SourceFile> {
+async function openSource(path: string): Promise<SourceFile> {
   const there = await stat(path);
   if (there.isFile()) return { path, size: there.size, [Symbol.asyncDispose]: async () => undefined };
   const folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-snapshot-'));

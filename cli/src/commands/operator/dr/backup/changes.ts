@@ -1,0 +1,88 @@
+/** `operator dr backup changes`: the API paths that differ between a backup and the live data. */
+import type { RecoveryChange, RecoveryChanges } from '@holdfast/api/recovery';
+import { atMostOne } from '../../../../arguments.ts';
+import type { Client, Query } from '../../../../client/client.ts';
+import { type BaseCall, command } from '../../../../command.ts';
+import { Failure } from '../../../../failure.ts';
+import { flags } from '../../../../flags/flag.ts';
+import { printTree } from '../../../../output/print.ts';
+import { table } from '../../../../output/table.ts';
+import { compareBytes } from '../../../../output/tree.ts';
+import { sourceFlags, sourceOf, withSnapshot } from '../../../recover/loaded.ts';
+import { askData, showProgress } from '../long-work.ts';
+
+export const backupChanges = command({
+  name: 'operator dr backup changes',
+  synopsis: 'Lists what has changed since a point in time',
+  help: `
+Usage: {program} operator dr backup changes [options] [PREFIX]
+
+  Lists the API paths that were created, changed or deleted since a time,
+  without values. It shows what your token may read or recover, and no tokens
+  or leases. "{program} recover" takes these paths.
+
+      $ {program} operator dr backup changes -time="03:12 UTC"
+      $ {program} operator dr backup changes -time="1h ago" -created=false secret/
+`,
+  flags: flags({
+    ...sourceFlags,
+    time: { ...sourceFlags.time, aliases: ['since'] },
+    created: { kind: 'bool', default: true, usage: 'Also list paths that were created since then.' },
+    limit: { kind: 'int', default: 10_000, usage: 'Maximum number of paths to list.' },
+  }),
+  output: ['format'],
+  async run(call) {
+    const prefix = atMostOne(call.args, '0-1').replace(/^\/+/, '');
+    const { limit } = call.flags;
+    const source = sourceOf(call);
+    if (source === undefined) throw new Failure(1, 'Specify -time or -snapshot-id');
+    if (limit < 1) throw new Failure(1, '-limit must be at least 1');
+    const client = await call.connect();
+    const found = await withSnapshot(call, client, source, (snapshot_id) =>
+      changesOf(call, client, { snapshot_id, prefix }, call.flags).finally(() => showProgress(call.host, '')),
+    );
+    const changes = found.slice(0, limit).sort((a, b) => compareBytes(a.path, b.path));
+    const complete = found.length <= limit;
+    if (call.terminal.format !== 'table') return printTree(call.terminal, { changes, complete });
+    const rows = changes.map(({ path, kind, change, recoverable }) => [
+      path,
+      kind,
+      change,
+      String(recoverable),
+    ]);
+    call.terminal.output(
+      rows.length === 0
+        ? 'No changes were found.'
+        : table([['Path', 'Kind', 'Change', 'Recoverable'], ...rows]),
+    );
+    if (!complete)
+      call.terminal.warn(
+        `More than ${limit} paths differ. Give a prefix, -created=false or a higher -limit.`,
+      );
+    return 0;
+  },
+});
+
+/** Stops at the first page that exceeds `limit`. */
+async function changesOf(
+  { host }: BaseCall,
+  client: Client,
+  query: Query,
+  { limit, created }: { readonly limit: number; readonly created: boolean },
+): Promise<readonly RecoveryChange[]> {
+  const found: RecoveryChange[] = [];
+  let cursor = '';
+  do {
+    showProgress(host, `Comparing: ${found.length} found`);
+    const page: RecoveryChanges = await askData(
+      client,
+      'Error listing the changes',
+      'sys/recovery/changes',
+      undefined,
+      { ...query, ...(cursor && { cursor }) },
+    );
+    found.push(...page.changes.filter(({ change }) => created || change !== 'created'));
+    cursor = page.next;
+  } while (cursor !== '' && found.length <= limit);
+  return found;
+}

@@ -1,0 +1,46 @@
+/** `operator dr deleted`: when mounts and namespaces were deleted. */
+import type { Deletions } from '@holdfast/api/recovery';
+import { utcOf } from '@holdfast/api/time';
+import { exactly } from '../../../arguments.ts';
+import type { Client } from '../../../client/client.ts';
+import { command } from '../../../command.ts';
+import { printTree } from '../../../output/print.ts';
+import { table } from '../../../output/table.ts';
+import { askData } from './long-work.ts';
+
+export const drDeleted = command({
+  name: 'operator dr deleted',
+  synopsis: 'Lists when mounts and namespaces were deleted',
+  help: `
+Usage: {program} operator dr deleted [options]
+
+  Lists recently disabled mounts and deleted namespaces, newest first, with the
+  value of -time that recovers each of them.
+
+      $ {program} operator dr deleted
+      $ {program} recover payments/
+`,
+  output: ['format'],
+  async run(call) {
+    exactly(0, call.args);
+    const found = await deletionsOf(await call.connect());
+    if (call.terminal.format !== 'table') return printTree(call.terminal, found);
+    const rows = found.deleted.map((one) => [
+      one.path,
+      one.type,
+      utcOf(one.time),
+      one.existed_at,
+      String(one.in_use),
+    ]);
+    call.terminal.output(
+      rows.length === 0
+        ? 'No deletion of a mount or namespace is recorded.'
+        : table([['Path', 'Type', 'Deleted', 'Recover As Of', 'Path In Use'], ...rows]),
+    );
+    return 0;
+  },
+});
+
+export function deletionsOf(client: Client): Promise<Deletions> {
+  return askData(client, 'Error reading the recent deletions', 'sys/recovery/deleted');
+}

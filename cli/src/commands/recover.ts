@@ -1,0 +1,104 @@
+/** `recover PATH`: Vault's command for one path of a loaded snapshot, and the way from a time to a recovered item, mount or namespace. */
+import { utcOf } from '@holdfast/api/time';
+import { exactly } from '../arguments.ts';
+import type { Client } from '../client/client.ts';
+import { ApiError } from '../client/errors.ts';
+import { parseSecret } from '../client/secret.ts';
+import { type BaseCall, command, type ExitCode } from '../command.ts';
+import { Failure } from '../failure.ts';
+import { flags } from '../flags/flag.ts';
+import { deletionsOf } from './operator/dr/deleted.ts';
+import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
+import { type Order, planAndRecover } from './recover/plan.ts';
+import { printWritten } from './write.ts';
+
+export const recover = command({
+  name: 'recover',
+  synopsis: 'Recovers a secret, mount or namespace from a backup',
+  help: `
+Usage: {program} recover [options] PATH
+
+  Recovers a secret, key, issuer, role or policy while the cluster serves, and
+  overwrites a newer value. A PATH that ends in a slash is a folder, a mount or
+  a namespace: the command shows a dry run and asks for confirmation. Tokens
+  and leases are never recovered.
+
+  Recover a secret as of a time, in place or under a new name:
+
+      $ {program} recover -time="03:12 UTC" secret/app
+      $ {program} recover -time="10m ago" -from=secret/app secret/app-old
+
+  Recover a disabled mount or a deleted namespace as of just before its
+  deletion ("{program} operator dr deleted" lists them):
+
+      $ {program} recover payments/
+
+  Recover an API path from a snapshot that is loaded already, as in Vault:
+
+      $ {program} recover -snapshot-id=ID secret/data/app
+
+  The exit code is 2 if an item was not recovered.
+`,
+  flags: flags({
+    ...sourceFlags,
+    from: { kind: 'string', nonEmpty: true, usage: 'Path in the snapshot, if it differs from PATH.' },
+    'dry-run': { kind: 'bool', usage: 'Show what would be recovered, and change nothing.' },
+    yes: { kind: 'bool', usage: 'Skip the confirmation after the dry run.' },
+  }),
+  output: ['field', 'format'],
+  async run(call) {
+    const { from, yes, backup, 'dry-run': isDryRun } = call.flags;
+    const to = pathOf(exactly(1, call.args));
+    const order = { path: from === '' ? to : pathOf(from), to, isDryRun, yes };
+    const given = sourceOf(call);
+    const client = await call.connect();
+    if (given && 'id' in given && !isDryRun && !yes && !order.path.endsWith('/'))
+      return recoverApiPath(call, client, given.id, order);
+    const source = given ?? { time: await timeBeforeDeletion(call, client, order), backup };
+    return withSnapshot(call, client, source, (id) => planAndRecover(call, client, id, order));
+  },
+});
+
+/** A trailing slash stays: it tells a folder from a secret of the same name. */
+function pathOf(text: string): string {
+  const path = text.trim().replace(/^\/+/, '');
+  if (path === '') throw new Failure(1, 'The path must not be empty');
+  return path;
+}
+
+/** Begins with the request of Vault's client, which needs no capability but `recover` on the path. */
+async function recoverApiPath(call: BaseCall, client: Client, id: string, order: Order): Promise<ExitCode> {
+  const { path, to } = order;
+  // A header holds bytes, and Go sends those of UTF-8.
+  const source = ['X-Vault-Recover-Source-Path', Buffer.from(path).toString('latin1')] as const;
+  const written = client
+    .request('PUT', to, { query: { recover_snapshot_id: id }, headers: path === to ? [] : [source] })
+    .then(({ body }) => parseSecret(body));
+  const refusal = await written.catch((error: unknown) => error);
+  if (!(refusal instanceof ApiError) || refusal.status > 405) return printWritten(call, to, written);
+  // It may be no API path: a mount, or a secret as "kv get" names it.
+  return planAndRecover(call, client, id, order).catch((error: unknown) => {
+    if (!(error instanceof Failure) || !/permission denied|unsupported path/.test(error.message)) throw error;
+    return printWritten(call, to, written);
+  });
+}
+
+async function timeBeforeDeletion(call: BaseCall, client: Client, { path, to }: Order): Promise<number> {
+  const { deleted } = await deletionsOf(client.forPreflight());
+  const [last, earlier] = deleted.filter((one) => [path, `${path}/`].includes(one.path));
+  if (last === undefined)
+    throw new Failure(
+      1,
+      `Specify -time or -snapshot-id: ${path} is not a recently deleted mount or namespace.`,
+    );
+  const when = `${last.path} was deleted at ${utcOf(last.time)}`;
+  // Otherwise a repeated command would undo the writes since the first.
+  if (last.in_use && path === to)
+    throw new Failure(
+      2,
+      `${when}, but exists again. To recover it under another name, run:\n${call.program} recover -from=${last.path} NEW_PATH/`,
+    );
+  const also = earlier ? ` An earlier one needs -time=${earlier.existed_at}.` : '';
+  if (call.terminal.format === 'table') call.terminal.warn(`${when}.${also}`);
+  return Date.parse(last.existed_at);
+}

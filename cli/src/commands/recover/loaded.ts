@@ -1,0 +1,113 @@
+/** Loads a backup as of a time beside the live data. Snapshots are managed in the root namespace, whatever -namespace says. */
+import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
+import { utc } from '@holdfast/api/time';
+import type { Client } from '../../client/client.ts';
+import type { BaseCall, Call } from '../../command.ts';
+import { Failure, hinting, RequestError } from '../../failure.ts';
+import { shortDuration } from '../../flags/duration.ts';
+import { flags } from '../../flags/flag.ts';
+import { mapOf } from '../../output/tree.ts';
+import { plain } from '../operator/dr/answers.ts';
+import { askData, askDr, watch } from '../operator/dr/long-work.ts';
+import { pointInTime } from './point-in-time.ts';
+
+export const LOADED_PATH = 'sys/storage/raft/snapshot-load';
+const FAILED = 'Error loading the backup';
+
+export const backupFlags = flags({
+  time: {
+    kind: 'string',
+    nonEmpty: true,
+    usage:
+      'Use the backups as of this time: 03:12, "03:12:08 UTC", 2026-03-01T03:12:08+01:00 or "10m ago". ' +
+      'The zone is required unless this machine is on UTC.',
+  },
+  backup: { kind: 'string', usage: 'Name of the backup to load, if several are configured.' },
+});
+
+export const sourceFlags = flags({
+  ...backupFlags,
+  'snapshot-id': { kind: 'string', nonEmpty: true, usage: 'ID of a loaded snapshot, instead of -time.' },
+});
+
+export type Source = { readonly id: string } | { readonly time: number; readonly backup: string };
+
+/** Undefined if the flags name none. */
+export function sourceOf({ flags: given }: Call<typeof sourceFlags>): Source | undefined {
+  const { time, backup, 'snapshot-id': id } = given;
+  if (id === '') return time === '' ? undefined : { time: pointInTime(time), backup };
+  if (time !== '' || backup !== '')
+    throw new Failure(1, '-snapshot-id cannot be combined with -time or -backup');
+  return { id };
+}
+
+/** Runs `use` with the ID of a snapshot, and unloads one that was loaded only for this. */
+export async function withSnapshot<T>(
+  call: BaseCall,
+  client: Client,
+  source: Source,
+  use: (id: string) => Promise<T>,
+): Promise<T> {
+  if ('id' in source) return use(source.id);
+  const { status, isNew } = await loadBackup(call, client, source.time, source.backup);
+  try {
+    return await use(status.snapshot_id);
+  } finally {
+    if (isNew) await unload(call, client, status.snapshot_id);
+  }
+}
+
+/** Waits until it is ready. A snapshot of that time which is loaded already is used again. */
+export async function loadBackup(
+  call: BaseCall,
+  client: Client,
+  time: number,
+  name: string,
+): Promise<{ readonly status: LoadedSnapshotStatus; readonly isNew: boolean }> {
+  const root = client.inNamespace('');
+  const seconds = Math.floor((Date.now() - time) / 1000);
+  const age = seconds < 0 ? '' : ` (${shortDuration(seconds * 1000)} ago)`;
+  if (call.terminal.format === 'table') call.terminal.warn(`Loading the backup as of ${utc(time)}${age}.`);
+  const found = (await loadedNow(root)).find(
+    (one) =>
+      one.status !== 'error' && Date.parse(one.time) === time && ['', one.auto_config_name].includes(name),
+  );
+  const order = { time: new Date(time).toISOString(), name: name || undefined };
+  let status =
+    found ??
+    (await askDr<LoadedSnapshotStatus>(root, FAILED, 'backup/load', order).catch(
+      hinting(
+        /permission denied/,
+        'Loading needs sudo in the root namespace. Ask an operator to load this time, and pass its ID in -snapshot-id.',
+      ),
+    ));
+  await watch(call.host, async () => {
+    status = await askData(root, FAILED, `${LOADED_PATH}/${status.snapshot_id}`);
+    return status.status === 'loading' ? `Loading: ${status.percent}%` : undefined;
+  });
+  if (status.status === 'ready') return { status, isNew: found === undefined };
+  await unload(call, client, status.snapshot_id);
+  throw new Failure(2, `${FAILED}: ${status.error}`);
+}
+
+async function loadedNow(root: Client): Promise<readonly LoadedSnapshotStatus[]> {
+  try {
+    const listed = await root.forPreflight().list(LOADED_PATH);
+    return plain([...mapOf(listed?.data?.get('key_info')).values()]);
+  } catch (error) {
+    // The token may be allowed to load but not to list. The load reports any other cause.
+    if (error instanceof RequestError) return [];
+    throw error;
+  }
+}
+
+async function unload(call: BaseCall, client: Client, id: string): Promise<void> {
+  try {
+    await client.inNamespace('').delete(`${LOADED_PATH}/${id}`);
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    call.terminal.warn(
+      `The snapshot may still be loaded. Run "${call.program} operator raft snapshot unload ${id}".`,
+    );
+  }
+}

@@ -1,0 +1,25 @@
+/** `-time` as people type it. */
+import { typedTime } from '@holdfast/api/typed-time';
+import { Failure } from '../../failure.ts';
+
+/**
+ * Ms since 1970. Holdfast prints UTC, and the operator's clock may not: a time without a zone counts only where both agree.
+ *
+ * @param minutesEast of this machine's zone at a given time.
+ */
+export function pointInTime(
+  text: string,
+  now: number = Date.now(),
+  minutesEast: (time: number) => number = (time) => -new Date(time).getTimezoneOffset(),
+): number {
+  const typed = typedTime(text, now);
+  if (typed === undefined)
+    throw new Failure(
+      1,
+      'Invalid time. Examples: 03:12, "03:12:08 UTC", 2026-03-01T03:12:08+01:00, "10m ago"',
+    );
+  const east = minutesEast(typed.time);
+  if (!typed.lacksZone || east === 0) return typed.time;
+  const zone = (east < 0 ? '-' : '+') + new Date(Math.abs(east) * 60_000).toISOString().slice(11, 16);
+  throw new Failure(1, `Add the time zone: "${text}Z" for UTC, or "${text}${zone}" for this machine's time.`);
+}
