@@ -43,6 +43,17 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'backups/create.tsx': { screens: ['backup-create'], valid: { Name: 'other' } },
   'backups/restore.tsx': { screens: ['backup-restore'], unguarded: 'a dry run' },
   'backups/settings.tsx': { screens: ['backup-settings'] },
+  'recover/changes.tsx': { screens: ['recover-changes'], sendsNothing: true, unguarded: 'a filter' },
+  'recover/plan.tsx': {
+    screens: ['recover-changes'],
+    valid: { 'Path in the backup': 'other' },
+    unguarded: 'a dry run',
+  },
+  'recover/point-in-time.tsx': {
+    screens: ['recover'],
+    valid: { 'Point in time': '03:12' },
+    unguarded: 'a time to look at',
+  },
   // The tour has no Vault: from-vault.test.ts visits these.
   'restore/pending.tsx': { screens: [] },
   'restore/restore.tsx': { screens: [] },

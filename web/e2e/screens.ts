@@ -1258,6 +1258,22 @@ const READY_PRIMARY: readonly Screen[] = [
   },
   { name: 'backup-restore', route: '/backups/restore', at: 'frankfurt' },
   { name: 'backups', route: '/backups', at: 'frankfurt' },
+  { name: 'recover', route: '/secrets/recover', at: 'frankfurt' },
+  {
+    name: 'recover-changes',
+    route: '/secrets/recover',
+    at: 'frankfurt',
+    path: async ({ frankfurt }) => {
+      const destination = { storage_type: 'local', path_prefix: `${frankfurt.node.folder}/backups` };
+      await frankfurt.must('POST', 'sys/replication/dr/backup/config/nightly', destination);
+      await frankfurt.must('POST', 'sys/mounts/invoices', { type: 'kv' });
+      await frankfurt.cli(['operator', 'dr', 'backup', 'run', 'nightly']);
+      const { data } = await frankfurt.must('POST', 'sys/replication/dr/backup/load', { name: 'nightly' });
+      await frankfurt.must('DELETE', 'sys/mounts/invoices');
+      return `/secrets/recover?snapshot=${data.snapshot_id}&path=invoices/`;
+    },
+    act: (visitor) => visitor.see('Will be created'),
+  },
   { name: 'seal', route: '/seal', at: 'frankfurt' },
   { name: 'seal-dialog', route: '/seal', at: 'frankfurt', ...opened('Seal this node') },
   { name: 'seal-encryption-key', route: '/seal/encryption-key', at: 'frankfurt' },

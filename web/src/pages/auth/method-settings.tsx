@@ -59,7 +59,7 @@ export function MethodSettings({ method }: { readonly method: Method }) {
             >
               <p>
                 All tokens issued by <strong>{mount}</strong> are revoked. Its users, roles and configuration
-                cannot be recovered.
+                can be recovered only from a backup.
               </p>
             </ActionButton>
           </ActionRow>

@@ -52,6 +52,9 @@ export default function Backups() {
         title="Backups"
         actions={
           <>
+            <ButtonLink to="/secrets/recover" needs={{ path: 'sys/recovery/' }}>
+              Recover an item
+            </ButtonLink>
             <ButtonLink to="/backups/restore" needs={{ path: `${BACKUP_PATH}restore`, change: true }}>
               Restore
             </ButtonLink>

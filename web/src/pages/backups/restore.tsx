@@ -35,7 +35,8 @@ export default function Restore() {
           </ButtonLink>
         }
       >
-        A restore returns the whole cluster to a point in time: secrets, tokens, users and policies.
+        A restore returns the whole cluster to a point in time: secrets, tokens, users and policies. You can
+        also <Link href="/secrets/recover">recover one secret, mount or namespace</Link>.
       </PageHeader>
       {loading && <Loading what="Loading the backups" />}
       {!loading && restored === undefined && <Choice backups={data?.backups ?? []} onDone={setRestored} />}

@@ -129,8 +129,8 @@ function Cards({
               go('/namespaces');
             }}
           >
-            All its secrets, policies and identities are deleted, and its tokens and leases are revoked. This
-            cannot be undone.
+            All its secrets, policies and identities are deleted, and its tokens and leases are revoked. It
+            can be recovered only from a backup.
           </DeleteAction>
         </div>
       </Card>

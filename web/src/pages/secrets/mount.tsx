@@ -137,8 +137,8 @@ function Leave({
             }}
           >
             <p>
-              All data under <strong>{mount.path}</strong> is deleted, including every version. It cannot be
-              recovered.
+              All data under <strong>{mount.path}</strong> is deleted, including every version. It can be
+              recovered only from a backup.
             </p>
           </ActionButton>
         </ActionRow>

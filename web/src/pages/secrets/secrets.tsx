@@ -21,6 +21,9 @@ export default function Secrets() {
         actions={
           <>
             <ButtonLink to="/secrets/search">Find a secret</ButtonLink>
+            <ButtonLink to="/secrets/recover" needs={{ path: 'sys/recovery/' }}>
+              Recover
+            </ButtonLink>
             <ButtonLink to="/secrets/enable" kind="primary" needs={{ path: 'sys/mounts/', change: true }}>
               Enable an engine
             </ButtonLink>

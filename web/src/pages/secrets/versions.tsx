@@ -218,7 +218,8 @@ function DeleteAll({ mount, path }: { readonly mount: Mount; readonly path: stri
             }}
           >
             <p>
-              All versions of <strong>{path}</strong> and its metadata are removed. They cannot be recovered.
+              All versions of <strong>{path}</strong> and its metadata are removed. They can be recovered only
+              from a backup.
             </p>
           </ActionButton>
         </ActionRow>

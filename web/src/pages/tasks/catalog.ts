@@ -1,6 +1,7 @@
 /** The guided tasks, in the order in which they are offered. Pure. */
 import {
   Archive,
+  ArchiveRestore,
   Database,
   FileBadge,
   Globe,
@@ -69,6 +70,14 @@ export const TASKS: readonly Task[] = [
     icon: Archive,
     rootOnly: true,
     needs: [{ path: 'sys/replication/dr/backup/', change: true }],
+  },
+  {
+    to: '/secrets/recover',
+    title: 'Recover a deleted secret or mount',
+    text: 'One item from a backup, as of any second, while the cluster serves.',
+    icon: ArchiveRestore,
+    rootOnly: true,
+    needs: [{ path: 'sys/recovery/' }],
   },
   {
     to: '/tasks/drill',

@@ -1,0 +1,96 @@
+/** The progress of a dry run or a recovery, then its items and notes. */
+import '../../components/daily.css';
+import { sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
+import type { Recovery, RecoveryItem } from '@holdfast/api/recovery';
+import { call } from '../../api/call.ts';
+import { Button } from '../../components/button.tsx';
+import { Filtered } from '../../components/filtered.tsx';
+import { ErrorNotice, Notice, Progress, Table, Tag, type Tone } from '../../components/page.tsx';
+import { countedText, numberText } from '../../components/time.ts';
+import { useSending } from '../../components/use-sending.ts';
+
+type Words = { readonly planned: string; readonly done: string; readonly tone: Tone };
+
+const WORDS: Readonly<Record<RecoveryItem['result'], Words>> = {
+  create: { planned: 'Will be created', done: 'Created', tone: 'success' },
+  update: { planned: 'Will be updated', done: 'Updated', tone: 'warning' },
+  same: { planned: 'Unchanged', done: 'Unchanged', tone: 'neutral' },
+  conflict: { planned: 'Conflict', done: 'Conflict', tone: 'danger' },
+  refused: { planned: 'Refused', done: 'Refused', tone: 'danger' },
+};
+
+export function skipped({ counts }: Recovery): number {
+  return counts.conflict + counts.refused;
+}
+
+export function countsText(run: Recovery): string {
+  const [create, update] = [run.counts.create, run.counts.update].map(numberText);
+  const rest = skipped(run) > 0 ? `, ${numberText(skipped(run))} skipped.` : '.';
+  return run.dry_run
+    ? `${create} to create, ${update} to update${rest}`
+    : `${create} created, ${update} updated${rest}`;
+}
+
+export function Outcome({ run }: { readonly run: Recovery }) {
+  if (run.state === 'running') return <Running run={run} />;
+  const unlisted = Object.values(run.counts).reduce((sum, count) => sum + count) - run.items.length;
+  return (
+    <>
+      {run.state === 'failed' && (
+        <ErrorNotice error={run.error} title={`The ${run.dry_run ? 'dry run' : 'recovery'} failed`} />
+      )}
+      {run.items.length > 0 && (
+        <Filtered
+          label="Items"
+          scope="items-"
+          items={run.items}
+          text={({ path, result }) => `${path} ${WORDS[result].done}`}
+        >
+          {(shown) => (
+            <Table label="Items" columns={['Path', 'Kind', 'Result']}>
+              {shown.map(({ path, to, kind, result, reason }) => (
+                <tr key={`${kind} ${path}`}>
+                  <td>
+                    <strong className="wide-name">{to || path}</strong>
+                    {to && to !== path && <span className="help block">from {path}</span>}
+                  </td>
+                  <td>{kind}</td>
+                  <td>
+                    <Tag tone={WORDS[result].tone}>{WORDS[result][run.dry_run ? 'planned' : 'done']}</Tag>
+                    {reason && <span className="help block">{reason}</span>}
+                  </td>
+                </tr>
+              ))}
+            </Table>
+          )}
+        </Filtered>
+      )}
+      {unlisted > 0 && <p className="help">Not listed: {countedText(unlisted, 'more item')}.</p>}
+      {run.notes.length > 0 && (
+        <Notice>
+          {run.notes.map((note) => (
+            <p key={note}>{note}</p>
+          ))}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Running({ run: { id, dry_run, progress } }: { readonly run: Recovery }) {
+  const { busy, failure, send } = useSending();
+  const text = numberText(progress.done) + (progress.total > 0 ? ` of ${numberText(progress.total)}` : '');
+  const stop = async (): Promise<void> => void (await call(sysRecoveryStatus, 'delete', { id }));
+  return (
+    <>
+      <Progress label={dry_run ? 'Checking' : 'Recovering'} {...progress} text={text} />
+      <ErrorNotice error={failure} />
+      <div className="form-actions">
+        <Button busy={busy} onClick={() => void send(stop)}>
+          Stop
+        </Button>
+        <span className="help">It continues if you leave this page.</span>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,155 @@
+/** The dry run for one path, and the recovery of exactly that plan. */
+import { sysRecoveryRecover, sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
+import type { Recovery } from '@holdfast/api/recovery';
+import { useEffect, useEffectEvent, useRef, useState } from 'react';
+import { call, type Json } from '../../api/call.ts';
+import { isUnanswered } from '../../api/server-error.ts';
+import { dataOf, useAgainWhile, useAnswer } from '../../api/use-answer.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { confirmWord } from '../../components/confirm-word.ts';
+import { ActionButton } from '../../components/dialog.tsx';
+import { TextField } from '../../components/field.tsx';
+import { Form } from '../../components/form.tsx';
+import { ErrorNotice, Notice } from '../../components/page.tsx';
+import { Step } from '../../components/step.tsx';
+import { countedText } from '../../components/time.ts';
+import { noteNamespaceChange } from '../../session/namespace.ts';
+import { countsText, Outcome, skipped } from './outcome.tsx';
+
+export function Plan({
+  id,
+  chosen,
+  onRecovered,
+}: {
+  readonly id: string;
+  readonly chosen: string;
+  readonly onRecovered: () => void;
+}) {
+  const [path, setPath] = useState(chosen);
+  const [to, setTo] = useState('');
+  const request = { snapshot_id: id, path: path.trim(), ...(to.trim() !== '' && { to: to.trim() }) };
+  const dry = useRun({ ...request, dry_run: true });
+  const plan = dry.run?.state === 'done' ? dry.run : undefined;
+  const real = useRun({ ...request, plan_id: plan?.id });
+  const done = real.run?.state === 'done' ? real.run : undefined;
+  const isRunning = real.run?.state === 'running' && real.error === undefined;
+  const frame = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (chosen === '') return;
+    frame.current?.querySelector('button')?.focus();
+    frame.current?.querySelector('form')?.requestSubmit();
+  }, [chosen]);
+  const announce = useEffectEvent(() => {
+    if (done?.items.some(({ kind }) => kind === 'namespace')) noteNamespaceChange();
+    onRecovered();
+  });
+  useEffect(() => done && announce(), [done]);
+  return (
+    <>
+      <Step number={3} title="Review the dry run" state={plan ? 'done' : 'current'}>
+        <div ref={frame}>
+          <Form
+            submit="Dry run"
+            secondary={plan !== undefined}
+            failed="This path cannot be recovered"
+            why={
+              isRunning
+                ? 'The recovery is running.'
+                : request.path === ''
+                  ? 'Select a change, or enter a path.'
+                  : undefined
+            }
+            act={dry.start}
+          >
+            <div className="fields">
+              <TextField
+                label="Path in the backup"
+                value={path}
+                onChange={setPath}
+                readOnly={isRunning}
+                help="End it with a slash for a whole folder, mount or namespace."
+              />
+              <TextField
+                label="New path"
+                optional
+                value={to}
+                onChange={setTo}
+                readOnly={isRunning}
+                help="Leave empty to recover in place. An item stays in its mount."
+              />
+            </div>
+          </Form>
+        </div>
+        <ErrorNotice error={dry.error} />
+        {dry.run && !real.run && !dry.error && <Outcome run={dry.run} />}
+      </Step>
+      <Step number={4} title="Recover" state={done ? 'done' : plan ? 'current' : 'later'}>
+        {plan && !real.run && <Confirmation plan={plan} act={real.start} />}
+        {done && (
+          <Notice
+            live
+            tone={skipped(done) > 0 ? 'warning' : 'success'}
+            title={`${skipped(done) > 0 ? 'Incomplete recovery of' : 'Recovered'} ${done.to || done.path}`}
+          >
+            <p>{countsText(done)}</p>
+          </Notice>
+        )}
+        <ErrorNotice error={real.error} title="The outcome is unknown. Repeat the recovery to complete it." />
+        {real.run && !real.error && <Outcome run={real.run} />}
+        {done && (
+          <div className="form-actions">
+            <ButtonLink to="/secrets">Go to Secrets</ButtonLink>
+          </div>
+        )}
+      </Step>
+    </>
+  );
+}
+
+/** A run shows only while `request` is the one that started it, so nobody confirms the plan of another path. */
+function useRun(request: Json) {
+  const asked = JSON.stringify(request);
+  const [started, setStarted] = useState<{ readonly asked: string; readonly run: Recovery }>();
+  const first = started?.asked === asked ? started.run : undefined;
+  const reading = useAnswer<Recovery>(
+    sysRecoveryStatus,
+    { id: first?.id },
+    { when: first?.state === 'running' },
+  );
+  const run = reading.data ?? first;
+  const error = isUnanswered(reading.error) ? undefined : reading.error;
+  useAgainWhile(reading.data?.state === 'running' && error === undefined, reading);
+  const start = async (): Promise<void> =>
+    setStarted({ asked, run: dataOf(await call(sysRecoveryRecover, 'update', request)) });
+  return { run, error, start };
+}
+
+function Confirmation({ plan, act }: { readonly plan: Recovery; readonly act: () => Promise<void> }) {
+  const { create, update } = plan.counts;
+  const target = plan.to || plan.path;
+  return (
+    <>
+      <p>
+        <strong>{countsText(plan)}</strong> The recovery is audited and replicated like any write.
+      </p>
+      <div className="form-actions">
+        <ActionButton
+          label="Recover"
+          kind="primary"
+          why={create + update === 0 ? 'There is nothing to recover.' : undefined}
+          title={`Recover ${target}?`}
+          confirm="Recover"
+          {...(update > 0 && { typed: confirmWord(target) })}
+          act={act}
+        >
+          <p>
+            {update > 0
+              ? `This changes ${countedText(update, 'existing item')}.`
+              : 'No existing item changes.'}{' '}
+            Clients have access under the current policies.
+          </p>
+        </ActionButton>
+      </div>
+    </>
+  );
+}

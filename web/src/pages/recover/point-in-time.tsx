@@ -1,0 +1,187 @@
+/** The ways to a loaded snapshot: a typed time, a recent deletion, or one that is loaded already. */
+import '../../components/daily.css';
+import { sysBackupLoad } from '@holdfast/api/endpoints/sys-backup';
+import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';
+import { sysSnapshotLoad, sysSnapshotLoadId } from '@holdfast/api/endpoints/sys-snapshot-load';
+import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
+import type { Deletions } from '@holdfast/api/recovery';
+import { utc } from '@holdfast/api/time';
+import { typedTime } from '@holdfast/api/typed-time';
+import { useState } from 'react';
+import { Link } from 'wouter';
+import { call } from '../../api/call.ts';
+import { dataOf, useAnswer } from '../../api/use-answer.ts';
+import { Button } from '../../components/button.tsx';
+import { SelectField, TextField } from '../../components/field.tsx';
+import { Filtered } from '../../components/filtered.tsx';
+import { Form } from '../../components/form.tsx';
+import { ErrorNotice, Notice, Table, Tag } from '../../components/page.tsx';
+import { durationText, utcText } from '../../components/time.ts';
+import { useSending } from '../../components/use-sending.ts';
+import { inNamespace } from '../../session/namespace.ts';
+import { serverNow } from '../../session/server-clock.ts';
+import { useBackups } from '../backups/use-backups.ts';
+import { windowsText } from '../backups/words.ts';
+
+type Listed = { readonly key_info: Readonly<Record<string, LoadedSnapshotStatus>> };
+
+export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: string) => void }) {
+  const status = useBackups();
+  const listed = useAnswer<Listed>(sysSnapshotLoad, {}, { operation: 'list' });
+  const loaded = listed.error === undefined ? Object.values(listed.data?.key_info ?? {}) : [];
+  const [name, setName] = useState('');
+  const [text, setText] = useState('');
+  const [id, setId] = useState('');
+  const backups = status.data?.backups ?? [];
+  const backup = backups.find((row) => row.name === name) ?? backups[0];
+  const now = serverNow();
+  const time = typedTime(text, now)?.time;
+  const load = async (at: number, path?: string): Promise<void> => {
+    const found = loaded.find((one) => one.status !== 'error' && Date.parse(one.time) === at);
+    const order = { name: backup?.name, time: new Date(at).toISOString() };
+    onLoad(
+      (found ?? dataOf<LoadedSnapshotStatus>(await call(sysBackupLoad, 'update', order))).snapshot_id,
+      path,
+    );
+  };
+  return (
+    <>
+      {status.data !== undefined && backup === undefined && (
+        <Notice tone="warning" title="No backup is configured.">
+          <p>
+            <Link href={inNamespace('/backups/create', '')}>Schedule backups</Link> to recover from any later
+            time. Load a snapshot file with <code>holdfast operator raft snapshot load</code>.
+          </p>
+        </Notice>
+      )}
+      <Form
+        submit="Load the backup"
+        failed="The backup cannot be loaded"
+        why={time === undefined ? 'Enter a time.' : time > now ? 'This time is in the future.' : undefined}
+        act={() => load(time ?? now)}
+      >
+        {backups.length > 1 && (
+          <SelectField
+            label="Backup"
+            value={backup?.name ?? ''}
+            onChange={setName}
+            options={backups.map((row) => ({ value: row.name, label: row.name }))}
+          />
+        )}
+        <TextField
+          label="Point in time"
+          value={text}
+          onChange={setText}
+          placeholder="03:12"
+          help={
+            time === undefined
+              ? 'For example 03:12, 2026-03-01 03:12:08 or 10m ago. Times are UTC unless you add a zone, such as +01:00.'
+              : meaningOf(time, now)
+          }
+        />
+        {backup !== undefined && backup.windows.length > 0 && (
+          <p className="help">Backed up so far: {windowsText(backup.windows)}.</p>
+        )}
+      </Form>
+      <RecentDeletions load={load} />
+      {loaded.length > 0 && <LoadedSnapshots loaded={loaded} onUse={onLoad} onUnloaded={listed.again} />}
+      {status.error !== undefined && (
+        <Form
+          submit="Use this snapshot"
+          secondary
+          why={id.trim() === '' ? 'Enter an ID.' : undefined}
+          act={async () => onLoad(id.trim())}
+        >
+          <TextField
+            label="Snapshot ID"
+            value={id}
+            onChange={setId}
+            help="If your token cannot load backups, ask an operator to load the time and send you its ID."
+          />
+        </Form>
+      )}
+    </>
+  );
+}
+
+function meaningOf(time: number, now: number): string {
+  const date = new Date(time);
+  const local =
+    date.getTimezoneOffset() === 0 ? '' : ` That is ${date.toTimeString().slice(0, 8)} in your time zone.`;
+  return `${utc(time)}${time > now ? '' : `, ${durationText(Math.floor((now - time) / 1000))} ago`}.${local}`;
+}
+
+function RecentDeletions({ load }: { readonly load: (time: number, path: string) => Promise<void> }) {
+  const deleted = useAnswer<Deletions>(sysRecoveryDeleted).data?.deleted ?? [];
+  const { busy, failure, send } = useSending();
+  if (deleted.length === 0) return null;
+  return (
+    <div className="more stack">
+      <h3>Recently deleted mounts and namespaces</h3>
+      <ErrorNotice error={failure} title="The backup cannot be loaded" />
+      <Filtered label="Deletions" items={deleted} text={({ path }) => path}>
+        {(shown) => (
+          <Table label="Deletions" columns={['Path', 'Type', 'Deleted', 'Actions']}>
+            {shown.map(({ path, type, time, existed_at, in_use }) => (
+              <tr key={time + path}>
+                <td>
+                  <strong className="wide-name">{path}</strong> {in_use && <Tag>Path in use</Tag>}
+                </td>
+                <td>{type}</td>
+                <td>{utcText(time)}</td>
+                <td>
+                  <Button
+                    busy={busy}
+                    aria-label={`Load the time before ${path} was deleted`}
+                    onClick={() => void send(() => load(Date.parse(existed_at), path))}
+                  >
+                    Load the time before
+                  </Button>
+                </td>
+              </tr>
+            ))}
+          </Table>
+        )}
+      </Filtered>
+    </div>
+  );
+}
+
+function LoadedSnapshots({
+  loaded,
+  onUse,
+  onUnloaded,
+}: {
+  readonly loaded: readonly LoadedSnapshotStatus[];
+  readonly onUse: (id: string) => void;
+  readonly onUnloaded: () => void;
+}) {
+  const { busy, failure, send } = useSending();
+  const unload = (snapshot_id: string) =>
+    send(() => call(sysSnapshotLoadId, 'delete', { snapshot_id }).then(onUnloaded));
+  return (
+    <div className="more stack">
+      <h3>Loaded snapshots</h3>
+      <ErrorNotice error={failure} />
+      <Table label="Loaded snapshots" columns={['Data as of', 'Source', 'Status', 'Actions']}>
+        {loaded.map(({ snapshot_id, time, auto_config_name, url, status }) => (
+          <tr key={snapshot_id}>
+            <td>{utcText(time) || 'Unknown'}</td>
+            <td>{auto_config_name || url || 'Snapshot file'}</td>
+            <td>
+              <Tag tone={status === 'error' ? 'danger' : 'neutral'}>{status}</Tag>
+            </td>
+            <td>
+              <span className="row-actions">
+                <Button onClick={() => onUse(snapshot_id)}>Open</Button>
+                <Button busy={busy} onClick={() => void unload(snapshot_id)}>
+                  Unload
+                </Button>
+              </span>
+            </td>
+          </tr>
+        ))}
+      </Table>
+    </div>
+  );
+}
