@@ -14,6 +14,7 @@ import { loseSite } from './steps/lose-site.ts';
 import { migrateSeal } from './steps/migrate-seal.ts';
 import { moveMount } from './steps/move-mount.ts';
 import { putBack } from './steps/put-back.ts';
+import { recover } from './steps/recover.ts';
 import { reindex } from './steps/reindex.ts';
 import { rekey } from './steps/rekey.ts';
 import { remove } from './steps/remove.ts';
@@ -48,6 +49,7 @@ export const STEPS: readonly Step[] = [
   restoreSnapshot,
   backup,
   restoreBackup,
+  recover,
   reindex,
   changeFilter,
   moveMount,
