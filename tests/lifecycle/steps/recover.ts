@@ -9,17 +9,20 @@ export const recover: Step = {
   async run(deployment, random) {
     const { primary, clients } = deployment;
     const server = random.pick(primary.servers);
-    const write = async (mount: string, path = mount) => {
+    const write = async (mount: string) => {
       const name = clients.newName('recovered');
-      await server.must('POST', `${path}/data/${name}`, { data: { value: name } });
+      await server.must('POST', `${mount}/data/${name}`, { data: { value: name } });
       clients.model.wrote({ kind: 'secret', mount, name }, name);
       return name;
     };
+    // A recovered mount has a new UUID. After a restore, an older mount would be in the way of its put-back.
+    const mount = clients.newName('payments');
+    await server.must('POST', `sys/mounts/${mount}`, { type: 'kv-v2' });
+    await write(mount);
     await scheduleBackups(deployment, server);
     await server.command('operator', 'dr', 'backup', 'run', 'nightly');
     // No backup has these yet.
-    const mount = clients.movingPath;
-    await write('moving', mount);
+    await write(mount);
     const name = await write('secret');
     const second = Math.ceil(Date.now() / 1000) * 1000;
     await pause(second + 1000 - Date.now());
@@ -37,7 +40,7 @@ export const recover: Step = {
 
     const secrets = clients.model
       .all()
-      .filter((one) => one.kind === 'secret' && (one.mount === 'moving' || one.name === name));
+      .filter((one) => one.kind === 'secret' && (one.mount === mount || one.name === name));
     await clients.verify(server, secrets);
     await deployment.inSync();
     await deployment.verifyPerformance(secrets);
