@@ -23,8 +23,6 @@ type Followed = {
   hasMoved: boolean;
 };
 
-const NO_LATER_WRITES: Later = { isKnown: true, writes: new Map() };
-
 export const WAL_IS_INCOMPLETE =
   'Neither the WAL nor an incremental backup has all writes since the snapshot, so later revocations and rotations are unknown.';
 
@@ -63,7 +61,7 @@ export class LaterWrites {
 
   /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup cannot be read. */
   async of(mount: MountEntry | undefined): Promise<Later> {
-    if (mount === undefined) return NO_LATER_WRITES;
+    if (mount === undefined) return { isKnown: true, writes: new Map() };
     const followed = this.#followed.get(uuidStem(mount.uuid));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
     await this.#reading.run(async () => {
