@@ -76,6 +76,7 @@ test('a secondary that was away for many rotations reconnects by itself', async 
   sites.network.heal(a.address, b.address);
   await untilRenewed(sites, a);
   await sites.inSync(a, b);
+  assert.equal(b.vault.core.barrier.rootKeyInfo().generation, RETIRED_MAX + 3);
 });
 
 test('a power failure of both sites at any frame of a renewal locks nobody out', async () => {
@@ -163,6 +164,7 @@ test('a secondary follows a copy that has the new root key, but not its renewal'
   sites.network.balance(a.address, copy.address);
   await untilRenewed(sites, copy);
   await sites.inSync(copy, b);
+  assert.equal(b.vault.core.barrier.ledger.epochs().length, 2);
 });
 
 test('a switchover, a failback and an automatic failover work after a rotation', async () => {

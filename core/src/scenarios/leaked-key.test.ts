@@ -39,11 +39,6 @@ const CLASSES = ['local/', 'own/', 'shared/'];
 /** A secondary stores the public ID of the old key before it fetches the new one. */
 const BEFORE_THE_KEY = 'own/replication/retired-root-key';
 
-function withControl(name: string, run: (isRekeyed: boolean) => Promise<void>): void {
-  test(`after a rekey, ${name}`, () => run(true));
-  test(`control: without a rekey, it does not hold that ${name}`, () => run(false));
-}
-
 /** A primary `a`, its DR secondary `b`, and `revoked`, which was one. */
 async function afterLeak(prepare?: (sites: Regions, a: Site) => Promise<unknown>) {
   const sites = new Regions();
@@ -116,9 +111,10 @@ function openerOf(env: Env, share: string, seen: readonly Entry[]): (entry: Entr
     );
 }
 
-withControl(
-  'no later entry decrypts: in storage, in the WAL, in a backup or in a snapshot',
-  async (isRekeyed) => {
+for (const isRekeyed of [true, false]) {
+  const when = isRekeyed ? 'after a rekey,' : 'control: without a rekey, it does not hold that';
+
+  test(`${when} no later entry decrypts: in storage, in the WAL, in a backup or in a snapshot`, async () => {
     const others: Site[] = [];
     const { sites, a, b, revoked, old } = await afterLeak(async (regions, primary) => {
       const p = await regions.add('p');
@@ -163,140 +159,141 @@ withControl(
         assert.equal(opened.length === 0, isRekeyed, `${place} of ${site.name}: ${opened}`);
       }
     }
-  },
-);
+  });
 
-withControl('no Raft node joins', async (isRekeyed) => {
-  const CHALLENGE = 'sys/storage/raft/bootstrap/challenge';
-  const raft = new RaftNodes();
-  const [a, b] = [await raft.startLone('a'), await raft.start('b')];
-  const old = (await raft.write(a, CHALLENGE, { server_id: 'b' })).json['data'];
-  if (isRekeyed) {
-    const { nonce } = (await raft.write(a, 'sys/rekey/init', { secret_shares: 2, secret_threshold: 2 })).json;
-    for (const key of raft.keys) await raft.write(a, 'sys/rekey/update', { nonce, key });
+  test(`${when} no Raft node joins`, async () => {
+    const CHALLENGE = 'sys/storage/raft/bootstrap/challenge';
+    const raft = new RaftNodes();
+    const [a, b] = [await raft.startLone('a'), await raft.start('b')];
+    const old = (await raft.write(a, CHALLENGE, { server_id: 'b' })).json['data'];
+    if (isRekeyed) {
+      const { nonce } = (await raft.write(a, 'sys/rekey/init', { secret_shares: 2, secret_threshold: 2 }))
+        .json;
+      for (const key of raft.keys) await raft.write(a, 'sys/rekey/update', { nonce, key });
+    }
+    // The node takes the sealed root key from before, as an old snapshot has it.
+    raft.intercept = async (request, send) => {
+      const reply = await send(request);
+      const data = isObject(reply.json) && reply.json['data'];
+      if (request.path !== CHALLENGE || !isObject(data) || !isObject(old)) return reply;
+      return { status: 200, json: { data: { ...old, challenge: data['challenge'] } } };
+    };
+    await raft.join(b, a);
+    await raft.submitKeys(b);
+    assert.equal(raft.machine('b').member === undefined, isRekeyed);
+    await raft.close();
+  });
+
+  for (const kind of [DR, PERFORMANCE]) {
+    test(`${when} an unused activation token of ${kind} enrols nobody`, async () => {
+      const sites = new Regions();
+      const [a, b] = [await sites.add('a'), await sites.add('b')];
+      await sites.settle(a.write(`${kind}/primary/enable`));
+      const token = (await a.write(`${kind}/primary/secondary-token`, { id: 'b' })).text('wrap_info.token');
+      await respond(sites, a, isRekeyed);
+      const answer = await sites.settle(b.send('update', `${kind}/secondary/enable`, { token }));
+      assert.match(`${answer.status} ${answer.text('errors')}`, isRekeyed ? /^400 .*expired/ : /^200/);
+    });
   }
-  // The node takes the sealed root key from before, as an old snapshot has it.
-  raft.intercept = async (request, send) => {
-    const reply = await send(request);
-    const data = isObject(reply.json) && reply.json['data'];
-    if (request.path !== CHALLENGE || !isObject(data) || !isObject(old)) return reply;
-    return { status: 200, json: { data: { ...old, challenge: data['challenge'] } } };
-  };
-  await raft.join(b, a);
-  await raft.submitKeys(b);
-  assert.equal(raft.machine('b').member === undefined, isRekeyed);
-  await raft.close();
-});
 
-for (const kind of [DR, PERFORMANCE]) {
-  withControl(`an unused activation token of ${kind} enrols nobody`, async (isRekeyed) => {
-    const sites = new Regions();
-    const [a, b] = [await sites.add('a'), await sites.add('b')];
-    await sites.settle(a.write(`${kind}/primary/enable`));
-    const token = (await a.write(`${kind}/primary/secondary-token`, { id: 'b' })).text('wrap_info.token');
+  test(`${when} the old disk of a secondary of either kind does not reconnect`, async () => {
+    const { regions, a, b: p } = await Regions.joined();
+    const b = await addDrSecondary(regions, a, 'b');
+    const disks = [p, b].map((site) => ({ site, disk: site.volume.crashed() }));
+    await respond(regions, a, isRekeyed);
+    for (const { site, disk } of disks) {
+      await regions.settle(site.restart(disk));
+      await regions.settle(site.write('sys/unseal', { key: site.keys.unseal }));
+    }
+    await regions.env.clock.advance(7000);
+    const states = [await b.status('state'), await statusOf(p, 'state')];
+    assert.deepEqual(
+      states.map((state) => state !== 'stream-wals'),
+      [isRekeyed, isRekeyed],
+    );
+  });
+
+  test(`${when} a server that is restored from the old snapshot fences nobody`, async () => {
+    const { sites, a, old } = await afterLeak();
     await respond(sites, a, isRekeyed);
-    const answer = await sites.settle(b.send('update', `${kind}/secondary/enable`, { token }));
-    assert.match(`${answer.status} ${answer.text('errors')}`, isRekeyed ? /^400 .*expired/ : /^200/);
+    const copy = await sites.add('copy');
+    sites.network.cut(a.address, copy.address);
+    await restore(sites, copy, old.snapshot, true);
+    await reopen(sites, copy, old.keys.unseal);
+    await sites.until('the copy serves', () => copy.vault.core.barrier.ledger.epochs().length > 1);
+    sites.network.heal(a.address, copy.address);
+    assert.equal(await isFenced(sites, a), !isRekeyed);
+  });
+
+  test(`${when} no secondary follows such a server`, async () => {
+    const { sites, a, b, old } = await afterLeak();
+    if (isRekeyed) await respond(sites, a, true);
+    await sites.settle(a.vault.close());
+    const copy = await sites.add('copy');
+    await restore(sites, copy, old.snapshot, true);
+    await reopen(sites, copy, old.keys.unseal);
+    await sites.until('the copy serves', () => copy.vault.core.barrier.ledger.epochs().length > 1);
+    sites.network.balance(a.address, copy.address);
+    await sites.env.clock.advance(7000);
+    assert.equal((await b.status('primaries.0.connection_status')) === 'connected', !isRekeyed);
+    assert.equal(b.vault.core.barrier.ledger.epochs().length > 1, !isRekeyed);
+  });
+
+  test(`${when} a revoked secondary does not fence the one that a failover promotes`, async () => {
+    const { sites, a, b, revoked } = await afterLeak();
+    await respond(sites, a, isRekeyed);
+    await sites.env.clock.advance(6000);
+    assert.notEqual(await revoked.status('state'), 'stream-wals');
+    sites.network.cut(b.address, revoked.address);
+    await outrank(sites, revoked);
+    assert.equal(await isFenced(sites, a), false);
+    await sites.settle(a.vault.close());
+    await sites.settle(b.operate('promote'));
+    sites.network.heal(b.address, revoked.address);
+    assert.equal(await isFenced(sites, b), !isRekeyed);
+  });
+
+  test(`${when} a former DR primary does not fence its successor`, async () => {
+    const sites = new Regions();
+    const { a, b } = await Sites.pair({}, sites);
+    await sites.part(a, b);
+    await sites.settle(b.operate('promote'));
+    await respond(sites, b, isRekeyed);
+    await outrank(sites, a);
+    sites.network.heal(a.address, b.address);
+    assert.equal(await isFenced(sites, b), !isRekeyed);
+  });
+
+  test(`${when} a former performance primary does not fence its successor`, async () => {
+    const { regions, a, b, clock } = await Regions.joined();
+    await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
+    await regions.until('a is fenced', async () => (await statusOf(a, 'mode')) === 'secondary');
+    await respond(regions, b, isRekeyed);
+    await regions.settle(a.write(`${PERFORMANCE}/secondary/promote`, { force: true }));
+    await clock.advance(7000);
+    assert.equal(await statusOf(b, 'mode'), isRekeyed ? 'primary' : 'secondary');
+  });
+
+  test(`${when} a witness record under the old keys fences nobody`, async () => {
+    const sites = new Regions();
+    const { a, witness, armed, cut } = await witnessedPair({}, sites);
+    await respond(sites, a, isRekeyed);
+    await armed();
+    const { barrier, replication } = a.vault.core;
+    const [setId = '', mac] = [replication.drSetId(), (message: Bytes) => barrier.lineageMac(message)];
+    const record = decodeWitness(witness.c.records.get(setId)?.value ?? '', setId, mac) ?? assert.fail();
+    const epoch = { ...record.epoch, counter: 10, id: 'f'.repeat(32), clusterId: 'revoked' };
+    witness.c.records.set(setId, { version: 'later', value: encodeRecord({ ...record, epoch }, mac) });
+    cut();
+    assert.equal(await isFenced(sites, a), !isRekeyed);
+  });
+
+  test(`${when} an old disk does not yield the next database password`, async () => {
+    const { disk, must, write, pass, promote } = await databaseWorld();
+    const old = disk.clone();
+    if (isRekeyed) await must('update', 'sys/rotate/root');
+    await pass(1);
+    await write('rotate-root/cache');
+    assert.equal((await (await promote(old)).refusal('read', 'creds/reader')).startsWith('200'), !isRekeyed);
   });
 }
-
-withControl('the old disk of a secondary of either kind does not reconnect', async (isRekeyed) => {
-  const { regions, a, b: p } = await Regions.joined();
-  const b = await addDrSecondary(regions, a, 'b');
-  const disks = [p, b].map((site) => ({ site, disk: site.volume.crashed() }));
-  await respond(regions, a, isRekeyed);
-  for (const { site, disk } of disks) {
-    await regions.settle(site.restart(disk));
-    await regions.settle(site.write('sys/unseal', { key: site.keys.unseal }));
-  }
-  await regions.env.clock.advance(7000);
-  const states = [await b.status('state'), await statusOf(p, 'state')];
-  assert.deepEqual(
-    states.map((state) => state !== 'stream-wals'),
-    [isRekeyed, isRekeyed],
-  );
-});
-
-withControl('a server that is restored from the old snapshot fences nobody', async (isRekeyed) => {
-  const { sites, a, old } = await afterLeak();
-  await respond(sites, a, isRekeyed);
-  const copy = await sites.add('copy');
-  sites.network.cut(a.address, copy.address);
-  await restore(sites, copy, old.snapshot, true);
-  await reopen(sites, copy, old.keys.unseal);
-  await sites.until('the copy serves', () => copy.vault.core.barrier.ledger.epochs().length > 1);
-  sites.network.heal(a.address, copy.address);
-  assert.equal(await isFenced(sites, a), !isRekeyed);
-});
-
-withControl('no secondary follows such a server', async (isRekeyed) => {
-  const { sites, a, b, old } = await afterLeak();
-  if (isRekeyed) await respond(sites, a, true);
-  await sites.settle(a.vault.close());
-  const copy = await sites.add('copy');
-  await restore(sites, copy, old.snapshot, true);
-  await reopen(sites, copy, old.keys.unseal);
-  await sites.until('the copy serves', () => copy.vault.core.barrier.ledger.epochs().length > 1);
-  sites.network.balance(a.address, copy.address);
-  await sites.env.clock.advance(7000);
-  assert.equal((await b.status('primaries.0.connection_status')) === 'connected', !isRekeyed);
-  assert.equal(b.vault.core.barrier.ledger.epochs().length > 1, !isRekeyed);
-});
-
-withControl('a revoked secondary does not fence the one that a failover promotes', async (isRekeyed) => {
-  const { sites, a, b, revoked } = await afterLeak();
-  await respond(sites, a, isRekeyed);
-  await sites.env.clock.advance(6000);
-  assert.notEqual(await revoked.status('state'), 'stream-wals');
-  sites.network.cut(b.address, revoked.address);
-  await outrank(sites, revoked);
-  assert.equal(await isFenced(sites, a), false);
-  await sites.settle(a.vault.close());
-  await sites.settle(b.operate('promote'));
-  sites.network.heal(b.address, revoked.address);
-  assert.equal(await isFenced(sites, b), !isRekeyed);
-});
-
-withControl('a former DR primary does not fence its successor', async (isRekeyed) => {
-  const sites = new Regions();
-  const { a, b } = await Sites.pair({}, sites);
-  await sites.part(a, b);
-  await sites.settle(b.operate('promote'));
-  await respond(sites, b, isRekeyed);
-  await outrank(sites, a);
-  sites.network.heal(a.address, b.address);
-  assert.equal(await isFenced(sites, b), !isRekeyed);
-});
-
-withControl('a former performance primary does not fence its successor', async (isRekeyed) => {
-  const { regions, a, b, clock } = await Regions.joined();
-  await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
-  await regions.until('a is fenced', async () => (await statusOf(a, 'mode')) === 'secondary');
-  await respond(regions, b, isRekeyed);
-  await regions.settle(a.write(`${PERFORMANCE}/secondary/promote`, { force: true }));
-  await clock.advance(7000);
-  assert.equal(await statusOf(b, 'mode'), isRekeyed ? 'primary' : 'secondary');
-});
-
-withControl('a witness record under the old keys fences nobody', async (isRekeyed) => {
-  const sites = new Regions();
-  const { a, witness, armed, cut } = await witnessedPair({}, sites);
-  await respond(sites, a, isRekeyed);
-  await armed();
-  const { barrier, replication } = a.vault.core;
-  const [setId = '', mac] = [replication.drSetId(), (message: Bytes) => barrier.lineageMac(message)];
-  const record = decodeWitness(witness.c.records.get(setId)?.value ?? '', setId, mac) ?? assert.fail();
-  const epoch = { ...record.epoch, counter: 10, id: 'f'.repeat(32), clusterId: 'revoked' };
-  witness.c.records.set(setId, { version: 'later', value: encodeRecord({ ...record, epoch }, mac) });
-  cut();
-  assert.equal(await isFenced(sites, a), !isRekeyed);
-});
-
-withControl('an old disk does not yield the next database password', async (isRekeyed) => {
-  const { disk, must, write, pass, promote } = await databaseWorld();
-  const old = disk.clone();
-  if (isRekeyed) await must('update', 'sys/rotate/root');
-  await pass(1);
-  await write('rotate-root/cache');
-  assert.equal((await (await promote(old)).refusal('read', 'creds/reader')).startsWith('200'), !isRekeyed);
-});

@@ -13,7 +13,7 @@ import type { ActivationPayload } from '../link/enroll/activation.ts';
 import { type Certificates, certificatesIn, pairsIn } from '../link/enroll/certificates.ts';
 import { linkWithPin } from '../link/primary-link.ts';
 import type { DrContext } from './context.ts';
-import type { KnownSecondary } from './known-secondaries.ts';
+import { type KnownSecondary, listSecondaries } from './known-secondaries.ts';
 import { withAddressesOf } from './protocol/dial.ts';
 import { fenceIn, type Link } from './rows.ts';
 
@@ -87,8 +87,10 @@ export function saveAgreedLink(dr: DrContext, link: Link): Promise<void> {
 export async function agreedLink(dr: DrContext): Promise<Link | undefined> {
   const { links } = await dr.deps.barrier.read((tx) => loadLinks(dr, tx));
   const { epoch, successor } = fenceIn(dr.state.row()) ?? {};
-  const link = links.find(
-    ({ primaryClusterId }) => epoch === undefined || primaryClusterId === epoch.clusterId,
+  const enrolled = await dr.deps.barrier.read(listSecondaries);
+  // Without an epoch that names the successor, a revoked cluster must not pass for it.
+  const link = links.find(({ primaryClusterId: id }) =>
+    epoch === undefined ? enrolled.some(({ usedBy }) => usedBy === id) : id === epoch.clusterId,
   );
   return link && successor ? withAddressesOf(link, successor) : link;
 }

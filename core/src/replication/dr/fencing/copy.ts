@@ -39,6 +39,7 @@ export function linkToOriginal(
     primaryClusterName: original.clusterName,
     primaryApiAddress: original.apiAddress,
     ...asCaller(row),
+    rotation: row.rotation,
     retired: row.retired?.map(asCaller),
     // It has the root key, and asks for none.
     packageKey: { publicKey: '', privateKey: '' },
