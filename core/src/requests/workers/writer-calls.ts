@@ -4,6 +4,9 @@ import type { Bytes } from '../../base/bytes.ts';
 import { NeedsWriter, needsWriter, Refusal } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
 import { LEASE_PREFIX } from '../../model/tokens/keys.ts';
+import type { KeyStatus } from '../../storage/barrier/barrier.ts';
+import { termOf } from '../../storage/barrier/envelope.ts';
+import { isSetKey } from '../../storage/barrier/set-keys.ts';
 import { FencedError } from '../../storage/engine/engine.ts';
 import { indexHeader } from '../kernel/consistency/headers.ts';
 import type { Core } from '../kernel/core.ts';
@@ -38,6 +41,7 @@ export function writerCalls(
     },
 
     async commit(sequence, reads, ranges, ...writes) {
+      if (barrier.sealed() || usesRetiredKey(barrier.keyStatus(), writes)) needsWriter();
       const transaction = access.resume(sequence, reads, ranges);
       unpackWrites(writes, transaction);
       const leases = leaseQuotas.isInUse() ? newLeases(writes) : [];
@@ -98,6 +102,18 @@ function newLeases([keys, lengths]: PackedWrites): readonly NewLease[] {
   return keys
     .filter((key, at) => key.startsWith(LEASE_PREFIX) && (lengths[at] ?? -1) >= 0)
     .map((key) => ({ id: key.slice(LEASE_PREFIX.length), role: undefined }));
+}
+
+/** A request keeps its worker's keyring across a rotation, and the retired key may have leaked (R55). */
+function usesRetiredKey({ term, set }: KeyStatus, writes: PackedWrites): boolean {
+  let isRetired = false;
+  unpackWrites(writes, {
+    put(key, value) {
+      isRetired ||= termOf(value) !== (set !== undefined && isSetKey(key) ? set.term : term);
+    },
+    delete: () => undefined,
+  });
+  return isRetired;
 }
 
 /** A view would be cloned with all of its buffer. */
