@@ -34,7 +34,11 @@ async function imagesDuring(site: SealedSite, work: () => Promise<void>): Promis
   return images;
 }
 
-for (const [ofA, ofB] of [['shamir', 'auto'], ['auto', 'shamir'], ['strict', 'auto']] as const) {
+for (const [ofA, ofB] of [
+  ['shamir', 'auto'],
+  ['auto', 'shamir'],
+  ['strict', 'auto'],
+] as const) {
   test(`a secondary (${ofB}) follows its primary (${ofA}) through rotations, restarts and a switchover`, async () => {
     const { sites, a, b } = await SealedSites.mixedPair(ofA, ofB);
     const first = rootKeyOf(a);
@@ -44,7 +48,10 @@ for (const [ofA, ofB] of [['shamir', 'auto'], ['auto', 'shamir'], ['strict', 'au
     await a.write('kv/later', { value: 'new' });
     await sites.reopen(b);
     await sites.inSync(a, b);
-    assert.equal((await workflow(sites, b, 'switchover', { primary_token: a.keys.root })).at('errors'), undefined);
+    assert.equal(
+      (await workflow(sites, b, 'switchover', { primary_token: a.keys.root })).at('errors'),
+      undefined,
+    );
     await sites.inSync(b, a);
     assert.equal((await rotate(sites, b)).at('warnings'), undefined);
     for (const site of [a, b]) await sites.reopen(site);
@@ -55,7 +62,10 @@ for (const [ofA, ofB] of [['shamir', 'auto'], ['auto', 'shamir'], ['strict', 'au
 }
 
 for (const way of ['the WAL', 'a Merkle sync'] as const) {
-  for (const [seal, layout] of [['auto', 'embedded'], ['shamir', 'rows']] as const) {
+  for (const [seal, layout] of [
+    ['auto', 'embedded'],
+    ['shamir', 'rows'],
+  ] as const) {
     test(`a secondary (${seal}) that missed two rotations catches up by ${way}, and unseals after a crash at any commit`, async () => {
       const sites = new SealedSites();
       sites.layouts = [layout];
@@ -104,7 +114,10 @@ for (const way of ['the WAL', 'a Merkle sync'] as const) {
     assert.match(String(await b.status('last_error')), waits);
     assert.match(await rootKeyCheck(b), waits);
     const { ledger } = b.vault.core.barrier;
-    assert.deepEqual([rootKeyOf(b), ledger.repairing(), await b.status('state'), await b.status('connection_state')], [old, false, 'idle', 'ready']);
+    assert.deepEqual(
+      [rootKeyOf(b), ledger.repairing(), await b.status('state'), await b.status('connection_state')],
+      [old, false, 'idle', 'ready'],
+    );
 
     // In a Merkle sync this one arrives after the first key entries, in the middle of a round.
     await rotate(sites, a);
@@ -150,7 +163,11 @@ test('an initial sync ends under a root key that was rotated after its copy', as
   assert.equal(rootKeyOf(b), rootKeyOf(a));
 });
 
-for (const [seal, way] of [['shamir', 'follow'], ['auto', 'update-primary'], ['auto', 'enable']] as const) {
+for (const [seal, way] of [
+  ['shamir', 'follow'],
+  ['auto', 'update-primary'],
+  ['auto', 'enable'],
+] as const) {
   test(`after a lost rotation ${way} warns on both clusters until the next one, and the stranded writes are put back`, async () => {
     const { sites, a, b } = await SealedSites.mixedPair(seal, 'auto');
     await sites.part(a, b);
@@ -167,7 +184,8 @@ for (const [seal, way] of [['shamir', 'follow'], ['auto', 'update-primary'], ['a
       assert.match((await sites.settle(a.operate(way, { token }))).text('warnings'), LOST);
     } else {
       await sites.settle(a.write(`${DR}/primary/disable`, { force: true }));
-      await sites.enable(b, a);
+      const token = (await b.write(`${DR}/primary/secondary-token`, { id: 'a' })).text('wrap_info.token');
+      assert.match((await sites.settle(a.write(`${DR}/secondary/enable`, { token }))).text('warnings'), LOST);
     }
     await sites.inSync(b, a);
     await sites.reopen(a);
@@ -219,8 +237,12 @@ test('after a rotation on both sides nothing is retired in use, and the stranded
 test('a lost rekey is carried over under a fresh root key, also to a primary that has rotated its own', async () => {
   const { sites, a, b } = await SealedSites.mixedPair('shamir', 'shamir');
   await sites.part(a, b);
-  const nonce = (await sites.settle(a.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }))).text('nonce');
-  const unseal = (await sites.settle(a.write('sys/rekey/update', { key: a.keys.unseal, nonce }))).text('keys.0');
+  const nonce = (
+    await sites.settle(a.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }))
+  ).text('nonce');
+  const unseal = (await sites.settle(a.write('sys/rekey/update', { key: a.keys.unseal, nonce }))).text(
+    'keys.0',
+  );
   await sites.settle(b.operate('promote'));
   await rotate(sites, b);
   const before = [rootKeyOf(a), rootKeyOf(b)];
@@ -251,7 +273,10 @@ test('a revoked secondary gets no new root key', async () => {
 });
 
 test('synchronous mode confirms the writes around a rotation, and refuses one without its secondary', async () => {
-  const { sites, a, b } = await Sites.pair({ durability: 1, writeLease: { secondaries: 1, ttlMs: 2000, stopsReads: false } });
+  const { sites, a, b } = await Sites.pair({
+    durability: 1,
+    writeLease: { secondaries: 1, ttlMs: 2000, stopsReads: false },
+  });
   const writing = async () => {
     for (let n = 0; n < 10; n++) await a.write(`kv/data/${n}`, { data: { n } });
   };
@@ -260,6 +285,21 @@ test('synchronous mode confirms the writes around a rotation, and refuses one wi
   await sites.part(a, b);
   assert.equal((await sites.settle(a.send('update', 'sys/rotate/root'))).status, 503);
   assert.equal(rootKeyOf(a), rootKeyOf(b));
+});
+
+test('synchronous mode refuses a rotation that the seal of a secondary would hold up', async () => {
+  const sites = new SealedSites();
+  const [a, b] = [await sites.add('a', { durability: 1 }), await sites.site('b', 'auto')];
+  await a.write(`${DR}/primary/enable`);
+  await sites.enable(a, b);
+  b.service.state = 'denied';
+  await sites.settle(b.vault.core.seal.checkNow());
+  await sites.inSync(a, b);
+  assert.match(
+    (await sites.settle(a.send('update', 'sys/rotate/root'))).text('errors'),
+    /the seal of a secondary fails: b\./,
+  );
+  await sites.settle(a.write('sys/mounts/kv', { type: 'kv' }));
 });
 
 test('a secondary that waits for its key service goes on granting the write lease', async () => {

@@ -47,7 +47,8 @@ for (const way of ['the WAL', 'a Merkle sync'] as const) {
     regions.network.cut(a.address, b.address);
     for (const image of crashes) {
       await regions.settle(b.restart(image));
-      for (const { keys } of [b, a]) await regions.settle(b.send('update', 'sys/unseal', { key: keys.unseal }));
+      for (const { keys } of [b, a])
+        await regions.settle(b.send('update', 'sys/unseal', { key: keys.unseal }));
       assert.equal(b.vault.core.barrier.sealed(), false);
     }
     await reopen(regions, d);
@@ -77,7 +78,7 @@ test('without its key service a secondary serves what it has, and says what it w
   assert.deepEqual([await get(c, 'app'), await rootKeyCheck(c, PERFORMANCE)], ['later', '']);
 });
 
-test('an initial sync outlasts rotations at any of its steps', async () => {
+test('an initial sync outlasts a series of rotations', async () => {
   const { regions, a } = await Regions.joined((primary) => put(primary, 'app', 'kept'));
   const c = await regions.add('c');
   const token = await regions.activationToken(a, 'c');
@@ -130,7 +131,7 @@ for (const ahead of ['performance', 'DR'] as const) {
     await clock.advance(5000);
     await regions.settle(a.vault.close());
     await regions.settle(c.operate('promote'));
-    await put(c, 'app', 'from c');
+    await regions.settle(put(c, 'app', 'from c'));
     await regions.inStep(c, b);
     await reopen(regions, b, a.keys.unseal);
     assert.deepEqual([rootKeyOf(b), await get(b, 'app')], [rootKeyOf(c), 'from c']);

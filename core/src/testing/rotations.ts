@@ -1,7 +1,8 @@
 /** What the tests of root key rotation do to a site, and ask of it. */
 import { type Answer, DR, type Site, type Sites } from './sites.ts';
 
-export const rotate = (sites: Sites, site: Site): Promise<Answer> => sites.settle(site.write('sys/rotate/root'));
+export const rotate = (sites: Sites, site: Site): Promise<Answer> =>
+  sites.settle(site.write('sys/rotate/root'));
 
 /** Its ID. */
 export const rootKeyOf = (site: Site): string => site.vault.core.barrier.rootKeyInfo().id;

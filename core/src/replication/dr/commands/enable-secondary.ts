@@ -3,9 +3,12 @@
 import { wipe } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { rootKeyId } from '../../../storage/barrier/root-keys.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import { accepted, refuseConnection, tokenToSpend } from '../../skeleton/commands.ts';
 import { hasAutoSeal, isStrict } from '../../skeleton/own-seal.ts';
+import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
+import { isRotationLost, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { relate } from '../../sync/lineage.ts';
 import type { DrContext } from '../context.ts';
@@ -48,6 +51,10 @@ export async function beginBootstrap(
   }
   const keys = hasAutoSeal(seal) ? TEXT.recoveryKeysReplaced : undefined;
   const strictness = isStrict(seal) && !strict ? TEXT.strictnessLost : undefined;
+  const isKeyRetired = isRotationLost(
+    [rootKeyId(dr.deps.env.crypto, rootKey)],
+    rootKeyIdsOf(dr.deps.barrier),
+  );
   const replaced = await replacedData(dr, history);
   await change({
     transition,
@@ -61,7 +68,13 @@ export async function beginBootstrap(
     undo: () => wipe(rootKey),
   });
   dr.log.write('info', 'this cluster is becoming a secondary', { set: setId, secondary: link.secondaryId });
-  return accepted(WARNING.enableSecondary, replaced, keys, strictness);
+  return accepted(
+    WARNING.enableSecondary,
+    replaced,
+    keys,
+    strictness,
+    isKeyRetired ? LOST_ROTATION_WARNING : undefined,
+  );
 }
 
 /** The bootstrap package, unless following this primary would undo a rekey (R35). */
@@ -73,7 +86,10 @@ async function fetchChecked(dr: DrContext, { token, setId, link }: Activated) {
   // A cluster of another lineage always gives up its key shares here, and the response says so.
   if (relate({ epochs: ledger.epochs(), head: ledger.head() }, fetched.history).shared === 0) return fetched;
   try {
-    const hello = helloOf(env, identity, link.secondaryId, 'bootstrap', ledger);
+    const hello = {
+      ...helloOf(env, identity, link.secondaryId, 'bootstrap', ledger),
+      rootKeyIds: rootKeyIdsOf(barrier),
+    };
     await checkSharesAt(dr, fetched.link, hello, activationOf(dr, setId, token));
     return fetched;
   } catch (error) {

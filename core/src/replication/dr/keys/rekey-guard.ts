@@ -4,6 +4,7 @@ import type { RekeyGuard } from '../../../storage/seal/ceremonies.ts';
 import { ROTATION_WAIT_MS } from '../../skeleton/root-key/exchange.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import type { DrParts } from '../parts.ts';
+import type { SealCondition } from '../protocol/seal-report.ts';
 import { failoverIn } from '../rows.ts';
 import { Uncovered } from '../safety/write-guard.ts';
 import type { Member } from './key-guard.ts';
@@ -13,6 +14,14 @@ import { KEY_TEXT } from './texts.ts';
 /** A link that drops packets looks connected for ten seconds. One that works carries a heartbeat within this time. */
 const PROBE_MS: number = 2.5 * HEARTBEAT_MS;
 const LOOK_MS = 25;
+/** Such a secondary would stop before a new root key, and confirm no later write. */
+const CANNOT_WRAP: readonly SealCondition[] = [
+  'recovery-keys',
+  'misconfigured',
+  'unreachable',
+  'denied',
+  'key-unusable',
+];
 
 export function createRekeyGuard(dr: DrParts): RekeyGuard {
   const { guard, keys } = dr;
@@ -48,6 +57,9 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
       const secondaries = absent.filter(({ isSecondary }) => isSecondary).map(({ name }) => name);
       if (synchronous && secondaries.length > 0)
         throw new Uncovered(503, (only ? KEY_TEXT.rotationRefused : KEY_TEXT.rekeyRefused)(secondaries));
+      const failing = guard.following().filter(({ seal }) => seal && CANNOT_WRAP.includes(seal.condition));
+      if (synchronous && failing.length > 0)
+        throw new Uncovered(503, KEY_TEXT.sealHoldsUp(failing.map(({ id }) => id)));
       await guard.admit(await guard.strictest());
       return only || absent.length === 0 ? [] : [KEY_TEXT.rekeyWillLack(absent.map(({ name }) => name))];
     },

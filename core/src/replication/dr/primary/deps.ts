@@ -4,6 +4,7 @@ import type { Env } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
 import type { AlternateIdentity, ReplicationNetwork } from '../../link/network.ts';
+import type { LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts';
 import type { Threat } from '../fencing/threat.ts';
 import type { KeyGuard } from '../keys/key-guard.ts';
 import type { RpcHandler } from '../peer-rpc.ts';
@@ -46,6 +47,7 @@ export type PrimaryDeps = {
   readonly greeted: (hello: Hello) => Promise<void>;
   /** A session has started. */
   readonly connected: () => void;
+  readonly recordEvent: LostRotationDeps['recordEvent'];
   readonly rpc: RpcHandler;
   /** The identity under which a former primary finds this one; undefined when there is none to tell. */
   readonly alternate: AlternateIdentity | undefined;

@@ -8,6 +8,7 @@ import { holdsPin } from '../../link/enroll/registry.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { rotationOf } from '../../link/rotation.ts';
 import type { Caller } from '../../skeleton/cluster-port.ts';
+import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { rowOfCopy } from '../fencing/copy.ts';
 import type { Threat } from '../fencing/threat.ts';
@@ -142,6 +143,7 @@ export class Handshake {
     // A hello on a connection that was hung up meanwhile predates the current startup check, and does not answer it.
     if (proven && this.#incoming.isCurrent()) deps.answered(secondary.id);
     deps.joined(hello.clusterId);
+    await reportLostRotation(deps, deps.barrier.rootKeyInfo().id, hello.rootKeyIds);
     await deps.guard.recount();
     await this.#welcome(hello);
     if (hello.software !== deps.software) {

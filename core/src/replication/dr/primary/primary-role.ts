@@ -12,7 +12,6 @@ import { Refusal } from '../../../base/refusal.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { isStrict } from '../../skeleton/own-seal.ts';
-import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 import { StartupCheck } from '../../skeleton/startup-check.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import type { Follower } from '../../sync/retention.ts';
@@ -21,7 +20,6 @@ import { ClusterFencer } from '../fencing/fencer.ts';
 import { FormerPeers } from '../fencing/former-peers.ts';
 import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
-import type { Hello } from '../protocol/handshake.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
 import type { Transition } from '../role.ts';
 import type { Peer, PrimaryRow } from '../rows.ts';
@@ -193,16 +191,6 @@ export class DrPrimaryRole {
     this.#check.holdUntil(asked.then(() => this.#fencer.idle()));
   }
 
-  async #greeted(hello: Hello): Promise<void> {
-    const { deps, observer } = this.#parts;
-    await observer.secondaryGreeted(hello);
-    await reportLostRotation(
-      { ...deps, recordEvent: (...event) => observer.event(...event) },
-      deps.barrier.rootKeyInfo().id,
-      hello.rootKeyIds,
-    );
-  }
-
   #createServer(): DrServer {
     const { deps, self, guard, keys, observer, store } = this.#parts;
     const { env, barrier, network, keyProofs } = deps;
@@ -239,7 +227,8 @@ export class DrPrimaryRole {
       alternate: this.#formerPeers.sought(),
       connected: () => observer.secondaryConnected(),
       // A full disk must not keep the old primary out. The failover report then keeps its lower bound.
-      greeted: (hello) => this.#greeted(hello).catch(() => undefined),
+      greeted: (hello) => observer.secondaryGreeted(hello).catch(() => undefined),
+      recordEvent: (...event) => observer.event(...event),
       rpc: observer.handleRpc,
     });
   }

@@ -65,7 +65,12 @@ export class SecondaryTracker {
     const view = { ...this.#observed, state, connection, progress };
     if (view.awaitedRootKey === undefined) return view;
     // Monitors take `stream-wals` for a healthy secondary.
-    return { ...view, state: 'idle', error: REPLICATION_TEXT.awaitsSeal(view.awaitedRootKey) };
+    return {
+      ...view,
+      state: 'idle',
+      progress: undefined,
+      error: REPLICATION_TEXT.awaitsSeal(view.awaitedRootKey),
+    };
   }
 
   connecting(): void {

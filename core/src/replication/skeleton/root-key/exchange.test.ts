@@ -13,7 +13,12 @@ const id = rootKeyId(crypto, rootKey);
 const [enrolled, other] = [storeKeyPair(crypto.x25519Generate()), storeKeyPair(crypto.x25519Generate())];
 
 const primary: AskPrimary = (request) =>
-  answerRootKey(crypto, { heldRootKey: () => rootKey.slice() }, request, async (key) => toBase64(key) === enrolled.publicKey);
+  answerRootKey(
+    crypto,
+    { heldRootKey: () => rootKey.slice() },
+    request,
+    async (key) => toBase64(key) === enrolled.publicKey,
+  );
 
 test('the stored package key does not open a recorded answer', async () => {
   const received = await requestRootKey(crypto, enrolled, id, async (request) => {
@@ -26,7 +31,10 @@ test('the stored package key does not open a recorded answer', async () => {
 
 test('a connection yields no root key without the private package key', async () => {
   await assert.rejects(requestRootKey(crypto, other, id, primary), /without valid credentials/);
-  await assert.rejects(requestRootKey(crypto, { ...other, publicKey: enrolled.publicKey }, id, primary), /did not send/);
+  await assert.rejects(
+    requestRootKey(crypto, { ...other, publicKey: enrolled.publicKey }, id, primary),
+    /did not send/,
+  );
 });
 
 test('a key with another ID, and a malformed public key, are refused', async () => {

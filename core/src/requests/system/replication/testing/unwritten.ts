@@ -74,6 +74,10 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     `rekey/update rekey/verify rekey/backup replication/dr/lost-rekey/carry-over replication/dr/lost-rekey/confirm
     replication/dr/primary/carried-rekey rekey-recovery-key/update rekey-recovery-key/verify rekey/recovery-key-backup`,
   ),
+  'A root key is never put back. Its loss is listed and reported (scenarios/dr-rotation.test.ts).': of(
+    'sys',
+    'rotate/root',
+  ),
   'It discards data that is out of reach. After a failover that loses it, the data is listed as retained again.':
     of('sys', 'replication/performance/retained/{id}'),
   'It clears what has expired or notes progress. This cluster does the same by itself.': [
