@@ -63,7 +63,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   const versionGate: VersionGate = new VersionGate({
     dr,
     raft: deps.raft,
-    performanceHello: (id) => performance.helloOf(id),
+    performanceSession: (id) => performance.sessionOf(id),
   });
   const performance: Performance = new Performance({
     ...deps,

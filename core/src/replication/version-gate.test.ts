@@ -7,6 +7,7 @@ import type { Json } from '../model/logical/request.ts';
 import { messagesIn } from '../storage/archive/message.ts';
 import { SEALED_ROOT_KEY } from '../storage/barrier/barrier.ts';
 import { FEATURES } from '../storage/ledger/features.ts';
+import { addDrSecondary } from '../testing/performance/steps.ts';
 import { errorsOf, RaftNodes } from '../testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
@@ -205,4 +206,22 @@ test('a Raft member that has long been down does not block a rotation, unless it
   assert.match(errorsOf(await raft.write(a, ENABLE)), /node "c" is not connected/);
   assert.equal((await raft.write(a, 'sys/rotate/root')).status, 204);
   await raft.close();
+});
+
+test('an older DR secondary of a performance secondary keeps the root key in place', async () => {
+  const { regions, a, b, clock } = await Regions.joined();
+  const d = await addDrSecondary(regions, b, 'd');
+  const rotateAfterReconnect = async () => {
+    regions.network.reset(b.address, d.address);
+    await clock.advance(4000);
+    return regions.settle(a.send('update', 'sys/rotate/root'));
+  };
+  const { features } = ABILITIES;
+  Object.assign(ABILITIES, { features: features.filter((name) => name !== 'root-key-rotation') });
+  const refused = await rotateAfterReconnect().finally(() => Object.assign(ABILITIES, { features }));
+  assert.match(
+    refused.text('errors'),
+    /a node or DR secondary of performance secondary "b" runs a version without it/,
+  );
+  assert.equal((await rotateAfterReconnect()).status, 204);
 });

@@ -7,11 +7,17 @@ import { badRequest } from '../base/refusal.ts';
 import type { RaftCluster } from '../model/ha/raft.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../storage/barrier/store.ts';
-import { type Feature, type Features, featureKey, isLocalFeature } from '../storage/ledger/features.ts';
+import {
+  FEATURES,
+  type Feature,
+  type Features,
+  featureKey,
+  isLocalFeature,
+} from '../storage/ledger/features.ts';
 import type { DrContext } from './dr/context.ts';
 import { listSecondaries } from './dr/known-secondaries.ts';
 import { type FirstUse, storeFirstUse } from './link/first-use.ts';
-import type { Hello } from './performance/protocol/frames.ts';
+import type { SessionView } from './performance/primary/change-sender.ts';
 import { SECONDARIES } from './performance/rows.ts';
 
 export type VersionGateDeps = {
@@ -19,7 +25,7 @@ export type VersionGateDeps = {
   /** Present on a member of a Raft cluster. */
   readonly raft: Pick<RaftCluster, 'nodeId' | 'servers'> | undefined;
   /** The latest of a performance secondary since this primary started. */
-  readonly performanceHello: (id: string) => Hello | undefined;
+  readonly performanceSession: (id: string) => SessionView | undefined;
 };
 
 /** A node or cluster that reads this cluster's data. `features` is undefined when its version is unknown. */
@@ -74,6 +80,19 @@ export class VersionGate {
   async use(tx: Tx, feature: Feature): Promise<void> {
     await this.check(tx, feature);
     await storeFirstUse(this.#deps.dr.deps, tx, feature);
+  }
+
+  /** What a node or DR secondary of this cluster is known to lack. A performance secondary tells its primary. */
+  readersLack(): Features {
+    const { deps, state } = this.#deps.dr;
+    const [nodes, sessions] = [deps.otherNodes?.() ?? [], state.sessions()];
+    return FEATURES.filter(
+      (name) =>
+        nodes.some(({ features }) => !features?.includes(name)) ||
+        sessions.some(
+          ({ abilities, nodesLack }) => !abilities.features.includes(name) || nodesLack?.includes(name),
+        ),
+    );
   }
 
   /** Stores who supports the rotation of the root key, for the next active node. It writes only when that has changed. */
@@ -140,11 +159,15 @@ export class VersionGate {
 
   async #performanceSecondaries(tx: ReadTx): Promise<readonly Reader[]> {
     const activated = (await SECONDARIES.list(tx)).filter(({ usedBy }) => usedBy !== undefined);
-    return activated.map(({ id, usedBy }) => ({
-      id: `performance/${usedBy}`,
-      name: `performance secondary "${id}"`,
-      features: this.#deps.performanceHello(id)?.features,
-    }));
+    return activated.map(({ id, usedBy }) => {
+      const { hello, heartbeat } = this.#deps.performanceSession(id) ?? {};
+      const lacking = heartbeat?.readersLack ?? [];
+      return {
+        id: `performance/${usedBy}`,
+        name: `${lacking.length === 0 ? '' : 'a node or DR secondary of '}performance secondary "${id}"`,
+        features: hello?.features.filter((name) => !lacking.includes(name)),
+      };
+    });
   }
 }
 

@@ -54,10 +54,11 @@ export type PerformanceDeps = NodeDeps & {
   /** This cluster's names and the cluster addresses of its nodes. */
   identity(setId: string): Identity;
   readonly dr: DrProtection;
-  /** Both refuse while a node or DR secondary is too old (`../version-gate.ts`). */
+  /** `check` and `use` refuse while a node or DR secondary is too old (`../version-gate.ts`). */
   readonly versionGate: {
     check(tx: ReadTx, feature: string): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;
+    readersLack(): readonly string[];
   };
   /** `text` is a sentence that callers without a token may read. */
   recordEvent(kind: string, level: 'info' | 'warn' | 'error', text: string): void;

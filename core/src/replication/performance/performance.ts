@@ -20,8 +20,8 @@ import { Conflicts } from './conflicts.ts';
 import type { PerformanceDeps } from './deps.ts';
 import { undecidedFilters } from './filters/lost-filters.ts';
 import { filterPurge } from './filters/withheld.ts';
+import type { SessionView } from './primary/change-sender.ts';
 import { awaitFilterCover } from './primary/filter-cover.ts';
-import type { Hello } from './protocol/frames.ts';
 import { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
@@ -71,8 +71,8 @@ export class Performance {
   }
 
   /** The latest of a secondary since this primary started. */
-  helloOf(id: string): Hello | undefined {
-    return this.roles.primary()?.session(id)?.hello;
+  sessionOf(id: string): SessionView | undefined {
+    return this.roles.primary()?.session(id);
   }
 
   /** A primary does, and so does a former one. */

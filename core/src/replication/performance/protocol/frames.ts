@@ -226,6 +226,8 @@ const PING = frame(10, 'ping', {
   verifyRequest: appended(number, 0),
   /** Its initial sync cannot end without the writes up to this index. 0 outside an initial sync. */
   stagedIndex: defaulted(number, 0),
+  /** Features that one of its standby nodes or DR secondaries does not support. */
+  readersLack: appended(NAMES, [], (names) => names.length === 0),
 });
 export type Ping = Of<typeof PING>;
 

@@ -99,7 +99,14 @@ export abstract class PerformanceReceiver implements Receiver {
       await this.members.offer([ownMember(deps, secondaryId)], (frame) => session.send(frame));
       const { roundTripMs = 0, clockSkewMs = 0 } = this.#heartbeat ?? {};
       const sent = Math.floor(deps.env.clock.monotonic());
-      await session.send({ kind: 'ping', sent, roundTripMs, clockSkewMs: -clockSkewMs, ...facts() });
+      await session.send({
+        kind: 'ping',
+        sent,
+        roundTripMs,
+        clockSkewMs: -clockSkewMs,
+        readersLack: deps.versionGate.readersLack(),
+        ...facts(),
+      });
     });
   }
 
