@@ -73,6 +73,7 @@ async function keepsLog(first: Frame): Promise<void> {
     successorsAt: () => [],
     successor: () => undefined,
     encryptedRootKey: async () => undefined,
+    answerRootKey: () => assert.fail('no root key is requested'),
   });
   await sender.run();
   assert.deepEqual(
