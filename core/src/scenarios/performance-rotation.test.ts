@@ -132,6 +132,9 @@ for (const ahead of ['performance', 'DR'] as const) {
     await regions.settle(a.vault.close());
     await regions.settle(c.operate('promote'));
     await regions.settle(put(c, 'app', 'from c'));
+    await clock.advance(5000);
+    // The link of a secondary that was away at a failover is paused until its filter is decided.
+    await regions.settle(c.send('delete', `${PERFORMANCE}/primary/paths-filter/b`));
     await regions.inStep(c, b);
     await reopen(regions, b, a.keys.unseal);
     assert.deepEqual([rootKeyOf(b), await get(b, 'app')], [rootKeyOf(c), 'from c']);
