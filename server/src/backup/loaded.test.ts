@@ -219,10 +219,9 @@ test("a read shows what was stored, under today's policies, and changes nothing"
   const reader = await tokenWith(a, { 'secret/app': 'read' });
   await a.call('POST', 'sys/audit/file', { type: 'file', options: { file_path: 'stdout' } });
 
-  // The jobs of a PKI mount write at any time.
-  const { uuid } = await a.call('GET', 'sys/mounts/pki');
+  // A job purges the deleted AppRole role at any time.
   const written: string[] = [];
-  a.ledger.onChange((keys) => written.push(...keys.filter((key) => !key.includes(uuid))));
+  a.ledger.onChange((keys) => written.push(...keys.filter((key) => !key.includes('/removed-role/'))));
   assert.deepEqual(await all(id), before);
   assert.deepEqual(await read(a, id, 'secret/app', reader), { value: 'old' });
   assert.partialDeepStrictEqual(lines.at(-1).request, {
