@@ -23,6 +23,7 @@ import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
 import { idleRaft, oneNode, raft } from './measurements/raft.ts';
 import { randomReads } from './measurements/random-reads.ts';
+import { recover } from './measurements/recover.ts';
 import { filterChange, regionSync, regions } from './measurements/regions.ts';
 import { requests, twoCores, vault } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
@@ -69,6 +70,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
   scale: {
     'stored-certs': storedCertificates,
     'large-raft': largeRaft,
+    recover,
     'vault-snapshot': vaultSnapshot,
     tokens,
     policies,

@@ -67,12 +67,12 @@ export async function loadListener(run: Run, listener: Listener, asked: Load): P
   return { count, perSecond: (count * 1e6) / tookUs, cpuUs, p99Ms: p99Us / 1000 };
 }
 
-/** Load without a pause, until the returned function is called. That throws if a request failed. The caller counts the rest. */
+/** Load without a pause, until the returned function is called. That gives the requests a second, and throws if one failed. */
 export function steadyLoad(
   run: Run,
   { node, pid, keys }: Server,
   asked: Omit<Load, 'seconds'>,
-): () => Promise<void> {
+): () => Promise<number> {
   const listener = { address: node.address, pid, token: keys.token };
   const running = promisify(execFile)(
     'taskset',
@@ -83,7 +83,8 @@ export function steadyLoad(
   run.cleanup.defer(() => void running.child.kill('SIGKILL'));
   return async () => {
     running.child.kill('SIGINT');
-    summaryOf((await running).stdout, asked);
+    const { count, tookUs } = summaryOf((await running).stdout, asked);
+    return (count * 1e6) / tookUs;
   };
 }
 
