@@ -96,6 +96,20 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
     await assertIntact(raft);
   });
 
+  await t.test('a secret is recovered from a snapshot that was loaded through a standby', async () => {
+    const active = await raft.active();
+    const standby = raft.sites.find((site) => site !== active) as Site;
+    const file = `${standby.node.folder}/loaded.snap`;
+    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'save', file])).status, 0);
+    const { data } = (await standby.must('GET', SECRET)).data;
+    await insist(standby, SECRET, { data: { value: 'a mistake' } });
+    assert.equal((await standby.cli(['operator', 'raft', 'snapshot', 'load', file])).status, 0);
+    const [id] = (await standby.must('LIST', 'sys/storage/raft/snapshot-load')).data.keys;
+    assert.deepEqual((await standby.must('GET', `${SECRET}?read_snapshot_id=${id}`)).data.data, data);
+    await standby.must('RECOVER', `${SECRET}?recover_snapshot_id=${id}`);
+    await readSecret(standby);
+  });
+
   await t.test('a snapshot is restored through a standby, and step-down moves the active node', async () => {
     const active = await raft.active();
     const standby = raft.sites.find((site) => site !== active) as Site;

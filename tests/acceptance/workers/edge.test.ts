@@ -141,6 +141,12 @@ test('large bodies, snapshots and the web interface pass through a worker', asyn
   assert.equal((await put(site, 'large', large)).status, 200);
   const snapshot = await buffer(await streamed('GET', 'sys/storage/raft/snapshot'));
   await put(site, 'large', 'changed');
+  const loaded = await streamed('POST', 'sys/storage/raft/snapshot-load', [snapshot]);
+  const id = JSON.parse(await text(loaded)).data.snapshot_id;
+  assert.equal(await get(site, `large?read_snapshot_id=${id}`), large);
+  await site.must('RECOVER', `secret/data/large?recover_snapshot_id=${id}`);
+  assert.equal(await get(site, 'large'), large);
+  await put(site, 'large', 'changed');
   const restored = await streamed('POST', 'sys/storage/raft/snapshot', [
     snapshot.subarray(0, 999),
     snapshot.subarray(999),
