@@ -52,6 +52,8 @@ export default defineConfig({
     rolldownOptions: {
       // All that every page needs compresses better as one file than as dozens.
       output: {
+        // The first page lists every chunk, and hexadecimal hashes compress better.
+        hashCharacters: 'hex',
         codeSplitting: {
           groups: [{ name: 'frame', tags: ['$initial'], test: (id) => !/main\.tsx$|\.html$/.test(id) }],
         },
