@@ -37,11 +37,11 @@ export class KeyEntriesApart implements Pick<Ledger, 'patch' | 'patchFromWal'> {
   async copyFirst(): Promise<void> {
     const { ledger, replaced } = this.#parts;
     const mine = await ledger.fetch('shared', this.#hashes, () => undefined);
-    const theirs = await this.#fetch();
+    const theirs = await this.#ofPrimary();
     const writes = this.#changes(mine, theirs);
     if (writes.length === 0) return;
     // A fetch reads no snapshot, but two that agree have no commit within them.
-    if (this.#changes(theirs, await this.#fetch()).length > 0)
+    if (this.#changes(theirs, await this.#ofPrimary()).length > 0)
       throw new Fault('the primary changed its keys at the start of the sync');
     await this.#entries.adopt(writes, async (own) => {
       await ledger.beginRepair();
@@ -73,7 +73,7 @@ export class KeyEntriesApart implements Pick<Ledger, 'patch' | 'patchFromWal'> {
     return this.#entries.keys.includes(key);
   }
 
-  async #fetch(): Promise<readonly Entry[]> {
+  async #ofPrimary(): Promise<readonly Entry[]> {
     const found = new Map<Key, Entry>();
     await this.#parts.primary.ask(
       { kind: 'fetch-request', class: 'shared', keys: this.#hashes },
