@@ -2,7 +2,7 @@
 
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
-import { archiveSealOf } from '../replication/dr/archived-seal.ts';
+import { archiveSealOf, rotatedKeyIdOf } from '../replication/dr/archived-seal.ts';
 import { sealOfSums } from '../replication/dr/snapshot.ts';
 import type { Archive, ArchiveSummary } from '../storage/archive/archive.ts';
 import type { StateFacts } from '../storage/archive/write.ts';
@@ -20,6 +20,7 @@ export function archiveOf(
       ...hooks,
       env: cluster.env,
       software: config.version,
+      rootKeyId: () => rotatedKeyIdOf(barrier.ledger),
       own: () => cluster.replication.ownEntries(),
       seal: () => archiveSealOf(barrier.ledger),
       ended(head) {

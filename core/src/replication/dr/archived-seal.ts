@@ -4,7 +4,8 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { ArchiveSeal } from '../../storage/archive/archive.ts';
-import { WRAPPED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
+import { ROOT_KEYS_KEY, WRAPPED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
+import { rootKeyInfoIn } from '../../storage/barrier/root-keys.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { readSealEntries } from '../../storage/seal/seal-entries.ts';
 import type { OwnSeal } from '../skeleton/own-seal.ts';
@@ -20,6 +21,12 @@ export async function archiveSealOf(ledger: Ledger): Promise<ArchiveSeal | undef
   const entries = await readSealEntries(ledger);
   if (entries?.wrappedRootKey === undefined) return undefined;
   return { wrappedRootKey: entries.wrappedRootKey, strict: entries.config.strict === true };
+}
+
+/** Undefined before the first rotation. It is read from the storage, because the barrier follows a commit a moment later. */
+export async function rotatedKeyIdOf(ledger: Ledger): Promise<string | undefined> {
+  const stored = await ledger.begin().get(ROOT_KEYS_KEY);
+  return stored && rootKeyInfoIn(stored).id;
 }
 
 /**

@@ -4,7 +4,7 @@ import { type Bytes, concat, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import { writeState } from '../../storage/archive/write.ts';
-import { archiveSealOf } from '../dr/archived-seal.ts';
+import { archiveSealOf, rotatedKeyIdOf } from '../dr/archived-seal.ts';
 import { sealOfSums } from '../dr/snapshot.ts';
 import type { Cluster } from './world.ts';
 
@@ -27,6 +27,7 @@ export async function snapshotOf(
     env: cluster.env,
     software: '0.1.0',
     seal,
+    rootKeyId: () => rotatedKeyIdOf(cluster.barrier.ledger),
     own: () => cluster.replication.ownEntries(),
     ended: () => undefined,
   };

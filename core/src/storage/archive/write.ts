@@ -13,8 +13,6 @@ import { type Bytes, toBase64, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { inTurns, mapInTurns, paceOf } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
-import { ROOT_KEYS_KEY } from '../barrier/barrier.ts';
-import { rootKeyInfoIn } from '../barrier/root-keys.ts';
 import { DamagedData, type Entry } from '../engine/engine.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
 import type { EncodedRecord, Head, Reading } from '../ledger/ledger.ts';
@@ -57,6 +55,8 @@ export type StateFacts = {
   readonly own: () => Promise<readonly Entry[]>;
   /** Undefined under a Shamir seal. */
   readonly seal?: () => Promise<ArchiveSeal | undefined>;
+  /** Undefined before the first rotation. */
+  readonly rootKeyId?: () => Promise<string | undefined>;
   /** Gets the head of the snapshot while it is still the head of the ledger. */
   readonly ended: (head: Head) => void;
   /** Awaited after each page, with the share that is done and about what its entries cost. May rest, or throw to stop. */
@@ -112,11 +112,11 @@ export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGene
     await check.finish(await indexed);
     const own = await facts.own();
     // A rotation may commit between either reading and the head, so one of the two has the key that opens it.
-    const before = await rootKeyMessages(ledger, facts);
+    const before = await rootKeyMessages(facts);
     watch.check();
     const head = ledger.head();
     facts.ended(head);
-    const rootKeys = [...before, ...(await rootKeyMessages(ledger, facts))];
+    const rootKeys = [...before, ...(await rootKeyMessages(facts))];
     yield* piecesOf(own);
     yield* recordsTo(head.index);
     yield encodeMessages([...rootKeys, endMessage({ head, entries, records: head.index - first })]);
@@ -147,7 +147,7 @@ export async function* writeIncrement(
     }
     const own = await facts.own();
     facts.ended(head);
-    const rootKeys = await rootKeyMessages(ledger, facts);
+    const rootKeys = await rootKeyMessages(facts);
     yield encodeMessages([...own.map(entryMessage), ...rootKeys, endMessage({ head, entries: 0, records })]);
   } finally {
     watch.stop();
@@ -226,11 +226,11 @@ async function beginMessage(name: string, features: Features, facts: StateFacts)
 }
 
 /** None before the first rotation. */
-async function rootKeyMessages(ledger: Reading, facts: StateFacts): Promise<readonly Message[]> {
-  const stored = await ledger.begin().get(ROOT_KEYS_KEY);
-  if (stored === undefined) return [];
+async function rootKeyMessages(facts: StateFacts): Promise<readonly Message[]> {
+  const id = await facts.rootKeyId?.();
+  if (id === undefined) return [];
   const seal = await facts.seal?.();
-  const rootKey = { id: rootKeyInfoIn(stored).id, wrappedRootKey: seal && toBase64(seal.wrappedRootKey) };
+  const rootKey = { id, wrappedRootKey: seal && toBase64(seal.wrappedRootKey) };
   return [{ name: ROOT_KEY_NAME, value: utf8(JSON.stringify(rootKey)) }];
 }
 
