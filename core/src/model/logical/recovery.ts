@@ -83,6 +83,8 @@ export type Recovery = {
   readonly omitted?: RegExp;
   /** Other keys whose later writes count; the first that fits decides. The rest comes back as the snapshot has it. */
   readonly followed?: readonly (readonly [keys: RegExp, carry: Carry])[];
+  /** Its later writes hold new key material, so those in a third namespace do not count. */
+  readonly followsKeys?: true;
   /** What the operator has to know before the whole mount is recovered. */
   readonly caveat?: (at: RecoveringMount) => string | undefined;
   /** In the commit that mounts it. */

@@ -55,6 +55,7 @@ export const transitRecovery: Recovery = {
     [/^policy\//, carryKey],
     [/^version\//, () => undefined],
   ],
+  followsKeys: true,
   caveat: ({ later }) => (later.isKnown ? undefined : ONLY_LATEST),
 };
 

@@ -87,9 +87,9 @@ export const recoverPath: NonNullable<Route['recoverPath']> = reaching({
   ask: (context) => ask(context as SystemContext),
   reach: ({ core, id, order }, { signal }) =>
     core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
-      const { past } = order.mounts;
+      const { past, now } = order.mounts;
       const history = new LaterWrites(comparisonOf(core, snapshot, signal), [past]);
-      return { id, order, later: await history.of(order.rule.needsLater && past) };
+      return { id, order, later: await history.of(order.rule.needsLater && past, now) };
     }),
   handle: (context, found: Found) => handle(context as SystemContext, found),
 });

@@ -162,7 +162,7 @@ export function itemTask(order: ItemOrder): Task {
     async perform(run) {
       const { store, env } = run.core;
       if (run.isDry) seen = '';
-      const later = await run.history.of(follows);
+      const later = await run.history.of(follows, mounts.now);
       try {
         return await store.transact(async (tx) => {
           const { here, isSame, apply } = await planItem(await recoveringOf(run, tx, mounts, later), order);

@@ -4,7 +4,7 @@ import type { WalReader } from '../../../backup/wal-since.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { namespaceId } from '../../../base/namespace.ts';
+import { type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Later, LaterWrite, Recovery } from '../../../model/logical/recovery.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
@@ -17,10 +17,11 @@ import type { Comparison } from './comparison.ts';
 
 type Followed = {
   readonly recovery: Recovery | undefined;
-  readonly writes: Map<string, LaterWrite[]>;
-  /** By UUID, the ID of the namespace in which each began. */
-  readonly homes: Map<string, string>;
-  hasMoved: boolean;
+  readonly writes: Map<string, (LaterWrite & { readonly uuid: string })[]>;
+  /** By UUID, the namespace in which each began. */
+  readonly homes: Map<string, Namespace | undefined>;
+  /** UUIDs of those that have left it. */
+  readonly moved: Set<string>;
 };
 
 export const WAL_IS_INCOMPLETE =
@@ -53,22 +54,25 @@ export class LaterWrites {
       this.#followed.set(uuidStem(mount.uuid), {
         recovery: backendAt(core.backends, mount)?.recovery,
         writes: new Map(),
-        homes: new Map([[mount.uuid, namespaceId(mount.namespace)]]),
-        hasMoved: false,
+        homes: new Map([[mount.uuid, mount.namespace]]),
+        moved: new Set(),
       });
     }
   }
 
   /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup cannot be read. */
-  async of(mount: MountEntry | undefined): Promise<Later> {
+  async of(mount: MountEntry | undefined, target: MountEntry): Promise<Later> {
     if (mount === undefined) return { isKnown: true, writes: new Map() };
     const followed = this.#followed.get(uuidStem(mount.uuid));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
     await this.#reading.run(async () => {
       this.#isKnown &&= await this.#comparison.core.backups.walSince(this.#reader);
     });
-    if (followed.hasMoved) throw badRequest(MOVED_AWAY);
-    return { isKnown: this.#isKnown, writes: this.#isKnown ? followed.writes : new Map() };
+    if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
+    return {
+      isKnown: this.#isKnown,
+      writes: this.#isKnown ? writesFor(followed, [mount, target]) : new Map(),
+    };
   }
 
   async #take({ index, ops }: LogRecord): Promise<void> {
@@ -86,7 +90,7 @@ export class LaterWrites {
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
       const moved = known.at(-1)?.index === index ? known.pop() : undefined;
-      known.push({ index, value: value ? await this.#plaintext(key, value) : moved?.value });
+      known.push({ index, uuid, value: value ? await this.#plaintext(key, value) : moved?.value });
       writes.set(below, known);
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     }
@@ -97,9 +101,10 @@ export class LaterWrites {
     for (const { uuid, namespace } of mounts) {
       const followed = this.#followed.get(uuidStem(uuid));
       if (followed === undefined) continue;
-      const home = followed.homes.get(uuid) ?? namespaceId(namespace);
-      followed.homes.set(uuid, home);
-      followed.hasMoved = home !== namespaceId(namespace);
+      const { homes, moved } = followed;
+      if (!homes.has(uuid)) homes.set(uuid, namespace);
+      if (sameNamespace(homes.get(uuid), namespace)) moved.delete(uuid);
+      else moved.add(uuid);
       this.#purged.delete(uuid);
     }
   }
@@ -114,4 +119,12 @@ export class LaterWrites {
       throw new Refusal(500, 'the keys of this cluster do not decrypt a WAL entry since the snapshot');
     return value;
   }
+}
+
+/** A namespace that was recovered under another name may have another owner, whose keys stay there. */
+function writesFor({ recovery, writes, homes }: Followed, mounts: readonly MountEntry[]): Later['writes'] {
+  const paths = mounts.map(({ namespace }) => namespacePath(namespace));
+  const isOwn = (uuid: string) => homes.has(uuid) && paths.includes(namespacePath(homes.get(uuid)));
+  if (!recovery?.followsKeys || [...homes.keys()].every(isOwn)) return writes;
+  return new Map([...writes].map(([key, all]) => [key, all.filter(({ uuid }) => isOwn(uuid))] as const));
 }

@@ -2,7 +2,7 @@
 
 import { type Namespace, namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { invalidToken } from '../../../base/refusal.ts';
+import { badRequest, invalidToken } from '../../../base/refusal.ts';
 import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
@@ -10,7 +10,7 @@ import { liveChain } from '../../../model/namespaces/registry.ts';
 import type { Acl, Capability } from '../../../model/policy/acl.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
-import { withoutWrites } from '../../../storage/barrier/store.ts';
+import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { asHandled } from '../capabilities-on.ts';
@@ -33,6 +33,12 @@ export function mountPermit(
 
 export function namespacePermit(parent: Namespace | undefined, name: string): Permit {
   return { namespace: parent, path: `sys/namespaces/${name}`, needs: OF_WHOLE };
+}
+
+/** A copy would serve what the API lock of its original holds back. */
+export async function refuseLocked(tx: ReadTx, original: Namespace | undefined): Promise<void> {
+  if ((await liveChain(tx, original))?.some(({ lock }) => lock !== undefined))
+    throw badRequest('nothing is copied from a locked namespace: unlock it first');
 }
 
 /** It keeps the policies that it has read, so long work takes a new one for each step. */

@@ -309,3 +309,44 @@ test('the audit log names what is recovered, and nothing is recovered while it f
   await world.env.clock.advance(2000);
   assert.deepEqual(await past.changes(), ['kv/data/y created', 'sys/audit/file created']);
 });
+
+async function tenantWithKey() {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/mounts/transit', { type: 'transit' });
+  await a.write('team/transit/keys/own');
+  return { world, a, past: await world.snapshot(a) };
+}
+
+test('a mount that was moved away stays with its new tenant, also after a recovery there', async () => {
+  const { world, a, past } = await tenantWithKey();
+  await a.write('sys/namespaces/other');
+  await world.settle(a.write('sys/remount', { from: 'team/transit', to: 'other/transit' }));
+  await a.write('other/transit/keys/theirs');
+  const later = await world.snapshot(a);
+  await world.remove(a, 'other/sys/mounts/transit');
+  await later.recover('other/transit/');
+  await world.remove(a, 'other/sys/mounts/transit');
+  await assert.rejects((await past.on(a)).recover('team/transit/'), /another namespace/);
+});
+
+test('a tenant gets no key that was created in a copy of its namespace', async () => {
+  const { world, a, past } = await tenantWithKey();
+  await a.write('team/transit/keys/own/rotate');
+  await world.remove(a, 'team/sys/mounts/transit');
+  await past.recover('team/', 'copy/');
+  await a.write('copy/transit/keys/theirs');
+  await a.write('copy/transit/keys/own/rotate');
+  await past.as(await world.token(a, { '*': 'recover sudo' }, 'team/'), 'team/').recover('transit/');
+  assert.deepEqual((await a.send('list', 'team/transit/keys/')).at('data.keys'), ['own']);
+  assert.equal((await a.read('team/transit/keys/own')).at('data.latest_version'), 2);
+});
+
+test('nothing is copied from a locked namespace', async () => {
+  const { world, a, past } = await tenantWithKey();
+  await past.recover('team/', 'earlier/');
+  await world.remove(a, 'earlier/sys/mounts/transit');
+  await a.write('sys/namespaces/api-lock/lock/team');
+  await assert.rejects(past.recover('team/', 'copy/'), /400 .*locked/);
+  assert.equal((await past.recover('team/', 'earlier/')).counts.refused, 1);
+});

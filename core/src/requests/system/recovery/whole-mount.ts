@@ -43,7 +43,7 @@ import { type Pair, relativeOf } from '../../kernel/snapshots/counterparts.ts';
 import { mountsOfNamespace, viewFor } from './comparison.ts';
 import { recoveringOf, recoveryOf } from './item.ts';
 import { MOVED_AWAY } from './later-writes.ts';
-import { mountPermit } from './permits.ts';
+import { mountPermit, refuseLocked } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Run, type Task } from './task.ts';
@@ -92,7 +92,7 @@ export function mountTask(
       busy.add(stem);
       try {
         const prepared = await prepare(run, past, target);
-        await recoverMount(run, prepared, await run.history.of(follows), permits);
+        await recoverMount(run, prepared, await run.history.of(follows, target), permits);
         return 'create';
       } finally {
         busy.delete(stem);
@@ -165,6 +165,7 @@ async function check(run: Run, whole: Tx, prepared: Prepared): Promise<void> {
     (await relativeOf(whole, past))?.uuid !== original?.uuid
   )
     throw new Refusal(409, 'the mount table has changed during the recovery; try again');
+  await refuseLocked(whole, original?.namespace);
   await refuseFilterEscape(whole, now, original ? [original] : [past]);
   if (now.table === 'auth') await checkEnforcements(run, tx, mounts);
   await refuseSecondKeeper(run, prepared);

@@ -24,6 +24,7 @@ import { writingOf } from '../../../model/mounts/stored-table.ts';
 import { mountAt, storeMount } from '../../../model/mounts/table.ts';
 import {
   childNamespace,
+  descend,
   isSameTenant,
   liveChain,
   type NamespaceEntry,
@@ -38,7 +39,7 @@ import { mountDeps } from '../../kernel/mounts/deps.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
-import { namespacePermit } from './permits.ts';
+import { namespacePermit, refuseLocked } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Run, type Task } from './task.ts';
@@ -111,9 +112,16 @@ async function check(
   if (there?.isDeleting) throw new Refusal(409, 'the namespace is still being deleted; try again');
   if (there !== undefined)
     throw badRequest('another namespace has this name now: choose a new name with "to"');
+  await refuseLocked(tx, await successorOf(tx, past));
   // It refuses the names that a creation refuses.
   await newNamespace(inNamespace(tx, parent), run.core.env, nameOf(now));
   await refuseFilterEscape(tx, builtinMount(now, 'system'), [builtinMount(past, 'system')]);
+}
+
+/** The namespace of the snapshot as it is today, under its own name. */
+async function successorOf(tx: Tx, past: NamespaceEntry): Promise<NamespaceEntry | undefined> {
+  const now = (await descend(tx, undefined, past.path)).chain.at(-1);
+  return now && isSameTenant(past, now) ? now : undefined;
 }
 
 async function recoverNamespace(
