@@ -46,6 +46,7 @@ export function recordSeeds(): readonly Uint8Array[] {
 export function frameSeeds(): readonly Uint8Array[] {
   const records = recordSeeds().map((bytes, i) => ({ index: 9 + i, hash: HASH, bytes }));
   const node = { class: 'shared' as const, path: 'a0', hash: HASH, count: 2 };
+  const key = new Uint8Array(32).fill(7);
   const frames: readonly Frame[] = [
     {
       kind: 'hello',
@@ -79,6 +80,9 @@ export function frameSeeds(): readonly Uint8Array[] {
     { kind: 'fetch-request', id: 3, class: 'local', keys: [HASH] },
     { kind: 'scan-request', id: 4, after: 'local/a', bytes: 4096 },
     { kind: 'range-request', id: 4, class: 'local', path: 'ff' },
+    { kind: 'root-key-request', rootKeyId: 'k1', packageKey: key, ephemeralKey: key },
+    { kind: 'root-key-answer', sealed: key },
+    { kind: 'renewal', body: key, mac: key },
   ];
   return frames.map((frame) => DR_CODEC.encode(frame));
 }

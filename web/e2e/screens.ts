@@ -1278,6 +1278,12 @@ const READY_PRIMARY: readonly Screen[] = [
   { name: 'seal-dialog', route: '/seal', at: 'frankfurt', ...opened('Seal this node') },
   { name: 'seal-encryption-key', route: '/seal/encryption-key', at: 'frankfurt' },
   {
+    name: 'seal-root-key-dialog',
+    route: '/seal/encryption-key',
+    at: 'frankfurt',
+    ...opened('Rotate the root key'),
+  },
+  {
     name: 'seal-encryption-key-edit',
     route: '/seal/encryption-key',
     at: 'frankfurt',
