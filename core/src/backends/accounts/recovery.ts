@@ -6,6 +6,7 @@
 import type { Bytes } from '../../base/bytes.ts';
 import type { LostRule } from '../../model/logical/lost-writes.ts';
 import {
+  asInSnapshot,
   asLastStored,
   type Carry,
   lastStored,
@@ -21,7 +22,9 @@ const OLD_CREDENTIALS =
   'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
 
 const carryPassword: Carry = (at, key, value) =>
-  asLastStored(at, key, at.later.isKnown ? value : inDoubt(value));
+  at.later.isKnown && !at.later.elsewhere.has(key)
+    ? asLastStored(at, key, value)
+    : asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
 
 /** For a document that belongs with a password. One that was created later stays away. */
 const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);

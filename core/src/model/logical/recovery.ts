@@ -36,6 +36,8 @@ export type Later = {
   /** False when a part of the WAL is gone. `writes` is empty then, and rules must assume the worst. */
   readonly isKnown: boolean;
   readonly writes: ReadonlyMap<string, readonly LaterWrite[]>;
+  /** Those to its copies in other namespaces. They are another tenant's: a rule takes nothing but revocations from them. */
+  readonly elsewhere: Later['writes'];
 };
 
 export type Recovering = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
@@ -83,8 +85,6 @@ export type Recovery = {
   readonly omitted?: RegExp;
   /** Other keys whose later writes count; the first that fits decides. The rest comes back as the snapshot has it. */
   readonly followed?: readonly (readonly [keys: RegExp, carry: Carry])[];
-  /** Its later writes hold new key material, so those in a third namespace do not count. */
-  readonly followsKeys?: true;
   /** What the operator has to know before the whole mount is recovered. */
   readonly caveat?: (at: RecoveringMount) => string | undefined;
   /** In the commit that mounts it. */
@@ -113,6 +113,11 @@ export const asLeft: Carry = (at, key, value) =>
 /** For what is unsafe without the later writes. */
 export function ifKnown(carry: Carry): Carry {
   return (at, key, value) => (at.later.isKnown ? carry(at, key, value) : undefined);
+}
+
+/** Whether `writes` has all that was written to these keys, in any namespace. */
+export function hasAllWrites({ isKnown, elsewhere }: Later, keys: RegExp): boolean {
+  return isKnown && ![...elsewhere.keys()].some((key) => keys.test(key));
 }
 
 /** As the put-back rules see a recovery: this cluster may have changed everything. */

@@ -27,6 +27,8 @@ const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, key, val
   const removal = REMOVED_ROLES + role;
   const last = value && lastStored(later, key, value);
   const hasEnded =
+    later.elsewhere.has(key) ||
+    later.elsewhere.has(removal) ||
     later.writes.get(key)?.some((write) => write.value === undefined) ||
     lastStored(later, removal, await past.view.get(removal)) !== undefined;
   if (last === undefined || hasEnded || isCopy) return;

@@ -6,11 +6,13 @@ import {
   asLastStored,
   asLeft,
   documents,
-  ifKnown,
+  hasAllWrites,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
 import { ACCOUNT_RECOVERY } from '../../accounts/recovery.ts';
 import { ROLES, type Role } from './role.ts';
+
+const DENIALS = /^(?:roletag-denylist|identity-accesslist)\//;
 
 const ROLE = documents<Role>('role', ROLES, ROLES, {
   // A copy shares neither the entity nor the role tags of its original.
@@ -26,10 +28,13 @@ export const awsAuthRecovery: Recovery = {
   followed: [
     [/^(?:roletag-denylist\/|root\/key$|config\/client$)/, asLastStored],
     [/^identity-accesslist\//, asLeft],
-    [/^role\//, ifKnown(asInSnapshot)],
+    [
+      /^role\//,
+      (at, key, value) => (hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined),
+    ],
   ],
   caveat: ({ later }) =>
-    later.isKnown
+    hasAllWrites(later, DENIALS)
       ? undefined
       : 'Its roles are left out: check its access key, access list and denied role tags, then recover role/.',
 };

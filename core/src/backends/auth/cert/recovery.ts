@@ -4,13 +4,15 @@ import {
   asLastStored,
   type Carry,
   documents,
-  ifKnown,
+  hasAllWrites,
   lastStored,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { LISTS, type Origin } from './lists.ts';
 import { ROLES } from './role.ts';
+
+const DENIALS = /^(?:crl|serials)\//;
 
 /** A group that its list no longer names could never be deleted. */
 const carryGroup: Carry = async (at, key, value) => {
@@ -25,8 +27,13 @@ export const certRecovery: Recovery = {
   followed: [
     [/^crl\//, asLastStored],
     [/^serials\//, carryGroup],
-    [/^cert\//, ifKnown(asInSnapshot)],
+    [
+      /^cert\//,
+      (at, key, value) => (hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined),
+    ],
   ],
   caveat: ({ later }) =>
-    later.isKnown ? undefined : 'Its roles are left out: write the current CRLs, then recover certs/.',
+    hasAllWrites(later, DENIALS)
+      ? undefined
+      : 'Its roles are left out: write the current CRLs, then recover certs/.',
 };

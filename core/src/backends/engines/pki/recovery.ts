@@ -35,6 +35,7 @@ import { getRecovered, JUMP_MIN, RECOVERED, type Recovered, unifiedListNumber } 
 import { outdateListsEverywhere } from './crl-store.ts';
 import { storeIssuer, storeKey } from './put-back-catalog.ts';
 import { ROLE_PREFIX } from './role.ts';
+import { listsOf, REVOKED_PREFIX, type Revocation } from './stored.ts';
 
 const REMEDY = 'Repeat those revocations, then set "usage" of each issuer.';
 const UNKNOWN = `Later revocations are unknown, so its issuers are read-only, and its stored certificates and ACME accounts are left out. ${REMEDY}`;
@@ -96,13 +97,26 @@ const carryCatalog: Carry = (at, key, value) => {
   putJson(at.view, key, { ...catalog, issuers } satisfies Catalog);
 };
 
+/** One in another namespace counts if an issuer of this mount signed the certificate. */
+const carryRevocation: Carry = async (at, key, value) => {
+  const theirs = at.later.elsewhere.get(key)?.find((write) => write.value !== undefined)?.value;
+  if (theirs === undefined || value !== undefined) return asLastStored(at, key, value);
+  const row = key.startsWith(REVOKED_PREFIX) ? `listed/${parseJsonEntry<Revocation>(theirs).list}/` : key;
+  const { issuers } = await getCatalog(at.past.view);
+  const isOurs = issuers
+    .flatMap((issuer) => listsOf(issuer))
+    .some((list) => row.startsWith(`listed/${list}/`));
+  return asLastStored(at, key, isOurs ? theirs : undefined);
+};
+
 export const pkiRecovery: Recovery = {
   items: () => [documents('role', ROLE_PREFIX, 'roles/'), ISSUER, KEY],
   // The head of a CRL stays for its number, without its parts.
   omitted: /^(?:crl\/[^/]+\/[^/]+\/|tidy\/run$|acme\/order\/)/,
   followed: [
     [/^catalog$/, carryCatalog],
-    [/^(?:revoked|listed|unified|outbox|crl)\//, asLastStored],
+    [/^(?:revoked|listed)\//, carryRevocation],
+    [/^(?:unified|outbox|crl)\//, asLastStored],
     [/^(?:certs|metadata)\//, ifKnown(asLastStored)],
     [/^acme\//, ifKnown((at, key, value) => (at.isCopy ? undefined : asLeft(at, key, value)))],
   ],
@@ -129,9 +143,9 @@ function mayLackRevocations({ later, view }: Recovering): boolean {
 function guarded(later: Later, issuer: Issuer, lacksRevocations: boolean): Issuer {
   const revocationTime = [
     issuer,
-    ...(later.writes.get(CATALOG) ?? []).flatMap(({ value }) =>
-      value ? parseJsonEntry<Catalog>(value).issuers : [],
-    ),
+    ...[later.writes, later.elsewhere]
+      .flatMap((writes) => writes.get(CATALOG) ?? [])
+      .flatMap(({ value }) => (value ? parseJsonEntry<Catalog>(value).issuers : [])),
   ].find(
     (one) =>
       one.serial === issuer.serial && one.keyHash === issuer.keyHash && one.revocationTime !== undefined,

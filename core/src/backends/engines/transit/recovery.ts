@@ -55,7 +55,6 @@ export const transitRecovery: Recovery = {
     [/^policy\//, carryKey],
     [/^version\//, () => undefined],
   ],
-  followsKeys: true,
   caveat: ({ later }) => (later.isKnown ? undefined : ONLY_LATEST),
 };
 

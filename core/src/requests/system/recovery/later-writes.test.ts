@@ -302,3 +302,46 @@ test('an AWS mount returns with its last root key, and a static role with a key 
   }
   assert.deepEqual([works(leased), works(await world.settle(a.read('aws/creds/reader')))], [false, true]);
 });
+
+test('of the writes in a copy of its namespace, a tenant gets only the revocations', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/namespaces/team');
+  const mounts = ['mounts/pki', 'auth/userpass', 'auth/approle', 'auth/cert'].map((one) => `team/sys/${one}`);
+  for (const path of mounts) await a.write(path, { type: path.split('/').at(-1) });
+  const ca = await a.write('team/pki/root/generate/internal', {
+    common_name: 'ca',
+    key_type: 'ec',
+    ttl: '9h',
+  });
+  await a.write('team/auth/cert/certs/r', { certificate: ca.at('data.certificate') });
+  await a.write('team/pki/roles/r', { allow_any_name: true, key_type: 'ec', ttl: '1h' });
+  const issue = async (home: string) =>
+    (await a.write(`${home}/pki/issue/r`, { common_name: 'x' })).text('data.serial_number');
+  const crlOf = async (home: string) =>
+    (await world.settle(a.read(`${home}/pki/cert/crl`))).text('data.certificate');
+  const own = await issue('team');
+  await a.write('team/auth/userpass/users/u', { password: 'own' });
+  await a.write('team/auth/approle/role/r', { role_id: 'r' });
+  for (const secret_id of ['own', 'theirs'])
+    await a.write('team/auth/approle/role/r/custom-secret-id', { secret_id });
+  const past = await world.snapshot(a);
+  await world.remove(a, ...mounts);
+  await past.recover('team/', 'copy/');
+  const theirs = await issue('copy');
+  await a.write('copy/pki/revoke', { serial_number: own });
+  await a.write('copy/auth/cert/crls/l', { crl: await crlOf('copy') });
+  await a.write('copy/auth/userpass/users/u/password', { password: 'theirs' });
+  await a.write('copy/auth/approle/role/r/secret-id/destroy', { secret_id: 'theirs' });
+  await world.remove(a, 'copy/sys/auth/approle');
+  for (const path of mounts) assert.match((await past.recover(path)).notes.join(), /another namespace/);
+  for (const [secret, status] of Object.entries({ own: 200, theirs: 400 })) {
+    const user = await a.send('update', 'team/auth/userpass/login/u', { password: secret }, '');
+    const role = await a.send('update', 'team/auth/approle/login', { role_id: 'r', secret_id: secret }, '');
+    assert.deepEqual([user.status, role.status], [status, status]);
+  }
+  for (const path of [`pki/cert/${theirs}`, 'auth/cert/certs/r'])
+    assert.equal((await a.read(`team/${path}`)).status, 404, path);
+  assert.ok((await a.read(`team/pki/cert/${own}`)).at('data.revocation_time'));
+  const crl = Buffer.from((await crlOf('team')).replace(/-----.*-----/g, ''), 'base64');
+  assert.ok(crl.toString('hex').includes(own.replaceAll(':', '')));
+});

@@ -15,9 +15,14 @@ import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Comparison } from './comparison.ts';
 
+/** With `isStaged` a recovery wrote it, before the mount served. */
+type Write = LaterWrite & { readonly uuid: string; readonly isStaged: boolean };
+
 type Followed = {
   readonly recovery: Recovery | undefined;
-  readonly writes: Map<string, (LaterWrite & { readonly uuid: string })[]>;
+  readonly writes: Map<string, Write[]>;
+  /** The UUIDs in `writes`. */
+  readonly writers: Set<string>;
   /** By UUID, the namespace in which each began. */
   readonly homes: Map<string, Namespace | undefined>;
   /** UUIDs of those that have left it. */
@@ -55,6 +60,7 @@ export class LaterWrites {
         recovery: backendAt(core.backends, mount)?.recovery,
         writes: new Map(),
         homes: new Map([[mount.uuid, mount.namespace]]),
+        writers: new Set(),
         moved: new Set(),
       });
     }
@@ -62,7 +68,7 @@ export class LaterWrites {
 
   /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup cannot be read. */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<Later> {
-    if (mount === undefined) return { isKnown: true, writes: new Map() };
+    if (mount === undefined) return { isKnown: true, writes: new Map(), elsewhere: new Map() };
     const followed = this.#followed.get(uuidStem(mount.uuid));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
     await this.#reading.run(async () => {
@@ -71,7 +77,7 @@ export class LaterWrites {
     if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
     return {
       isKnown: this.#isKnown,
-      writes: this.#isKnown ? writesFor(followed, [mount, target]) : new Map(),
+      ...(this.#isKnown ? writesFor(followed, mount, target) : { writes: new Map(), elsewhere: new Map() }),
     };
   }
 
@@ -85,13 +91,20 @@ export class LaterWrites {
       const [, uuid = '', below = ''] = IN_MOUNT.exec(key) ?? [];
       const followed = this.#followed.get(uuidStem(uuid));
       if (followed === undefined || (value === undefined && this.#purged.has(uuid))) continue;
-      const { recovery, writes } = followed;
+      const { recovery, writes, homes } = followed;
       if (recovery?.omitted?.test(below) || !recovery?.followed?.some(([keys]) => keys.test(below))) continue;
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
-      const moved = known.at(-1)?.index === index ? known.pop() : undefined;
-      known.push({ index, uuid, value: value ? await this.#plaintext(key, value) : moved?.value });
+      const last = known.at(-1);
+      const moved = last?.index === index && last.uuid === uuid ? known.pop() : undefined;
+      known.push({
+        index,
+        uuid,
+        isStaged: !homes.has(uuid),
+        value: value ? await this.#plaintext(key, value) : moved?.value,
+      });
       writes.set(below, known);
+      followed.writers.add(uuid);
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     }
     for (const uuid of removedBy(ops)) this.#purged.add(uuid);
@@ -121,10 +134,23 @@ export class LaterWrites {
   }
 }
 
-/** A namespace that was recovered under another name may have another owner, whose keys stay there. */
-function writesFor({ recovery, writes, homes }: Followed, mounts: readonly MountEntry[]): Later['writes'] {
-  const paths = mounts.map(({ namespace }) => namespacePath(namespace));
-  const isOwn = (uuid: string) => homes.has(uuid) && paths.includes(namespacePath(homes.get(uuid)));
-  if (!recovery?.followsKeys || [...homes.keys()].every(isOwn)) return writes;
-  return new Map([...writes].map(([key, all]) => [key, all.filter(({ uuid }) => isOwn(uuid))] as const));
+/** A namespace that was recovered under another name may have another owner, whose writes stay there. */
+function writesFor(
+  { writes, writers, homes }: Followed,
+  source: MountEntry,
+  target: MountEntry,
+): Omit<Later, 'isKnown'> {
+  const isOwn = (uuid: string) =>
+    homes.has(uuid) &&
+    (namespacePath(homes.get(uuid)) === namespacePath(source.namespace) ||
+      sameNamespace(homes.get(uuid), target.namespace));
+  const only = (fits: (write: Write) => boolean) =>
+    new Map(
+      [...writes].map(([key, all]) => [key, all.filter(fits)] as const).filter(([, some]) => some.length > 0),
+    );
+  if ([...writers].every(isOwn)) return { writes, elsewhere: new Map() };
+  return {
+    writes: only(({ uuid }) => isOwn(uuid)),
+    elsewhere: only(({ uuid, isStaged }) => !isOwn(uuid) && !isStaged),
+  };
 }

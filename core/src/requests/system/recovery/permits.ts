@@ -35,10 +35,10 @@ export function namespacePermit(parent: Namespace | undefined, name: string): Pe
   return { namespace: parent, path: `sys/namespaces/${name}`, needs: OF_WHOLE };
 }
 
-/** A copy would serve what the API lock of its original holds back. */
-export async function refuseLocked(tx: ReadTx, original: Namespace | undefined): Promise<void> {
-  if ((await liveChain(tx, original))?.some(({ lock }) => lock !== undefined))
-    throw badRequest('nothing is copied from a locked namespace: unlock it first');
+/** A copy would serve what the API lock of its original holds back, or change what its own lock protects. */
+export async function refuseLocked(tx: ReadTx, namespace: Namespace | undefined): Promise<void> {
+  if ((await liveChain(tx, namespace))?.some(({ lock }) => lock !== undefined))
+    throw badRequest('nothing is copied from or into a locked namespace: unlock it first');
 }
 
 /** It keeps the policies that it has read, so long work takes a new one for each step. */

@@ -350,3 +350,14 @@ test('nothing is copied from a locked namespace', async () => {
   await assert.rejects(past.recover('team/', 'copy/'), /400 .*locked/);
   assert.equal((await past.recover('team/', 'earlier/')).counts.refused, 1);
 });
+
+test('a repeat respects the lock of the copy, and the policies on its mounts', async () => {
+  const { world, a, past } = await tenantWithKey();
+  await past.recover('team/', 'copy/');
+  await world.remove(a, 'copy/sys/mounts/transit');
+  const token = await world.token(a, { '*': 'recover sudo', 'copy/sys/mounts/transit': 'deny' });
+  const { counts } = await past.as(token).recover('team/', 'copy/');
+  assert.deepEqual([counts.create, counts.refused], [0, 1]);
+  await a.write('sys/namespaces/api-lock/lock/copy');
+  await assert.rejects(past.recover('team/', 'copy/'), /400 .*locked/);
+});

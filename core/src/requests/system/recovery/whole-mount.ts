@@ -51,6 +51,9 @@ import { confirmPermits, type Run, type Task } from './task.ts';
 /** Stems of the mounts that are being recovered. Two at once would not see each other's revocations. */
 const BUSY: Slot<Set<string>> = { create: () => new Set() };
 
+const USED_ELSEWHERE =
+  'It was also recovered in another namespace. Passwords, keys and certificates that were written there are left out.';
+
 type Prepared = {
   readonly mounts: Pair<MountEntry>;
   readonly original: MountEntry | undefined;
@@ -224,6 +227,7 @@ async function recoverMount(
   const preview = await placeIn(run.live);
   const caveat = recovery.caveat?.(preview);
   if (caveat !== undefined) preview.note(caveat);
+  if (later.elsewhere.size > 0) preview.note(USED_ELSEWHERE);
   if (original !== undefined)
     run.note(
       mountRequestPath(mounts.now),
@@ -245,7 +249,7 @@ async function recoverMount(
           };
         },
       );
-    const added = new Set(later.writes.keys());
+    const added = new Set([...later.writes.keys(), ...later.elsewhere.keys()]);
     // With local paths one view has both prefixes.
     const hasOneView =
       mounts.past.local || backendAt(run.core.backends, mounts.past)?.localPaths !== undefined;

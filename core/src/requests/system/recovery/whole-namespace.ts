@@ -39,7 +39,7 @@ import { mountDeps } from '../../kernel/mounts/deps.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
-import { namespacePermit, refuseLocked } from './permits.ts';
+import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Run, type Task } from './task.ts';
@@ -62,7 +62,7 @@ const FEATURES_OF_IDENTITY: readonly Feature[] = ['login-mfa', 'group-aliases-lo
 const NEW_ID =
   'It has a new ID, and new keys for identity tokens. Groups of other namespaces no longer have its entities and groups as members.';
 
-/** A namespace that an interrupted recovery has left gets what it lacks. */
+/** A namespace that an interrupted recovery has left gets what it lacks. It serves, so its lock and the policies on its paths apply. */
 export async function* namespaceTasks(
   comparison: Comparison,
   past: NamespaceEntry,
@@ -91,13 +91,25 @@ export async function* namespaceTasks(
     permits,
     target: builtinMount(now, 'system'),
     follows: undefined,
-    perform: async (run) => (isResumed ? 'same' : recoverNamespace(run, { past, now }, parent, permits)),
+    async perform(run) {
+      if (!isResumed) return recoverNamespace(run, { past, now }, parent, permits);
+      await refuseLocked(run.live, now);
+      return 'same';
+    },
   };
   if (there !== undefined && !isResumed) return;
+  const withInner = (inner: Permit): Task['permits'] => (isResumed ? [...permits, inner] : permits);
   for await (const mount of mountsOfNamespace(comparison.past, past, pace))
-    if (!SINGLETON_TYPES.has(mount.type)) yield mountTask(core, mount, now, mount.path, permits);
+    if (!SINGLETON_TYPES.has(mount.type))
+      yield mountTask(core, mount, now, mount.path, withInner(mountPermit(now, mount)));
   for await (const child of servedChildren(comparison.past, past))
-    yield* namespaceTasks(comparison, child, now, nameOf(child), permits);
+    yield* namespaceTasks(
+      comparison,
+      child,
+      now,
+      nameOf(child),
+      withInner(namespacePermit(now, nameOf(child))),
+    );
 }
 
 async function check(
