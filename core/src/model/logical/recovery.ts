@@ -86,7 +86,7 @@ export type Recovery = {
   /** Other keys whose later writes count; the first that fits decides. The rest comes back as the snapshot has it. */
   readonly followed?: readonly (readonly [keys: RegExp, carry: Carry])[];
   /** What the operator has to know before the whole mount is recovered. */
-  readonly caveat?: (at: RecoveringMount) => string | undefined;
+  readonly caveat?: (at: RecoveringMount) => Promise<string | undefined> | string | undefined;
   /** In the commit that mounts it. */
   readonly finish?: (at: RecoveringMount) => Promise<void> | void;
   /** The mount rotates credentials in another system, so it is never copied. Names the accounts that need a single keeper. */

@@ -237,7 +237,7 @@ async function currentDocument(at: Mending, name: string): Promise<Bytes | undef
   return (await at.view.get(versionKey(name, history.currentVersion))) ?? at.view.get(V1_PREFIX + name);
 }
 
-export async function overwrite(at: Mending, { name, action, history, document }: LostSecret): Promise<void> {
+async function overwrite(at: Mending, { name, action, history, document }: LostSecret): Promise<void> {
   const now = at.env.clock.now();
   const isOfHistory = document === undefined && action !== 'delete';
   if (history !== undefined && isOfHistory && (await loadHistory(at, name)) === undefined)

@@ -7,7 +7,6 @@ import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
-  mendingFor,
   planByRule,
   type Recoverable,
   type Recovering,
@@ -19,7 +18,7 @@ import { backendOf } from '../../../model/mounts/table.ts';
 import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { V1_PREFIX } from '../kv-v1/secret.ts';
-import { type History, isDeleted, type Version, withUndeleted } from '../kv-v2/history.ts';
+import { type History, isDeleted, type Version, withNewVersion, withUndeleted } from '../kv-v2/history.ts';
 import {
   loadHistory,
   loadHistoryToChange,
@@ -29,11 +28,11 @@ import {
   versionKey,
 } from '../kv-v2/secrets.ts';
 import { loadSettings } from '../kv-v2/settings.ts';
-import { overwrite } from './put-back.ts';
 
 type Place = Recovering['past'];
 
 const DATA = 'data/';
+const OVER_MAX = 'A secret has more versions than max_versions. Its next write removes the oldest.';
 const FEWER_VERSIONS =
   'An existing secret gets no version back that it no longer lists. Recover it under a new name for all of them.';
 
@@ -152,13 +151,19 @@ async function merge(at: Recovering, secret: Secret, here: History): Promise<Rec
       if (numbersOf(past).some((number) => number !== past.currentVersion && !shared.includes(number)))
         at.note(FEWER_VERSIONS);
       await storeVersions(at, secret, (await loadHistoryToChange(at, to)) ?? here, ended);
-      if (!isCurrent)
-        await overwrite(mendingFor(at, new Map()), {
-          name: to,
-          action: 'write',
-          history: undefined,
-          document,
-        });
+      if (!isCurrent) await addVersion(at, to, (await loadHistoryToChange(at, to)) ?? here, document);
     },
   };
+}
+
+/** It prunes nothing. The next ordinary write applies `max_versions`. */
+async function addVersion(at: Recovering, name: string, here: History, document: Bytes): Promise<void> {
+  const { history, pruned } = withNewVersion(here, await loadSettings(at.view), at.env.clock.now());
+  if (pruned.length > 0) at.note(OVER_MAX);
+  storeVersion(at, name, history.currentVersion, document);
+  storeHistory(at, name, {
+    ...history,
+    versions: { ...here.versions, ...history.versions },
+    oldestVersion: here.oldestVersion,
+  });
 }

@@ -42,6 +42,8 @@ const UNKNOWN = `Later revocations are unknown, so its issuers are read-only, an
 const OF_SECONDARIES = `It lacks the revocations of performance secondaries, so its issuers sign no CRL and no OCSP response. ${REMEDY}`;
 const LESS_USAGE =
   'An issuer lacks some of its usages, because revocations are unknown. Check them, then set its "usage".';
+const NEWER_ISSUERS =
+  'Issuers and keys that were created after the snapshot are left out: recover them from a later time.';
 const OF_COPY = 'From now on a revocation in one of the two mounts does not reach the other.';
 
 const ISSUER: Recoverable = {
@@ -120,7 +122,8 @@ export const pkiRecovery: Recovery = {
     [/^(?:certs|metadata)\//, ifKnown(asLastStored)],
     [/^acme\//, ifKnown((at, key, value) => (at.isCopy ? undefined : asLeft(at, key, value)))],
   ],
-  caveat(at) {
+  async caveat(at) {
+    if (await hadNewerIssuers(at)) at.note(NEWER_ISSUERS);
     if (!at.later.isKnown) return UNKNOWN;
     if (mayLackRevocations(at)) return OF_SECONDARIES;
     return at.isCopy ? OF_COPY : undefined;
@@ -134,6 +137,14 @@ export const pkiRecovery: Recovery = {
     outdateListsEverywhere(at);
   },
 };
+
+async function hadNewerIssuers({ past, later }: Recovering): Promise<boolean> {
+  const idsOf = ({ issuers, keys }: Catalog) => [...issuers, ...keys].map(({ id }) => id);
+  const known = new Set(idsOf(await getCatalog(past.view)));
+  return (later.writes.get(CATALOG) ?? []).some(
+    ({ value }) => value && idsOf(parseJsonEntry<Catalog>(value)).some((id) => !known.has(id)),
+  );
+}
 
 function mayLackRevocations({ later, view }: Recovering): boolean {
   return !later.isKnown || isSplit(view);

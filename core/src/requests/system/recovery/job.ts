@@ -5,7 +5,7 @@ import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
-import type { Caller } from '../../../model/logical/context.ts';
+import type { Caller, Context } from '../../../model/logical/context.ts';
 import { splitTable } from '../../../model/mounts/mount.ts';
 import type { Core } from '../../kernel/core.ts';
 import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
@@ -21,6 +21,9 @@ export type Order = Pick<Recovery, 'snapshot_id' | 'path' | 'to' | 'dry_run'>;
 
 /** With `isWhole` the others depend on the first task. */
 export type Planned = { readonly tasks: readonly Task[]; readonly isWhole: boolean; readonly total: number };
+
+/** The request that starts a job. */
+export type Origin = Pick<Context, 'request' | 'mount'>;
 
 type Outcome = Pick<RecoveryItem, 'result' | 'reason'>;
 
@@ -44,6 +47,7 @@ export class RecoveryJob {
   /** Of a dry run that is done, until a recovery takes it. */
   plan: Planned | undefined;
   readonly #core: Core;
+  readonly #origin: Origin;
   readonly #scope = createScope();
   readonly #progress = { done: 0, total: 0 };
   readonly #counts = { create: 0, update: 0, same: 0, conflict: 0, refused: 0 };
@@ -56,12 +60,14 @@ export class RecoveryJob {
     namespace: Namespace | undefined,
     order: Order,
     plan: Planned | undefined,
+    origin: Origin,
   ) {
     this.id = uuid(core.env.entropy);
     this.order = order;
     this.caller = caller;
     this.namespace = namespace;
     this.#core = core;
+    this.#origin = origin;
     this.ended = this.#run(plan);
   }
 
@@ -169,6 +175,7 @@ export class RecoveryJob {
       const permits = await Permits.renewed(core, this.caller);
       await run.pace();
       if (!run.isDry) await guard.admit(demands);
+      if (!run.isDry) await Promise.all(batch.map((task) => this.#audit(task)));
       const attempts = batch.map(async (task) =>
         this.#count(task, await attempt(run, permits, task, isWhole && at === 0)),
       );
@@ -177,6 +184,22 @@ export class RecoveryJob {
       if (!run.isDry) await guard.confirm(demands);
       at += batch.length;
     }
+  }
+
+  /** Before the write, because the job outlives its request. Rejects when no device takes the line. */
+  #audit({ path, to }: Task): Promise<void> {
+    const { request, mount } = this.#origin;
+    const body = {
+      snapshot_id: this.order.snapshot_id,
+      path: relativeTo(this.namespace, path),
+      to: relativeTo(this.namespace, to),
+    };
+    return this.#core.audit.request({
+      request: { ...request, body },
+      caller: this.caller,
+      mount,
+      operation: 'recover',
+    });
   }
 
   #count({ path, to, kind }: Task, outcome: Outcome): void {

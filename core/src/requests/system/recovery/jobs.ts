@@ -8,7 +8,7 @@ import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts'
 import { ownerOf, Shares } from '../../../base/shares.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Core, SystemContext } from '../../kernel/core.ts';
-import { type Order, type Planned, RecoveryJob, TASKS_MAX } from './job.ts';
+import { type Order, type Origin, type Planned, RecoveryJob, TASKS_MAX } from './job.ts';
 
 export type Asker = {
   readonly core: Core;
@@ -46,7 +46,7 @@ export function findJob(asker: Asker, id: string): RecoveryJob | undefined {
 }
 
 /** Refusal 429 when the namespace has its share of running ones, 400 for a plan of something else. */
-export function startJob(asker: Asker, order: Order, planId: string): RecoveryJob {
+export function startJob(asker: Asker, order: Order, planId: string, origin: Origin): RecoveryJob {
   const { core, caller, namespace } = asker;
   const jobs = core.memory.of(JOBS);
   const shares = new Shares(RUNNING_MAX);
@@ -55,7 +55,7 @@ export function startJob(asker: Asker, order: Order, planId: string): RecoveryJo
     throw new Refusal(429, 'too many recoveries are running; try again');
   const plan = order.dry_run || planId === '' ? undefined : takePlan(findJob(asker, planId), order);
   forgetOldest(jobs);
-  const job = new RecoveryJob(core, caller, namespace, order, plan);
+  const job = new RecoveryJob(core, caller, namespace, order, plan, origin);
   jobs.set(job.id, job);
   return job;
 }

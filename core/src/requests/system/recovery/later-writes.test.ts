@@ -345,3 +345,14 @@ test('of the writes in a copy of its namespace, a tenant gets only the revocatio
   const crl = Buffer.from((await crlOf('team')).replace(/-----.*-----/g, ''), 'base64');
   assert.ok(crl.toString('hex').includes(own.replaceAll(':', '')));
 });
+
+test('the dry run of a PKI mount warns of newer issuers, which return from a later time', async () => {
+  const { world, a, past } = await pki();
+  await a.write('pki/root/generate/internal', { common_name: 'next', key_type: 'ec', issuer_name: 'next' });
+  const later = await world.snapshot(a);
+  await world.remove(a, 'sys/mounts/pki');
+  const earlier = await past.on(a);
+  assert.match((await earlier.send({ path: 'pki/', dry_run: true })).notes.join(), /created after/);
+  await earlier.recover('pki/');
+  assert.equal((await (await later.on(a)).recover('pki/issuer/next')).counts.create, 1);
+});

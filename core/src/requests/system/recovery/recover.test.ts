@@ -303,6 +303,15 @@ test('the audit log names what is recovered, and nothing is recovered while it f
     path: 'kv/x',
     to: 'kv/y',
   });
+  await world.remove(a, 'kv/metadata/x');
+  await past.recover('kv/');
+  const items = lines
+    .map((line) => JSON.parse(line).request)
+    .filter(({ operation }) => operation === 'recover');
+  assert.deepEqual(
+    items.map(({ data }) => data.to),
+    ['kv/data/y', 'kv/data/x'],
+  );
   isFull = true;
   await assert.rejects(past.send({ path: 'kv/x', to: 'kv/z' }), /500/);
   isFull = false;
@@ -360,4 +369,17 @@ test('a repeat respects the lock of the copy, and the policies on its mounts', a
   assert.deepEqual([counts.create, counts.refused], [0, 1]);
   await a.write('sys/namespaces/api-lock/lock/copy');
   await assert.rejects(past.recover('team/', 'copy/'), /400 .*locked/);
+});
+
+test('a secret at max_versions loses no version before its next write', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv-v2' });
+  await a.write('kv/config', { max_versions: 1 });
+  await put(a, 'kv/data/x', 'old');
+  const past = await world.snapshot(a);
+  await put(a, 'kv/data/x', 'new');
+  assert.match((await past.recover('kv/x')).notes.join(), /max_versions/);
+  const versions = () => Promise.all([2, 3].map((one) => value(a, 'kv/data/x', one)));
+  assert.deepEqual(await versions(), ['new', 'old']);
+  await put(a, 'kv/data/x', 'next');
+  assert.deepEqual(await versions(), [undefined, undefined]);
 });

@@ -18,14 +18,19 @@ async function ask(call: Call) {
   const { snapshot_id, dry_run, plan_id } = call.fields;
   const path = checkedPath('path', call.fields.path);
   const to = checkedPath('to', call.fields.to || path);
-  return { asker: askerOf(call), order: { snapshot_id, path, to, dry_run }, planId: plan_id };
+  return {
+    asker: askerOf(call),
+    order: { snapshot_id, path, to, dry_run },
+    planId: plan_id,
+    origin: { request: call.request, mount: call.mount },
+  };
 }
 
 const update = reaching({
   // The kernel passes a SystemContext to every sys route.
   ask: (context) => ask(context as Call),
-  async reach({ asker, order, planId }, { env, signal }) {
-    const job = startJob(asker, order, planId);
+  async reach({ asker, order, planId, origin }, { env, signal }) {
+    const job = startJob(asker, order, planId, origin);
     await Promise.race([job.ended, env.timers.sleep(WAIT_MS, signal)]);
     if (job.failure !== undefined) throw job.failure;
     return { data: job.status() };

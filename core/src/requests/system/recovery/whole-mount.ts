@@ -225,7 +225,7 @@ async function recoverMount(
     isCopy: original !== undefined,
   });
   const preview = await placeIn(run.live);
-  const caveat = recovery.caveat?.(preview);
+  const caveat = await recovery.caveat?.(preview);
   if (caveat !== undefined) preview.note(caveat);
   if (later.elsewhere.size > 0) preview.note(USED_ELSEWHERE);
   if (original !== undefined)
