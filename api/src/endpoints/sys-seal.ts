@@ -254,7 +254,6 @@ rekey instead. The response has a warning while a secondary lacks the new key.`,
       access: 'sudo',
       status: 204,
       outsideTransaction: true,
-      onPerformanceSecondary: 'refuse',
     },
   },
 });

@@ -584,6 +584,7 @@ test('the endpoints that ask for sudo are exactly these', () => {
     'update sys/replication/dr/auto-failover/resume',
     'update sys/replication/dr/backup/config/{name}',
     'update sys/replication/dr/backup/files',
+    'update sys/replication/dr/backup/load',
     'update sys/replication/dr/backup/restore',
     'update sys/replication/dr/backup/run/{name}',
     'update sys/replication/dr/backup/verify/{name}',

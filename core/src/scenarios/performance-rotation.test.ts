@@ -18,6 +18,7 @@ test('forwarded writes go on during a rotation, and the local data of a secondar
   const writing = async () => {
     for (let n = 0; n < 10; n++) await put(b, 'app', `${n}`);
   };
+  await assert.rejects(regions.settle(b.write('sys/rotate/root')), /primary/);
   const [rotated] = await regions.settle(Promise.all([a.write('sys/rotate/root'), writing()]));
   assert.deepEqual([rotated.at('warnings'), rootKeyOf(b)], [undefined, rootKeyOf(a)]);
   await reopen(regions, b, a.keys.unseal);

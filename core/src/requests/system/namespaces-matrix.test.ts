@@ -81,6 +81,7 @@ test('only these endpoints below sys/ answer in a namespace', async () => {
     ...['leader', 'leases', 'locked-users', 'mfa', 'mounts', 'namespaces', 'plugins', 'policies', 'policy'],
     ...[
       'quotas',
+      'recovery',
       'remount',
       'renew',
       'revoke',
