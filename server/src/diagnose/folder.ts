@@ -5,6 +5,7 @@ import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { exists } from '../raft/member/directory.ts';
 import { STORE_FOLDERS } from '../storage/embedded.ts';
+import { codeOf } from '../storage/level-files.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { sizesFor } from '../storage/room.ts';
 import type { Check } from './check.ts';
@@ -56,6 +57,6 @@ async function mustBeUsable(path: string, isFolder = true): Promise<void> {
     for (const entry of isFolder ? await readdir(path, { withFileTypes: true }) : [])
       await mustBeUsable(join(path, entry.name), entry.isDirectory());
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
+    if (codeOf(error) !== 'ENOENT') throw error;
   }
 }

@@ -155,7 +155,7 @@ async function ownerHint(path: string, error: unknown): Promise<string> {
   }
 }
 
-function causeOf(error: unknown): unknown {
+export function causeOf(error: unknown): unknown {
   return error instanceof Error ? (error.cause ?? error) : error;
 }
 

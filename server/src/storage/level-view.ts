@@ -9,7 +9,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { linkDatabase } from './level-checkpoint.ts';
-import { type Database, databaseIn } from './level-files.ts';
+import { causeOf, type Database, databaseIn } from './level-files.ts';
 import { sizesFor } from './room.ts';
 
 export type LevelView = AsyncDisposable & { get(key: string): Promise<Bytes | undefined> };
@@ -30,7 +30,7 @@ export async function openLevelView(path: string): Promise<LevelView> {
       await database?.close();
       database = undefined;
       if (attempt < ATTEMPTS_MAX) return get(key, attempt + 1);
-      throw new Fault(`cannot read ${path}: ${messageOf((error instanceof Error && error.cause) || error)}`);
+      throw new Fault(`cannot read ${path}: ${messageOf(causeOf(error))}`);
     }
   };
   return {
