@@ -57,7 +57,7 @@ export const REPLICATION_TEXT = {
   repairSeal:
     'Repair the key service, or finish the seal migration. The server log names the cause. Replication then resumes by itself.',
   lostRotation:
-    'A root key rotation is missing, so a retired root key is in use. Whoever has that key can decrypt new writes, and the stranded writes of a cluster that rejoins.',
+    'A root key rotation is missing, so a retired root key is in use. An attacker with that key can decrypt new writes, and the stranded writes of a cluster that rejoins.',
   rotateAgain:
     'If a failover has lost it, repeat sys/rotate/root on the primary, or the rekey if key shares have leaked.',
   lacksRootKey: (clusters: string) =>

@@ -41,7 +41,7 @@ export const SEAL_TEXT = {
   needsQuorum:
     'an earlier version created the key shares, so the first rotation of the root key needs a quorum of them: run "holdfast operator rekey". Under an auto seal, that keeps the recovery keys',
   notRotated: (reason: string) =>
-    `The root key was not replaced, so whoever has it, or earlier key shares and a backup of their time, can still decrypt new data. Run "holdfast operator rotate-root" once this is resolved: ${reason}.`,
+    `The root key was not replaced, so an attacker with that key, or with earlier key shares and a backup of their time, can still decrypt new data. Run "holdfast operator rotate-root" once this is resolved: ${reason}.`,
   rekeyedSinceApproval:
     'the recovery keys have changed since the seal migration was approved: restart this node and unseal it with -migrate again',
   damaged: 'the wrapped root key is damaged',
