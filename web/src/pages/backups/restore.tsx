@@ -7,7 +7,7 @@ import { call, type Json } from '../../api/call.ts';
 import { dataOf } from '../../api/use-answer.ts';
 import { saidStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
+import { SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Loading, Notice, PageHeader, Progress } from '../../components/page.tsx';
 import { bytesText, countedText, utcText } from '../../components/time.ts';
@@ -20,6 +20,29 @@ import { BACKUP_CRUMBS, useBackups } from './use-backups.ts';
 import { windowsText } from './words.ts';
 
 const DESTINATION = Object.keys(sysBackupFiles.fields).filter((name) => name !== 'name');
+
+const SHARES_REPLACED =
+  'Afterwards only the unseal or recovery keys of the backup work. Make sure that their holders still have them.';
+const SHARES = [
+  {
+    value: '',
+    label: 'Unchanged since the backup',
+    help: 'The restore is refused if the backup has other key shares.',
+    fields: {},
+  },
+  {
+    value: 'current',
+    label: 'Keep the current key shares',
+    help: 'For a time before a rekey of this cluster.',
+    fields: { keep_keys: true },
+  },
+  {
+    value: 'backup',
+    label: 'Use the key shares of the backup',
+    help: `For a new server, which may seal itself after the restore. ${SHARES_REPLACED}`,
+    fields: { force: true },
+  },
+] as const;
 
 export default function Restore() {
   const { data, loading } = useBackups();
@@ -62,8 +85,8 @@ type Done = { readonly onDone: (restored: BackupRestored) => void };
 function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupRow[] }) {
   const [name, setName] = useState(backups[0]?.name ?? '');
   const [time, setTime] = useState('');
-  const [force, setForce] = useState(false);
-  const [keepsKeys, setKeepsKeys] = useState(false);
+  const [chosen, setChosen] = useState('');
+  const shares = SHARES.find(({ value }) => value === chosen) ?? SHARES[0];
   const [planned, setPlanned] = useState<{ readonly asked: string; readonly plan: BackupRestored }>();
   const form = useEndpointForm({
     endpoint: sysBackupFiles,
@@ -74,8 +97,7 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
   const source = name === '' ? typedValues(form.fields, form.typed, initialTyped(form.fields)) : { name };
   const fields = {
     ...source,
-    force,
-    ...(keepsKeys && !force && { keep_keys: true }),
+    ...shares.fields,
     ...(time.trim() !== '' && { time: time.trim() }),
   };
   const asked = JSON.stringify(fields);
@@ -104,20 +126,13 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
             placeholder="2026-03-01 03:12:08 UTC"
             help={`Leave empty for the latest backup.${windows && ` This backup covers ${windows}.`}`}
           />
-          <CheckboxField
-            label="The backup has different unseal keys"
-            checked={force}
-            onChange={setForce}
-            help="Use this on a new server. The cluster seals itself after the restore, and opens with the key service or the keys of the backup."
+          <SelectField
+            label="Key shares"
+            value={shares.value}
+            onChange={setChosen}
+            options={SHARES}
+            help={shares.help}
           />
-          {!force && (
-            <CheckboxField
-              label="Keep the current key shares"
-              checked={keepsKeys}
-              onChange={setKeepsKeys}
-              help="Use this for a time before a rekey of this cluster."
-            />
-          )}
         </Form>
       </Card>
       {planned?.asked === asked && <Order plan={planned.plan} fields={fields} onDone={onDone} />}
@@ -167,6 +182,7 @@ function Order({ plan, fields, onDone }: Done & { readonly plan: BackupRestored;
             All later writes are undone, also on DR secondaries. Tokens created later stop working, and tokens
             revoked later are valid again.
           </p>
+          {fields['force'] === true && <p>{SHARES_REPLACED}</p>}
           {running && (
             <Progress
               label="Restoring"

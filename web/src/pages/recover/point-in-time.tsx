@@ -37,7 +37,12 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
   const now = serverNow();
   const time = typedTime(text, now)?.time;
   const load = async (at: number, path?: string): Promise<void> => {
-    const found = loaded.find((one) => one.status !== 'error' && Date.parse(one.time) === at);
+    const found = loaded.find(
+      (one) =>
+        one.status !== 'error' &&
+        Date.parse(one.time) === at &&
+        [undefined, one.auto_config_name].includes(backup?.name),
+    );
     const order = { name: backup?.name, time: new Date(at).toISOString() };
     onLoad(
       (found ?? dataOf<LoadedSnapshotStatus>(await call(sysBackupLoad, 'update', order))).snapshot_id,
