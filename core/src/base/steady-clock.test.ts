@@ -35,6 +35,15 @@ test('when the wall clock is set back a little, time goes on at its pace until t
   assert.equal(clock.now(), time.wall);
 });
 
+test('a pause of the process between two readings does not put it ahead', () => {
+  let [time, pauseMs] = [0, 20];
+  const read = () => (time += pauseMs);
+  const clock = steadyClock({ now: read, monotonic: read }, testEnv().log);
+  clock.now();
+  pauseMs = 0;
+  assert.equal(clock.now(), time);
+});
+
 test('it follows no brief step back', () => {
   const { time, clock } = settable();
   let last = clock.now();

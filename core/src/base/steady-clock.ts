@@ -25,8 +25,9 @@ export function steadyClock(clock: Clock, log: Log): Clock {
     monotonic: () => clock.monotonic(),
     stepBack: () => step,
     now() {
-      const monotonic = clock.monotonic();
+      // In the other order, a pause between the readings would pass for a jump, and leave this clock ahead for good.
       const wall = clock.now();
+      const monotonic = clock.monotonic();
       const floor = Math.floor(latest + (monotonic - seenAt));
       firstOffsetMs ??= wall - monotonic;
       behindSince = floor - wall > LEAD_MS_MAX ? (behindSince ?? monotonic) : undefined;

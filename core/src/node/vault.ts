@@ -72,6 +72,8 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const { ledger, config, outside, workers, ha = singleNodeMode(deps), keyProofs = new KeyProofs() } = deps;
   // TTLs are measured on this clock, which notices when the system time is set back (R26).
   const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock, deps.env.log.named('core')) };
+  // A point-in-time recovery compares the times of WAL entries with those of deletions, audit entries and backup files.
+  ledger.useClock(env.clock);
   const handlers = createHandlerTable(PROBES, deps.handlers);
   const gate = new Gate();
   const rateLimits = new RateLimits(env.clock);

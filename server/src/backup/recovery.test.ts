@@ -55,3 +55,19 @@ test('a recovery learns of later revocations from incremental backups, across a 
   assert.match((await recover(a, time, 'auth/approle/')).notes.join(), /secret IDs are left out/);
   await assert.rejects(login('kept'), /400/);
 });
+
+test('a mount returns as of just before its deletion while the system time is behind that of the server', async (t) => {
+  const { start, pass, setBack } = sites(t);
+  const a = await start('a');
+  await a.configure();
+  await a.task('run');
+  pass();
+  await a.call('POST', 'secret/x', { v: 'first' });
+  setBack(a, 5000);
+  await a.call('POST', 'secret/x', { v: 'last' });
+  setBack(a, 0);
+  await a.call('DELETE', 'sys/mounts/secret');
+  const { deleted } = await a.call('GET', 'sys/recovery/deleted');
+  await recover(a, deleted[0].existed_at, 'secret/');
+  assert.deepEqual(await a.call('GET', 'secret/x'), { v: 'last' });
+});

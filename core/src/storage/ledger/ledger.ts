@@ -9,7 +9,7 @@
  */
 
 import type { Bytes } from '../../base/bytes.ts';
-import type { Signal } from '../../base/env.ts';
+import type { Clock, Signal } from '../../base/env.ts';
 import { DamagedData, type Entry, type Key, type Range } from '../engine/engine.ts';
 import type { FileCopies } from './copy/by-files.ts';
 import type { Features } from './features.ts';
@@ -227,6 +227,8 @@ export interface Committing {
    * record is over a limit, FencedError or Fault as the engine does.
    */
   commit(transaction: LedgerTransaction, passesFreeze?: boolean): Promise<CommitResult>;
+  /** From now on, `clock` gives the time of each new WAL entry. */
+  useClock(clock: Clock): void;
   /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
   idleSequence(): number | undefined;
   writerAccess(): WriterAccess;

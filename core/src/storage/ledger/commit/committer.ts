@@ -5,6 +5,7 @@
 
 import { assert } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
+import type { Clock } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX, RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
 import { LARGE_BYTES, paceOf, type Steps } from '../../../base/pace.ts';
@@ -35,6 +36,8 @@ type Waiting = {
 
 export class Committer {
   onFreeze: (() => void) | undefined;
+  /** Gives the time of each WAL entry. */
+  clock: Clock;
   readonly #machine: StateMachine;
   readonly #inbox: Inbox | undefined;
   readonly #gathering: Gathering | undefined;
@@ -43,6 +46,7 @@ export class Committer {
   #frozen: Error | undefined;
 
   constructor(machine: StateMachine, inbox: Inbox | undefined) {
+    this.clock = machine.env.clock;
     this.#inbox = inbox;
     this.#machine = machine;
     this.#gathering = machine.membership && new Gathering(machine.env);
@@ -181,7 +185,7 @@ export class Committer {
     const record = {
       epoch: { counter: epoch.counter, id: epoch.id },
       index: index + 1,
-      time: this.#machine.env.clock.now(),
+      time: this.clock.now(),
       previousHash: hash,
       ops,
     };

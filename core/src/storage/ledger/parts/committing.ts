@@ -17,6 +17,9 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
   return {
     commit: (transaction, passesFreeze) =>
       committer.commit(Transaction.of(transaction), undefined, passesFreeze),
+    useClock(clock) {
+      committer.clock = clock;
+    },
     idleSequence: () => machine.idleSequence(),
     writerAccess: () => writerAccess(machine, committer),
     openEpoch: (epoch, transaction) => committer.commit(Transaction.of(transaction), epoch),
