@@ -16,7 +16,7 @@ end
 
 function done(summary, latency)
   local errors = summary.errors
-  io.write(string.format('{"count":%d,"tookUs":%d,"p99Us":%d,"failed":%d}\n',
+  io.write(string.format('{"count":%d,"tookUs":%d,"p99Us":%d,"refused":%d,"lost":%d}\n',
     summary.requests, summary.duration, latency:percentile(99),
-    errors.connect + errors.read + errors.write + errors.timeout + errors.status))
+    errors.status, errors.connect + errors.read + errors.write + errors.timeout))
 end

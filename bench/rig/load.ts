@@ -92,8 +92,11 @@ function summaryOf(
   printed: string,
   { calls }: Pick<Load, 'calls'>,
 ): Readonly<Record<'count' | 'tookUs' | 'p99Us', number>> {
-  const { count, tookUs, p99Us, failed } = JSON.parse(printed.slice(printed.lastIndexOf('{')));
-  if (failed > 0) throw new Error(`${failed} of ${count} requests such as ${calls[0]?.path} failed`);
+  const { count, tookUs, p99Us, refused, lost } = JSON.parse(printed.slice(printed.lastIndexOf('{')));
+  if (refused + lost > 0)
+    throw new Error(
+      `${refused + lost} of ${count} requests such as ${calls[0]?.path} failed, ${refused} of them with an error status`,
+    );
   if (count === 0) throw new Error(`no request such as ${calls[0]?.path} was answered`);
   return { count, tookUs, p99Us };
 }
