@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
 import type { Client } from '../rig/client.ts';
+import { secretName, secretPath } from '../rig/secrets.ts';
 import type { Case } from './cases.ts';
 
 const DR = 'sys/replication/dr';
 const BACKUP = `${DR}/backup`;
+const LOADED = 'sys/storage/raft/snapshot-load';
 const ORDER_MS_MAX = 30 * 60_000;
 
 export function wholeStoreCases(cleanup: AsyncDisposableStack): readonly Case[] {
@@ -40,6 +42,7 @@ export function wholeStoreCases(cleanup: AsyncDisposableStack): readonly Case[] 
       name: 'store: the backup is proved',
       run: (client) => client.call('POST', `${BACKUP}/verify/stalls`).then(() => backupEnds(client)),
     },
+    ...recoveryCases(),
     {
       name: 'store: a snapshot is saved',
       run: async (client) => {
@@ -69,6 +72,57 @@ export function wholeStoreCases(cleanup: AsyncDisposableStack): readonly Case[] 
     {
       name: 'store: the mount of all secrets is removed',
       run: (client) => client.call('DELETE', 'sys/mounts/secret'),
+    },
+  ];
+}
+
+function recoveryCases(): readonly Case[] {
+  let snapshot_id: string;
+  const recover = async (client: Client, more: object): Promise<string> => {
+    const body = { snapshot_id, path: 'secret/', to: 'recovered/', ...more };
+    const { id } = (await client.json('POST', 'sys/recovery/recover', body)).data;
+    await shows(client, `sys/recovery/status/${id}`, ({ state, error }) => {
+      if (state === 'failed') throw new Error(error);
+      return state === 'done';
+    });
+    return id;
+  };
+  return [
+    {
+      name: 'store: the backup is loaded',
+      async run(client) {
+        ({ snapshot_id } = (await client.json('POST', `${BACKUP}/load`, {})).data);
+        await shows(client, `${LOADED}/${snapshot_id}`, ({ status, error }) => {
+          if (status === 'error') throw new Error(error);
+          return status === 'ready';
+        });
+      },
+    },
+    {
+      name: 'store: the changes since the backup are listed',
+      prepare: (client) => client.call('DELETE', `secret/metadata/${secretName(0, 'flat')}`),
+      async run(client) {
+        let cursor = '';
+        do {
+          const query = new URLSearchParams({ snapshot_id, cursor });
+          cursor = (await client.json('GET', `sys/recovery/changes?${query}`)).data.next;
+        } while (cursor !== '');
+      },
+    },
+    {
+      name: 'store: a secret is recovered from the backup',
+      run: (client) => client.call('PUT', `${secretPath(0, 'flat')}?recover_snapshot_id=${snapshot_id}`),
+    },
+    {
+      name: 'store: the mount of all secrets is recovered from the backup',
+      run: async (client) => recover(client, { plan_id: await recover(client, { dry_run: true }) }),
+    },
+    {
+      name: 'store: the backup is unloaded, and the recovered mount removed',
+      async run(client) {
+        await client.call('DELETE', `${LOADED}/${snapshot_id}`);
+        await client.call('DELETE', 'sys/mounts/recovered');
+      },
     },
   ];
 }
