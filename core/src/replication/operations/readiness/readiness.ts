@@ -110,7 +110,7 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
   const until = complete === undefined ? '' : `Complete until ${utc(complete, now)}`;
   const yes = source
     ? `yes. ${until}. ${sourceWords(source).summary} ${SOURCE_TEXT.limits}`
-    : `yes. ${lagText(until, lagRecords(snapshot), since === undefined ? '' : utc(since, now))}`;
+    : `yes. ${lagText(until, lagRecords(snapshot), since === undefined ? '' : utc(since, now), view.refused)}`;
   return {
     can_take_over: failed === undefined,
     summary: `${nameOf(self)} can take over: ${failed === undefined ? yes + wait : `no. ${failed.reason}`}`,
@@ -120,10 +120,16 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
   };
 }
 
-function lagText(until: string, behind: number | undefined, since: string): string {
+function lagText(
+  until: string,
+  behind: number | undefined,
+  since: string,
+  refused: string | undefined,
+): string {
   if (behind !== undefined) return `${until && `${until}, `}${walEntries(behind)} behind.`;
   if (since === '') return 'Its lag is unknown.';
-  return `The primary is unreachable, and the lag is unknown since ${since}. ${until && `${until}. `}Later writes may be missing.`;
+  const primary = refused === undefined ? 'is unreachable' : 'is up but does not replicate to this cluster';
+  return `The primary ${primary}, and the lag is unknown since ${since}. ${until && `${until}. `}Later writes may be missing.`;
 }
 
 function primaryChecks({ snapshot, stored }: ReadinessFacts): readonly Check[] {

@@ -105,6 +105,7 @@ test('a primary that has revoked this secondary stops its failover', async () =>
   await world.until('b is refused', async () => /revoked/.test(String((await b.status())['last_error'])));
   const plan = () => world.settle(b.replication.workflows.plan('failover', ''));
   assert.match(String((await plan()).obstacles), /^serving: a \(https:.*still serves clients/);
+  assert.match((await b.replication.readiness()).summary, /is up but does not replicate/);
   await a.crash();
   await world.until('b has lost a', async () => !/revoked/.test(String((await b.status())['last_error'])));
   assert.equal((await plan()).possible, 'yes');
