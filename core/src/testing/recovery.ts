@@ -1,9 +1,12 @@
 /** Sites in memory that load snapshots of themselves, and recover from them. */
+
 import assert from 'node:assert/strict';
 import type { Recovery } from '@holdfast/api/recovery';
 import type { BackupEdge } from '../backup/deps.ts';
+import { text } from '../base/bytes.ts';
 import { memoryFile } from '../convert/source/testing/vault.ts';
 import type { Json } from '../model/logical/request.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
 import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
 import { Regions } from './regions.ts';
@@ -109,6 +112,18 @@ export class Loaded {
   atPath(path: string, source = ''): Promise<Answer> {
     const headers = { 'x-vault-recover-snapshot-id': this.id, 'x-vault-recover-source-path': source };
     return this.#must(this.#site.send('update', this.#namespace + path, {}, this.#token, undefined, headers));
+  }
+
+  /** With `read_snapshot_id`, perhaps through another site. */
+  async read(path: string, site = this.#site): Promise<{ readonly status: number; readonly data?: Json }> {
+    const request = testRequest({
+      operation: 'read',
+      path: this.#namespace + path,
+      token: this.#token ?? site.keys.root,
+      query: { read_snapshot_id: [this.id] },
+    });
+    const { status, body } = await this.#world.settle(site.vault.handle(request));
+    return { status, data: JSON.parse(text(body)).data };
   }
 
   /** Of all pages, sorted. */

@@ -4,6 +4,7 @@
  */
 
 import type { Bytes } from '../../base/bytes.ts';
+import { namespacePath } from '../../base/namespace.ts';
 import type { LostRule } from '../../model/logical/lost-writes.ts';
 import {
   asInSnapshot,
@@ -17,6 +18,7 @@ import {
 } from '../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { Password } from './password.ts';
+import { ensureSeed } from './seed.ts';
 
 const OLD_CREDENTIALS =
   'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
@@ -26,6 +28,12 @@ const carryPassword: Carry = (at, key, value) =>
     ? asLastStored(at, key, value)
     : asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
 
+/** Passwords derive from the seed. With the same one, a namespace and its copy would compute each other's. */
+const carrySeed: Carry = (at, key, value) =>
+  namespacePath(at.mount.namespace) === namespacePath(at.past.mount.namespace)
+    ? asInSnapshot(at, key, value)
+    : ensureSeed(at.view, at.env.entropy);
+
 /** For a document that belongs with a password. One that was created later stays away. */
 const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);
 
@@ -33,6 +41,7 @@ export const ACCOUNT_RECOVERY: Required<Pick<Recovery, 'omitted' | 'followed' | 
   omitted: /^(?:(?:plan|due|secondary|findings)\/|planned-epoch$)/,
   followed: [
     [/^password\//, carryPassword],
+    [/^seed$/, carrySeed],
     [/^(?:config|static-role)\//, asLastConfigured],
     [/^(?:(?:series|left-user)\/|root\/key$)/, asLastStored],
   ],

@@ -36,8 +36,10 @@ export type Later = {
   /** False when a part of the WAL is gone. `writes` is empty then, and rules must assume the worst. */
   readonly isKnown: boolean;
   readonly writes: ReadonlyMap<string, readonly LaterWrite[]>;
-  /** Those to its copies in other namespaces. They are another tenant's: a rule takes nothing but revocations from them. */
+  /** Those to its copies in other namespaces, and stranded ones. A rule takes nothing but revocations from them. */
   readonly elsewhere: Later['writes'];
+  /** What the operator has to know about `elsewhere`. */
+  readonly notes: readonly string[];
 };
 
 export type Recovering = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
@@ -85,6 +87,8 @@ export type Recovery = {
   readonly omitted?: RegExp;
   /** Other keys whose later writes count; the first that fits decides. The rest comes back as the snapshot has it. */
   readonly followed?: readonly (readonly [keys: RegExp, carry: Carry])[];
+  /** Those of them that revoke or spend a credential. Their stranded writes count too. */
+  readonly revocations?: RegExp;
   /** What the operator has to know before the whole mount is recovered. */
   readonly caveat?: (at: RecoveringMount) => Promise<string | undefined> | string | undefined;
   /** In the commit that mounts it. */

@@ -114,6 +114,14 @@ export function ordersEndedBy(ops: Parameters<typeof removedBy>[0]): readonly st
     .map(({ key }) => key.slice(LOCAL_ORDERS.length));
 }
 
+/** Whether they are a step of a purge, whose order may be older than the WAL entries at hand. */
+export function isPurgeStep(ops: Parameters<typeof removedBy>[0]): boolean {
+  return (
+    ops.every(({ value }) => value === undefined) &&
+    (ops.length === DELETE_KEYS_MAX || ops.some(({ key }) => ORDERS.some((orders) => key.startsWith(orders))))
+  );
+}
+
 export async function isBeingDeleted(tx: ReadTx, { uuid }: MountEntry): Promise<boolean> {
   for (const orders of ORDERS) if ((await tx.get(orders + uuid)) !== undefined) return true;
   return false;

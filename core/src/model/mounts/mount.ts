@@ -48,6 +48,8 @@ export type MountEntry = {
   readonly runningVersion: string;
   /** kv only: ms since 1970 when a tune turned version 1 into 2; older entries are converted when first written. */
   readonly versionedSince?: number;
+  /** Those that it had before recoveries for the same tenant, oldest first. Their stranded writes are put back into it. */
+  readonly formerUuids?: readonly string[] | undefined;
 };
 
 /** What identifies a mount and its storage. A remount or a tune changes none of it. */
@@ -108,4 +110,9 @@ export function uuidStem(uuid: string): string {
 /** Whether they are one mount, perhaps before and after a recovery. The caller compares their namespaces. */
 export function isSameMount(a: MountEntry, b: MountEntry): boolean {
   return a.type === b.type && uuidStem(a.uuid) === uuidStem(b.uuid);
+}
+
+/** Names a mount across its recoveries. */
+export function firstUuid({ uuid, formerUuids }: MountEntry): string {
+  return formerUuids?.[0] ?? uuid;
 }

@@ -22,6 +22,8 @@ export type StrandedSurvey = {
   readonly unreachable: readonly { readonly secondary: string; readonly reason: string }[];
   /** This cluster was promoted after a crash, and the former primary has not yet reported its stranded writes. */
   readonly awaitsFormerPrimary: boolean;
+  /** The former DR primary has reported stranded writes, and cannot be asked for them now. */
+  readonly lacksReportedSet: boolean;
 };
 
 /** A quarantined set is included only by its whole ID. */
@@ -47,11 +49,13 @@ export async function surveyStranded(
       unreachable.push({ secondary: id, reason: error.message });
     }
   };
+  let isFormerAway = false;
   for (const { id, proves, usedBy } of await barrier.read(listSecondaries)) {
     if (primary === undefined || proves !== true) continue;
     // A cluster that came back under a new id has left its old one behind.
     if (following.some((other) => other.clusterId === usedBy && other.id !== id)) continue;
     await ask(id, () => primary.strandedRows(id));
+    isFormerAway ||= usedBy === former && unreachable.at(-1)?.secondary === id;
   }
   const role = performance.roles.running();
   const lastPromotion = role?.kind === 'primary' ? await barrier.read(loadPromotion) : undefined;
@@ -63,6 +67,7 @@ export async function surveyStranded(
     // Two clusters that were at the same head keep the same set.
     sets: sets.filter(({ set }, at) => sets.findIndex((other) => other.set.id === set.id) === at),
     unreachable,
+    lacksReportedSet: isFormerAway && (promotion?.strandedKept ?? 0) > 0,
     awaitsFormerPrimary:
       awaitsFormerPrimary(lastPromotion) ||
       (promotion?.planned === false &&

@@ -27,7 +27,9 @@ const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, key, val
   const removal = REMOVED_ROLES + role;
   const last = value && lastStored(later, key, value);
   const hasEnded =
-    later.elsewhere.has(key) ||
+    later.elsewhere
+      .get(key)
+      ?.some((write) => !write.value || parseJsonEntry<SecretId>(write.value).numUses !== 0) ||
     later.elsewhere.has(removal) ||
     later.writes.get(key)?.some((write) => write.value === undefined) ||
     lastStored(later, removal, await past.view.get(removal)) !== undefined;
@@ -42,6 +44,7 @@ export const approleRecovery: Recovery = {
     [SECRET_ID, ifKnown(carrySecretId)],
     [/^removed-role\//, () => undefined],
   ],
+  revocations: new RegExp(`${SECRET_ID.source}|^${REMOVED_ROLES}`),
   caveat: ({ later, isCopy }) =>
     later.isKnown && !isCopy ? undefined : 'Its secret IDs are left out: generate new ones.',
 };

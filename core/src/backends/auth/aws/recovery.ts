@@ -33,6 +33,7 @@ export const awsAuthRecovery: Recovery = {
       (at, key, value) => (hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined),
     ],
   ],
+  revocations: DENIALS,
   caveat: ({ later }) =>
     hasAllWrites(later, DENIALS)
       ? undefined

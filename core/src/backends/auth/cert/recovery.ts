@@ -32,6 +32,7 @@ export const certRecovery: Recovery = {
       (at, key, value) => (hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined),
     ],
   ],
+  revocations: DENIALS,
   caveat: ({ later }) =>
     hasAllWrites(later, DENIALS)
       ? undefined

@@ -12,6 +12,7 @@ import {
   documents,
   ifKnown,
   type Later,
+  lastStored,
   mendingFor,
   mustBeInPlace,
   type Recoverable,
@@ -21,6 +22,7 @@ import {
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { jsonEntry, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import {
+  authorityOf,
   CATALOG,
   type Catalog,
   changeCatalog,
@@ -28,22 +30,22 @@ import {
   findKey,
   getCatalog,
   type Issuer,
+  isHeld,
   keyOfIssuer,
   type ListedKey,
 } from './catalog.ts';
 import { getRecovered, JUMP_MIN, RECOVERED, type Recovered, unifiedListNumber } from './crl-number.ts';
 import { outdateListsEverywhere } from './crl-store.ts';
 import { storeIssuer, storeKey } from './put-back-catalog.ts';
+import { pkiRevived } from './revived.ts';
 import { ROLE_PREFIX } from './role.ts';
 import { listsOf, REVOKED_PREFIX, type Revocation } from './stored.ts';
 
 const REMEDY = 'Repeat those revocations, then set "usage" of each issuer.';
-const UNKNOWN = `Later revocations are unknown, so its issuers are read-only, and its stored certificates and ACME accounts are left out. ${REMEDY}`;
+const UNKNOWN = `Later revocations are unknown, so its issuers are read-only, and its newer issuers, stored certificates and ACME accounts are left out. ${REMEDY}`;
 const OF_SECONDARIES = `It lacks the revocations of performance secondaries, so its issuers sign no CRL and no OCSP response. ${REMEDY}`;
 const LESS_USAGE =
   'An issuer lacks some of its usages, because revocations are unknown. Check them, then set its "usage".';
-const NEWER_ISSUERS =
-  'Issuers and keys that were created after the snapshot are left out: recover them from a later time.';
 const OF_COPY = 'From now on a revocation in one of the two mounts does not reach the other.';
 
 const ISSUER: Recoverable = {
@@ -71,6 +73,7 @@ const ISSUER: Recoverable = {
         const key = keyOfIssuer(now, past) ? undefined : keyOfIssuer(then, past);
         if (key !== undefined) await recoverKey(at, key, key.name);
         await storeIssuer(await withRow(at, `issuer/${past.id}`), issuer, here);
+        if (here === undefined) await repeatRevocations(at, past);
         if (now.defaultIssuer === '' && then.defaultIssuer === past.id)
           await changeCatalog(at, { defaultIssuer: past.id });
       },
@@ -92,19 +95,23 @@ const KEY: Recoverable = {
   },
 };
 
-const carryCatalog: Carry = (at, key, value) => {
-  if (value === undefined) return;
-  const catalog = parseJsonEntry<Catalog>(value);
+const carryCatalog: Carry = async (at, key) => {
+  const catalog = await withNewer(at);
   const issuers = catalog.issuers.map((issuer) => guarded(at.later, issuer, mayLackRevocations(at)));
   putJson(at.view, key, { ...catalog, issuers } satisfies Catalog);
 };
 
-/** One in another namespace counts if an issuer of this mount signed the certificate. */
+const carryListed: Carry = async (at, key, value) => {
+  const [kind, id] = key.split('/');
+  if ((kind === 'key' ? findKey : findIssuer)(await withNewer(at), id)) await asLastStored(at, key, value);
+};
+
+/** One from elsewhere counts if an issuer of this mount signed the certificate. */
 const carryRevocation: Carry = async (at, key, value) => {
   const theirs = at.later.elsewhere.get(key)?.find((write) => write.value !== undefined)?.value;
   if (theirs === undefined || value !== undefined) return asLastStored(at, key, value);
   const row = key.startsWith(REVOKED_PREFIX) ? `listed/${parseJsonEntry<Revocation>(theirs).list}/` : key;
-  const { issuers } = await getCatalog(at.past.view);
+  const { issuers } = await withNewer(at);
   const isOurs = issuers
     .flatMap((issuer) => listsOf(issuer))
     .some((list) => row.startsWith(`listed/${list}/`));
@@ -117,13 +124,14 @@ export const pkiRecovery: Recovery = {
   omitted: /^(?:crl\/[^/]+\/[^/]+\/|tidy\/run$|acme\/order\/)/,
   followed: [
     [/^catalog$/, carryCatalog],
+    [/^(?:issuer|key)\//, carryListed],
     [/^(?:revoked|listed)\//, carryRevocation],
     [/^(?:unified|outbox|crl)\//, asLastStored],
     [/^(?:certs|metadata)\//, ifKnown(asLastStored)],
     [/^acme\//, ifKnown((at, key, value) => (at.isCopy ? undefined : asLeft(at, key, value)))],
   ],
-  async caveat(at) {
-    if (await hadNewerIssuers(at)) at.note(NEWER_ISSUERS);
+  revocations: /^(?:catalog$|revoked\/|listed\/)/,
+  caveat(at) {
     if (!at.later.isKnown) return UNKNOWN;
     if (mayLackRevocations(at)) return OF_SECONDARIES;
     return at.isCopy ? OF_COPY : undefined;
@@ -138,12 +146,48 @@ export const pkiRecovery: Recovery = {
   },
 };
 
-async function hadNewerIssuers({ past, later }: Recovering): Promise<boolean> {
-  const idsOf = ({ issuers, keys }: Catalog) => [...issuers, ...keys].map(({ id }) => id);
-  const known = new Set(idsOf(await getCatalog(past.view)));
-  return (later.writes.get(CATALOG) ?? []).some(
-    ({ value }) => value && idsOf(parseJsonEntry<Catalog>(value)).some((id) => !known.has(id)),
-  );
+/** The catalog of the snapshot, with the issuers and keys that the mount got later and kept. Names and defaults of the snapshot win. */
+async function withNewer({ past, later }: Recovering): Promise<Catalog> {
+  const then = await getCatalog(past.view);
+  const stored = lastStored(later, CATALOG, undefined);
+  if (stored === undefined) return then;
+  const last = parseJsonEntry<Catalog>(stored);
+  const held = new Set(then.keys.filter(isHeld).map(({ keyHash }) => keyHash));
+  const keys = [
+    ...then.keys.map((key) => (isHeld(key) ? key : { ...(findKey(last, key.id) ?? key), name: key.name })),
+    ...last.keys
+      .filter((key) => !findKey(then, key.id) && !(isHeld(key) && held.has(key.keyHash)))
+      .map((key) => (findKey(then, key.name) ? { ...key, name: '' } : key)),
+  ];
+  // A certificate that was deleted and imported again has another ID.
+  const twinOf = (issuer: Issuer | undefined) =>
+    issuer &&
+    then.issuers.find((one) => one.serial === issuer.serial && authorityOf(one) === authorityOf(issuer));
+  const idThen = (id: string) => twinOf(findIssuer(last, id))?.id ?? id;
+  const newer = last.issuers
+    .filter((one) => !twinOf(one))
+    .map((one) => (findIssuer(then, one.name) ? { ...one, name: '' } : one));
+  const issuers = [...then.issuers, ...newer].map((one) => ({
+    ...one,
+    parents: [...new Set([...one.parents, ...(findIssuer(last, one.id)?.parents ?? [])].map(idThen))],
+    settings: { ...one.settings, manual_chain: one.settings.manual_chain.map(idThen) },
+  }));
+  return {
+    ...then,
+    issuers,
+    keys,
+    defaultIssuer: then.defaultIssuer || idThen(last.defaultIssuer),
+    defaultKey: then.defaultKey || (keys.find(({ id }) => id === last.defaultKey)?.id ?? ''),
+  };
+}
+
+/** Its next CRL would vouch for the certificates that were revoked elsewhere. */
+async function repeatRevocations(at: Recovering, issuer: Issuer): Promise<void> {
+  for (const [key, writes] of at.later.elsewhere) {
+    const stored = key.startsWith(REVOKED_PREFIX) && writes.find(({ value }) => value)?.value;
+    if (stored && listsOf(issuer).includes(parseJsonEntry<Revocation>(stored).list))
+      await (await pkiRevived(mendingFor(at, new Map()), key, stored))?.revoke();
+  }
 }
 
 function mayLackRevocations({ later, view }: Recovering): boolean {

@@ -2,14 +2,16 @@
 
 import { sameJson } from '../../../base/json.ts';
 import {
+  type Carry,
   documents,
+  lastStored,
   mendingFor,
   mustBeInPlace,
   type Recoverable,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
-import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
-import { DEFAULT_REF, findIssuer, getIssuers, putIssuers } from './issuer.ts';
+import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { DEFAULT_REF, findByKey, findIssuer, getIssuers, type Issuers, putIssuers } from './issuer.ts';
 import { ISSUERS } from './put-back.ts';
 import { ROLES } from './role.ts';
 
@@ -42,8 +44,28 @@ const ISSUER: Recoverable = {
   },
 };
 
+/** A CA that the mount got later and kept returns too: hosts may trust it. Names and the default of the snapshot win. */
+const carryIssuers: Carry = async ({ view, past, later }, key) => {
+  const then = await getIssuers(past.view);
+  const stored = lastStored(later, key, undefined);
+  const last = stored ? parseJsonEntry<Issuers>(stored) : then;
+  const all = [
+    ...then.all.map((one) => ({
+      ...one,
+      privateKey: one.privateKey || (findByKey(last, one.publicKey)?.privateKey ?? ''),
+    })),
+    ...last.all
+      .filter(({ publicKey }) => !findByKey(then, publicKey))
+      .map((one) => (findIssuer(then, one.name) ? { ...one, name: '' } : one)),
+  ];
+  putIssuers(view, { all, defaultId: (then.all.length > 0 ? then : last).defaultId });
+};
+
 export const sshRecovery: Recovery = {
   items: () => [documents('role', ROLES, 'roles/'), ISSUER],
   canonical: (_mount, path) => (path === 'config/ca' ? ISSUER.folder + DEFAULT_REF : path),
   omitted: /^otp\//,
+  followed: [[/^issuers$/, carryIssuers]],
+  caveat: ({ later }) =>
+    later.isKnown ? undefined : 'It lacks the issuers that were created after the snapshot.',
 };

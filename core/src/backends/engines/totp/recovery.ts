@@ -2,15 +2,16 @@
 
 import { badRequest } from '../../../base/refusal.ts';
 import {
-  asLastStored,
+  type Carry,
   documents,
   lastStored,
   type Recoverable,
+  type Recovering,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { getKey, KEYS } from './key.ts';
-import { putSpent, SPENT } from './spent.ts';
+import { putSpent, SPENT, SPENT_MAX } from './spent.ts';
 
 const DOCUMENT = documents('key', KEYS, 'keys/');
 
@@ -25,11 +26,29 @@ const KEY: Recoverable = {
     const apply = async () => {
       await plan?.apply();
       const key = await getKey(at.view, to);
-      const spent = lastStored(at.later, SPENT + from, await at.past.view.get(SPENT + from));
-      if (key && spent) putSpent(at, to, key, parseJsonEntry(spent));
+      const spent = await spentAt(at, SPENT + from);
+      if (key && spent.length > 0) putSpent(at, to, key, spent);
     };
     return plan && { ...plan, apply };
   },
 };
 
-export const totpRecovery: Recovery = { items: () => [KEY], followed: [[/^spent\//, asLastStored]] };
+const carrySpent: Carry = async (at, key) => {
+  const spent = await spentAt(at, key);
+  if (spent.length > 0) putJson(at.view, key, spent);
+};
+
+export const totpRecovery: Recovery = {
+  items: () => [KEY],
+  followed: [[/^spent\//, carrySpent]],
+  revocations: /^spent\//,
+};
+
+async function spentAt({ later, past }: Recovering, row: string): Promise<readonly number[]> {
+  const isOwn = (await past.view.get(KEYS + row.slice(SPENT.length))) !== undefined;
+  const theirs = isOwn ? (later.elsewhere.get(row) ?? []).map(({ value }) => value) : [];
+  const periods = [lastStored(later, row, await past.view.get(row)), ...theirs].flatMap((value) =>
+    value ? parseJsonEntry<number[]>(value) : [],
+  );
+  return [...new Set(periods)].sort((a, b) => a - b).slice(-SPENT_MAX);
+}

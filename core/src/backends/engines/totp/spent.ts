@@ -21,7 +21,7 @@ export const SPENT = 'spent/';
 export const SPENT_FOR = 'spent-for/';
 
 /** Three codes are valid at a time. The others stay spent when the clock goes back, as it may at a promotion. */
-const SPENT_MAX = 16;
+export const SPENT_MAX = 16;
 const NAMES_PER_STEP_MAX = 128;
 
 const MISSED: Slot<{ names: ReadonlySet<string> }> = { create: () => ({ names: new Set() }) };

@@ -3,7 +3,13 @@
 import { type Namespace, sameNamespace } from '../../../base/namespace.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { isHidden } from '../../../model/mounts/hidden.ts';
-import { isSameMount, type MountEntry, mountPrefix, uuidStem } from '../../../model/mounts/mount.ts';
+import {
+  isSameMount,
+  type MountEntry,
+  type MountId,
+  mountPrefix,
+  uuidStem,
+} from '../../../model/mounts/mount.ts';
 import { ofPartWith } from '../../../model/mounts/part-search.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import {
@@ -39,7 +45,24 @@ export async function relativeOf(tx: ReadTx, mount: MountEntry): Promise<MountEn
   const found =
     (await ofPartWith(tx, mount, 'uuid', mount.uuid)) ??
     (await ofPartWith(tx, mount, 'accessor', mount.accessor));
-  if (found !== undefined && isSameMount(found, mount)) return found;
+  return found !== undefined && isSameMount(found, mount) ? found : withSameStem(tx, mount);
+}
+
+/** The mount that was recovered from the one with this UUID, for the same tenant. */
+export async function successorOf(
+  tx: ReadTx,
+  table: MountEntry['table'],
+  uuid: string,
+): Promise<MountEntry | undefined> {
+  for (const local of [false, true]) {
+    const found = await withSameStem(tx, { table, local, uuid });
+    if (found?.formerUuids?.includes(uuid)) return found;
+  }
+  return undefined;
+}
+
+/** It goes by storage folders, so it misses a mount without entries. */
+async function withSameStem(tx: ReadTx, mount: MountId): Promise<MountEntry | undefined> {
   const stem = uuidStem(mount.uuid);
   const area = mountPrefix(mount).slice(0, -mount.uuid.length - 1);
   for (let after = stem, seen = 0; seen < RELATIVES_MAX; seen++) {

@@ -14,7 +14,6 @@ import {
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { backendOf, mountAt } from '../../../model/mounts/table.ts';
-import type { Capability } from '../../../model/policy/acl.ts';
 import { PASSWORD_POLICIES } from '../../../model/policy/password-policy.ts';
 import { getPolicy, putPolicy } from '../../../model/policy/policies.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -110,6 +109,7 @@ export async function recoveringOf(
   isLocal = false,
 ): Promise<Recovering> {
   const mount = mounts.now;
+  for (const text of later.notes) note(mountRequestPath(mount), text);
   return {
     env: core.env,
     tx: inNamespace(tx, mount.namespace),
@@ -141,7 +141,7 @@ export async function planItem(at: Recovering, { rule, from, to }: ItemOrder): P
 
 export function itemTask(order: ItemOrder): Task {
   const { mounts, rule, from, to } = order;
-  const permit = (name: string, ...needs: Capability[]): Permit => ({
+  const permit = (name: string, ...needs: Permit['needs']): Permit => ({
     namespace: mounts.now.namespace,
     path: pathInNamespace(mounts.now) + rule.folder + name,
     needs,
@@ -172,6 +172,7 @@ export function itemTask(order: ItemOrder): Task {
           if (seen !== undefined && seen !== digest) return 'conflict';
           await apply();
           if (run.isDry) throw REHEARSED;
+          tx.afterCommit(() => run.share.countOwn());
           return here === undefined ? 'create' : 'update';
         });
       } catch (error) {

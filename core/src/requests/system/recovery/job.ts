@@ -10,6 +10,7 @@ import { splitTable } from '../../../model/mounts/mount.ts';
 import type { Core } from '../../kernel/core.ts';
 import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
 import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
+import { CommitShare } from './commit-share.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import { notInSnapshot } from './item.ts';
 import { LaterWrites } from './later-writes.ts';
@@ -158,6 +159,7 @@ export class RecoveryJob {
       ...comparison,
       isDry: this.order.dry_run,
       caller: this.caller,
+      share: new CommitShare(core),
       history: new LaterWrites(comparison, new Set(tasks.flatMap(({ follows }) => follows ?? []))),
       note: (path, text) => {
         if (this.#notes.size < NOTES_MAX) this.#notes.add(`${relativeTo(this.namespace, path)}: ${text}`);
@@ -176,11 +178,16 @@ export class RecoveryJob {
       await run.pace();
       if (!run.isDry) await guard.admit(demands);
       if (!run.isDry) await Promise.all(batch.map((task) => this.#audit(task)));
-      const attempts = batch.map(async (task) =>
-        this.#count(task, await attempt(run, permits, task, isWhole && at === 0)),
-      );
-      await Promise.allSettled(attempts);
-      await Promise.all(attempts);
+      const work = async () => {
+        const attempts = batch.map(async (task) =>
+          this.#count(task, await attempt(run, permits, task, isWhole && at === 0)),
+        );
+        await Promise.allSettled(attempts);
+        await Promise.all(attempts);
+      };
+      // A mount or a namespace pauses between its own steps.
+      const isStep = !run.isDry && !isWhole && at + batch.length < tasks.length;
+      await (isStep ? run.share.step(work) : work());
       if (!run.isDry) await guard.confirm(demands);
       at += batch.length;
     }

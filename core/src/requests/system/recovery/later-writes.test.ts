@@ -1,14 +1,18 @@
 /** Nothing that was revoked, used up or rotated after a snapshot returns from it. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CONFIG, MemoryDirectory } from '../../../backends/directory/testing/memory-directory.ts';
+import { passcodeOf } from '../../../backends/engines/identity/mfa/testing/passcode.ts';
 import type { ListHead } from '../../../backends/engines/pki/crl-store.ts';
+import { FakeAws } from '../../../base/testing/aws.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { awsWorld } from '../../../testing/backends/aws.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
+import { ENFORCEMENT, hasToken, TOTP } from '../../../testing/backends/mfa.ts';
 import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
 
 async function approle() {
@@ -224,6 +228,7 @@ test('a database mount and a static role return with their last passwords, and n
     );
   };
   await configure('db');
+  const first = (await world.settle(a.read('db/static-creds/app'))).text('data.password');
   const past = await world.snapshot(a);
   await assert.rejects(past.recover('db/', 'copy/'), /same credentials/);
   await assert.rejects(past.atPath('db/static-roles/copy', 'db/static-roles/app'), /two keepers/);
@@ -234,6 +239,7 @@ test('a database mount and a static role return with their last passwords, and n
     await past.recover(path);
     const password = (await world.settle(a.read('db/static-creds/app'))).at('data.password');
     assert.ok(server.letsIn({ username: 'app', password }), path);
+    assert.equal((await past.read('db/static-creds/app')).data?.['password'], first);
   }
   await world.settle(a.write('db/rotate-role/app'));
   await world.remove(a, 'sys/mounts/db');
@@ -346,13 +352,110 @@ test('of the writes in a copy of its namespace, a tenant gets only the revocatio
   assert.ok(crl.toString('hex').includes(own.replaceAll(':', '')));
 });
 
-test('the dry run of a PKI mount warns of newer issuers, which return from a later time', async () => {
-  const { world, a, past } = await pki();
-  await a.write('pki/root/generate/internal', { common_name: 'next', key_type: 'ec', issuer_name: 'next' });
-  const later = await world.snapshot(a);
-  await world.remove(a, 'sys/mounts/pki');
-  const earlier = await past.on(a);
-  assert.match((await earlier.send({ path: 'pki/', dry_run: true })).notes.join(), /created after/);
-  await earlier.recover('pki/');
-  assert.equal((await (await later.on(a)).recover('pki/issuer/next')).counts.create, 1);
+test('PKI and SSH mounts return with the newer issuers that they kept, and the default of the snapshot', async () => {
+  const { world, a } = await pki();
+  await a.write('sys/mounts/ssh', { type: 'ssh' });
+  const generate = () => a.write('ssh/config/ca', { key_type: 'ed25519' });
+  const first = (await generate()).at('data.public_key');
+  const past = await world.snapshot(a);
+  for (const name of ['next', 'dropped'])
+    await a.write('pki/root/generate/internal', { common_name: name, key_type: 'ec', issuer_name: name });
+  await a.write('pki/config/issuers', { default: 'next' });
+  await world.remove(a, 'pki/issuer/dropped', 'ssh/config/ca');
+  await generate();
+  await world.remove(a, 'sys/mounts/pki', 'sys/mounts/ssh');
+  for (const mount of ['pki/', 'ssh/']) {
+    await past.recover(mount);
+    assert.equal((await a.send('list', `${mount}issuers/`)).at('data.keys.length'), 2, mount);
+  }
+  await a.write('pki/issuer/next/issue/plain', { common_name: 'x' });
+  assert.equal((await a.read('pki/issuer/default')).at('data.issuer_name'), 'ca');
+  assert.equal((await a.read('ssh/config/ca')).at('data.public_key'), first);
 });
+
+test('a used MFA passcode stays used in a recovered namespace, also without the WAL', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/namespaces/team');
+  const write = (path: string, body: Json) => a.write(`team/${path}`, body);
+  await write('sys/auth/approle', { type: 'approle' });
+  await write('auth/approle/role/r', {
+    role_id: 'r',
+    bind_secret_id: false,
+    token_bound_cidrs: '127.0.0.0/8',
+  });
+  const entity_id = (await write('auth/approle/login', { role_id: 'r' })).at('auth.entity_id');
+  const method_id = (await write(TOTP, { issuer: 'i', qr_size: 0 })).text('data.method_id');
+  const url = (await write(`${TOTP}/admin-generate`, { method_id, entity_id })).text('data.url');
+  await write(`${ENFORCEMENT}/e`, { mfa_method_ids: method_id, auth_method_types: 'approle' });
+  const past = await world.snapshot(a);
+  const start = world.env.clock.now();
+  const logsIn = async (period: number) => {
+    const headers = { 'x-vault-mfa': `${method_id}:${passcodeOf(url, start + period * 30_000)}` };
+    return hasToken(
+      await world.settle(
+        a.send('update', 'team/auth/approle/login', { role_id: 'r' }, '', undefined, headers),
+      ),
+    );
+  };
+  assert.ok(await logsIn(0));
+  for (const hasWal of [true, false]) {
+    await world.remove(a, 'sys/namespaces/team');
+    if (!hasWal) await dropWal(a);
+    await past.recover('team/');
+    assert.deepEqual([await logsIn(0), await logsIn(1)], [false, hasWal]);
+  }
+  world.env.clock.setNow(start + 90_000);
+  assert.ok(await logsIn(3));
+});
+
+for (const type of ['database', 'ldap', 'aws'] as const) {
+  test(`a tenant gets no ${type} credential that was rotated in a copy of its namespace, or after a move`, async () => {
+    const world = new RecoveryWorld();
+    const aws = new FakeAws(world.env.clock);
+    const { accessKeyId, secretAccessKey } = aws.addUser('engine');
+    aws.addUser('app');
+    world.outside = {
+      ...world.accounts,
+      aws,
+      databases: new AclServer(),
+      directories: new MemoryDirectory('app'),
+    };
+    const { a } = await RecoveryWorld.with({}, world);
+    const [config, settings, role, creds, field] = (
+      {
+        database: ['config/cache', CONNECTION, 'static-roles', 'static-creds', 'password'],
+        ldap: ['config', CONFIG, 'static-role', 'static-cred', 'password'],
+        aws: [
+          'config/root',
+          { access_key: accessKeyId, secret_key: secretAccessKey },
+          'static-roles',
+          'static-creds',
+          'secret_key',
+        ],
+      } as const
+    )[type];
+    const write = (path: string, body: Json = {}) => world.settle(a.write(path, body));
+    const read = (home: string) => world.settle(a.read(`${home}/m/${creds}/app`));
+    await write('sys/namespaces/team');
+    await write('team/sys/mounts/m', { type });
+    await write(`team/m/${config}`, settings);
+    await write(`team/m/${role}/app`, { db_name: 'cache', username: 'app', rotation_period: '1h' });
+    const own = (await read('team')).text(`data.${field}`);
+    const past = await world.snapshot(a);
+    assert.equal((await past.recover('team/', 'copy/')).counts.refused, 1, 'while the original serves');
+    await world.remove(a, 'team/sys/mounts/m');
+    await past.recover('team/', 'copy/');
+    world.env.clock.setNow(world.env.clock.now() + 3_600_000);
+    await world.env.clock.advance(12_000);
+    const theirs = (await read('copy')).at(`data.${field}`);
+    assert.ok(typeof theirs === 'string' && theirs !== own);
+    await assert.rejects(past.recover('team/m/'), /400/);
+    await world.remove(a, 'copy/sys/mounts/m');
+    await past.recover('team/m/');
+    assert.ok(!JSON.stringify((await read('team')).json).includes(theirs));
+    await write('sys/remount', { from: 'team/m', to: 'copy/m' });
+    await world.env.clock.advance(2500);
+    await world.remove(a, 'copy/sys/mounts/m');
+    await assert.rejects(past.recover('team/m/'), /another namespace/);
+  });
+}

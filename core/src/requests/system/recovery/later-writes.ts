@@ -14,6 +14,8 @@ import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Comparison } from './comparison.ts';
+import { readStranded, type Taker } from './stranded-writes.ts';
+import { UsedPasscodes } from './used-passcodes.ts';
 
 /** With `isStaged` a recovery wrote it, before the mount served. */
 type Write = LaterWrite & { readonly uuid: string; readonly isStaged: boolean };
@@ -21,6 +23,7 @@ type Write = LaterWrite & { readonly uuid: string; readonly isStaged: boolean };
 type Followed = {
   readonly recovery: Recovery | undefined;
   readonly writes: Map<string, Write[]>;
+  readonly stranded: Map<string, LaterWrite[]>;
   /** The UUIDs in `writes`. */
   readonly writers: Set<string>;
   /** By UUID, the namespace in which each began. */
@@ -34,12 +37,22 @@ export const WAL_IS_INCOMPLETE =
 
 export const MOVED_AWAY = 'the mount was moved to another namespace after the snapshot';
 
+const USED_ELSEWHERE =
+  'It was also recovered in another namespace. Passwords, keys and certificates that were written there are left out.';
+const STRANDED = 'Revocations that a failover or a restore has stranded count too.';
+const STRANDED_UNKNOWN =
+  'A failover or a restore may have stranded revocations that are unknown here. Once the former primary has rejoined, run "holdfast operator dr revived -revoke".';
+
+const NOTHING: Later = { isKnown: true, writes: new Map(), elsewhere: new Map(), notes: [] };
+
 const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s;
 /** What one recovery may hold in memory, and what a write costs beside its value. */
 const BYTES_MAX = 256 * 1024 * 1024;
 const WRITE_BYTES = 256;
 
 export class LaterWrites {
+  /** Filled by `readAll`. */
+  readonly passcodes: UsedPasscodes;
   readonly #comparison: Comparison;
   /** By the stem of the UUID. */
   readonly #followed = new Map<string, Followed>();
@@ -48,17 +61,20 @@ export class LaterWrites {
   readonly #reading = new Mutex();
   readonly #reader: WalReader;
   #open: ReturnType<Core['barrier']['openerOf']>;
+  #hasAllStranded: Promise<boolean> | undefined;
   #isKnown = true;
   #bytes = 0;
 
   constructor(comparison: Comparison, mounts: Iterable<MountEntry>) {
     const { core, snapshot } = comparison;
+    this.passcodes = new UsedPasscodes(core.env);
     this.#comparison = comparison;
     this.#reader = { position: snapshot, take: (record) => this.#take(record) };
     for (const mount of mounts) {
       this.#followed.set(uuidStem(mount.uuid), {
         recovery: backendAt(core.backends, mount)?.recovery,
         writes: new Map(),
+        stranded: new Map(),
         homes: new Map([[mount.uuid, mount.namespace]]),
         writers: new Set(),
         moved: new Set(),
@@ -66,26 +82,69 @@ export class LaterWrites {
     }
   }
 
-  /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup cannot be read. */
+  /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup or a stranded set cannot be read. */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<Later> {
-    if (mount === undefined) return { isKnown: true, writes: new Map(), elsewhere: new Map() };
+    if (mount === undefined) return NOTHING;
     const followed = this.#followed.get(uuidStem(mount.uuid));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
-    await this.#reading.run(async () => {
-      this.#isKnown &&= await this.#comparison.core.backups.walSince(this.#reader);
-    });
+    const hasAllStranded = followed.recovery?.revocations === undefined || (await this.#readStranded());
+    const isKnown = await this.#readWal();
     if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
-    return {
-      isKnown: this.#isKnown,
-      ...(this.#isKnown ? writesFor(followed, mount, target) : { writes: new Map(), elsewhere: new Map() }),
+    const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : NOTHING;
+    const elsewhere = new Map(ofCopies);
+    for (const [key, lost] of followed.stranded) elsewhere.set(key, [...(ofCopies.get(key) ?? []), ...lost]);
+    const notes = [
+      ...(ofCopies.size > 0 ? [USED_ELSEWHERE] : []),
+      ...(followed.stranded.size > 0 ? [STRANDED] : []),
+      ...(hasAllStranded ? [] : [STRANDED_UNKNOWN]),
+    ];
+    return { isKnown, writes, elsewhere, notes };
+  }
+
+  /** Up to the present. False when some writes are unknown. */
+  async readAll(): Promise<boolean> {
+    const hasAllStranded = await this.#readStranded();
+    return (await this.#readWal()) && hasAllStranded;
+  }
+
+  #readWal(): Promise<boolean> {
+    return this.#reading.run(async () => {
+      this.#isKnown &&= await this.#comparison.core.backups.walSince(this.#reader);
+      return this.#isKnown;
+    });
+  }
+
+  #readStranded(): Promise<boolean> {
+    this.#hasAllStranded ??= readStranded(
+      this.#comparison.core,
+      (key) => this.passcodes.takerOf(key) ?? this.#takerOfRevocation(key),
+    );
+    return this.#hasAllStranded;
+  }
+
+  #takerOfRevocation(key: string): Taker | undefined {
+    const [, uuid = '', below = ''] = IN_MOUNT.exec(key) ?? [];
+    const followed = this.#followed.get(uuidStem(uuid));
+    if (!followed?.recovery?.revocations?.test(below)) return undefined;
+    return (value, index) => {
+      this.#mustHaveRoom();
+      const known = followed.stranded.get(below) ?? [];
+      known.push({ index, value });
+      followed.stranded.set(below, known);
+      this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     };
+  }
+
+  #mustHaveRoom(): void {
+    if (this.#bytes > BYTES_MAX)
+      throw new Refusal(413, 'too much was written to the mount since the snapshot: load a later one');
   }
 
   async #take({ index, ops }: LogRecord): Promise<void> {
     await this.#comparison.pace();
-    if (this.#bytes > BYTES_MAX)
-      throw new Refusal(413, 'too much was written to the mount since the snapshot: load a later one');
+    this.#mustHaveRoom();
     for (const { key, value } of ops) {
+      if (value !== undefined) this.passcodes.takerOf(key)?.(await this.#plaintext(key, value), index);
       if (value !== undefined && partOfKey(key) !== undefined)
         this.#seeMounts(mountsIn(key, await this.#plaintext(key, value)));
       const [, uuid = '', below = ''] = IN_MOUNT.exec(key) ?? [];
@@ -139,7 +198,7 @@ function writesFor(
   { writes, writers, homes }: Followed,
   source: MountEntry,
   target: MountEntry,
-): Omit<Later, 'isKnown'> {
+): Pick<Later, 'writes' | 'elsewhere'> {
   const isOwn = (uuid: string) =>
     homes.has(uuid) &&
     (namespacePath(homes.get(uuid)) === namespacePath(source.namespace) ||

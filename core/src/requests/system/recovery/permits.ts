@@ -7,7 +7,7 @@ import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { liveChain } from '../../../model/namespaces/registry.ts';
-import type { Acl, Capability } from '../../../model/policy/acl.ts';
+import type { AccessPath, Acl } from '../../../model/policy/acl.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
@@ -19,10 +19,10 @@ import { asHandled } from '../capabilities-on.ts';
 export type Permit = {
   readonly namespace: Namespace | undefined;
   readonly path: string;
-  readonly needs: readonly Capability[];
+  readonly needs: readonly ('read' | 'recover' | 'sudo')[];
 };
 
-const OF_WHOLE: readonly Capability[] = ['recover', 'sudo'];
+const OF_WHOLE: Permit['needs'] = ['recover', 'sudo'];
 
 export function mountPermit(
   namespace: Namespace | undefined,
@@ -60,26 +60,40 @@ export class Permits {
   }
 
   async allow(permits: readonly Permit[]): Promise<boolean> {
-    for (const permit of permits) if (!permit.needs.every(await this.#granted(permit))) return false;
+    for (const permit of permits) {
+      const isAllowed = await this.#ask(permit, (acl, path) =>
+        permit.needs.every((operation) =>
+          operation === 'sudo'
+            ? acl.capabilities(path).includes(operation)
+            : // No item has a response of its own, so a rule that demands wrapping refuses.
+              acl.decide({ ...path, operation, body: {}, wrapTtlMs: undefined }).allowed,
+        ),
+      );
+      if (!isAllowed) return false;
+    }
     return true;
   }
 
   /** Whether the caller may learn that the path exists or existed. */
-  async show(permit: Permit): Promise<boolean> {
-    const has = await this.#granted(permit);
-    return has('read') || has('recover');
+  show(permit: Permit): Promise<boolean> {
+    return this.#ask(permit, (acl, path) =>
+      acl.capabilities(path).some((one) => one === 'read' || one === 'recover'),
+    );
   }
 
-  async #granted({ namespace, path }: Permit): Promise<(capability: Capability) => boolean> {
+  async #ask(
+    { namespace, path }: Permit,
+    question: (acl: Acl, path: AccessPath) => boolean,
+  ): Promise<boolean> {
     const core = this.#core;
     const known = this.#acls.get(namespaceId(namespace)) ?? this.#aclIn(namespace);
     this.#acls.set(namespaceId(namespace), known);
     const acl = await known;
-    if (acl === undefined || acl.root) return () => acl !== undefined;
-    const granted = acl.capabilities(
+    if (acl === undefined || acl.root) return acl !== undefined;
+    return question(
+      acl,
       await core.store.read((tx) => asHandled({ tx: inNamespace(withoutWrites(tx), namespace), core }, path)),
     );
-    return (capability) => granted.includes(capability);
   }
 
   /** Undefined for a namespace that is locked or gone. */

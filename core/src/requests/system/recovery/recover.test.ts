@@ -383,3 +383,22 @@ test('a secret at max_versions loses no version before its next write', async ()
   await put(a, 'kv/data/x', 'next');
   assert.deepEqual(await versions(), [undefined, undefined]);
 });
+
+test('a rule that demands response wrapping allows neither a copy nor a recovery', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv', gone: 'kv' });
+  for (const name of ['wrapped', 'plain']) await a.write(`kv/${name}`, { v: name });
+  const all = await world.snapshot(a);
+  await world.remove(a, 'sys/mounts/gone');
+  const rule = (path: string, more = '') =>
+    `path "${path}" { capabilities = ["read", "update", "recover", "sudo"]\n${more} }\n`;
+  await a.write('sys/policies/acl/p', {
+    policy:
+      rule('*') +
+      rule('kv/wrapped', 'min_wrapping_ttl = "1s"') +
+      rule('sys/mounts/gone', 'max_wrapping_ttl = "1h"'),
+  });
+  const past = all.as((await a.write('auth/token/create', { policies: ['p'] })).text('auth.client_token'));
+  for (const [path, to] of [['kv/wrapped', 'kv/copy'], ['kv/plain', 'kv/wrapped'], ['gone/']] as const)
+    await assert.rejects(past.recover(path, to), /403/, path);
+  assert.equal((await past.recover('kv/plain', 'kv/copy')).counts.create, 1);
+});

@@ -161,3 +161,66 @@ test('nothing that a performance secondary has revoked locally is valid again', 
   assert.deepEqual([(await login(a)).status, (await login(b)).status], [200, 400]);
   assert.equal((await b.send('read', 'auth/token/lookup-self', {}, token)).status, 403);
 });
+
+test('a recovery that outlasts its request completes', async () => {
+  const { world, a, past } = await disabled();
+  halfway(a, () => world.env.timers.sleep(6000));
+  const { id, state } = await past.send({
+    path: 'kv/',
+    plan_id: (await past.send({ path: 'kv/', dry_run: true })).id,
+  });
+  await world.env.clock.advance(4000);
+  assert.deepEqual(
+    [state, (await a.read(`sys/recovery/status/${id}`)).at('data.state'), await count(a)],
+    ['running', 'done', SECRETS],
+  );
+});
+
+test('a client that writes waits behind one transaction of a recovery at most', async () => {
+  const { world, a } = await filled();
+  const past = await world.snapshot(a);
+  const { id } = await past.send({ path: 'kv/', to: 'copy/', dry_run: true });
+  const runs = [0];
+  a.vault.core.barrier.ledger.onChange((keys) => {
+    const copied = keys.filter((key) => /^shared\/logical\/.*\/\d+$/.test(key)).length;
+    runs.push((runs.pop() ?? 0) + copied);
+    if (keys.some((key) => key.endsWith('/client'))) runs.push(0);
+  });
+  const client = async () => {
+    for (let v = 0; v < 20; v++) await world.env.timers.sleep(1).then(() => a.write('kv/client', { v }));
+  };
+  await Promise.all([past.send({ path: 'kv/', to: 'copy/', plan_id: id }), world.settle(client())]);
+  assert.deepEqual([Math.max(...runs), await count(a, 'copy')], [64, SECRETS]);
+});
+
+test('each cluster recovers its local mounts, and no snapshot read passes a paths filter', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv', open: 'kv' });
+  const b = await world.add('b');
+  for (const mount of ['kv', 'open']) await a.write(`${mount}/x`, { v: mount });
+  await world.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  await world.join(a, b);
+  for (const site of [a, b]) {
+    await world.settle(site.write(`sys/mounts/${site.name}`, { type: 'kv', local: true }));
+    await site.write(`${site.name}/x`, { v: site.name });
+  }
+  const [ofA, ofB] = [await world.snapshot(a), await world.snapshot(b)];
+  await world.settle(a.write(FILTER, { mode: 'deny', paths: ['kv/'] }));
+  await world.until('the filter applies', async () => (await count(b)) === undefined);
+  for (const [site, past] of [
+    [a, ofA],
+    [b, ofB],
+  ] as const) {
+    await world.remove(site, `sys/mounts/${site.name}`);
+    await past.recover(`${site.name}/`);
+    assert.equal((await site.read(`${site.name}/x`)).at('data.v'), site.name);
+  }
+  assert.deepEqual([await count(b, 'a'), await count(a, 'b')], [undefined, undefined]);
+  for (const isDisabled of [false, true]) {
+    if (isDisabled) await world.remove(a, 'sys/mounts/kv');
+    for (const [name, past] of Object.entries({ ofA, ofB })) {
+      const values = [];
+      for (const mount of ['open', 'kv', 'a']) values.push((await past.read(`${mount}/x`, b)).data?.['v']);
+      assert.deepEqual(values, ['open', undefined, undefined], `${name} ${isDisabled}`);
+    }
+  }
+});

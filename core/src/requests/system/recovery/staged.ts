@@ -16,7 +16,7 @@ export type StagedWrite = <T>(work: (tx: Tx) => Promise<T>) => Promise<T>;
 /** A transaction ends behind the key that reaches one of these. That leaves room for a transit key with all its versions. */
 const WRITES_MAX = 64;
 const BYTES_MAX = 256 * 1024;
-/** Their transactions share a commit. */
+/** Their transactions share a commit, unless clients write. */
 const PAGE_KEYS_MAX = 4 * WRITES_MAX;
 
 /** `mount` enters them into the table, in the commit that ends the staging. After a failure they are purged. */
@@ -33,6 +33,7 @@ export async function stage(
   const write: StagedWrite = async (work) => {
     await run.pace();
     await guard.admit(demands);
+    run.share.countOwn();
     return core.store.transact(async (tx) => {
       if ((await layoutOf(tx)) !== layout)
         throw new Refusal(409, 'performance replication was enabled during the recovery; try again');
@@ -74,6 +75,7 @@ export async function* pagesOf(run: Run, view: ReadTx, prefix = ''): AsyncGenera
 
 /** `begin` gives the function that stores one key in a transaction. */
 export async function copyKeys(
+  { share }: Run,
   write: StagedWrite,
   keys: readonly string[],
   begin: (tx: Tx) => Promise<(key: string) => Promise<void>>,
@@ -93,15 +95,16 @@ export async function copyKeys(
     }
     return some.slice(done);
   };
-  const lane = async (some: readonly string[]) => {
-    for (let left = some; left.length > 0; ) left = await write((tx) => step(tx, left));
-  };
-  for (let page = 0; page < keys.length; page += PAGE_KEYS_MAX) {
-    const lanes: Promise<void>[] = [];
-    for (let at = page; at < page + PAGE_KEYS_MAX; at += WRITES_MAX)
-      lanes.push(lane(keys.slice(at, at + WRITES_MAX)));
-    // No write may follow the start of the purge.
-    await Promise.allSettled(lanes);
-    await Promise.all(lanes);
+  const open: (readonly string[])[] = [];
+  for (let at = 0; at < keys.length; at += WRITES_MAX) open.push(keys.slice(at, at + WRITES_MAX));
+  while (open.length > 0) {
+    await share.step(async () => {
+      const lanes = open
+        .splice(0, share.isContended ? 1 : PAGE_KEYS_MAX / WRITES_MAX)
+        .map((some) => write((tx) => step(tx, some)));
+      // No write may follow the start of the purge.
+      await Promise.allSettled(lanes);
+      open.unshift(...(await Promise.all(lanes)).filter((left) => left.length > 0));
+    });
   }
 }

@@ -4,6 +4,7 @@ import type { RecoveryItem } from '@holdfast/api/recovery';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
+import type { CommitShare } from './commit-share.ts';
 import type { Comparison } from './comparison.ts';
 import type { LaterWrites } from './later-writes.ts';
 import { type Permit, Permits } from './permits.ts';
@@ -11,6 +12,7 @@ import { type Permit, Permits } from './permits.ts';
 export type Run = Comparison & {
   readonly isDry: boolean;
   readonly caller: Caller;
+  readonly share: CommitShare;
   readonly history: LaterWrites;
   /** `path` counts from the root namespace. */
   readonly note: (path: string, text: string) => void;

@@ -51,8 +51,8 @@ import { confirmPermits, type Run, type Task } from './task.ts';
 /** Stems of the mounts that are being recovered. Two at once would not see each other's revocations. */
 const BUSY: Slot<Set<string>> = { create: () => new Set() };
 
-const USED_ELSEWHERE =
-  'It was also recovered in another namespace. Passwords, keys and certificates that were written there are left out.';
+/** Of its former UUIDs a mount keeps the first, and so many of the latest. */
+const LATEST_UUIDS_MAX = 7;
 
 type Prepared = {
   readonly mounts: Pair<MountEntry>;
@@ -119,8 +119,13 @@ async function prepare(run: Run, past: MountEntry, target: MountEntry): Promise<
     );
   const fresh = uuid(core.env.entropy);
   const isTaken = (await mountByAccessorInCluster(live, target.accessor)) !== undefined;
+  const isSuccessor = !original && namespacePath(target.namespace) === namespacePath(past.namespace);
+  const uuids = [...(past.formerUuids ?? []), past.uuid];
   const now = {
     ...target,
+    formerUuids: isSuccessor
+      ? uuids.filter((_, at) => at === 0 || at >= uuids.length - LATEST_UUIDS_MAX)
+      : undefined,
     uuid: original ? fresh : uuidStem(past.uuid) + fresh.slice(uuidStem(fresh).length),
     accessor: isTaken
       ? await freeAccessor(live, core.env.entropy, past.table === 'auth' ? `auth_${past.type}` : past.type)
@@ -227,7 +232,6 @@ async function recoverMount(
   const preview = await placeIn(run.live);
   const caveat = await recovery.caveat?.(preview);
   if (caveat !== undefined) preview.note(caveat);
-  if (later.elsewhere.size > 0) preview.note(USED_ELSEWHERE);
   if (original !== undefined)
     run.note(
       mountRequestPath(mounts.now),
@@ -238,6 +242,7 @@ async function recoverMount(
     const copy = async (keys: readonly string[], isLocal: boolean) =>
       write &&
       copyKeys(
+        run,
         write,
         keys.filter((key) => !recovery.omitted?.test(key)),
         async (tx) => {

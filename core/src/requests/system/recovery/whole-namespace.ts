@@ -3,6 +3,7 @@
  * It appears with its policies, identities and MFA enforcements. Its mounts and children follow as tasks of their own.
  */
 
+import { putUse, USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { KEYS as OIDC_KEYS } from '../../../backends/engines/identity/oidc/named-key.ts';
 import { withNewPairs } from '../../../backends/engines/identity/oidc/recovery.ts';
 import { type Bytes, EMPTY, textIn, utf8 } from '../../../base/bytes.ts';
@@ -17,6 +18,7 @@ import {
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { indexForeignMembers, type Members } from '../../../model/identity/foreign-members.ts';
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
+import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
@@ -53,7 +55,6 @@ const AREAS: readonly string[] = [
   'local/identity/alias/',
   'local/identity/entity/',
   'local/identity/factor/',
-  'local/identity/mfa/use/',
 ];
 
 /** Those that its identity data may need. A restore may have ended their use on this cluster. */
@@ -61,6 +62,9 @@ const FEATURES_OF_IDENTITY: readonly Feature[] = ['login-mfa', 'group-aliases-lo
 
 const NEW_ID =
   'It has a new ID, and new keys for identity tokens. Groups of other namespaces no longer have its entities and groups as members.';
+
+const PASSCODES_UNKNOWN =
+  'It is unknown which MFA passcodes were used last, so those that are valid now are refused.';
 
 /** A namespace that an interrupted recovery has left gets what it lacks. It serves, so its lock and the policies on its paths apply. */
 export async function* namespaceTasks(
@@ -156,7 +160,7 @@ async function recoverNamespace(
         const rekeyed = new Map<string, Bytes>();
         for (const key of keys.filter((one) => one.startsWith(OIDC_KEYS)))
           rekeyed.set(key, await withNewPairs(core.env, run.snapshot.signal, (await past.get(key)) ?? EMPTY));
-        await copyKeys(write, keys, async (tx) => async (key) => {
+        await copyKeys(run, write, keys, async (tx) => async (key) => {
           const value = rekeyed.get(key) ?? (await past.get(key)) ?? EMPTY;
           const document = textIn(value);
           inNamespace(tx, now).put(renamed(key), document === undefined ? value : utf8(renamed(document)));
@@ -164,6 +168,7 @@ async function recoverNamespace(
         });
       }
     }
+    await carryUsedPasscodes(run, pair, write);
     await confirmPermits(run, permits);
   };
   const builtins = BUILTIN_TYPES.map((type) => builtinMount(now, type));
@@ -187,6 +192,25 @@ async function recoverNamespace(
   };
   await (run.isDry ? fill() : stage(run, builtins, { fill, mount }));
   return 'create';
+}
+
+async function carryUsedPasscodes(
+  run: Run,
+  pair: Pair<NamespaceEntry>,
+  write: StagedWrite | undefined,
+): Promise<void> {
+  const past = inNamespace(run.past, pair.past);
+  for await (const keys of pagesOf(run, past, SECRETS)) {
+    const isComplete = await run.history.readAll();
+    if (!isComplete) run.note(pair.now.path, PASSCODES_UNKNOWN);
+    if (write === undefined) continue;
+    await copyKeys(run, write, keys, async (tx) => async (key) => {
+      const secret = await getJson<MfaSecret>(past, key);
+      const use =
+        secret && run.history.passcodes.of(secret, await getJson<Use>(past, USES + secret.id), isComplete);
+      if (secret && use) putUse(inNamespace(tx, pair.now), secret.id, use);
+    });
+  }
 }
 
 /** Replaces the accessors of its auth methods wherever they stand: in aliases, enforcements and templates. */

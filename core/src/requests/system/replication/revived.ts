@@ -17,7 +17,7 @@ import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
-import { lostWrites } from './put-back/lost-writes.ts';
+import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
 import { type LostWrite, planOf, reasonOf } from './put-back/plan.ts';
 import { Rules } from './put-back/rules.ts';
 import { Endings } from './revived/endings.ts';
@@ -83,7 +83,9 @@ async function findCredentials(core: Core, kept: KeptSet, findings: Findings): P
   const rules = new Rules(core);
   /** When the set disabled a mount, by its uuid. */
   const disabled = new Map<string, number>();
+  const { recovered } = await mountWrites(core, kept, rules);
   const changes = await lostChanges(core, kept, {
+    recovered,
     wants: ({ owner, key }) =>
       owner?.mount === SYSTEM_MOUNT ? endings.concern(key) : Boolean(owner?.backend?.revived),
     sees(record) {
@@ -91,6 +93,7 @@ async function findCredentials(core: Core, kept: KeptSet, findings: Findings): P
       for (const uuid of removedBy(record.ops)) disabled.set(uuid, record.time);
     },
   });
+  for (const { here } of recovered) disabled.delete(here.uuid);
   const pace = paceOf(core.env);
   for (const change of changes) {
     await pace();

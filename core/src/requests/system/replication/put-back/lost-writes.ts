@@ -5,7 +5,7 @@ import { mapInTurns, paceOf } from '../../../../base/pace.ts';
 import type { Collection, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
 import { ordersEndedBy, removedBy } from '../../../../model/mounts/deletions.ts';
-import type { MountEntry } from '../../../../model/mounts/mount.ts';
+import { firstUuid, type MountEntry } from '../../../../model/mounts/mount.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import { withoutWrites } from '../../../../storage/barrier/store.ts';
@@ -19,11 +19,19 @@ import {
   lostChanges,
   mendingOf,
   type Owner,
+  type Recovered,
 } from '../stranded/lost-changes.ts';
 import { markKey } from '../stranded/marks.ts';
 import { type Compared, ItemChanges, type LostItem } from './items.ts';
 import { groupPutBack } from './of-identity.ts';
-import { comesWithNamespace, newMountOf, newMountPutBack } from './of-mounts.ts';
+import {
+  asTune,
+  comesWithNamespace,
+  disables,
+  newMountOf,
+  newMountPutBack,
+  sameMountHere,
+} from './of-mounts.ts';
 import { itemPutBack, type LostWrite, rowsOf } from './plan.ts';
 import { apiPath, Rules, type Ruling } from './rules.ts';
 
@@ -45,7 +53,7 @@ export async function lostWrites(
   { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees }: Choice,
 ): Promise<readonly LostWrite[]> {
   const rules = new Rules(core);
-  const ofMounts = await mountWrites(core, kept, rules);
+  const { drafts: ofMounts, recovered } = await mountWrites(core, kept, rules);
   const lostMounts = ofMounts.filter(({ owner }) => owner.isLost);
   const carriers = new Map(
     lostMounts
@@ -85,7 +93,9 @@ export async function lostWrites(
         if (lostUuids.has(uuid) && !disabled.delete(uuid)) halfRecovered.add(uuid);
     },
     lostMounts: lostMounts.map(({ owner }) => owner.mount),
+    recovered,
   });
+  for (const { here } of recovered) disabled.delete(here.uuid);
 
   const pace = paceOf(core.env);
   const drafts = new Map<string, Draft>();
@@ -149,7 +159,11 @@ export async function lostWrites(
 }
 
 /** They come first, in a pass of their own: the new mounts own other keys of the set. */
-async function mountWrites(core: Core, kept: KeptSet, rules: Rules): Promise<readonly Draft[]> {
+export async function mountWrites(
+  core: Core,
+  kept: KeptSet,
+  rules: Rules,
+): Promise<{ readonly drafts: readonly Draft[]; readonly recovered: readonly Recovered[] }> {
   const tables = (owner: Owner, key: string) =>
     rules
       .of(owner)
@@ -158,14 +172,26 @@ async function mountWrites(core: Core, kept: KeptSet, rules: Rules): Promise<rea
           'items' in rule && isOfMounts(rule) && rule.collectionOf(key) !== undefined,
       );
   const collected = new Collected();
+  const filledAt = new Map<string, number>();
   await lostChanges(core, kept, {
+    sees({ ops, index }) {
+      for (const uuid of ordersEndedBy(ops)) filledAt.set(uuid, index);
+    },
     wants: ({ owner, key }) => owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0,
     each: (change, record) => collected.add(tables(change.owner, change.key), change, record),
   });
   const drafts: Draft[] = [];
   const pace = paceOf(core.env);
-  for (const item of await collected.items(core, kept)) {
+  const recovered: Recovered[] = [];
+  const items = await collected.items(core, kept);
+  for (const item of items) {
     const mount = newMountOf(item);
+    const here = mount && (await core.store.read((tx) => sameMountHere(tx, mount, items)));
+    if (here !== undefined) {
+      recovered.push({ uuid: item.id, here, filledAt: filledAt.get(item.id) ?? 0 });
+      drafts.push(draftOf(core, asTune(core, item, here)));
+      continue;
+    }
     const draft = draftOf(core, item);
     const owner = mount && { mount, backend: undefined, prefix: '', isLost: true };
     drafts.push(
@@ -180,7 +206,8 @@ async function mountWrites(core: Core, kept: KeptSet, rules: Rules): Promise<rea
     );
     await pace();
   }
-  return drafts;
+  const isUndone = ({ item }: Draft) => item && recovered.some(({ here }) => disables(item, here));
+  return { drafts: drafts.filter((draft) => !isUndone(draft)), recovered };
 }
 
 /** `uuids` are those of mounts whose recovery began before the set. A namespace goes by its built-in mounts. */
@@ -194,7 +221,7 @@ function halfRecoveredPutBack({ kind }: Draft['how']): Draft['how'] {
     kind,
     plan: async () => undefined,
     otherwise:
-      'The stranded set has only the end of a recovery from a snapshot. Repeat the recovery, and export the set for the writes that followed it.',
+      'The stranded set has only the end of a recovery from a snapshot. Repeat the recovery, then put back the writes that followed it. For a namespace, export the set.',
   };
 }
 
@@ -205,7 +232,7 @@ function isOfMounts({ path }: Collection): boolean {
 function draftOf(core: Core, item: LostItem): Draft {
   const { owner, rule, id, path } = item;
   return {
-    id: `${owner.mount.uuid}/${rule.kind}:${id}:${path}`,
+    id: `${firstUuid(owner.mount)}/${rule.kind}:${id}:${path}`,
     path: apiPath(owner.mount, path),
     owner,
     how: itemPutBack(core, item),

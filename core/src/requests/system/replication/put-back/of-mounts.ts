@@ -3,8 +3,9 @@
  * in one record with its settings, issuers and salts.
  */
 
+import { assert } from '../../../../base/assert.ts';
 import { sameJson } from '../../../../base/json.ts';
-import { namespacePath, parseBuiltinUuid } from '../../../../base/namespace.ts';
+import { namespacePath, parseBuiltinUuid, sameNamespace } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
@@ -26,6 +27,7 @@ import { MOUNT_TABLES } from '../../../../model/mounts/part-search.ts';
 import { mountView } from '../../../../model/mounts/split-view.ts';
 import { mountsIn, partOfKey, writingOf } from '../../../../model/mounts/stored-table.ts';
 import {
+  backendOf,
   mountByAccessorInCluster,
   mountByUuid,
   mountInTheWay,
@@ -36,6 +38,7 @@ import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { mountDeps } from '../../../kernel/mounts/deps.ts';
+import { relativeOf } from '../../../kernel/snapshots/counterparts.ts';
 import type { LostItem } from './items.ts';
 import { PATHS_FILTERS } from './of-filters.ts';
 import { pathOfNamespace } from './of-namespaces.ts';
@@ -113,6 +116,9 @@ export function mountRules(core: Core): readonly LostRule[] {
           const { options, versionedSince } = here.versionedSince === undefined ? lost : here;
           const tuned = {
             ...lost,
+            uuid: here.uuid,
+            formerUuids: here.formerUuids,
+            accessor: here.accessor,
             namespace: here.namespace,
             path: here.path,
             options,
@@ -160,6 +166,32 @@ export function comesWithNamespace({ rule, id }: LostItem): boolean {
 export function newMountOf({ rule, path, lost }: LostItem): MountEntry | undefined {
   // The items of that rule are mounts.
   return rule.kind === 'mount' && path !== MOVE ? (lost as MountEntry | undefined) : undefined;
+}
+
+/** This cluster's mount that is `lost` under another UUID, because one of the two was recovered. `items` are the lost changes of the tables. */
+export async function sameMountHere(
+  tx: ReadTx,
+  lost: MountEntry,
+  items: readonly LostItem[],
+): Promise<MountEntry | undefined> {
+  const here = isBuiltin(lost) ? undefined : await relativeOf(tx, lost);
+  if (here === undefined || here.uuid === lost.uuid) return undefined;
+  // Its former path has to be given up, which takes the lost disable.
+  const isRenamed = here.path !== lost.path && items.some((item) => disables(item, here));
+  return !isRenamed && sameNamespace(here.namespace, lost.namespace) && backendOf(here) === backendOf(lost)
+    ? here
+    : undefined;
+}
+
+export function disables({ id, lost }: LostItem, { uuid }: MountEntry): boolean {
+  return id === uuid && lost === undefined;
+}
+
+/** Of a new mount that this cluster has as `here`, only the settings can differ. */
+export function asTune(core: Core, item: LostItem, here: MountEntry): LostItem {
+  const rule = mountRules(core).find((one): one is Collection => one.kind === 'tune');
+  assert(rule !== undefined, 'tunes have a rule');
+  return { ...item, rule, id: here.uuid, path: `/${pathOfMount(here)}/tune`, was: null };
 }
 
 /** Its rows have whole storage keys. It is not certain when it may be older than the loss window, and removed here since. */

@@ -2,7 +2,7 @@
 
 import { namespacePath } from '../../../../base/namespace.ts';
 import type { Collection, LostRule, PutBack, StaysLost } from '../../../../model/logical/lost-writes.ts';
-import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { firstUuid, type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { keyOfOwner, type LostOp, type Owner } from '../stranded/lost-changes.ts';
 import { MEMBER_RULES } from './of-identity.ts';
@@ -11,7 +11,7 @@ import { mountRules } from './of-mounts.ts';
 import { namespaceRules } from './of-namespaces.ts';
 import { systemRules } from './of-system.ts';
 
-/** `id` stays when the mount moves, and differs for a mount that was made anew at the same path. */
+/** `id` stays when the mount moves or is recovered, and differs for a mount that was made anew at the same path. */
 export type Ruling = { readonly path: string } & (
   | { readonly way: 'rows'; readonly rule: PutBack; readonly id: string }
   | { readonly way: 'items'; readonly rules: readonly Collection[] }
@@ -63,7 +63,7 @@ export class Rules {
       if (below === undefined) continue;
       const path = apiPath(mount, below);
       return 'plan' in rule
-        ? { way: 'rows', rule, path, id: `${mount.uuid}/${below}` }
+        ? { way: 'rows', rule, path, id: `${firstUuid(mount)}/${below}` }
         : { way: 'none', rule, path };
     }
     return { way: 'none', rule: UNKNOWN, path: `sys/raw/${keyOfOwner(owner, key)}` };

@@ -9,6 +9,7 @@ import { ROOT as IDENTITY, LOCAL_ROOT as LOCAL_IDENTITY } from '../../../../mode
 import type { Backend } from '../../../../model/logical/backend.ts';
 import type { Mending } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
+import { isPurgeStep } from '../../../../model/mounts/deletions.ts';
 import { MIGRATION_KEY } from '../../../../model/mounts/layout.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import { mountView } from '../../../../model/mounts/split-view.ts';
@@ -22,6 +23,7 @@ import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { LogRecord, Op } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
+import { successorOf } from '../../../kernel/snapshots/counterparts.ts';
 
 /** The mount here that a key belongs to, and the prefix of its storage. Tokens, leases and policies belong to `sys/`, and have whole keys, as identity and token roles do. In a namespace those are its logical keys. */
 export type Owner = {
@@ -54,13 +56,17 @@ export type LostOp = {
   readonly record: LogRecord | undefined;
 };
 
+/** A mount of the set that this cluster has as `here`, under another UUID. Up to that WAL entry a recovery was filling it. */
+export type Recovered = { readonly uuid: string; readonly here: MountEntry; readonly filledAt: number };
+
 export type Fold = {
-  readonly wants: (op: LostOp) => boolean;
+  readonly wants: (op: LostOp, stored: Pick<Op, 'key' | 'value'>) => boolean;
   readonly sees?: (record: LogRecord) => void;
   /** Hears of each change of a key that is wanted. */
   readonly each?: (change: LostChange, record: LogRecord | undefined) => void;
   /** Mounts that own their keys, whether this cluster has them or not. */
   readonly lostMounts?: readonly MountEntry[];
+  readonly recovered?: readonly Recovered[];
 };
 
 /** What one request may hold in memory, and what a change costs beside its key and value. */
@@ -150,31 +156,42 @@ function writesIn({ ops }: LogRecord): LogRecord['ops'] {
 async function folded(
   core: Core,
   { set, rows }: KeptSet,
-  { wants, sees, each, lostMounts = [] }: Fold,
+  { wants, sees, each, lostMounts = [], recovered = [] }: Fold,
 ): Promise<Iterable<LostChange>> {
   const keyring = await keyringIn(rows, set);
   const open = keyring && core.barrier.openerOf(keyring);
-  const ownerOf = await owners(core, lostMounts);
+  const ownerOf = await owners(core, lostMounts, recovered);
   const pace = paceOf(core.env);
   const changes = new Map<string, LostChange>();
   let bytes = 0;
+  let isPurge = false;
   const take = async (op: Pick<Op, 'key' | 'value'>, replaced: string | undefined, record?: LogRecord) => {
     await pace();
     const owner = await ownerOf(op.key);
     const key = (owner?.prefix === '' && logicalKey(op.key)?.key) || op.key.slice(owner?.prefix.length);
+    const keyHere = owner?.prefix ? owner.prefix + key : op.key;
+    const relatives = recovered.filter(({ here }) => here.uuid === owner?.mount.uuid);
+    // The purge before a recovery and its copies are no writes of clients. A copy would bring back what was revoked here.
+    if (record && isPurge && (keyHere !== op.key || relatives.length > 0)) return;
+    if (
+      record &&
+      relatives.some(({ uuid, filledAt }) => record.index <= filledAt && op.key.split('/')[2] === uuid)
+    )
+      return;
     const opened = () => op.value && open?.(op.key, op.value);
-    if (!wants({ owner, key, value: opened, record }) || owner === undefined) return;
+    if (!wants({ owner, key, value: opened, record }, op) || owner === undefined) return;
     const value = opened();
     if (op.value !== undefined && value === undefined)
       throw new Fault('the keys of this cluster do not open it');
-    const before = changes.get(op.key);
+    const before = changes.get(keyHere);
+    if (before !== undefined && record === undefined) return;
     const was = before?.was ?? replaced;
     const small = (value?.length ?? 0) <= FIRST_BYTES_MAX ? value : undefined;
     const change = { owner, key, was, value, first: before ? before.first : small, time: record?.time };
     each?.(change, record);
-    if (was === '' && value === undefined) changes.delete(op.key);
-    else changes.set(op.key, change);
-    bytes += sizeOf(changes.get(op.key)) - sizeOf(before);
+    if (was === '' && value === undefined) changes.delete(keyHere);
+    else changes.set(keyHere, change);
+    bytes += sizeOf(changes.get(keyHere)) - sizeOf(before);
     if (bytes > FOLDED_BYTES_MAX)
       throw new Refusal(
         413,
@@ -183,6 +200,7 @@ async function folded(
   };
   for await (const record of walEntriesIn(rows, set)) {
     sees?.(record);
+    isPurge = isPurgeStep(record.ops);
     for (const op of writesIn(record)) await take(op, op.was === undefined ? '' : toHex(op.was), record);
   }
   const followsSet = core.replication.performance.mode() === 'secondary';
@@ -205,6 +223,7 @@ function sizeOf(change: LostChange | undefined): number {
 async function owners(
   { store, backends }: Core,
   lostMounts: readonly MountEntry[],
+  recovered: readonly Recovered[],
 ): Promise<(key: string) => Promise<Owner | undefined>> {
   const builtin = async (table: MountEntry['table'], name: string) => {
     const mount = await store.read((tx) => mountAt(tx, table, `${name}/`));
@@ -228,9 +247,14 @@ async function owners(
         mountByUuid(tx, { table, local: true }, uuid),
     );
     const lost = lostMounts.find((one) => one.uuid === uuid);
-    const mount = here ?? lost;
+    const isBuiltin = parseBuiltinUuid(uuid) !== undefined;
+    const mount =
+      here ??
+      lost ??
+      recovered.find((one) => one.uuid === uuid)?.here ??
+      (isBuiltin ? undefined : await store.read((tx) => successorOf(tx, table, uuid)));
     const backend = backends.find((one) => one.kind === kind && one.name === mount?.type);
-    const below = parseBuiltinUuid(uuid) === undefined ? prefix : '';
+    const below = isBuiltin ? '' : prefix.replace(uuid, mount?.uuid ?? uuid);
     known.set(prefix, mount && { mount, backend, prefix: below, isLost: lost !== undefined });
     return known.get(prefix);
   };

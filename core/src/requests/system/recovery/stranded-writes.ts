@@ -1,0 +1,44 @@
+/** The writes that a failover or a restore took out of the WAL. Older ones count too: the snapshot may lack them as well. */
+
+import type { Bytes } from '../../../base/bytes.ts';
+import { Fault, Refusal } from '../../../base/refusal.ts';
+import { isPurgeStep } from '../../../model/mounts/deletions.ts';
+import type { Core } from '../../kernel/core.ts';
+import { lostChanges } from '../replication/stranded/lost-changes.ts';
+
+/** Takes the plaintext of a write, or undefined for a deletion. */
+export type Taker = (value: Bytes | undefined, index: number) => void;
+
+const KEEPER_IS_AWAY =
+  'the former primary keeps stranded writes, which may hold revocations, and is not connected: reconnect it, or give it up with "holdfast write sys/replication/dr/primary/revoke-secondary id=ID"';
+const DROP =
+  'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop ID"';
+
+/** False when there may be more than any cluster has reported. Refusal 503 when a known stranded set cannot be read. */
+export async function readStranded(
+  core: Core,
+  takerOf: (key: string) => Taker | undefined,
+): Promise<boolean> {
+  const { sets, awaitsFormerPrimary, lacksReportedSet } = await core.replication.surveyStranded();
+  if (lacksReportedSet) throw new Refusal(503, KEEPER_IS_AWAY);
+  for (const kept of sets) {
+    let isPurge = false;
+    await lostChanges(core, kept, {
+      sees({ ops }) {
+        isPurge = isPurgeStep(ops);
+      },
+      wants({ value, record }, stored) {
+        const take = record && isPurge ? undefined : takerOf(stored.key);
+        const plaintext = take && value();
+        if (take && stored.value && !plaintext) throw new Fault('the keys of this cluster do not open it');
+        take?.(plaintext, record?.index ?? 0);
+        return false;
+      },
+    }).catch((error: unknown) => {
+      throw error instanceof Refusal && error.status === 503
+        ? new Refusal(503, `${error.message}. ${DROP}`)
+        : error;
+    });
+  }
+  return !awaitsFormerPrimary && sets.every(({ set }) => set.complete || set.cause === 'damage');
+}
