@@ -11,6 +11,7 @@ import { type FoundMount, findMount } from '../../../model/mounts/table.ts';
 import { descend } from '../../../model/namespaces/registry.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import { counterpart, relativeOf, tenantOf } from './counterparts.ts';
@@ -50,6 +51,8 @@ export async function removedMount(
   const found = await findMount(inNamespace(past, chain.at(-1) ?? tenant.past), rest);
   if (found === undefined || (await descend(now, namespace, path)).chain.length > 0) return undefined;
   const { mount } = found;
+  // A performance secondary cannot tell whether its paths filter withheld a mount that is gone.
+  if (!mount.local && (await isSetReadOnly(now))) return undefined;
   if (!SINGLETON_TYPES.has(mount.type) && (await relativeOf(now, mount)) !== undefined) return undefined;
   const whole = chain[0]
     ? `sys/namespaces/${relativeTo(namespace, chain[0].path)}`

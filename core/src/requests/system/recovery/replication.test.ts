@@ -36,7 +36,7 @@ function halfway({ vault }: Site, act: () => Promise<unknown>): void {
   guard.admit = async (demands) => {
     const isStaging = await vault.core.store.read(async (tx) => {
       const [uuid] = await tx.list(SHARED_ORDERS);
-      return (await tx.scan(`shared/logical/${uuid}/`, 1)).length > 0;
+      return (await tx.scan(`shared/logical/${uuid}/`, SECRETS)).length > 250;
     });
     if (isStaging && guard.admit !== admit) {
       guard.admit = admit;
