@@ -5,22 +5,26 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
+import { Refusal } from '../../base/refusal.ts';
 import { registerOrphanLease } from '../../model/leases/register.ts';
 import type { World } from '../../model/logical/reach.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
+import { mountByUuid } from '../../model/mounts/table.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names/mark.ts';
 import { AFTERMATH_MS, getSeed } from './seed.ts';
 import {
   getSeries,
+  type IsRevoked,
   isAccountedFor,
   noteFound,
   putSeries,
   type SeriesId,
   setUserState,
   type UserId,
+  watchRevocations,
 } from './serials.ts';
 
 /** When a connection was last searched, and how many users all searches found. */
@@ -58,6 +62,8 @@ type Search<Found extends Listed> = Pick<Finder<Found>, 'engine' | 'connection'>
   readonly identify: Identify<Found>;
   /** By every run of letters in their names that could begin a mark. */
   readonly users: ReadonlyMap<string, Found>;
+  /** Since before `users` were listed. Such a user has no entry, like a lost one. */
+  readonly isRevoked: IsRevoked;
   adopted: number;
 };
 
@@ -91,13 +97,14 @@ export async function searchLost<Found extends Listed>(
   if (open.length === 0) return undefined;
   const pace = paceOf(world.env);
   const begun = world.env.clock.now();
+  const isRevoked = await watchRevocations(world, open, pace);
   const users = await indexed(await list(), pace);
   const promotion = world.epochs().at(-1)?.time ?? 0;
   const listed = world.env.clock.now();
   const isFirst = ((await world.read((view) => getFindings(view, connection)))?.time ?? 0) <= promotion;
   const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
   const identify = await identifier(madeBy, pace);
-  const search = { engine, connection, world, mount, pace, users, identify, adopted: 0 };
+  const search = { engine, connection, world, mount, pace, users, identify, isRevoked, adopted: 0 };
   const deadline = world.env.clock.monotonic() + TASK_MS_MAX;
   for (const id of open) {
     if (!(await searchSeries(search, id, deadline))) return world.env.clock.now();
@@ -176,7 +183,9 @@ async function adoptUnknown<Found extends Listed>(
   const { engine, world, mount, connection } = search;
   const { env } = world;
   const storage = world.instance.prefix;
-  const known = await world.read((view) => Promise.all(suspects.map(({ id }) => isAccountedFor(view, id))));
+  const isKnown = async (view: ReadTx, id: UserId) =>
+    (await isAccountedFor(view, id)) || search.isRevoked(view, id);
+  const known = await world.read((view) => Promise.all(suspects.map(({ id }) => isKnown(view, id))));
   const lost: LostUser[] = [];
   for (const suspect of suspects.filter((_, at) => !known[at])) {
     const identified = await search.identify(suspect);
@@ -184,10 +193,13 @@ async function adoptUnknown<Found extends Listed>(
   }
   if (lost.length === 0) return;
   const adopted = await world.writeAll(async (tx) => {
+    // A disabled mount loses the credentials that a revocation needs.
+    if ((await mountByUuid(tx, mount, mount.uuid)) === undefined)
+      throw new Refusal(503, 'the mount has been disabled');
     const view = await world.instance.view(tx);
     const origin = { mountPath: mountRequestPath(mount), mountType: mount.type, storage };
-    // A lease may have been put back meanwhile.
-    const leased = await Promise.all(lost.map(({ user }) => isAccountedFor(view, user)));
+    // A lease may have been put back or revoked meanwhile.
+    const leased = await Promise.all(lost.map(({ user }) => isKnown(view, user)));
     const unleased = lost.filter((_, at) => !leased[at]);
     for (const [at, { user, expireTime }] of unleased.entries()) {
       setUserState(view, user, 'leased');

@@ -5,7 +5,9 @@
  */
 
 import type { Slot } from '../../base/memory.ts';
+import type { Pace } from '../../base/pace.ts';
 import type { Context } from '../../model/logical/context.ts';
+import type { World } from '../../model/logical/reach.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { currentEpoch } from './seed.ts';
@@ -28,7 +30,10 @@ export type Series = {
  */
 type UserState = 'intended' | 'leased' | { readonly renewedUntil: number };
 
+export type IsRevoked = (view: ReadTx, id: UserId) => Promise<boolean>;
+
 const BLOCK = 256;
+const KEYS_PER_READ = 1000;
 
 /** By the storage key of the series. */
 const NEXT_SERIALS: Slot<Map<string, number>> = { create: () => new Map() };
@@ -70,6 +75,25 @@ export async function hasUsers(view: ReadTx, connection: string): Promise<boolea
   return (await view.scan(`user/${connection}/`, 1)).length > 0;
 }
 
+/** Notes who has an entry now. The result tells later whether one of these users has been revoked since. */
+export async function watchRevocations(
+  { read }: Pick<World, 'read'>,
+  series: readonly SeriesId[],
+  pace: Pace,
+): Promise<IsRevoked> {
+  const present = new Set<string>();
+  for (const id of series) {
+    let page: readonly string[] = [];
+    do {
+      const after = page.at(-1);
+      page = await read((view) => view.scan(usersPrefix(id), KEYS_PER_READ, after));
+      for (const key of page) present.add(key);
+      await pace();
+    } while (page.length === KEYS_PER_READ);
+  }
+  return async (view, id) => present.has(userKey(id)) && (await getUserState(view, id)) === undefined;
+}
+
 export async function connectionsWithUsers(view: ReadTx): Promise<readonly string[]> {
   return (await view.list('user/')).map((folder) => folder.slice(0, -1));
 }
@@ -104,6 +128,10 @@ function foundKey(id: UserId): string {
   return `${seriesKey(id)}/found/${id.serial}`;
 }
 
-function userKey({ connection, epoch, serial }: UserId): string {
-  return `user/${connection}/${epoch}/${serial}`;
+function usersPrefix({ connection, epoch }: SeriesId): string {
+  return `user/${connection}/${epoch}/`;
+}
+
+function userKey(id: UserId): string {
+  return `${usersPrefix(id)}${id.serial}`;
 }

@@ -59,6 +59,32 @@ test('users without a lease live as long as their leases would have, and those o
   assert.deepEqual([users.some(works), works(foreign), aws.users.size], [false, true, 3]);
 });
 
+for (const [what, isLost, operation, path] of [
+  ['a user that was revoked', false, 'update', 'sys/leases/revoke-prefix/aws'],
+  ['a lost user whose mount was disabled', true, 'delete', 'sys/mounts/aws'],
+] as const) {
+  test(`${what} after the search listed it gets no lease`, async (t) => {
+    const { sites, aws, a, b, works, pass, failOver } = await awsPair('iam_user');
+    if (isLost) await sites.part(a, b);
+    const user = await a.read('aws/creds/reader');
+    if (!isLost) await sites.inSync(a, b);
+    const [call, delivery] = [aws.call.bind(aws), Promise.withResolvers<void>()];
+    t.mock.method(aws, 'call', async (sent: Parameters<typeof call>[0]) => {
+      const answer = await call(sent);
+      if (sent.action === 'ListUsers') await delivery.promise;
+      return answer;
+    });
+    await failOver();
+    await pass(6);
+    assert.ok(aws.calls.some(({ action }) => action === 'ListUsers'));
+    assert.equal((await sites.settle(b.send(operation, path))).status, 204);
+    assert.equal(works(user), isLost);
+    delivery.resolve();
+    await pass(2);
+    assert.equal(sites.env.metrics.value('holdfast.aws.recovered_users') ?? 0, 0);
+  });
+}
+
 test('the previous root key is deleted only after the secondary has the new one', async () => {
   const { sites, a, b, root, keysOf, works, pass, failOver } = await awsPair();
   await sites.part(a, b);
