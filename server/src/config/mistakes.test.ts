@@ -362,7 +362,7 @@ test('all mistakes are reported at once, in their order', () => {
 });
 
 test('a file that is no HCL is reported with the place where reading stopped', () => {
-  assert.deepEqual(problems('ui = yes\n'), ['c.hcl:1:6: unknown word "yes": strings must be quoted']);
+  assert.deepEqual(problems('ui = yes\n'), ['c.hcl:1:6: unknown word: strings must be quoted']);
   assert.match(problems('storage "inmem" {\n  path = \n}\n')[0] ?? '', /^c\.hcl:3:1: /);
   assert.match(problems('{"ui": tru}')[0] ?? '', /^c\.hcl:1:8: /);
 });

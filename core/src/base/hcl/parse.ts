@@ -116,7 +116,8 @@ class Parser {
           this.#advance();
           return { kind: 'bool', value: token.text === 'true', position: token.position };
         }
-        throw new HclError(`unknown word "${token.text}": strings must be quoted`, token.position);
+        // The word is not shown: it may be a token or a PIN.
+        throw new HclError('unknown word: strings must be quoted', token.position);
       default:
         throw this.#unexpected('a value');
     }
