@@ -1,7 +1,15 @@
 /** `operator diagnose` beside a single node. `nodes/raft-operator.test.ts` and the life-cycle campaign run it on clusters. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -111,4 +119,20 @@ test('operator diagnose', async (t) => {
     await expect(config, 0, /is free.*decrypts the stored root key/s);
     assert.deepEqual(files(), before);
   });
+
+  await t.test(
+    "fails for a log file that is a directory, another node's Raft files, and a lost root",
+    async () => {
+      const inData = (name: string) => join(node.dataFolder, name);
+      mkdirSync(inData('raft'), { recursive: true });
+      writeFileSync(inData('raft/member.json'), '{}');
+      await expect(
+        `${config}\nlog_file = "${node.folder}"`,
+        1,
+        /is not a file.*folder is not that member's/s,
+      );
+      for (const name of ['raft', 'db']) renameSync(inData(name), inData(`${name}.away`));
+      await expect(config, 1, /"db" folder is missing/);
+    },
+  );
 });

@@ -222,10 +222,10 @@ function serviceOf(
   if (isIncomplete) return undefined;
   return {
     facts: service.facts,
-    async open(log) {
+    async open(log, access) {
       if (inUse.problems.length > 0) inUse = read();
       if (inUse.problems[0] !== undefined) throw new SealError('key-unusable', inUse.problems[0].text);
-      return inUse.service.open(log);
+      return inUse.service.open(log, access);
     },
     reread() {
       const now = read();

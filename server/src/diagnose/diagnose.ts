@@ -12,6 +12,7 @@ import { tlsFileErrors } from '../http/tls.ts';
 import { commandEnv } from '../process/command-env.ts';
 import { descriptorLimit, lowLimitWarning, shareDescriptors } from '../process/descriptors.ts';
 import { disableReports, restrictFileMode } from '../process/hardening.ts';
+import { logFileAt } from '../process/log-file.ts';
 import { checkOutgoingCertificates } from './certificates.ts';
 import { Check, type CheckResult } from './check.ts';
 import { mustBeWritable } from './folder.ts';
@@ -109,5 +110,5 @@ async function checkFiles(
       if (!ofListeners.some(({ text }) => problem.endsWith(text))) check.fail(problem);
   }
   hookEdge({ ...env, log: check.log }, config);
-  if (config.log.file !== undefined) await mustBeWritable(config.log.file);
+  if (config.log.file !== undefined) await mustBeWritable(logFileAt(config.log.file), 'file');
 }

@@ -16,19 +16,22 @@ const FREE_BYTES_MIN = 1024 * MIB;
 const FREE_PART_MIN = 0.05;
 
 /** Rejects unless `path` can be written, or created with its parents. */
-export async function mustBeWritable(path: string): Promise<void> {
+export async function mustBeWritable(path: string, kind: 'file' | 'directory'): Promise<void> {
   try {
-    await access(await nearestExisting(path), constants.W_OK);
+    const nearest = await nearestExisting(path);
+    const needed = nearest === path ? kind : 'directory';
+    if ((await stat(nearest)).isDirectory() !== (needed === 'directory'))
+      throw new Fault(`${nearest} is not a ${needed}`);
+    await access(nearest, constants.W_OK);
   } catch (error) {
     throw new Fault(`cannot write ${path}: ${messageOf(error)}`);
   }
 }
 
 export async function checkPermissions(check: Check, path: string): Promise<void> {
-  await mustBeWritable(path);
+  await mustBeWritable(path, 'directory');
   if (!(await exists(path))) return check.warn(`${path} does not exist: a start creates it, without data`);
   const folder = await stat(path);
-  if (!folder.isDirectory()) return check.fail(`${path} is not a directory`);
   if ((folder.mode & 0o002) !== 0)
     check.warn(`every user of this machine can write to ${path}: chmod 700 it`);
   if (process.getuid?.() === 0 && folder.uid !== 0)

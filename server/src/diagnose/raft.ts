@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import { idAndAddress } from '@holdfast/core/cluster/raft/self';
 import type { JoinTarget } from '@holdfast/core/model/ha/join-target';
 import type { Environment } from '../config/assemble.ts';
 import type { ServerConfig } from '../config/server-config.ts';
@@ -22,7 +23,14 @@ import {
 import { findEtcd } from '../raft/member/find-etcd.ts';
 import { newInstance, ownPin } from '../raft/member/identity.ts';
 import { parsePeers } from '../raft/member/peers-file.ts';
-import { type NodeRecord, nodeWithPin, quorumOf, type Registry, votes } from '../raft/member/registry.ts';
+import {
+  mustKeepId,
+  type NodeRecord,
+  nodeWithPin,
+  quorumOf,
+  type Registry,
+  votes,
+} from '../raft/member/registry.ts';
 import { unsafePatchWarning, versionProblem } from '../raft/member/versions.ts';
 import { NodeId } from '../raft/node-id.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
@@ -48,8 +56,6 @@ export async function checkRaft(
   const self = state && nodeWithPin(state.registry, ownPin(crypto, state));
   if (state === undefined && retryJoin.length === 0)
     return parent.skip('a single node needs no etcd and no peers');
-  if (config.clusterAddr === '' || config.disableClustering)
-    parent.fail('a node of a Raft cluster needs "cluster_addr", and no "disable_clustering"');
   await parent.child('Check etcd', async (check) => {
     const { path, version } = await findEtcd(environment);
     check.note(`${path} is etcd ${version}`);
@@ -58,11 +64,15 @@ export async function checkRaft(
     const warning = unsafePatchWarning(version);
     if (warning !== undefined) check.warn(warning);
   });
-  if (state !== undefined)
-    await parent.child('Check Raft Membership', (check) => checkMembership(check, config, folder, self));
+  await parent.child('Check Raft Membership', async (check) => {
+    // A start generates the ID of a new node.
+    const id = (await NodeId.read(storage)).value ?? (state === undefined ? 'unnamed' : undefined);
+    const configured = idAndAddress(id, config.disableClustering ? '' : config.clusterAddr);
+    if (state === undefined) check.note('this node is not a member of a cluster');
+    else await checkMembership(check, configured, folder, self);
+  });
   await parent.child('Check For Raft Quorum', async (check) => {
     if (state === undefined || self === undefined) {
-      check.note('this node is not a member of a cluster');
       await Promise.all(retryJoin.map((target) => checkJoinTarget(check, target)));
     } else {
       await checkQuorum(
@@ -77,12 +87,10 @@ export async function checkRaft(
 
 async function checkMembership(
   check: Check,
-  config: Config,
+  { id, address }: ReturnType<typeof idAndAddress>,
   folder: string,
   self: NodeRecord | undefined,
 ): Promise<void> {
-  const id = (await NodeId.read(config.storage)).value;
-  if (id === undefined) return check.fail('this node has no "node_id", and its "node-id" file is missing');
   if (await isIsolated(folder)) check.warn('this node is an isolated copy');
   if (await exists(peersFile(folder))) {
     const listed = await parsedFile(peersFile(folder), (text) => parsePeers(text, id));
@@ -92,12 +100,11 @@ async function checkMembership(
   }
   if (self === undefined)
     return check.fail('this node was removed from its cluster: empty its storage directory to join again');
-  if (self.id !== id)
-    return check.fail(`node_id is "${id}", but the Raft data in ${folder} belongs to node "${self.id}"`);
+  mustKeepId(self, id, folder);
   check.note(`node "${id}" is a ${votes(self) ? 'voter' : 'non-voter'}`);
-  if (config.clusterAddr !== `https://${self.address}`)
+  if (address !== self.address)
     check.warn(
-      `"cluster_addr" changes from https://${self.address} to ${config.clusterAddr}: the other nodes must reach it there`,
+      `"cluster_addr" changes from https://${self.address} to https://${address}: the other nodes must reach it there`,
     );
 }
 

@@ -5,6 +5,7 @@ import { checkSeal, unwrapRootKey } from '@holdfast/core/storage/seal/seal-calls
 import { otherOwnersOf, planOf, type SealPlan, type SealSlot } from '@holdfast/core/storage/seal/seal-plan';
 import type { WrappedCopy } from '@holdfast/core/storage/seal/wrapped-root-key';
 import type { SealsConfig } from '../config/seal-stanza.ts';
+import { KeyNotCreated } from '../seal/key-service.ts';
 import { Seals } from '../seal/seals.ts';
 import type { Check } from './check.ts';
 import type { Stored } from './storage.ts';
@@ -18,7 +19,7 @@ export async function checkSeals(
   stored: Stored | undefined,
   env: Env,
 ): Promise<void> {
-  const seals = new Seals(config, check.log);
+  const seals = new Seals(config, check.log, 'read-only');
   try {
     const settings = seals.current();
     const opening = new Set<string>();
@@ -61,15 +62,10 @@ async function slotsToTry(env: Env, plan: SealPlan): Promise<readonly SealSlot[]
 }
 
 async function checkSlot(check: Check, env: Env, slot: SealSlot): Promise<void> {
-  const { wrapper, copy } = slot;
-  if (wrapper.type === 'pkcs11') {
-    if (copy === undefined) return check.skip('not tested: an encryption could generate the key in the HSM');
-    wipe(await unwrapRootKey(env, slot, copy, isRootKey, signal));
-  } else {
-    const { error } = await checkSeal(env, slot, isRootKey, signal);
-    if (error !== undefined) throw error;
-  }
-  check.note(copy === undefined ? 'encrypts and decrypts a test value' : 'decrypts the stored root key');
+  const { error } = await checkSeal(env, slot, isRootKey, signal);
+  if (error instanceof KeyNotCreated) return check.warn(error.message);
+  if (error !== undefined) throw error;
+  check.note(slot.copy === undefined ? 'encrypts and decrypts a test value' : 'decrypts the stored root key');
 }
 
 function opens(env: Env, slot: SealSlot, copy: WrappedCopy): Promise<boolean> {

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { savedSealEntries } from '@holdfast/core/cluster/raft/embedded-store';
+import { hasUncommittedMember, savedSealEntries } from '@holdfast/core/cluster/raft/embedded-store';
+import { MEMBER_FILES_MISSING, UNKNOWN_MEMBER } from '@holdfast/core/cluster/raft/first-state';
 import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
 import { HEAD } from '@holdfast/core/storage/ledger/folder/frame';
 import { GENERATIONS_FOLDER, GenerationStore } from '@holdfast/core/storage/ledger/folder/generation-store';
@@ -85,21 +86,27 @@ async function readEtcd(check: Check, storage: EtcdConfig): Promise<SealEntries 
 }
 
 async function readFolder(path: string, type: 'raft' | 'file'): Promise<SealEntries | undefined> {
-  if (!existsSync(join(path, DATABASE_FOLDER))) return undefined;
+  const has = (name: string) => existsSync(join(path, name));
+  if (!has(DATABASE_FOLDER)) {
+    if (has(GENERATIONS_FOLDER))
+      throw new Fault(`${path} has data, but its "${DATABASE_FOLDER}" folder is missing`);
+    return undefined;
+  }
   await using database = await openLevelView(join(path, DATABASE_FOLDER));
   if (!(await hasFormatMarker(database, sha256))) return await readRows(database);
   const root: Rows = { get: (key) => database.get(rootRow(key)) };
   const ofMember = await savedSealEntries(root);
+  const hasMemberFiles = type === 'raft' && (await hasMember(join(path, MEMBER_FOLDER)));
   if (ofMember !== undefined) {
     if (type !== 'raft') throw new Fault(`${path} belongs to a member of a Raft cluster: use storage "raft"`);
-    if (!(await hasMember(join(path, MEMBER_FOLDER))))
-      throw new Fault(
-        `${path} belongs to a member of a Raft cluster, but its folder "${MEMBER_FOLDER}" lacks member.json`,
-      );
+    if (!hasMemberFiles) throw new Fault(MEMBER_FILES_MISSING);
     if (await isMovedToRaft(root, sha256)) return ofMember;
   }
   const generation = await currentOf(root);
-  return (generation === undefined ? undefined : await readGeneration(path, generation)) ?? ofMember;
+  if (generation === undefined) return ofMember;
+  if (hasMemberFiles && ofMember === undefined && !(await hasUncommittedMember(root)))
+    throw new Fault(UNKNOWN_MEMBER);
+  return (await readGeneration(path, generation)) ?? ofMember;
 }
 
 async function readGeneration(path: string, generation: number): Promise<SealEntries | undefined> {

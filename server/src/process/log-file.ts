@@ -32,12 +32,16 @@ export type LogFile = LogSink & {
   close(): void;
 };
 
+export function logFileAt(path: LogFileOptions['path']): string {
+  return path.endsWith('/') ? join(path, 'vault.log') : path;
+}
+
 /**
  * Opens the file for appending, mode 0600. Throws when it cannot be opened now; later failures go to the
  * standard error stream once, because a full log disk must not stop the server.
  */
 export function openLogFile(options: LogFileOptions): LogFile {
-  const path = options.path.endsWith('/') ? join(options.path, 'vault.log') : options.path;
+  const path = logFileAt(options.path);
   const { clock } = options;
   /** undefined once closed: the number of a closed file may by then be that of another one. */
   let file: number | undefined;

@@ -7,6 +7,16 @@ import {
   type WrappedKey,
 } from '@holdfast/core/storage/seal/key-wrapper';
 
+/** A `read-only` client creates no key and renews no token. */
+export type Access = 'full' | 'read-only';
+
+/** From the `wrap` of a read-only client, where another client would create the key. */
+export class KeyNotCreated extends SealError {
+  constructor(problem: string) {
+    super('key-unusable', `${problem}: the server would create this key`);
+  }
+}
+
 export interface KeyService {
   wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey>;
   unwrap(wrapped: WrappedKey, signal: AbortSignal, scope: KeyScope): Promise<Bytes>;

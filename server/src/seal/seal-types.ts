@@ -4,7 +4,7 @@ import type { SealSetting, SealValues } from '../config/seal-values.ts';
 import { AWSKMS } from './awskms/settings.ts';
 import { AZUREKEYVAULT } from './azurekeyvault/settings.ts';
 import { GCPCKMS } from './gcpckms/settings.ts';
-import type { KeyService } from './key-service.ts';
+import type { Access, KeyService } from './key-service.ts';
 import { PKCS11 } from './pkcs11/settings.ts';
 import { STATIC } from './static/settings.ts';
 import { TRANSIT } from './transit/settings.ts';
@@ -15,7 +15,7 @@ export type ServiceConfig = {
   readonly facts: Readonly<Record<string, string | undefined>>;
   /** Only a seal whose key is in the configuration has it. */
   keyDigest?(): string;
-  open(log: Log): Promise<KeyService>;
+  open(log: Log, access: Access): Promise<KeyService>;
 };
 
 export type SealType<Name extends string = string> = {

@@ -11,15 +11,17 @@ import {
   type WrappedKey,
 } from '@holdfast/core/storage/seal/key-wrapper';
 import type { SealConfig, SealsConfig } from '../config/seal-stanza.ts';
-import type { KeyService } from './key-service.ts';
+import type { Access, KeyService } from './key-service.ts';
 import { SEAL_TYPES } from './seal-types.ts';
 
 export class Seals {
   readonly #log: Log;
+  readonly #access: Access;
   readonly #open = new Map<SealConfig, Promise<KeyService>>();
   #settings: SealSettings;
 
-  constructor(config: SealsConfig, log: Log) {
+  constructor(config: SealsConfig, log: Log, access: Access = 'full') {
+    this.#access = access;
     this.#log = log;
     this.#settings = this.#start(config);
   }
@@ -56,7 +58,7 @@ export class Seals {
   #serviceOf(seal: SealConfig): Promise<KeyService> {
     const known = this.#open.get(seal);
     if (known !== undefined) return known;
-    const service = seal.open(this.#log.named(seal.name));
+    const service = seal.open(this.#log.named(seal.name), this.#access);
     this.#open.set(seal, service);
     // The next call tries again, and reports the failure.
     service.catch(() => this.#open.delete(seal));

@@ -119,5 +119,13 @@ test('pkcs11 against SoftHSM', async (t) => {
     const bringBack = takeAway();
     await server.staysSealed(/C_Initialize returned|there is no token/).finally(bringBack);
     await server.opens();
+
+    await t.test('diagnose generates no key, and tests the PIN of a new node', async () => {
+      await server.diagnoses('warning', /would create/, (config) => config.replace('"server"', '"typo"'));
+      await failsAs(seal({ key_label: 'typo', generate_key: 'false' }).wrap(), 'key-unusable', /has no/);
+      await server.diagnoses('failure', /CKR_PIN_INCORRECT/, (config) =>
+        config.replace(server.node.dataFolder, join(folder, 'new')).replace('"1234"', '"hunter2"'),
+      );
+    });
   });
 });

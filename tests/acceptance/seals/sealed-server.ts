@@ -1,10 +1,11 @@
 /** A real server with an auto seal, and other programs that a test of a seal runs. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { runCli } from '../../../tools/cluster/cli.ts';
 import { ClusterNode, until } from '../../../tools/cluster/node.ts';
 
 export type SealedServer = {
@@ -14,7 +15,13 @@ export type SealedServer = {
   restart(): Promise<void>;
   /** Waits until it has unsealed itself, and checks its data. */
   opens(): Promise<void>;
-  /** Restarts it, and waits until it has logged why it stays sealed. */
+  /** Runs `operator diagnose` on its configuration, after `edit`, and compares the seal's result. */
+  diagnoses(
+    result: 'success' | 'warning' | 'failure',
+    reason: RegExp,
+    edit?: (config: string) => string,
+  ): Promise<void>;
+  /** Restarts it, and waits until it has logged why it stays sealed. `operator diagnose` must predict that. */
   staysSealed(reason: RegExp): Promise<void>;
 };
 
@@ -34,7 +41,7 @@ export function runDuring(
   t.after(() => child.kill('SIGKILL'));
 }
 
-/** Initialized, with a secret in it. */
+/** Initialized, with a secret in it. Its root key has been rotated, so every restart unwraps the new one. */
 export async function sealedServer(
   t: TestContext,
   extraConfig: string,
@@ -65,7 +72,21 @@ export async function sealedServer(
   const token: string = init.json.root_token;
   await active();
   assert.equal((await node.call('PUT', 'cubbyhole/kept', { a: 'b' }, { token })).status, 204);
+  const rotation = await node.call('PUT', 'sys/rotate/root', {}, { token });
+  assert.equal(rotation.status, 204, rotation.text);
+  const diagnoses: SealedServer['diagnoses'] = async (result, reason, edit = (config) => config) => {
+    const file = join(folder, 'next.hcl');
+    writeFileSync(file, edit(readFileSync(node.configFile, 'utf8')));
+    const { status, stdout, stderr } = await runCli(['operator', 'diagnose', `-config=${file}`], {
+      env: { ...node.launch.env },
+    });
+    assert.match(stdout + stderr, new RegExp(`${result} \\] Seal "\\w+": .*(?:${reason.source})`));
+    assert.equal(status === 1, result === 'failure', stdout);
+    assert.doesNotMatch(stdout + stderr, /hvs\.|PRIVATE KEY|hunter2/);
+  };
+  await diagnoses('success', /decrypts the stored root key/);
   return {
+    diagnoses,
     node,
     log,
     restart,
@@ -76,6 +97,7 @@ export async function sealedServer(
       });
     },
     async staysSealed(reason) {
+      await diagnoses('failure', reason);
       const before = log().length;
       await restart();
       await until(log, async () => reason.test(log().slice(before)));

@@ -119,6 +119,18 @@ for (const [name, program] of Object.entries({
         await server.opens();
         await until(server.log, async () => server.log().includes('rewrapped the root key'));
         assert.ok(![old, token].some((secret) => server.log().includes(secret)));
+
+        await t.test('diagnose creates no key, and renews no token', async () => {
+          const unused = await createToken();
+          const withTypo = (other: string) => (config: string) =>
+            config.replace(token, other).replace('"server"', '"typo"');
+          await server.diagnoses('warning', /would create/, withTypo('root'));
+          await server.diagnoses('failure', /key not found/, withTypo(unused));
+          const renewalOf = async (token: string) =>
+            (await write('auth/token/lookup', { token })).data.last_renewal_time;
+          assert.ok(await renewalOf(token));
+          assert.equal(await renewalOf(unused), undefined);
+        });
       },
     );
   });

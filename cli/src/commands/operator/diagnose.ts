@@ -64,7 +64,7 @@ Usage: {program} operator diagnose [options]
   },
 });
 
-/** Vault's fields, of which it leaves out the empty ones. */
+/** Vault's fields, of which it leaves out the empty ones except `Advice`. Our advice is in the messages. */
 function treeOf(
   { time, name, status, warnings, message, tookMs, children }: CheckResult,
   debug: boolean,
@@ -73,6 +73,7 @@ function treeOf(
     ...{ time, name, status },
     ...(warnings.length > 0 && { warnings }),
     ...(message !== '' && { message }),
+    Advice: '',
     ...(debug && { duration_ms: tookMs }),
     ...(children.length > 0 && { children: children.map((child) => treeOf(child, debug)) }),
   };

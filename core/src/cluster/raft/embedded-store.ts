@@ -1,6 +1,7 @@
 /** The embedded store of a Raft node. Its root says what the node is, and each change of that is one commit. */
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { Fault } from '../../base/refusal.ts';
 import type { FencingToken, Key, StorageEngine, Write } from '../../storage/engine/engine.ts';
 import {
   becomeMemberStore,
@@ -35,6 +36,10 @@ export async function savedSealEntries(root: Pick<StorageEngine, 'get'>): Promis
   return row && parseSealEntries(JSON.parse(text(row)));
 }
 
+export async function hasUncommittedMember(root: Pick<StorageEngine, 'get'>): Promise<boolean> {
+  return (await root.get(UNCOMMITTED_ROW)) !== undefined;
+}
+
 export class EmbeddedStore {
   readonly engine: StorageEngine;
   readonly fence: FencingToken;
@@ -54,10 +59,6 @@ export class EmbeddedStore {
 
   kind(): Promise<StoreKind> {
     return storeKindOf(this.engine, this.#sha256);
-  }
-
-  async hasUncommittedMember(): Promise<boolean> {
-    return (await this.engine.get(UNCOMMITTED_ROW)) !== undefined;
   }
 
   setUncommittedMember(present: boolean): Promise<void> {
@@ -89,8 +90,10 @@ export class EmbeddedStore {
   }
 
   async sealEntries(): Promise<SealEntries> {
-    const row = await this.engine.get(SEAL_ROW);
-    return parseSealEntries(row && JSON.parse(text(row)));
+    const entries = await savedSealEntries(this.engine);
+    if (entries === undefined)
+      throw new Fault('the storage of this Raft member lacks its seal configuration');
+    return entries;
   }
 
   async saveSealEntries(entries: SealEntries): Promise<void> {

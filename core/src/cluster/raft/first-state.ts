@@ -1,6 +1,7 @@
 /** Decides from the storage directory what a starting node is, and repairs what a crash left of a join or a conversion. */
 import { uuid } from '../../base/ids.ts';
 import { Fault } from '../../base/refusal.ts';
+import { hasUncommittedMember } from './embedded-store.ts';
 import { HeldKeys } from './held-keys.ts';
 import type { LifecycleDeps } from './lifecycle.ts';
 import { openEmptyVault, openLocalVault } from './local-vault.ts';
@@ -9,10 +10,10 @@ import { MemberData } from './member-data.ts';
 import { describeSelf, type RaftSettings } from './self.ts';
 import type { RaftState } from './state.ts';
 
-const UNKNOWN_MEMBER =
+export const UNKNOWN_MEMBER =
   'the storage directory has the files of a Raft member, but its "db" folder is not that member\'s: restore the whole directory from one backup, or empty it to join the cluster again';
 
-const MEMBER_FILES_MISSING =
+export const MEMBER_FILES_MISSING =
   'the storage directory has the data of a Raft member, but "raft/member.json" is missing: put the "raft" folder back. If the other nodes have a quorum, empty the whole directory instead, and join the cluster again. If this is the last copy of the data, "operator migrate" copies it into a new directory';
 
 export async function firstState(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {
@@ -24,7 +25,7 @@ export async function firstState(deps: LifecycleDeps, settings: RaftSettings): P
     if (kind === 'member') throw new Fault(MEMBER_FILES_MISSING);
     log.write('warn', 'the files of the Raft member were deleted; this node starts uninitialized');
     await store.reset();
-  } else if (await store.hasUncommittedMember()) {
+  } else if (await hasUncommittedMember(store.engine)) {
     log.write('warn', 'a join or a conversion to a Raft cluster was interrupted; discarding its files');
     await host.discardMember();
     await store.setUncommittedMember(false);

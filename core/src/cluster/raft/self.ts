@@ -16,13 +16,20 @@ export async function describeSelf(
   { nonVoter, upgradeVersion, zone }: Omit<RaftSettings, 'retryJoin'>,
   fallbackId?: string,
 ): Promise<RaftCandidate> {
-  const id = host.nodeId() ?? fallbackId;
+  const { id, address } = idAndAddress(host.nodeId() ?? fallbackId, clusterAddress);
+  return { id, address, nonVoter, version, upgradeVersion, zone, etcdVersion: await host.etcdVersion() };
+}
+
+/** Refusal 400 when one is missing. `clusterAddress` is empty with `disable_clustering`. */
+export function idAndAddress(
+  id: string | undefined,
+  clusterAddress: string,
+): Pick<RaftCandidate, 'id' | 'address'> {
   if (id === undefined) throw badRequest('this node has no "node_id", and its "node-id" file is missing');
   if (clusterAddress === '') {
     throw badRequest(
       `node "${id}" needs "cluster_addr", and no "disable_clustering", to be in a Raft cluster`,
     );
   }
-  const address = clusterAddress.replace(/^https:\/\//, '');
-  return { id, address, nonVoter, version, upgradeVersion, zone, etcdVersion: await host.etcdVersion() };
+  return { id, address: clusterAddress.replace(/^https:\/\//, '') };
 }

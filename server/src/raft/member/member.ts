@@ -23,7 +23,7 @@ import { type Credentials, newAuthority, newCredentials, newInstance, ownPin } f
 import type { MemberOptions, RaftMember } from './options.ts';
 import { movedTo, placeOf, withoutOldMove } from './place.ts';
 import { type RecoveryRequest, readRecoveryRequest } from './recovery.ts';
-import { firstRegistry, nodeWithPin, withNode } from './registry.ts';
+import { firstRegistry, mustKeepId, nodeWithPin, withNode } from './registry.ts';
 import { RunningMember } from './running-member.ts';
 import { createSocketFolder, removeSocketFolders } from './sockets.ts';
 import { unsafePatchWarning, versionProblem } from './versions.ts';
@@ -87,11 +87,7 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
       : { ...withoutOldMove(recovering, pin, env.clock.now()), seen: undefined },
   );
   const node = nodeWithPin(state.registry, pin);
-  if (node !== undefined && node.id !== self.id && request === undefined) {
-    throw new Fault(
-      `node_id is "${self.id}", but the Raft data in ${folder} belongs to node "${node.id}": set node_id back, or list the new ID in peers.json to recover`,
-    );
-  }
+  if (node !== undefined && request === undefined) mustKeepId(node, self.id, folder);
   const problem = node && versionProblem({ id: node.id, etcdVersion: etcd.version }, state.registry);
   if (problem !== undefined) throw new Fault(problem);
   await isolateIfCopy(env, folder, () => findOriginal({ dialler, state, pin }, request?.listed));

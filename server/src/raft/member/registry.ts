@@ -100,6 +100,14 @@ export function nodeWithPin(registry: Registry, pin: string): NodeRecord | undef
   return registry.nodes.find((node) => node.pin === pin);
 }
 
+/** Only a recovery gives the member in `folder` another ID. */
+export function mustKeepId(node: NodeRecord, id: string, folder: string): void {
+  if (node.id === id) return;
+  throw new Fault(
+    `node_id is "${id}", but the Raft data in ${folder} belongs to node "${node.id}": set node_id back, or list the new ID in peers.json to recover`,
+  );
+}
+
 export function votes(node: NodeRecord): boolean {
   return node.member?.voter === true;
 }

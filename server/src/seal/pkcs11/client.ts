@@ -14,7 +14,7 @@ import {
   type WrappedKey,
 } from '@holdfast/core/storage/seal/key-wrapper';
 import { startProcess } from '../../threads/programs.ts';
-import type { KeyService } from '../key-service.ts';
+import { type Access, KeyNotCreated, type KeyService } from '../key-service.ts';
 import { covers, foreignEnvelope, parseEnvelope } from './envelope.ts';
 import type { Reply, Request } from './serve.ts';
 import type { Pkcs11Config } from './settings.ts';
@@ -25,22 +25,27 @@ const EXIT_MS_MAX = 2000;
 export class Pkcs11Client implements KeyService {
   readonly #turn = new Mutex();
   readonly #config: Pkcs11Config;
+  readonly #access: Access;
   /** Until the configured key is known to have existed. Its loss is a failure to report, and no reason for a new key. */
   #mayGenerate: boolean;
   #process: ChildProcess | undefined;
   /** An HSM locks its user after a few wrong PINs, so a rejected one is not tried again. */
   #rejectedPin: SealError | undefined;
 
-  constructor(config: Pkcs11Config) {
+  constructor(config: Pkcs11Config, access: Access) {
+    this.#access = access;
     this.#config = config;
     this.#mayGenerate = config.generatesKey;
   }
 
   async wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey> {
+    const isWithheld = this.#mayGenerate && this.#access === 'read-only';
     const reply = await this.#call(
-      { kind: 'wrap', config: this.#config, bytes: plaintext, mayGenerate: this.#mayGenerate },
+      { kind: 'wrap', config: this.#config, bytes: plaintext, mayGenerate: this.#mayGenerate && !isWithheld },
       signal,
-    );
+    ).catch((error: Error) => {
+      throw isWithheld && /^the token has no /.test(error.message) ? new KeyNotCreated(error.message) : error;
+    });
     assert(reply.kind === 'wrapped', 'the HSM process answers the request it was sent');
     this.#mayGenerate = false;
     return { keyId: reply.keyId, ciphertext: new Uint8Array(reply.ciphertext) };

@@ -98,7 +98,7 @@ export const PKCS11: SealType<Name> = {
         'HSM Token Label': config.tokenLabel,
         'HSM Key Label': values.text('key_label'),
       },
-      open: async () => new (await import('./client.ts')).Pkcs11Client(config),
+      open: async (_log, access) => new (await import('./client.ts')).Pkcs11Client(config, access),
     };
   },
 };

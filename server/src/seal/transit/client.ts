@@ -1,6 +1,7 @@
 /** Encrypts with a key of the transit engine of Vault, OpenBao or Holdfast. The ciphertext is JSON that names mount and key. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
+import { fieldOf } from '@holdfast/core/base/parsed';
 import {
   type ForeignCiphertext,
   type KeyScope,
@@ -8,9 +9,10 @@ import {
   type SealErrorKind,
   type WrappedKey,
 } from '@holdfast/core/storage/seal/key-wrapper';
+import { asSealError } from '@holdfast/core/storage/seal/seal-calls';
 import { jsonObjectOf } from '../../outside/configured.ts';
 import { fromBase64, type JsonReply, kindOfStatus, requiredText, toBase64 } from '../http.ts';
-import { decryptWithEither, type KeyService } from '../key-service.ts';
+import { type Access, decryptWithEither, KeyNotCreated, type KeyService } from '../key-service.ts';
 import { reasonOf, TransitConnection } from './connection.ts';
 import { renewToken } from './renewal.ts';
 import type { TransitConfig, TransitKey } from './settings.ts';
@@ -24,12 +26,14 @@ const ADVICE: Readonly<Partial<Record<SealErrorKind, string>>> = {
 export class TransitClient implements KeyService {
   readonly #config: TransitConfig;
   readonly #log: Log;
+  readonly #access: Access;
   readonly #connection: TransitConnection;
   readonly #closed = new AbortController();
   #renewal: { readonly token: string; readonly stop: AbortController } | undefined;
 
-  constructor(config: TransitConfig, log: Log) {
-    this.#config = config;
+  constructor(config: TransitConfig, log: Log, access: Access) {
+    this.#config = { ...config, renews: config.renews && access === 'full' };
+    this.#access = access;
     this.#log = log;
     this.#connection = new TransitConnection(config);
     if (config.tls.skipVerify)
@@ -39,6 +43,7 @@ export class TransitClient implements KeyService {
 
   async wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey> {
     const { key, keyIdPrefix, namespace } = this.#config;
+    if (this.#access === 'read-only') await this.#mustExist(key, signal);
     const reply = await this.#call('encrypt', key, { plaintext: toBase64(plaintext) }, signal);
     const ciphertext = requiredText(reply, 'data', 'ciphertext');
     const [, version] = ciphertext.split(':');
@@ -64,6 +69,18 @@ export class TransitClient implements KeyService {
 
   close(): void {
     this.#closed.abort();
+  }
+
+  /** An encryption creates a missing key. A seal's token may not read keys, but a decryption looks the key up first. */
+  async #mustExist(key: TransitKey, signal: AbortSignal): Promise<void> {
+    const error = await this.#decrypt(key, 'none', signal).then(() => undefined, asSealError);
+    if (error === undefined || error.kind === 'wrong-key') return;
+    if (!/key not found/.test(error.message)) throw error;
+    const paths = [`${key.mount}/encrypt/${key.name}`];
+    const { json } = await this.#connection.post('sys/capabilities-self', { paths }, signal);
+    const granted = fieldOf(json, 'data', 'capabilities');
+    const mayCreate = Array.isArray(granted) && (granted.includes('create') || granted.includes('root'));
+    throw mayCreate ? new KeyNotCreated(`${key.mount} has no key "${key.name}"`) : error;
   }
 
   async #decrypt(key: TransitKey, ciphertext: string, signal: AbortSignal): Promise<Bytes> {

@@ -70,7 +70,7 @@ export const TRANSIT: SealType<Name> = {
         'Transit Key Name': config.key.name,
         'Transit Namespace': config.namespace,
       },
-      open: async (log) => new (await import('./client.ts')).TransitClient(config, log),
+      open: async (log, access) => new (await import('./client.ts')).TransitClient(config, log, access),
     };
   },
 };
