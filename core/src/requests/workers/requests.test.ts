@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { untilIdle } from '../../base/testing/env.ts';
+import { termOf } from '../../storage/barrier/envelope.ts';
+import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import { servedSite, statuses } from '../../testing/served.ts';
 import type { Answer } from '../../testing/sites.ts';
 
@@ -67,6 +69,22 @@ test('a write whose token is revoked on its way to the writer is refused', async
   deliver();
   assert.equal((await late).status, 403);
   assert.equal(await one.get('x'), 2);
+});
+
+test('a write that a root key rotation overtakes is stored under the new key', async () => {
+  const { site, one } = await servedSite();
+  const { barrier } = site.vault.core;
+  for (const value of [1, 2]) await one.put('x', value);
+  const deliver = one.worker.toWriter.hold();
+  const late = one.try('update', 'kv/data/x', { data: { value: 3 } });
+  await untilIdle();
+  await site.write('sys/rotate/root');
+  const { index } = barrier.ledger.head();
+  deliver();
+  assert.equal((await late).at('data.version'), 3);
+  const ops = (await barrier.ledger.read(index + 1, 1e6)).flatMap(({ bytes }) => decodeRecord(bytes).ops);
+  const terms = ops.flatMap(({ value }) => (value ? [termOf(value)] : []));
+  assert.deepEqual(new Set(terms), new Set([barrier.keyStatus().term]));
 });
 
 test('a check-and-set race has one winner, and plain writes of one secret all get a version', async () => {
