@@ -1,9 +1,24 @@
 /** Root key rotations in a performance replication set, through whole vaults. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Bytes } from '../base/bytes.ts';
+import { CODEC } from '../replication/performance/protocol/frames.ts';
+import { snapshotOf } from '../replication/testing/snapshot.ts';
+import { openKeyring } from '../storage/barrier/keyring.ts';
 import type { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
 import { TestKeyService } from '../storage/seal/testing/key-service.ts';
-import { addDrSecondary, autoSeal, get, put, rekey, reopen, statusOf } from '../testing/performance/steps.ts';
+import {
+  accepts,
+  addDrSecondary,
+  autoSeal,
+  batchToken,
+  get,
+  put,
+  rekey,
+  reopen,
+  restore,
+  statusOf,
+} from '../testing/performance/steps.ts';
 import { Regions } from '../testing/regions.ts';
 import { dropWal, rootKeyCheck, rootKeyOf, rotate } from '../testing/rotations.ts';
 import { PERFORMANCE } from '../testing/sites.ts';
@@ -142,3 +157,46 @@ for (const ahead of ['performance', 'DR'] as const) {
     assert.equal(LOST.test(await rootKeyCheck(c)), ahead === 'performance');
   });
 }
+
+test('the data keys of a lost rotation reach a primary that has rotated again only under its new root key', async () => {
+  const { regions, a, b } = await Regions.joined(async (primary) => {
+    await primary.write('sys/mounts/eu', { type: 'kv' });
+    await primary.write(`${PERFORMANCE}/primary/paths-filter/b`, { mode: 'deny', paths: ['eu/'] });
+  });
+  const { crypto } = regions.env;
+  const retired = a.vault.core.barrier.rootKey();
+  regions.network.cut(a.address, b.address);
+  await rotate(regions, a);
+  await a.write('eu/app', { value: 'kept' });
+  await regions.settle(a.write(`${PERFORMANCE}/primary/demote`));
+  await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`, { force: true }));
+  await rotate(regions, b);
+  const sent: Bytes[] = [];
+  regions.network.onFrame = (bytes) => {
+    const frame = CODEC.decode(bytes, crypto.crc32);
+    if (frame.kind === 'follow') sent.push(frame.keyring.slice());
+  };
+  regions.network.heal(a.address, b.address);
+  await regions.follow(b, a);
+  const opens = (rootKey: Bytes) => sent.some((keyring) => openKeyring(keyring, rootKey, crypto));
+  assert.deepEqual([opens(retired), opens(b.vault.core.barrier.rootKey())], [false, true]);
+  assert.equal((await a.read('eu/app')).at('data.value'), 'kept');
+});
+
+test('revoked batch tokens stay revoked on secondaries, and after a restore of an earlier snapshot', async () => {
+  const { regions, a, b } = await Regions.joined();
+  const d = await addDrSecondary(regions, a, 'd');
+  const [snapshot, token] = [await snapshotOf(a.vault.core), await batchToken(b)];
+  const accepted = async () => [await accepts(a, token), await accepts(b, token)];
+  assert.deepEqual(await accepted(), [true, true]);
+  await regions.settle(a.write('sys/rotate/root', { revoke_batch_tokens: true }));
+  assert.deepEqual(await accepted(), [false, false]);
+  await restore(regions, a, snapshot);
+  await regions.inStep(a, b);
+  assert.deepEqual(await accepted(), [false, false]);
+  const later = await batchToken(b);
+  await regions.inSync(a, d);
+  await regions.settle(a.vault.close());
+  await regions.settle(d.operate('promote'));
+  assert.deepEqual(await regions.settle(Promise.all([accepts(d, token), accepts(d, later)])), [false, true]);
+});

@@ -369,9 +369,9 @@ class AesGcmBarrier implements BarrierControl {
     };
   }
 
-  resealKeyrings(kept: Bytes, id: string): Bytes {
+  resealKeyrings(kept: Bytes, rootKey?: Bytes): Bytes {
     const { own, set } = splitKept(kept);
-    const reseal = (sealed: Bytes) => this.#roots().reseal(sealed, id, this.#env.entropy);
+    const reseal = (sealed: Bytes) => this.#roots().reseal(sealed, this.#env.entropy, rootKey);
     return joinKept(reseal(own), set && reseal(set));
   }
 

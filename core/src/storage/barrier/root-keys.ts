@@ -158,10 +158,9 @@ export class RootKeys {
     return undefined;
   }
 
-  /** A stored keyring under the held key `id`. One that none of the keys opens stays as it is. */
-  reseal(sealed: Bytes, id: string, entropy: Entropy): Bytes {
-    const [opened, target] = [this.openKeyring(sealed), this.#held.get(id)];
-    assert(target !== undefined, 'a keyring is resealed under a held key');
+  /** A stored keyring under the root key `target`. One that none of the keys opens stays as it is. */
+  reseal(sealed: Bytes, entropy: Entropy, target: Bytes = this.present): Bytes {
+    const opened = this.openKeyring(sealed);
     if (opened === undefined) return sealed;
     const resealed =
       opened.rootKey === target ? sealed : sealKeyring(opened.keyring, target, this.#crypto, entropy);

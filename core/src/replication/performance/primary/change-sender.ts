@@ -13,6 +13,7 @@ import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../model
 import { holdsPackageKey } from '../../link/enroll/registry.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
+import type { RootKeyAnswer, RootKeyRequest } from '../../skeleton/root-key/frames.ts';
 import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 import type { Session } from '../../skeleton/session.ts';
 import type { Sender } from '../../skeleton/session-table.ts';
@@ -144,9 +145,7 @@ export class ChangeSender implements Sender<SessionView> {
         // The writer of a filter waits there for secondaries of both kinds.
         return deps.dr.wake();
       case 'root-key-request':
-        return this.session.send(
-          await answerRootKey(deps.env.crypto, deps.barrier, frame, (key) => this.#isEnrolled(key)),
-        );
+        return this.session.send(await rootKeyFor(deps, this.hello, frame));
       case 'rotation-taken':
         return this.#feed.shipper.rotationTaken();
       case 'part':
@@ -176,13 +175,6 @@ export class ChangeSender implements Sender<SessionView> {
     await this.#feed.begin(this.#follow);
     this.session.spawn(() => this.#feed.shipper.stream());
     this.session.heartbeat(() => this.#feed.check());
-  }
-
-  async #isEnrolled(packageKey: Bytes): Promise<boolean> {
-    const enrolled = await this.#parts.deps.barrier.read((tx) =>
-      SECONDARIES.find(tx, this.hello.secondaryId),
-    );
-    return enrolled !== undefined && holdsPackageKey(enrolled, toBase64(packageKey));
   }
 
   #isPaused(): Promise<boolean> {
@@ -244,6 +236,17 @@ export class ChangeSender implements Sender<SessionView> {
     });
     this.session.spawn(() => this.#lastQueued);
   }
+}
+
+export function rootKeyFor(
+  { env, barrier }: PerformanceDeps,
+  { secondaryId }: Hello,
+  request: RootKeyRequest,
+): Promise<RootKeyAnswer> {
+  return answerRootKey(env.crypto, barrier, request, async (packageKey) => {
+    const enrolled = await barrier.read((tx) => SECONDARIES.find(tx, secondaryId));
+    return enrolled !== undefined && holdsPackageKey(enrolled, toBase64(packageKey));
+  });
 }
 
 /** The secondary's last reported lag, plus the time since a lost connection's last ping. */

@@ -31,7 +31,7 @@ import {
   storeRole,
 } from '../rows.ts';
 import { admit, obstacleTo } from './admission.ts';
-import { ChangeSender, lagMsOf, type SenderParts, type SessionView } from './change-sender.ts';
+import { ChangeSender, lagMsOf, rootKeyFor, type SenderParts, type SessionView } from './change-sender.ts';
 import { isInherited } from './dr-cover.ts';
 
 /** What the server needs from its role. */
@@ -125,7 +125,11 @@ export class PerformanceServer {
       return sendLast(channel, refusal);
     }
     await channel.sendWithin(await this.#welcome(hello), CONNECT_MS_MAX);
-    const first = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
+    let first = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
+    if (first?.kind === 'root-key-request') {
+      await channel.sendWithin(await rootKeyFor(deps, hello, first), CONNECT_MS_MAX);
+      first = await channel.receiveWithin(LINK_SILENCE_MS_MAX);
+    }
     // A connection that only tries the link, or fetches the root key, leaves the secondary's session alone.
     if (first === undefined) return;
     const follow = expectFrame(first, 'follow');

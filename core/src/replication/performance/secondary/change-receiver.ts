@@ -7,7 +7,7 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import { type Bytes, EMPTY } from '../../../base/bytes.ts';
+import { type Bytes, EMPTY, wipe } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, SYNC_ROUNDS_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -23,6 +23,7 @@ import { MalformedFrame } from '../../link/frames/wire.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
+import { type AskPrimary, requestRootKey } from '../../skeleton/root-key/exchange.ts';
 import { type RootKeyFollowerDeps, withRootKeyOf } from '../../skeleton/root-key/follower.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
@@ -133,7 +134,9 @@ export class ChangeReceiver extends PerformanceReceiver {
       if (!this.#session.connection.hasFrame()) await this.#flush();
     };
     try {
-      await this.#session.run(take, () => this.#follow());
+      const follow = () => this.#follow();
+      // Only the reader can deliver the primary's root key.
+      await this.#session.run(take, this.#divergedRootKey() ? () => this.#session.spawn(follow) : follow);
     } finally {
       applier.reset();
       // A restart then knows how stale the data is. The node may be stopping because it has lost its storage.
@@ -212,14 +215,28 @@ export class ChangeReceiver extends PerformanceReceiver {
     this.#session.spawn((signal) => this.#acknowledge(signal));
   }
 
-  /** Under the newest root key of the primary that this cluster holds, since the primary may have lost a rotation. */
-  async #keyringToSend(): Promise<Bytes> {
-    const { barrier } = this.#parts;
-    const stored = await barrier.read((tx) => tx.get(SET_KEYRING_KEY));
-    const mine = rootKeyIdsOf(barrier);
-    const common = this.connected.welcome.rootKeyIds?.find((id) => mine.includes(id));
-    return stored && common ? barrier.resealKeyrings(stored, common) : (stored ?? EMPTY);
+  /** The ID of the primary's root key, if the primary lacks that of this cluster: a failover has lost a rotation. */
+  #divergedRootKey(): string | undefined {
+    const { rootKeyIds = [] } = this.connected.welcome;
+    return rootKeyIds.includes(this.#parts.barrier.rootKeyInfo().id) ? undefined : rootKeyIds[0];
   }
+
+  /** Never under a root key that both clusters have retired, since that may have leaked. */
+  async #keyringToSend(): Promise<Bytes> {
+    const { barrier, deps, packageKey } = this.#parts;
+    const stored = await barrier.read((tx) => tx.get(SET_KEYRING_KEY));
+    const id = this.#divergedRootKey();
+    if (stored === undefined || id === undefined) return stored ?? EMPTY;
+    const rootKey =
+      barrier.heldRootKey(id) ?? (await requestRootKey(deps.env.crypto, packageKey(), id, this.#ask));
+    try {
+      return barrier.resealKeyrings(stored, rootKey);
+    } finally {
+      wipe(rootKey);
+    }
+  }
+
+  readonly #ask: AskPrimary = (request) => this.#session.request(request, 'root-key-answer');
 
   protected override async take(frame: Frame): Promise<void> {
     const { applier, barrier } = this.#parts;
@@ -276,7 +293,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       barrier,
       seal: synced === undefined ? deps.seal : undefined,
       packageKey: packageKey(),
-      ask: (request) => this.#session.request(request, 'root-key-answer'),
+      ask: this.#ask,
       waitsFor: (id) => {
         this.awaitedRootKey = id;
       },

@@ -29,9 +29,7 @@ export function ownStrandedRows(store: Store, only?: ReplicationKind): StrandedR
 export function strandedRowsToSend(barrier: BarrierControl, only?: ReplicationKind): StrandedRows {
   return async (prefix, after) =>
     (await ownStrandedRows(barrier, only)(prefix, after)).map((row) =>
-      KEYRING_ROW.test(row.key)
-        ? { ...row, value: barrier.resealKeyrings(row.value, barrier.rootKeyInfo().id) }
-        : row,
+      KEYRING_ROW.test(row.key) ? { ...row, value: barrier.resealKeyrings(row.value) } : row,
     );
 }
 
