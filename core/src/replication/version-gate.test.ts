@@ -7,8 +7,8 @@ import type { Json } from '../model/logical/request.ts';
 import { messagesIn } from '../storage/archive/message.ts';
 import { SEALED_ROOT_KEY } from '../storage/barrier/barrier.ts';
 import { FEATURES } from '../storage/ledger/features.ts';
-import { addDrSecondary } from '../testing/performance/steps.ts';
-import { errorsOf, RaftNodes } from '../testing/raft-nodes.ts';
+import { addDrSecondary, reopen } from '../testing/performance/steps.ts';
+import { addressOf, errorsOf, RaftNodes } from '../testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
@@ -224,4 +224,53 @@ test('an older DR secondary of a performance secondary keeps the root key in pla
     /a node or DR secondary of performance secondary "b" runs a version without it/,
   );
   assert.equal((await rotateAfterReconnect()).status, 204);
+});
+
+test('a stopped Raft node of a secondary keeps the root key in place, unless it was seen with this version', async () => {
+  const env = testEnv();
+  const network = new MemoryNetwork(env.timers);
+  const raft: RaftNodes = new RaftNodes(env, {
+    network: (address) => network.at(address),
+    unwrapAtPrimary: async ({ token }) =>
+      (await raft.call(a, 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
+  });
+  const a = await raft.startLone('a');
+  const root = raft.token;
+  const rotate = () => raft.settle(raft.call(a, 'update', 'sys/rotate/root', {}, root));
+  await raft.write(a, `${DR}/primary/enable`);
+  const { token } = (await raft.write(a, `${DR}/primary/secondary-token`, { id: 'x' })).json[
+    'wrap_info'
+  ] as Json;
+  const x = await raft.startLone('x');
+  const y = await raft.startJoined('y', x);
+  await raft.write(x, `${DR}/secondary/enable`, { token, primary_api_addr: addressOf('a') });
+  await raft.pass(11_000);
+  raft.kill(y);
+  const members = raft.machine('x').member?.raft ?? assert.fail('x is a member');
+  members.add(candidate('down'));
+  await raft.pass(70_000);
+  assert.match(errorsOf(await rotate()), /a standby node of DR secondary "x" .* never seen/);
+  await members.of('x').remove('down');
+  await raft.pass(2000);
+  assert.equal((await rotate()).status, 204);
+  await raft.close();
+});
+
+test('an absent DR secondary of a performance secondary counts with its last version', async () => {
+  const { regions, a, b, clock } = await Regions.joined();
+  const d = await addDrSecondary(regions, b, 'd');
+  const rotateWithout = async () => {
+    regions.network.cut(b.address, d.address);
+    await reopen(regions, b, a.keys.unseal);
+    await clock.advance(15_000);
+    return regions.settle(a.send('update', 'sys/rotate/root'));
+  };
+  const { features } = ABILITIES;
+  Object.assign(ABILITIES, { features: features.filter((name) => name !== 'root-key-rotation') });
+  regions.network.reset(b.address, d.address);
+  await clock.advance(8000).finally(() => Object.assign(ABILITIES, { features }));
+  assert.match((await rotateWithout()).text('errors'), /DR secondary of performance secondary "b"/);
+  regions.network.heal(b.address, d.address);
+  await clock.advance(15_000);
+  assert.equal((await rotateWithout()).status, 204);
 });

@@ -23,22 +23,31 @@ import { SECONDARIES } from './performance/rows.ts';
 export type VersionGateDeps = {
   readonly dr: DrContext;
   /** Present on a member of a Raft cluster. */
-  readonly raft: Pick<RaftCluster, 'nodeId' | 'servers'> | undefined;
+  readonly raft: Pick<RaftCluster, 'nodeId' | 'nodeIds'> | undefined;
   /** The latest of a performance secondary since this primary started. */
   readonly performanceSession: (id: string) => SessionView | undefined;
 };
 
 /** A node or cluster that reads this cluster's data. `features` is undefined when its version is unknown. */
-type Reader = { readonly id: string; readonly name: string; readonly features: Features | undefined };
+type Reader = {
+  readonly id: string;
+  readonly name: string;
+  readonly features: Features | undefined;
+  /** A secondary reports it, and does not say whether it is older or unknown. */
+  readonly isIndirect?: boolean;
+};
 
 /** It answers a leak, so a reader that is away counts with the version that it last reported. */
 const URGENT: Feature = 'root-key-rotation';
 /** The IDs of the readers that supported it when they were last seen. */
 const SEEN_KEY = 'own/replication/rotation-ready';
 const SEEN_MAX = 512;
+const OR_UNSEEN = ', or is away and was never seen with it';
 
 export class VersionGate {
   readonly #deps: VersionGateDeps;
+  /** As of the last `remember`. */
+  #seen: readonly string[] = [];
 
   constructor(deps: VersionGateDeps) {
     this.#deps = deps;
@@ -52,17 +61,17 @@ export class VersionGate {
   /** One sentence for each node or secondary that keeps this cluster from using `feature`. */
   async blockers(tx: ReadTx, feature: string): Promise<readonly string[]> {
     const readers = [
-      ...(await this.#nodes()),
+      ...this.#nodes(),
       ...(await this.#drSecondaries(tx)),
       ...(isLocalFeature(feature) ? [] : await this.#performanceSecondaries(tx)),
     ];
     const seen = feature === URGENT ? await seenIn(tx) : [];
     return readers
       .filter(({ id, features }) => !(features?.includes(feature) ?? seen.includes(id)))
-      .map(({ name, features }) =>
+      .map(({ name, features, isIndirect }) =>
         features === undefined
           ? `${name} is not connected, so its version is unknown`
-          : `${name} runs a version without it`,
+          : `${name} runs a version without it${isIndirect && feature === URGENT ? OR_UNSEEN : ''}`,
       );
   }
 
@@ -82,13 +91,27 @@ export class VersionGate {
     await storeFirstUse(this.#deps.dr.deps, tx, feature);
   }
 
-  /** What a node or DR secondary of this cluster is known to lack. A performance secondary tells its primary. */
-  readersLack(): Features {
+  /** What another node of this cluster lacks. A DR secondary tells its primary. */
+  nodesLack(): Features {
+    const heard = this.#deps.dr.deps.otherNodes?.() ?? [];
+    const hasUnseen = this.#isUrgentGated() && anyUnseen(this.#nodes(), this.#seen);
+    return FEATURES.filter(
+      (name) => (name === URGENT && hasUnseen) || heard.some(({ features }) => !features?.includes(name)),
+    );
+  }
+
+  /** What a node or DR secondary of this cluster lacks. A performance secondary tells its primary. */
+  async readersLack(): Promise<Features> {
     const { deps, state } = this.#deps.dr;
-    const [nodes, sessions] = [deps.otherNodes?.() ?? [], state.sessions()];
+    const hasUnseen =
+      this.#isUrgentGated() &&
+      state.row().mode === 'primary' &&
+      (await deps.barrier.read(async (tx) => anyUnseen(await this.#drSecondaries(tx), await seenIn(tx))));
+    const [ofNodes, sessions] = [this.nodesLack(), state.sessions()];
     return FEATURES.filter(
       (name) =>
-        nodes.some(({ features }) => !features?.includes(name)) ||
+        (name === URGENT && hasUnseen) ||
+        ofNodes.includes(name) ||
         sessions.some(
           ({ abilities, nodesLack }) => !abilities.features.includes(name) || nodesLack?.includes(name),
         ),
@@ -99,7 +122,7 @@ export class VersionGate {
   async remember(): Promise<void> {
     const { dr, raft } = this.#deps;
     const { barrier, otherNodes } = dr.deps;
-    if (barrier.ledger.features().includes(URGENT)) return;
+    if (!this.#isUrgentGated()) return;
     const nodes = raft ? [{ id: raft.nodeId, features: [URGENT] }, ...(otherNodes?.() ?? [])] : [];
     const changed = await barrier.read(async (tx) => {
       const readers: readonly Omit<Reader, 'name'>[] = [
@@ -114,13 +137,18 @@ export class VersionGate {
         if (features?.includes(URGENT)) seen.add(id);
         else if (features !== undefined) seen.delete(id);
       }
+      this.#seen = [...seen];
       return seen.size === before.length && before.every((id) => seen.has(id)) ? undefined : [...seen];
     });
     if (changed) await barrier.transact(async (tx) => putJson(tx, SEEN_KEY, changed.slice(-SEEN_MAX)));
   }
 
+  #isUrgentGated(): boolean {
+    return !this.#deps.dr.deps.barrier.ledger.features().includes(URGENT);
+  }
+
   /** A Raft cluster knows its members. With other storage, a node is known while its heartbeat is listed. */
-  async #nodes(): Promise<readonly Reader[]> {
+  #nodes(): readonly Reader[] {
     const { dr, raft } = this.#deps;
     const heard = dr.deps.otherNodes?.() ?? [];
     if (raft === undefined) {
@@ -130,8 +158,8 @@ export class VersionGate {
         features,
       }));
     }
-    const others = (await raft.servers()).filter(({ id }) => id !== raft.nodeId);
-    return others.map(({ id }) => {
+    const others = raft.nodeIds().filter((id) => id !== raft.nodeId);
+    return others.map((id) => {
       const heartbeat = heard.find((node) => node.id === id);
       return { id: `node/${id}`, name: `node "${id}"`, features: heartbeat && (heartbeat.features ?? []) };
     });
@@ -153,7 +181,14 @@ export class VersionGate {
       const ofEveryNode = features.filter((name) => !nodesLack.includes(name));
       return nodesLack.length === 0
         ? [{ id: `dr/${usedBy}`, name: `DR secondary "${id}" (${session.software})`, features }]
-        : [{ id: `dr/${usedBy}`, name: `a standby node of DR secondary "${id}"`, features: ofEveryNode }];
+        : [
+            {
+              id: `dr/${usedBy}`,
+              name: `a standby node of DR secondary "${id}"`,
+              features: ofEveryNode,
+              isIndirect: true,
+            },
+          ];
     });
   }
 
@@ -166,9 +201,14 @@ export class VersionGate {
         id: `performance/${usedBy}`,
         name: `${lacking.length === 0 ? '' : 'a node or DR secondary of '}performance secondary "${id}"`,
         features: hello?.features.filter((name) => !lacking.includes(name)),
+        isIndirect: lacking.length > 0,
       };
     });
   }
+}
+
+function anyUnseen(readers: readonly Reader[], seen: readonly string[]): boolean {
+  return readers.some(({ id, features }) => features === undefined && !seen.includes(id));
 }
 
 async function seenIn(tx: ReadTx): Promise<readonly string[]> {

@@ -62,6 +62,7 @@ export class MemoryRaft {
     return {
       nodeId,
       lastForcedRecovery: () => 0,
+      nodeIds: () => this.ids(),
       servers: async () =>
         [...this.#servers.values()].map((server) =>
           this.down.has(server.id) ? { ...server, raft: undefined } : server,

@@ -44,6 +44,8 @@ export interface RaftCluster {
   readonly nodeId: string;
   /** Rises with each recovery by fewer nodes than a quorum, which may lose commits; 0 before the first. */
   lastForcedRecovery(): number;
+  /** The IDs of `servers`, without a call to any node. */
+  nodeIds(): readonly string[];
   servers(): Promise<readonly RaftServer[]>;
   /**
    * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent

@@ -49,6 +49,7 @@ export type ReplicationDeps = SkeletonDeps & {
     check(tx: ReadTx, feature: Feature): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;
     remember(): Promise<void>;
+    nodesLack(): readonly string[];
   };
   /** For a warm standby. Absent in an isolated copy. */
   readonly loadSourceReader?: (() => Promise<SourceReader>) | undefined;

@@ -58,7 +58,7 @@ export type PerformanceDeps = NodeDeps & {
   readonly versionGate: {
     check(tx: ReadTx, feature: string): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;
-    readersLack(): readonly string[];
+    readersLack(): Promise<readonly string[]>;
   };
   /** `text` is a sentence that callers without a token may read. */
   recordEvent(kind: string, level: 'info' | 'warn' | 'error', text: string): void;

@@ -11,7 +11,6 @@ import { Refusal } from '../../../base/refusal.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
-import { FEATURES } from '../../../storage/ledger/features.ts';
 import { withRenewalOf } from '../../link/primary-link.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { successorOf } from '../fencing/fence.ts';
@@ -149,8 +148,7 @@ export class DrSecondaryRole {
       seal: deps.seal,
       recordEvent: (...event) => this.#parts.observer.event(...event),
       sealReport: () => sealReportOf(deps.seal),
-      nodesLack: () =>
-        FEATURES.filter((name) => deps.otherNodes?.().some(({ features }) => !features?.includes(name))),
+      nodesLack: () => deps.versionGate?.().nodesLack() ?? [],
       grantor,
       witness: this.#witness,
       link,

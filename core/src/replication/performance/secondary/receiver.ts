@@ -97,6 +97,7 @@ export abstract class PerformanceReceiver implements Receiver {
     const { deps, session, secondaryId } = this.#contact;
     session.heartbeat(async () => {
       await this.members.offer([ownMember(deps, secondaryId)], (frame) => session.send(frame));
+      const readersLack = await deps.versionGate.readersLack();
       const { roundTripMs = 0, clockSkewMs = 0 } = this.#heartbeat ?? {};
       const sent = Math.floor(deps.env.clock.monotonic());
       await session.send({
@@ -104,7 +105,7 @@ export abstract class PerformanceReceiver implements Receiver {
         sent,
         roundTripMs,
         clockSkewMs: -clockSkewMs,
-        readersLack: deps.versionGate.readersLack(),
+        readersLack,
         ...facts(),
       });
     });
