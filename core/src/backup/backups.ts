@@ -55,6 +55,8 @@ const BACKUPS_MAX = 32;
 const STANDBY_MARGIN_MS = 60_000;
 
 const FILES_UNCHECKED = 'A dry run reads no files, so it has not checked them for damage.';
+const KEYS_FORCED =
+  'With force, the key shares of the restore point become valid again if a rekey has replaced them since, and the current shares stop working.';
 const KEYS_UNCHECKED =
   'It has not checked the unseal keys of that point in time either: if there was a rekey since, the restore is refused without force or keep_keys.';
 const NEEDS_FORCE =
@@ -244,12 +246,13 @@ export class Backups {
     };
     if (dry_run) {
       const ofKeys = plan.full.lineage === lineageOf(deps.barrier) ? KEYS_UNCHECKED : NEEDS_FORCE;
+      if (force && ofKeys === KEYS_UNCHECKED) return { ...answer, warnings: [FILES_UNCHECKED, KEYS_FORCED] };
       const isChosen = force || (keepsKeys && ofKeys === KEYS_UNCHECKED);
       return { ...answer, warnings: isChosen ? [FILES_UNCHECKED] : [FILES_UNCHECKED, ofKeys] };
     }
     const before = deps.barrier.ledger.head().index;
     const file = async (staged: Ledger) => {
-      const read = await fill(deps, { ...source, plan }, staged, (done_bytes) => {
+      const read = await fill(deps, { ...source, plan, force }, staged, (done_bytes) => {
         this.#restoring = { done_bytes, total_bytes: plan.bytes };
       }).finally(() => {
         this.#restoring = null;
@@ -267,7 +270,7 @@ export class Backups {
     const warnings = (await deps.replication.strandedSets())
       .filter(({ cause, to, complete }) => cause === 'restore' && to >= before && !complete)
       .map(incompleteText);
-    return { ...answer, sealed, warnings: [...warnings, ...restored.warnings] };
+    return { ...answer, sealed, warnings: [...warnings, ...restored.warnings, ...restored.risks] };
   }
 
   /** Starts to load a point in time. */

@@ -1,9 +1,10 @@
 /** Reads the files of a plan into an empty ledger. The root is compared at the end of each. */
 
 import { messageOf } from '@holdfast/api/values';
-import { type Bytes, equalConstantTime } from '../base/bytes.ts';
+import type { Bytes } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
-import { sealOfSums } from '../replication/dr/snapshot.ts';
+import { isSealedBy } from '../replication/dr/snapshot.ts';
+import { rotationAt } from '../replication/rotation-times.ts';
 import type { ArchiveRead, StateSink } from '../storage/archive/archive.ts';
 import { readMessages, readState, type StateRead } from '../storage/archive/read.ts';
 import { Replay } from '../storage/archive/replay.ts';
@@ -15,6 +16,13 @@ import { FileKeys } from './file-keys.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, wayBefore } from './gap.ts';
 
+type PlanSource = {
+  readonly destination: Destination;
+  readonly plan: RestorePlan;
+  /** Takes files under a root key that was retired at their date, as a wrong clock or a former primary leaves them. */
+  readonly force?: boolean;
+};
+
 type PlanSink = {
   readonly full: (state: AsyncIterable<Bytes>) => Promise<StateRead>;
   readonly increments: StateSink;
@@ -23,7 +31,7 @@ type PlanSink = {
 /** Refusal 400 names a damaged file, 503 one that could not be fetched. `progress` hears the bytes so far. */
 export async function fill(
   deps: BackupDeps,
-  source: { readonly destination: Destination; readonly plan: RestorePlan },
+  source: PlanSource,
   ledger: Ledger,
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead>> {
@@ -39,13 +47,15 @@ export async function fill(
 /** Fetches and checks the files, and gives what the last one says. Throws as `fill`. */
 export async function readPlan(
   deps: BackupDeps,
-  source: { readonly destination: Destination; readonly plan: RestorePlan },
+  source: PlanSource,
   { full, increments: replay }: PlanSink,
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead> & { readonly keys: FileKeys }> {
   const { destination, plan } = source;
   const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
   let bytes = 0;
+  // A file is no older than those that it continues, whatever its name says.
+  let time = 0;
   let good: BackupFile | undefined;
   const keys = new FileKeys();
 
@@ -62,8 +72,10 @@ export async function readPlan(
   }
 
   async function read(file: BackupFile, take: (state: AsyncIterable<Bytes>) => Promise<StateRead>) {
+    time = Math.max(time, file.time);
+    const rotation = source.force ? undefined : await rotationAt(deps.barrier, time);
     try {
-      const result = checked(deps, file, await edgeOf(deps).unpack(fetched(file)).read(take));
+      const result = checked(deps, file, rotation, await edgeOf(deps).unpack(fetched(file)).read(take));
       good = file;
       keys.add(result.taken);
       return result;
@@ -96,15 +108,15 @@ export async function readPlan(
 function checked(
   { barrier }: BackupDeps,
   file: BackupFile,
+  rotation: string | undefined,
   read: ArchiveRead<StateRead>,
 ): ArchiveRead<StateRead> {
   if (pointOf(read.taken.head) !== file.to)
     throw badRequest('the contents of the file do not match its name');
-  if (
-    file.lineage === lineageOf(barrier) &&
-    !equalConstantTime(sealOfSums(barrier, read.sums), read.sealedSums)
-  ) {
+  if (file.lineage !== lineageOf(barrier)) return read;
+  if (!isSealedBy(barrier, read))
     throw badRequest('the file was changed: its checksums do not match those that its cluster sealed');
-  }
+  if (!isSealedBy(barrier, read, rotation))
+    throw badRequest('the file is dated after a root key rotation, but was written without the new key');
   return read;
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CONFIG, MemoryDirectory } from '../backends/directory/testing/memory-directory.ts';
+import { loadPasswordSalts } from '../model/logical/password-salts.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import {
   addDrSecondary,
@@ -246,3 +247,19 @@ for (const loss of ['a failover without the rotation', 'a failover with the rota
     await rotatePasswords(loss === 'a restore' ? a : b);
   });
 }
+
+test('the active password salt outlasts many rotations while a secondary is away, and every secondary has it', async () => {
+  const { sites, a, b } = await pair();
+  const c = await addDrSecondary(sites, a, 'c');
+  const saltsOf = (site: Site) => site.vault.core.barrier.read(loadPasswordSalts);
+  await rotate(sites, a);
+  const { active = assert.fail('a salt is active') } = await saltsOf(a);
+  await sites.part(a, b);
+  for (let round = 0; round < 5; round++) await rotate(sites, a, ...AWAY);
+  await sites.inSync(a, c);
+  assert.equal((await saltsOf(a)).active, active);
+  for (const site of [a, b, c]) assert.ok((await saltsOf(site)).known.includes(active), site.name);
+  sites.network.heal(a.address, b.address);
+  await untilRenewed(sites, a);
+  assert.ok(!(await saltsOf(a)).known.includes(active));
+});

@@ -2,15 +2,22 @@
 
 import { toHex, utf8 } from '../base/bytes.ts';
 import type { Scope } from '../base/scope.ts';
-import { loadPasswordSalts, PASSWORD_SALTS_KEY } from '../model/logical/password-salts.ts';
+import {
+  LOCAL_SALT_KEY,
+  loadOwnSalts,
+  PASSWORD_SALTS_KEY,
+  SHARED_SALT_KEY,
+} from '../model/logical/password-salts.ts';
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
-import { putJson } from '../storage/barrier/json-entry.ts';
-import type { ReadTx } from '../storage/barrier/store.ts';
+import { getJson, putJson } from '../storage/barrier/json-entry.ts';
+import { isSetReadOnly } from '../storage/barrier/set-keys.ts';
+import type { ReadTx, Tx } from '../storage/barrier/store.ts';
 import { listSecondaries } from './dr/known-secondaries.ts';
 import { readRole } from './dr/role-store.ts';
 import { type EnrolledSecondary, unrenewed } from './link/enroll/registry.ts';
 import { rotationOf, rotationsOf } from './link/rotation.ts';
 import { loadRole, SECONDARIES } from './performance/rows.ts';
+import { noteRotationTime } from './rotation-times.ts';
 import { followRotations, type RenewalDeps } from './skeleton/renewal/follow-up.ts';
 
 /** Each one is another chain of passwords to try after a failover. */
@@ -21,7 +28,7 @@ const SALT_LABEL = utf8('holdfast password salt v1');
 export async function pendingCredentials(barrier: BarrierControl, tx: ReadTx): Promise<readonly string[]> {
   const rotation = rotationOf(barrier);
   if (rotation === undefined) return [];
-  const isSalted = (await loadPasswordSalts(tx)).active === saltsOf(barrier)[0];
+  const isSalted = (await loadOwnSalts(tx)).active === saltsOf(barrier)[0];
   return [...(await pendingLinks(tx, rotation)), ...(isSalted ? [] : ['password-seeds'])];
 }
 
@@ -30,25 +37,38 @@ export function renewPasswordSalts(deps: RenewalDeps, scope: Scope): () => void 
   const { barrier } = deps;
   return followRotations(deps, scope, 'the seeds of rotated passwords', (rotation) =>
     barrier.transact(async (tx) => {
-      const known = saltsOf(barrier);
+      const all = saltsOf(barrier);
+      const known = all.slice(0, SALTS_MAX);
       if (rotation !== rotationOf(barrier)) return false;
-      const before = await loadPasswordSalts(tx);
+      await noteRotationTime(deps, tx);
+      const before = await loadOwnSalts(tx);
       // Without a rotation, stored salts are those of a lost one, or of other data.
       const isReady =
         rotation === undefined ||
         before.active === known[0] ||
         (await pendingLinks(tx, rotation)).length === 0;
-      const after = { known, active: isReady ? known[0] : known.find((salt) => salt === before.active) };
+      const after = { known, active: isReady ? known[0] : all.find((salt) => salt === before.active) };
       if (JSON.stringify(after) !== JSON.stringify(before)) putJson(tx, PASSWORD_SALTS_KEY, after);
+      // One rotation early, so that no secondary gets the rotation that displaces the salt before this entry.
+      if (all.length >= SALTS_MAX && !barrier.ledger.frozen())
+        await replicateSalt(
+          tx,
+          all.slice(SALTS_MAX - 1).find((salt) => salt === after.active),
+        );
       return isReady;
     }),
   );
 }
 
+async function replicateSalt(tx: Tx, salt: string | undefined): Promise<void> {
+  const key = (await isSetReadOnly(tx)) ? LOCAL_SALT_KEY : SHARED_SALT_KEY;
+  if ((await getJson<string>(tx, key)) === salt) return;
+  if (salt === undefined) tx.delete(key);
+  else putJson(tx, key, salt);
+}
+
 function saltsOf(barrier: BarrierControl): readonly string[] {
-  const macs = rotationsOf(barrier)
-    .slice(0, SALTS_MAX)
-    .flatMap((id) => barrier.rootMac(SALT_LABEL, id) ?? []);
+  const macs = rotationsOf(barrier).flatMap((id) => barrier.rootMac(SALT_LABEL, id) ?? []);
   return macs.map((mac) => toHex(mac));
 }
 

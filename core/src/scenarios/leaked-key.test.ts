@@ -288,6 +288,29 @@ for (const isRekeyed of [true, false]) {
     assert.equal(await isFenced(sites, a), !isRekeyed);
   });
 
+  test(`${when} a claim in the witness under the old keys stops no write`, async () => {
+    const sites = new Regions();
+    const { a, witness, armed, pass } = await witnessedPair({}, sites);
+    await respond(sites, a, isRekeyed);
+    await armed();
+    const { barrier, replication } = a.vault.core;
+    const [setId = '', mac] = [replication.drSetId(), (message: Bytes) => barrier.lineageMac(message)];
+    const record = decodeWitness(witness.c.records.get(setId)?.value ?? '', setId, mac) ?? assert.fail();
+    const claims = [{ clusterId: 'revoked', attempt: 'first' }];
+    witness.c.records.set(setId, { version: 'later', value: encodeRecord({ ...record, claims }, mac) });
+    await pass(2 * record.settings.ttlMs);
+    const { status } = await sites.settle(a.send('update', 'sys/policy/later', { policy: '# Empty.' }));
+    assert.equal(status, isRekeyed ? 204 : 503);
+  });
+
+  test(`${when} the old keys authenticate no later snapshot`, async () => {
+    const { sites, a, old } = await afterLeak();
+    await respond(sites, a, isRekeyed);
+    const later = { ...(await snapshotOf(a.vault.core)), sealedSums: old.snapshot.sealedSums };
+    const restored = restore(sites, a, later);
+    await (isRekeyed ? assert.rejects(restored, /was changed/) : restored);
+  });
+
   test(`${when} an old disk does not yield the next database password`, async () => {
     const { disk, must, write, pass, promote } = await databaseWorld();
     const old = disk.clone();

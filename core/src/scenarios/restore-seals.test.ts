@@ -155,7 +155,8 @@ for (const [ofPrimary, ofSecondary, path, query] of [
       query,
     });
     const answer = await sites.settle(a.vault.handle(request));
-    assert.equal(answer.status, path === 'snapshot' ? 204 : 200, text(answer.body));
+    assert.equal(answer.status, 200, text(answer.body));
+    assert.match(text(answer.body), /precedes a root key rotation/);
     a.service.state = 'working';
     if (path === 'snapshot-force') a.keys.unseal = earlier;
     sites.network.heal(a.address, b.address);
@@ -198,4 +199,15 @@ test('a strict snapshot that spans a root key rotation opens on a new server', a
   fresh.keys = a.keys;
   assert.equal(fresh.vault.core.barrier.rootKeyInfo().generation, 2);
   assert.ok(await hasData(fresh));
+});
+
+test('a forced restore from before a rekey answers 204 while no secondary lacks its shares, and logs the risk', async () => {
+  const { sites, a } = await SealedSites.mixedPair('shamir', 'shamir');
+  await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
+  const upload = fileOf(await snapshotOf(a.vault.core));
+  await rekey(sites, a);
+  const path = 'sys/storage/raft/snapshot-force';
+  const request = testRequest({ operation: 'update', path, token: a.keys.root, upload });
+  assert.equal((await sites.settle(a.vault.handle(request))).status, 204);
+  assert.ok(sites.env.log.lines.some(({ message }) => /rekey now/.test(message)));
 });

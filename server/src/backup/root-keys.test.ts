@@ -68,6 +68,10 @@ test('a cluster goes back and forth across a rekey, with the shares that the ope
   const restore = (time: string, choice = {}) => a.call('POST', RESTORE, { name: 'main', time, ...choice });
   await assert.rejects(restore(before.time), /a rekey changed them.*keep_keys/);
   await assert.rejects(restore(before.time, { force: true, keep_keys: true }), /either force or keep_keys/);
+  assert.match(
+    (await restore(before.time, { force: true, dry_run: true })).warnings.join(),
+    /shares stop working/,
+  );
 
   for (const [moment, choice, valid, invalid] of [
     [before, { keep_keys: true }, after, before],
@@ -122,4 +126,30 @@ test("a forced restore of a release's snapshot brings its share back, and keeps 
   await a.call('POST', 'sys/rotate/root');
   await restoreAndUnseal();
   assert.equal(barrier.rootKeyInfo().generation, 3);
+});
+
+test('a file that the retired keys wrote after a rotation is refused, and earlier files still restore', async (t) => {
+  const world = sites(t);
+  const [a, copy] = [await world.start('a'), await world.start('copy')];
+  await a.configure();
+  await a.task('run');
+  const earlier = world.pass();
+  await a.task('run');
+  await copy.call('POST', RESTORE, { path_prefix: world.folder, force: true });
+  await a.call('POST', 'sys/rotate/root');
+  await a.task('run');
+  for (const since = Date.parse(earlier); Date.parse(world.pass()) < since + 30_000; );
+
+  Object.assign(copy.keys, a.keys);
+  await copy.call('POST', 'sys/unseal', { key: a.keys.key });
+  await copy.call('POST', 'secret/app', { value: 'of the copy' });
+  await copy.configure();
+  await copy.task('run');
+  await copy.vault.close();
+  const later = { name: 'main', file: world.files('.snap').at(-1)?.split('/').at(-1) };
+  world.pass();
+  await a.call('POST', 'sys/rotate/root');
+  await assert.rejects(a.call('POST', RESTORE, later), /dated after a root key rotation/);
+  await a.call('POST', RESTORE, { name: 'main', time: earlier });
+  await a.call('POST', RESTORE, { ...later, force: true });
 });

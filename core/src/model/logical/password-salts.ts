@@ -6,6 +6,9 @@
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 export const PASSWORD_SALTS_KEY = 'own/core/password-salts';
+/** An active salt that is too old for the other clusters to try by themselves: of a performance secondary, and of a primary. */
+export const LOCAL_SALT_KEY = 'local/core/password-salt';
+export const SHARED_SALT_KEY = 'shared/core/password-salt';
 
 export type PasswordSalts = {
   /** Those that any cluster of the set may have used, newest first. */
@@ -15,5 +18,16 @@ export type PasswordSalts = {
 };
 
 export async function loadPasswordSalts(tx: ReadTx): Promise<PasswordSalts> {
+  const { known, active } = await loadOwnSalts(tx);
+  if (known.length === 0) return { known };
+  const older = [
+    await getJson<string>(tx, SHARED_SALT_KEY),
+    await getJson<string>(tx, LOCAL_SALT_KEY),
+    active,
+  ];
+  return { known: [...new Set([...known, ...older.flatMap((salt) => salt ?? [])])], active };
+}
+
+export async function loadOwnSalts(tx: ReadTx): Promise<PasswordSalts> {
   return (await getJson<PasswordSalts>(tx, PASSWORD_SALTS_KEY)) ?? { known: [] };
 }

@@ -11,6 +11,7 @@ import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { dialAddress } from '../link/enroll/address.ts';
+import { keyProofsOf, provesKey, rotationOf } from '../link/rotation.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
 import { storedForm } from './role-store.ts';
@@ -83,10 +84,32 @@ function asCopy(dr: DrParts, row: PrimaryRow): PrimaryRow {
 }
 
 const SUMS_LABEL: Bytes = utf8('holdfast snapshot v1\n');
+const MAC_BYTES = 32;
 
-/** By which clusters that share the oldest data key know a snapshot of theirs. */
-export function sealOfSums(barrier: { lineageMac(message: Bytes): Bytes }, sums: Bytes): Bytes {
-  return barrier.lineageMac(concat(SUMS_LABEL, sums));
+/** By which clusters that share the oldest data key know a snapshot of theirs. Retired keys yield that MAC, so key proofs follow it. */
+export function sealOfSums(
+  barrier: Pick<BarrierControl, 'lineageMac' | 'rootKeyInfo' | 'rootMac'>,
+  sums: Bytes,
+): Bytes {
+  const statement = concat(SUMS_LABEL, sums);
+  return concat(barrier.lineageMac(statement), ...(keyProofsOf(barrier, statement) ?? []));
+}
+
+/** Whether a cluster of this lineage wrote the file, and had the root key of `rotation`. */
+export function isSealedBy(
+  barrier: BarrierControl,
+  { sums, sealedSums }: Checksums,
+  rotation?: string,
+): boolean {
+  const statement = concat(SUMS_LABEL, sums);
+  const [mac, ...proofs] = Array.from({ length: Math.ceil(sealedSums.length / MAC_BYTES) }, (_, n) =>
+    sealedSums.subarray(n * MAC_BYTES, (n + 1) * MAC_BYTES),
+  );
+  return (
+    mac !== undefined &&
+    equalConstantTime(barrier.lineageMac(statement), mac) &&
+    provesKey(barrier, rotation, statement, proofs)
+  );
 }
 
 export type Checksums = Omit<ArchiveRead<unknown>, 'taken'>;
@@ -102,14 +125,14 @@ export async function originOf(barrier: BarrierControl, ledger: Ledger, file: Ch
   try {
     await beside.unseal(rootKey);
     mustBeSealedBy(beside, file);
-    return equalConstantTime(sealOfSums(barrier, file.sums), file.sealedSums) ? 'this-lineage' : 'same-set';
+    return isSealedBy(barrier, file) ? 'this-lineage' : 'same-set';
   } finally {
     beside.seal();
     wipe(rootKey);
   }
 }
 
-export function mustBeSealedBy(beside: BarrierControl, { sums, sealedSums }: Checksums): void {
-  if (!equalConstantTime(sealOfSums(beside, sums), sealedSums))
+export function mustBeSealedBy(beside: BarrierControl, file: Checksums): void {
+  if (!isSealedBy(beside, file, rotationOf(beside)))
     throw badRequest('the snapshot was changed: its checksums do not match those that its cluster sealed');
 }

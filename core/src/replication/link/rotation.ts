@@ -9,7 +9,7 @@ import { appended, bytes, list } from './frames/fields.ts';
 
 type Keys = Pick<BarrierControl, 'rootKeyInfo' | 'rootMac'>;
 
-const KEY_PROOFS_MAX = 64;
+export const KEY_PROOFS_MAX = 64;
 const LABEL = utf8('holdfast key proof v1\n');
 
 export const KEY_PROOFS = appended(list(KEY_PROOFS_MAX, bytes), [], (proofs) => proofs.length === 0);

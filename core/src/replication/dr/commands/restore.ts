@@ -27,13 +27,14 @@ import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { bringUnderPresentKey } from '../../../storage/seal/restored-keys.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { storeFirstUse } from '../../link/first-use.ts';
+import { rotationOf } from '../../link/rotation.ts';
 import { hasAutoSeal, sealRowsFor } from '../../skeleton/own-seal.ts';
 import { putOwn } from '../../skeleton/rows.ts';
 import { isEmpty } from '../../skeleton/stranded/save.ts';
 import { dropStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
-import { unwrapArchived } from '../archived-seal.ts';
+import { rotatedKeyIdOf, unwrapArchived } from '../archived-seal.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS, SHARES_ID } from '../keys/notes.ts';
 import {
@@ -67,6 +68,8 @@ export type Restored = {
   /** The key shares that apply now. */
   readonly shares: 'present' | 'restored' | 'of-another-cluster';
   readonly warnings: readonly string[];
+  /** What the restore means after a leak. It is logged too. */
+  readonly risks: readonly string[];
 };
 
 /** The data of a Vault or OpenBao snapshot. `fill` makes the staged ledger complete, with its seal entries. */
@@ -93,6 +96,8 @@ const OTHER_CLUSTER =
   'the snapshot is of another cluster of this performance replication set: restore it there. With -force this server becomes a copy of that cluster, and loses its own tokens, leases and local mounts';
 const REKEYED =
   'the snapshot has other unseal keys than this server: a rekey changed them. Restore with -force only if the key shares of the restore point still exist: the server stays unsealed, those shares become valid again, and the current shares stop working. To keep the current shares, use -keep-keys (keep_keys) instead';
+const EARLIER_SECRETS =
+  'The restore point precedes a root key rotation, so the tokens, secret IDs and keys of that time work again. If they have leaked, block untrusted clients and replace them now.';
 const EARLIER_SHARES =
   'The key shares of the restore point are valid again, and they open all data, also the backups since then. If they or the root key of that time have leaked, rekey now.';
 const ROTATED = 'the root key was rotated during the restore, which has changed nothing: restore again';
@@ -154,17 +159,25 @@ export function mustChooseKeys(force: boolean, keepsKeys: boolean): void {
 }
 
 async function restore(dr: Dr, options: Restore): Promise<Restored> {
+  let crossesRotation = false;
   const shares = await withStaged(dr, async (ledger, adopt) => {
     const sha256 = (message: Bytes) => dr.deps.env.crypto.sha256(message);
     const { file } = options;
     const { taken, ...seals } = await (typeof file === 'function'
       ? file(ledger)
       : file.read((state) => readState(ledger, sha256, state)));
+    const rotation = rotationOf(dr.deps.barrier);
+    crossesRotation = rotation !== undefined && rotation !== (await rotatedKeyIdOf(ledger));
     return install(dr, { ledger, read: taken, adopt, ...seals }, options);
   });
+  const risks = [
+    ...(shares === 'restored' ? [EARLIER_SHARES] : []),
+    ...(crossesRotation && shares !== 'of-another-cluster' ? [EARLIER_SECRETS] : []),
+  ];
+  for (const risk of risks) dr.log.write('warn', risk);
   const lacking = await dr.keys.lackedBy(SHARES_ID);
   const ofSecondaries = shares !== 'present' && lacking?.length ? [KEY_TEXT.restoredShares(lacking)] : [];
-  return { shares, warnings: [...ofSecondaries, ...(shares === 'restored' ? [EARLIER_SHARES] : [])] };
+  return { shares, warnings: ofSecondaries, risks };
 }
 
 /** Discards the staged ledger unless `work` adopts it. */

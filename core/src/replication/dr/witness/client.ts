@@ -79,7 +79,14 @@ export class WitnessClient {
     signal: Signal,
   ): Promise<Reading | { readonly kind: 'conflict'; readonly error: string }> {
     const keyProofs = this.#keyProofsFor(next);
-    const record = { ...next, keyProofs, setId: this.#setId(), nonce: uuid(this.#parts.deps.env.entropy) };
+    const claimProofs = this.#proofsOf(claimStatementOf(next));
+    const record = {
+      ...next,
+      keyProofs,
+      claimProofs,
+      setId: this.#setId(),
+      nonce: uuid(this.#parts.deps.env.entropy),
+    };
     const written = await this.#call(signal, CALL_MS_MAX, async (store, deadline) => {
       const version = await store.swap(record.setId, from.version, encodeRecord(record, this.#mac), deadline);
       return version === undefined ? undefined : found(record, version);
@@ -142,24 +149,40 @@ export class WitnessClient {
   }: Pick<WitnessRecord, 'epoch' | 'keyProofs'>): WitnessRecord['keyProofs'] {
     const { barrier } = this.#parts.deps;
     if (!barrier.ledger.epochs().some(({ id }) => id === epoch.id)) return keyProofs;
-    return keyProofsOf(barrier, statementOf(epoch), KEY_PROOFS_MAX)?.map((proof) => toHex(proof));
+    return this.#proofsOf(statementOf(epoch));
   }
 
-  /** A revoked cluster has the key of the MAC. Once every secondary has the present root key, an epoch that would fence needs that too. */
-  async #isCredible({ epoch, keyProofs = [] }: WitnessRecord): Promise<boolean> {
-    const {
-      deps: { barrier },
-      store,
-    } = this.#parts;
-    if (store.row().mode !== 'primary' || isPast(barrier.ledger.epochs(), epoch)) return true;
+  #proofsOf(statement: Bytes): readonly string[] | undefined {
+    return keyProofsOf(this.#parts.deps.barrier, statement, KEY_PROOFS_MAX)?.map((proof) => toHex(proof));
+  }
+
+  /**
+   * A revoked cluster has the key of the MAC. Once every secondary has the present root key, a record needs that too if it would
+   * fence this primary, add a grantor or replace its settings. Any other record may be its own from before the rotation.
+   */
+  async #isCredible(record: WitnessRecord): Promise<boolean> {
+    const { deps, store, clusterId } = this.#parts;
+    const { barrier } = deps;
+    const row = store.row();
+    if (row.mode !== 'primary') return true;
+    const { epoch, claims, settings } = record;
+    const fences = !isPast(barrier.ledger.epochs(), epoch);
+    const steers =
+      claims.some((claim) => claim.clusterId !== clusterId()) ||
+      (epoch.counter >= barrier.ledger.head().epoch.counter &&
+        settings.revision > (row.autoFailover ?? settings).revision);
+    if (!fences && !steers) return true;
     const rotation = rotationOf(barrier);
-    if (
+    const proves = (statement: Bytes, proofs: readonly string[] = []) =>
       provesKey(
         barrier,
         rotation,
-        statementOf(epoch),
-        keyProofs.flatMap((proof) => fromHex(proof) ?? []),
-      )
+        statement,
+        proofs.flatMap((proof) => fromHex(proof) ?? []),
+      );
+    if (
+      (!fences || proves(statementOf(epoch), record.keyProofs)) &&
+      (!steers || proves(claimStatementOf(record), record.claimProofs))
     )
       return true;
     return unrenewed(await barrier.read(listSecondaries), rotation).length > 0;
@@ -239,4 +262,12 @@ function found(record: WitnessRecord, version: string): Found {
 
 function statementOf({ counter, id }: WitnessRecord['epoch']): Bytes {
   return utf8(`witness epoch ${counter} ${id}`);
+}
+
+function claimStatementOf({
+  epoch,
+  claims,
+  settings,
+}: Pick<WitnessRecord, 'epoch' | 'claims' | 'settings'>): Bytes {
+  return utf8(`witness claims ${JSON.stringify([epoch.id, claims, settings])}`);
 }

@@ -29,6 +29,8 @@ export type WitnessRecord = {
   readonly sealing?: true;
   /** Of `epoch`, in hex (`link/rotation.ts`). */
   readonly keyProofs?: readonly string[] | undefined;
+  /** The same of `claims` and `settings`. */
+  readonly claimProofs?: readonly string[] | undefined;
   /** New with each write, so that no value and no ETag repeats. */
   readonly nonce: string;
 };

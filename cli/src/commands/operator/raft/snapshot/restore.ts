@@ -152,7 +152,7 @@ async function cancelConversion(client: Client, terminal: Terminal): Promise<Exi
 /** What to say when it is done. Where the server stands is asked before: afterwards nobody knows. */
 async function doneText(client: Client, path: string, force: boolean): Promise<string> {
   if (force) {
-    return 'Success! Restored the snapshot. Only the unseal keys of the snapshot are valid now; if the server is sealed, unseal it with them. A DR secondary uses the previous keys until it has caught up.';
+    return 'Success! Restored the snapshot. Only the unseal keys of the snapshot are valid now; if the server is sealed, unseal it with them. A DR secondary uses the previous keys until it has caught up. If the keys of the snapshot have leaked, rekey now.';
   }
   const done = 'Success! Restored the snapshot.';
   const { readSnapshotMeta } = await import('@holdfast/server/snapshot/inspect');

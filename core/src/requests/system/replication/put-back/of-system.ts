@@ -88,6 +88,7 @@ export function systemRules(core: Core): readonly LostRule[] {
     bookkeeping(/^local\/core\/mended\//, 'replication/dr/put-back'),
     bookkeeping(/^(?:shared\/core\/epochs$|local\/core\/restores\/)/, 'replication/dr/status'),
     bookkeeping(/^shared\/core\/version-history$/, 'version-history'),
+    bookkeeping(/^(?:shared|local)\/core\/password-salt$/, 'rotate/root'),
   ];
 }
 

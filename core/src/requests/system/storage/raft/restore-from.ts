@@ -22,13 +22,15 @@ export async function restoreFrom(
   refuseParameter(request, /^(?:dry.?run|exclude)/i);
   const file = uploadOf(request);
   if ((await file.foreign?.()) === undefined) {
-    const { warnings } = await core.replication.restore({
+    const { warnings, risks } = await core.replication.restore({
       file,
       force,
       keepsKeys,
       seal: (behind) => core.seal.seal(behind),
     });
-    return warnings.length > 0 ? { warnings } : NO_CONTENT;
+    // Clients of release 0.2.0 expect 204 unless a secondary lacks the shares. None of them sends keep_keys.
+    const hasBody = warnings.length > 0 || (keepsKeys && risks.length > 0);
+    return hasBody ? { warnings: [...warnings, ...risks] } : NO_CONTENT;
   }
   if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
   await conversionsOf(core).start({ file, exclude: [], isDryRun: false });
