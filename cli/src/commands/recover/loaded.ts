@@ -1,7 +1,7 @@
 /** Loads a backup as of a time beside the live data. Snapshots are managed in the root namespace, whatever -namespace says. */
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { utc } from '@holdfast/api/time';
-import type { Client } from '../../client/client.ts';
+import type { Client, Query } from '../../client/client.ts';
 import type { BaseCall, Call } from '../../command.ts';
 import { Failure, hinting, RequestError } from '../../failure.ts';
 import { shortDuration } from '../../flags/duration.ts';
@@ -50,11 +50,13 @@ export async function withSnapshot<T>(
 ): Promise<T> {
   if ('id' in source) return use(source.id);
   const { status, isNew } = await loadBackup(call, client, source.time, source.backup);
-  try {
-    return await use(status.snapshot_id);
-  } finally {
-    if (isNew) await unload(call, client, status.snapshot_id);
-  }
+  const id = status.snapshot_id;
+  if (!isNew) return use(id);
+  // Without force, so that a recovery which has begun continues.
+  const release = () => unload(call, client, id);
+  const result = await orCleanUp(() => use(id), release);
+  await release();
+  return result;
 }
 
 /** Waits until it is ready. A snapshot of that time which is loaded already is used again. */
@@ -73,7 +75,7 @@ export async function loadBackup(
       one.status !== 'error' && Date.parse(one.time) === time && ['', one.auto_config_name].includes(name),
   );
   const order = { time: new Date(time).toISOString(), name: name || undefined };
-  let status =
+  const begun =
     found ??
     (await askDr<LoadedSnapshotStatus>(root, FAILED, 'backup/load', order).catch(
       hinting(
@@ -81,13 +83,40 @@ export async function loadBackup(
         'Loading needs sudo in the root namespace. Ask an operator to load this time, and pass its ID in -snapshot-id.',
       ),
     ));
+  const ready = () => whenReady(call, root, begun);
+  if (found !== undefined) return { status: await ready(), isNew: false };
+  const cancel = () => unload(call, client, begun.snapshot_id, { force: 'true' });
+  return { status: await orCleanUp(ready, cancel), isNew: true };
+}
+
+async function whenReady(call: BaseCall, root: Client, begun: LoadedSnapshotStatus): Promise<LoadedSnapshotStatus> {
+  let status = begun;
   await watch(call.host, async () => {
-    status = await askData(root, FAILED, `${LOADED_PATH}/${status.snapshot_id}`);
+    status = await askData(root, FAILED, `${LOADED_PATH}/${begun.snapshot_id}`);
     return status.status === 'loading' ? `Loading: ${status.percent}%` : undefined;
   });
-  if (status.status === 'ready') return { status, isNew: found === undefined };
-  await unload(call, client, status.snapshot_id);
-  throw new Failure(2, `${FAILED}: ${status.error}`);
+  if (status.status !== 'ready') throw new Failure(2, `${FAILED}: ${status.error}`);
+  return status;
+}
+
+/** Cleans up if `work` fails, and before a signal ends the process. A second signal does not wait. */
+async function orCleanUp<T>(work: () => Promise<T>, cleanUp: () => Promise<void>): Promise<T> {
+  let ending: Promise<void> | undefined;
+  const stopListening = () => process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
+  const interrupt = (signal: NodeJS.Signals): void => {
+    stopListening();
+    ending = cleanUp().finally(() => process.kill(process.pid, signal));
+  };
+  process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
+  try {
+    return await work();
+  } catch (error) {
+    ending ??= cleanUp();
+    throw error;
+  } finally {
+    stopListening();
+    await ending;
+  }
 }
 
 async function loadedNow(root: Client): Promise<readonly LoadedSnapshotStatus[]> {
@@ -101,9 +130,9 @@ async function loadedNow(root: Client): Promise<readonly LoadedSnapshotStatus[]>
   }
 }
 
-async function unload(call: BaseCall, client: Client, id: string): Promise<void> {
+async function unload(call: BaseCall, client: Client, id: string, query: Query = {}): Promise<void> {
   try {
-    await client.inNamespace('').delete(`${LOADED_PATH}/${id}`);
+    await client.inNamespace('').delete(`${LOADED_PATH}/${id}`, query);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     call.terminal.warn(
