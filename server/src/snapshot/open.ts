@@ -9,8 +9,11 @@ import { paxSize, readTarHead, TAR_BLOCK_BYTES, type TarMember, tarPadding } fro
 /** Largest of the small members. */
 const SMALL_BYTES_MAX = 64 * 1024;
 const SMALL_MEMBERS_MAX = 32;
-/** Under load each piece waits for a turn of the event loop. Hashing one takes about a millisecond. */
-const PIECE_BYTES = 256 * 1024;
+/**
+ * Under load each piece waits for a turn of the event loop. Hashing one takes about a millisecond. From 256 KiB on, malloc would map
+ * new pages for each (bin/holdfast).
+ */
+const PIECE_BYTES = 248 * 1024;
 
 /** The `ID` in the files that Holdfast packs. Vault and OpenBao write `bolt-snapshot`. */
 export const SNAPSHOT_ID = { own: 'holdfast-snapshot', files: 'vault-file-storage' } as const;

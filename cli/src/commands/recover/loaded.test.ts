@@ -10,8 +10,12 @@ const ARGS = ['recover', '-time=10m ago', 'secret/app'];
 const SNAPSHOT = '/v1/sys/storage/raft/snapshot-load/s';
 const DENIED = { status: 403, body: '{"errors":["permission denied"]}' };
 
-const shown = (status: string) => ({ status: 200, body: JSON.stringify({ data: { snapshot_id: 's', status } }) });
-const unloads = (server: FakeServer) => server.takeAsked().flatMap(({ method, path }) => (method === 'DELETE' ? [path] : []));
+const shown = (status: string) => ({
+  status: 200,
+  body: JSON.stringify({ data: { snapshot_id: 's', status } }),
+});
+const unloads = (server: FakeServer) =>
+  server.takeAsked().flatMap(({ method, path }) => (method === 'DELETE' ? [path] : []));
 
 test('a failure cancels the load, but does not force the end of a recovery', async () => {
   await using server = await fakeServer();

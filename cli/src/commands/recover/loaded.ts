@@ -89,7 +89,11 @@ export async function loadBackup(
   return { status: await orCleanUp(ready, cancel), isNew: true };
 }
 
-async function whenReady(call: BaseCall, root: Client, begun: LoadedSnapshotStatus): Promise<LoadedSnapshotStatus> {
+async function whenReady(
+  call: BaseCall,
+  root: Client,
+  begun: LoadedSnapshotStatus,
+): Promise<LoadedSnapshotStatus> {
   let status = begun;
   await watch(call.host, async () => {
     status = await askData(root, FAILED, `${LOADED_PATH}/${begun.snapshot_id}`);

@@ -3,7 +3,7 @@
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
-import { type Pace, paceOf } from '../../base/pace.ts';
+import { type Pace, paceOf, UNPACED } from '../../base/pace.ts';
 import { partial } from '../../base/partial.ts';
 import { isAhead } from '../../base/steady-clock.ts';
 import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../../storage/archive/archive.ts';
@@ -14,16 +14,18 @@ import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import type { Rows } from './rows.ts';
 
 /**
- * Clients come first, readers too, so a load has a fixed top speed. That takes about a third of a slow core.
+ * Clients come first, readers too, so a load has a fixed top speed. That takes about a quarter of a slow core.
  * `npm run bench -- recover` shows the effect.
  */
-const BYTES_PER_MS_MAX = 24_000;
+const BYTES_PER_MS_MAX = 17_000;
 /** Besides its bytes, a message that has to be decoded costs as much as this many. */
 const DECODING_BYTES = 1000;
 /** Shorter rests are added up. */
 const REST_MS_MIN = 10;
 /** After a wait for the source, the load catches up by at most this time. */
-const CREDIT_MS_MAX = 250;
+const CREDIT_MS_MAX = 1000;
+/** Others run while a piece is awaited. Under load, a further turn for each piece would keep the load below its top speed. */
+const UNPACED_BYTES_MAX = 1024 * 1024;
 
 export class Intake {
   /** What a barrier needs to read the rows. */
@@ -111,19 +113,20 @@ export class Intake {
   async *#throttled(state: AsyncIterable<Bytes>, received: (bytes: number) => void): AsyncGenerator<Bytes> {
     let bytes = 0;
     for await (const piece of state) {
-      await this.#spend(piece.length);
+      const isTurnDue = (bytes % UNPACED_BYTES_MAX) + piece.length >= UNPACED_BYTES_MAX;
+      await this.#spend(piece.length, isTurnDue ? this.#pace : UNPACED);
       bytes += piece.length;
       received(bytes);
       yield piece;
     }
   }
 
-  async #spend(bytes: number): Promise<void> {
+  async #spend(bytes: number, pace: Pace = this.#pace): Promise<void> {
     if (this.#signal.aborted) throw this.#signal.reason;
     const { clock, timers } = this.#env;
     const now = clock.monotonic();
     this.#dueAt = Math.max(this.#dueAt, now - CREDIT_MS_MAX) + bytes / BYTES_PER_MS_MAX;
-    await (this.#dueAt - now < REST_MS_MIN ? this.#pace() : timers.sleep(this.#dueAt - now, this.#signal));
+    await (this.#dueAt - now < REST_MS_MIN ? pace() : timers.sleep(this.#dueAt - now, this.#signal));
   }
 }
 

@@ -199,7 +199,9 @@ export class LoadedSnapshots {
       else if (isRival) throw badRequest(`the snapshot ${load.id} is already loaded: unload it first`);
     }
     if (this.#loads.size >= LOADED_MAX)
-      throw badRequest(`${LOADED_MAX} snapshots are already loaded (${[...this.#loads.keys()].join(', ')}): unload one with "operator raft snapshot unload ID"`);
+      throw badRequest(
+        `${LOADED_MAX} snapshots are already loaded (${[...this.#loads.keys()].join(', ')}): unload one with "operator raft snapshot unload ID"`,
+      );
   }
 
   #current(): ReadonlyMap<string, Load> {

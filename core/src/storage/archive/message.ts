@@ -83,11 +83,22 @@ export async function* wholeMessagesIn(
   let length = 0;
   /** So many bytes are needed before it is worth looking again. */
   let needed = 1;
-  for await (const chunk of chunks) {
+  // The rest of a message that was cut comes apart, so that only this message is copied.
+  async function* parts(): AsyncGenerator<Bytes> {
+    for await (let chunk of chunks) {
+      while (length > 0 && needed - length < chunk.length) {
+        const missing = needed - length;
+        yield chunk.subarray(0, missing);
+        chunk = chunk.subarray(missing);
+      }
+      yield chunk;
+    }
+  }
+  for await (const chunk of parts()) {
     waiting.push(chunk);
     length += chunk.length;
     if (length < needed) continue;
-    const bytes = waiting.length === 1 ? chunk : concat(...waiting);
+    const bytes = waiting.length === 1 ? plainView(chunk) : concat(...waiting);
     let at = 0;
     for (;;) {
       const size = varintAt(bytes, at);
@@ -109,6 +120,11 @@ export async function* wholeMessagesIn(
     length = rest.length;
   }
   if (length > 0) throw malformed();
+}
+
+/** A subclass, such as the Buffer of Node.js, has a slower `subarray`, and a `slice` that does not copy. */
+function plainView({ buffer, byteOffset, length }: Bytes): Bytes {
+  return new Uint8Array(buffer, byteOffset, length);
 }
 
 function decode(bytes: Bytes): Message {
