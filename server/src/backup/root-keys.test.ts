@@ -146,7 +146,7 @@ test('a file that the retired keys wrote after a rotation is refused, and earlie
   await copy.configure();
   await copy.task('run');
   await copy.vault.close();
-  const later = { name: 'main', file: world.files('.snap').at(-1)?.split('/').at(-1) };
+  const later = { name: 'main', file: world.files().at(-1) };
   world.pass();
   await a.call('POST', 'sys/rotate/root');
   await assert.rejects(a.call('POST', RESTORE, later), /dated after a root key rotation/);

@@ -101,7 +101,7 @@ test('each mistake is refused where it stands', () => {
   fails('a', '1:2', /"=" or "\{"/);
   fails('a b = 1', '1:5', /expected "\{", found "="/);
   fails('= 1', '1:1', /a key/);
-  fails('a = 1\nb = yes', '2:5', /"yes".*quoted/);
+  fails('a = 1\nb = yes', '2:5', /^unknown word: strings must be quoted$/);
   fails('a = "x', '1:5', /not closed/);
   fails('a = "x\ny"', '1:5', /before the end of the line/);
   fails('a = "\\q"', '1:6', /escape/);

@@ -43,7 +43,7 @@ const STRANDED = 'Revocations that a failover or a restore has stranded count to
 const STRANDED_UNKNOWN =
   'A failover or a restore may have stranded revocations that are unknown here. Once the former primary has rejoined, run "holdfast operator dr revived -revoke".';
 
-const NOTHING: Later = { isKnown: true, writes: new Map(), elsewhere: new Map(), notes: [] };
+const nothing = (): Later => ({ isKnown: true, writes: new Map(), elsewhere: new Map(), notes: [] });
 
 const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s;
 /** What one recovery may hold in memory, and what a write costs beside its value. */
@@ -84,13 +84,13 @@ export class LaterWrites {
 
   /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup or a stranded set cannot be read. */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<Later> {
-    if (mount === undefined) return NOTHING;
+    if (mount === undefined) return nothing();
     const followed = this.#followed.get(uuidStem(mount.uuid));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded = followed.recovery?.revocations === undefined || (await this.#readStranded());
     const isKnown = await this.#readWal();
     if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
-    const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : NOTHING;
+    const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : nothing();
     const elsewhere = new Map(ofCopies);
     for (const [key, lost] of followed.stranded) elsewhere.set(key, [...(ofCopies.get(key) ?? []), ...lost]);
     const notes = [
