@@ -17,7 +17,7 @@ import type { Rows } from './rows.ts';
  * Clients come first, readers too, so a load has a fixed top speed. That takes about a quarter of a slow core.
  * `npm run bench -- recover` shows the effect.
  */
-const BYTES_PER_MS_MAX = 17_000;
+const BYTES_PER_MS_MAX = 18_500;
 /** Besides its bytes, a message that has to be decoded costs as much as this many. */
 const DECODING_BYTES = 1000;
 /** Shorter rests are added up. */
