@@ -38,7 +38,7 @@ export const CORE_GROUPS: Readonly<Record<string, Group>> = {
   },
   model: {
     what: 'mounts, policies, tokens, identity, leases, audit',
-    rows: ['wrapping audit', 'leases', 'logical', 'tokens identity', 'mounts policy', 'namespaces ha'],
+    rows: ['wrapping audit', 'leases', 'logical', 'tokens identity', 'mounts policy', 'namespaces ha events'],
   },
   storage: {
     what: 'seal, barrier, WAL, Merkle index, storage engines',

@@ -1,5 +1,5 @@
-/** Regular expressions for audit filters. The library loads when a device first needs one. */
-import type { CompileRegex } from '@holdfast/core/model/audit/expression';
+/** Regular expressions for the filters of audit devices and subscriptions. The library loads when a filter first needs one. */
+import type { CompileRegex } from '@holdfast/core/base/expression';
 
 export async function loadRegex(): Promise<CompileRegex> {
   const { RE2JS } = await import('re2js');

@@ -14,6 +14,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Log, LogLevel } from '../../base/env.ts';
+import type { CompileRegex } from '../../base/expression.ts';
 import { uuid } from '../../base/ids.ts';
 import { isLight } from '../../base/json-text.ts';
 import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS, AUDIT_TOKENS_BYTES_MAX } from '../../base/limits.ts';
@@ -25,7 +26,6 @@ import type { Store } from '../../storage/barrier/store.ts';
 import type { AuditBroker, AuditRecord, DeviceState, Relayed } from './broker.ts';
 import { type AuditDevice, type OpenDevice, Unreachable } from './device.ts';
 import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
-import type { CompileRegex } from './expression.ts';
 import {
   type AuditedHeaders,
   DEFAULT_AUDITED_HEADERS,

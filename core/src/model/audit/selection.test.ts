@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
+import { type CompileRegex, parseExpression } from '../../base/expression.ts';
 import { Fault } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
@@ -9,7 +10,6 @@ import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import { testRequest } from '../logical/testing/request.ts';
 import type { AuditRecord } from './broker.ts';
 import { createAuditBroker } from './devices.ts';
-import { type CompileRegex, parseExpression } from './expression.ts';
 import { addAuditEntry, newAuditEntry, removeAuditEntry } from './table.ts';
 
 const regex: CompileRegex = (source) => {

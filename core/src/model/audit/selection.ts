@@ -1,4 +1,6 @@
 /** The options `filter`, `fallback` and `exclude`: which lines a device gets, and which fields it leaves out of them. */
+
+import { type CompileRegex, type Predicate, parseExpression } from '../../base/expression.ts';
 import { jsonIn, readJsonExact } from '../../base/json.ts';
 import { pointerPath, valueAt } from '../../base/json-pointer.ts';
 import { jsonText } from '../../base/json-text.ts';
@@ -6,7 +8,6 @@ import type { Steps } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { mountRequestPath } from '../mounts/mount.ts';
 import type { AuditRecord } from './broker.ts';
-import { type CompileRegex, type Predicate, parseExpression } from './expression.ts';
 import { boolOption } from './options.ts';
 
 type Options = Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 /**
- * Vault's filter expressions, for the options `filter` and `exclude` of an audit device.
+ * Vault's filter expressions (go-bexpr), for audit devices and event subscriptions.
  *
  *   expression  and ("or" and)*
  *   and         not ("and" not)*
@@ -13,15 +13,18 @@
  */
 
 import { messageOf } from '@holdfast/api/values';
-import { exactNumberText } from '../../base/json.ts';
-import { pointerPath, valueAt } from '../../base/json-pointer.ts';
-import { badRequest } from '../../base/refusal.ts';
+import { exactNumberText } from './json.ts';
+import { pointerPath, valueAt } from './json-pointer.ts';
+import { badRequest } from './refusal.ts';
 
 /** Compiles a regular expression in Go's syntax, which runs in linear time: clients choose the paths that it gets. */
 export type CompileRegex = (source: string) => (text: string) => boolean;
 
 /** A Set in the document is one text with several spellings. */
-export type Predicate = (document: unknown) => boolean;
+export type Predicate = ((document: unknown) => boolean) & {
+  /** It holds only where `selector` has one of these values. Undefined when it may hold for others too. */
+  readonly valuesOf?: (selector: string) => readonly string[] | undefined;
+};
 
 export type Grammar = {
   /** The option, for messages. */
@@ -29,9 +32,11 @@ export type Grammar = {
   readonly regex: CompileRegex | undefined;
   /** The only selectors; absent allows all. */
   readonly selectors?: readonly string[];
+  /** Of parentheses. */
+  readonly depthMax?: number;
 };
 
-/** Bounds the depth of the parser too. */
+/** Bounds the depth of the parser too, where the grammar does not. */
 const EXPRESSION_CHARACTERS_MAX = 4096;
 
 const TOKEN = /\s*(==|!=|[()]|"(?:[^"\\]|\\.)*"|`[^`]*`|[\w./-]+)/y;
@@ -44,6 +49,7 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
   const tokens = tokensOf(source.trim(), wrong);
   const takes = (word: string): boolean => tokens[0] === word && tokens.shift() !== undefined;
   const expected = (what: string) => wrong(`expected ${what}, found ${tokens[0] ?? 'the end'}`);
+  let depth = 0;
 
   function operand(): string {
     if (/^(?:|==|!=|[()])$/.test(tokens[0] ?? '')) throw expected('a selector or a value');
@@ -59,19 +65,24 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
     }
   }
 
-  function selector(token: string): (document: unknown) => unknown {
+  function selector(token: string): readonly string[] {
     const path = /^[a-zA-Z]/.test(token) ? token.split(/[./]/) : pointerPath(textOf(token));
     if (path === undefined) throw wrong(`${token} is not a selector`);
     const { selectors } = grammar;
     if (selectors !== undefined && !selectors.includes(path.join('/')))
       throw wrong(`unknown selector ${token}; use one of ${selectors.join(', ')}`);
-    return (document) => valueAt(document, path);
+    return path;
   }
 
   function test(operator: 'equals' | 'contains' | 'matches', select: string, value: string): Predicate {
-    const read = selector(select);
+    const path = selector(select);
+    const read = (document: unknown) => valueAt(document, path);
     const text = textOf(value);
-    if (operator === 'equals') return (document) => spellingsOf(read(document)).includes(text);
+    if (operator === 'equals')
+      return narrowed(
+        (document) => spellingsOf(read(document)).includes(text),
+        (name) => (name === path.join('/') ? [text] : undefined),
+      );
     if (operator === 'contains') return (document) => contains(read(document), text);
     if (grammar.regex === undefined) throw wrong('regular expressions are not available');
     try {
@@ -90,8 +101,8 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
     const sign = takes('not') ? negated : (predicate: Predicate) => predicate;
     if (asksEmpty) {
       if (!takes('empty')) throw expected('"empty"');
-      const read = selector(left);
-      return sign((document) => isEmpty(read(document)));
+      const path = selector(left);
+      return sign((document) => isEmpty(valueAt(document, path)));
     }
     if (takes('in')) return sign(test('contains', operand(), left));
     if (takes('contains')) return sign(test('contains', left, operand()));
@@ -102,7 +113,9 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
   function not(): Predicate {
     if (takes('not')) return negated(not());
     if (!takes('(')) return match();
+    if (depth++ === grammar.depthMax) throw wrong(`parentheses nest at most ${grammar.depthMax} deep`);
     const inner = or();
+    depth -= 1;
     if (!takes(')')) throw expected('")"');
     return inner;
   }
@@ -110,13 +123,22 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
   function and(): Predicate {
     const all = [not()];
     while (takes('and')) all.push(not());
-    return (document) => all.every((predicate) => predicate(document));
+    return narrowed(
+      (document) => all.every((predicate) => predicate(document)),
+      (name) => all.map(({ valuesOf }) => valuesOf?.(name)).find((values) => values !== undefined),
+    );
   }
 
   function or(): Predicate {
     const any = [and()];
     while (takes('or')) any.push(and());
-    return (document) => any.some((predicate) => predicate(document));
+    return narrowed(
+      (document) => any.some((predicate) => predicate(document)),
+      (name) => {
+        const each = any.map(({ valuesOf }) => valuesOf?.(name));
+        return each.every((values) => values !== undefined) ? [...new Set(each.flat())] : undefined;
+      },
+    );
   }
 
   const whole = or();
@@ -133,6 +155,10 @@ function tokensOf(source: string, wrong: (why: string) => Error): string[] {
     tokens.push(token);
   }
   return tokens;
+}
+
+function narrowed(predicate: Predicate, valuesOf: NonNullable<Predicate['valuesOf']>): Predicate {
+  return Object.assign(predicate, { valuesOf });
 }
 
 function negated(predicate: Predicate): Predicate {
