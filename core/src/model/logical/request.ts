@@ -6,6 +6,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import type { Refusal } from '../../base/refusal.ts';
 import type { Archive, ArchiveFile } from '../../storage/archive/archive.ts';
+import type { Subscription } from '../events/event.ts';
 import type { LoginIdentity } from '../identity/login.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -194,6 +195,7 @@ export type Response = {
     readonly bytes: Bytes;
     readonly archive?: Archive;
     readonly feed?: Feed;
+    readonly subscription?: Subscription;
   };
   readonly headers?: Readonly<Record<string, string>>;
   /** An unwrapped answer: envelope members given whole (sys/wrapping/unwrap). */

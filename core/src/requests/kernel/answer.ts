@@ -1,6 +1,7 @@
 /** The door between the network edge and the kernel: one request in, one finished HTTP answer out. */
 
 import type { Bytes } from '../../base/bytes.ts';
+import type { Subscription } from '../../model/events/event.ts';
 import type { NodeInfo } from '../../model/ha/nodes.ts';
 import type { Feed, HandedOver, Request } from '../../model/logical/request.ts';
 import type { SuccessorPort } from '../../replication/dr/forwarding.ts';
@@ -17,6 +18,8 @@ export type HttpAnswer = {
   readonly archive?: Archive;
   /** Sent line by line in place of `body`, for as long as the client listens. */
   readonly feed?: Feed;
+  /** The edge upgrades the connection to a WebSocket, and sends the events. */
+  readonly subscription?: Subscription;
   /** A request worker has stored nothing for the request: the edge sends it to the main thread. */
   readonly handedOver?: HandedOver;
   /** The request did nothing here, because it needs the active node: the edge sends it there. */

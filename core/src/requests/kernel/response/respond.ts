@@ -30,13 +30,14 @@ export async function answerOf(pass: Pass): Promise<HttpAnswer> {
   const given = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
   const headers = durability === undefined ? given : { ...given, [DURABILITY_HEADER]: durability };
   if (response?.raw !== undefined) {
-    const { contentType, bytes, archive, feed } = response.raw;
+    const { contentType, bytes, archive, feed, subscription } = response.raw;
     return {
       status: response.status ?? 200,
       headers: { ...headers, 'content-type': contentType },
       body: bytes,
       ...(archive && { archive }),
       ...(feed && { feed }),
+      ...(subscription && { subscription }),
     };
   }
   if (response?.bare !== undefined) {
