@@ -67,7 +67,7 @@ groups:
         for: 10m
         labels: { severity: warn }
         annotations:
-          summary: "A cluster in the replication set of {{ $labels.instance }} may stay sealed after a restart: see 'holdfast operator dr verdict'"
+          summary: "A cluster in the replication set of {{ $labels.instance }} may stay sealed after a restart: see 'holdfast operator dr readiness'"
       - alert: HoldfastReplaced
         expr: vault_core_fenced == 1
         labels: { severity: page }
@@ -149,7 +149,7 @@ groups:
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "A DR secondary in the replication set of {{ $labels.instance }} runs a version too old to serve all data: see 'holdfast operator dr verdict'"
+          summary: "A DR secondary in the replication set of {{ $labels.instance }} runs a version too old to serve all data: see 'holdfast operator dr readiness'"
       - alert: HoldfastPerformanceLinkDown
         expr: vault_replication_performance_connected == 0
         for: 1m
@@ -196,7 +196,7 @@ groups:
         for: 10m
         labels: { severity: warn }
         annotations:
-          summary: "A local mount of {{ $labels.instance }} hides a shared one: see 'holdfast read sys/replication/performance/verdict'"
+          summary: "A local mount of {{ $labels.instance }} hides a shared one: see 'holdfast operator performance readiness'"
       - alert: HoldfastRaftNoQuorum
         expr: vault_raft_quorum == 0
         for: 30s

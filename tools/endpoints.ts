@@ -25,6 +25,8 @@ const ALIASES: Readonly<Record<string, string>> = {
   'rotate/root/init': 'rekey/init',
   'rotate/root/update': 'rekey/update',
   'rotate/root/verify': 'rekey/verify',
+  'replication/dr/verdict': 'replication/readiness',
+  'replication/performance/verdict': 'replication/readiness',
   renew: 'leases/renew',
   revoke: 'leases/revoke',
   'revoke-force': 'leases/revoke-force',
@@ -33,7 +35,7 @@ const ALIASES: Readonly<Record<string, string>> = {
 
 /** What both kinds of replication serve alike is in one file, directly in `replication/`. */
 const OF_BOTH_KINDS =
-  /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|recover|reindex|revived|status|stranded|verdict)/;
+  /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|readiness|recover|reindex|revived|status|stranded)/;
 
 /** These only pass their fields on to `replication/` or `backup/`, so the commands of one role or feature share a file. */
 const COMMAND =

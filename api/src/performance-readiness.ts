@@ -1,4 +1,4 @@
-/** The response of sys/replication/performance/verdict. */
+/** The response of sys/replication/performance/readiness. */
 import type { Check, Readiness } from './failover.ts';
 
 export const PERFORMANCE_CHECK_NAMES = [

@@ -48,14 +48,20 @@ const JOIN = {
 
 const REPEATABLE = 'Returns a report. Repeat the request to resume a waiting or interrupted run.';
 
-export const sysReplicationDrVerdict = declare({
+export const sysReplicationDrReadiness = declare({
   backend: 'sys',
-  path: 'replication/dr/verdict',
+  path: 'replication/dr/readiness',
   synopsis: 'Reports whether this cluster is ready for a failover.',
   description: `Returns a summary and the readiness checks. Each check has a state ("go" for pass, "warn", "stop" for fail), a
 reason and a remedy. Host checks run every minute. Connection and data checks are always current.`,
   fields: {},
   operations: { read: { summary: 'Show failover readiness.', ...ALSO_SEALED } },
+});
+
+export const sysReplicationDrVerdict = declare({
+  ...sysReplicationDrReadiness,
+  path: 'replication/dr/verdict',
+  description: 'Alias of sys/replication/dr/readiness.',
 });
 
 export const sysReplicationDrServingCluster = declare({

@@ -46,14 +46,20 @@ export const sysReplicationPerformanceLag = declare({
 An interval has no data point if this cluster was down or sealed, or had no link to measure.`,
 });
 
-export const sysReplicationPerformanceVerdict = declare({
+export const sysReplicationPerformanceReadiness = declare({
   backend: 'sys',
-  path: 'replication/performance/verdict',
+  path: 'replication/performance/readiness',
   synopsis: 'Reports the readiness of this performance secondary or primary.',
   description: `Returns a summary and the readiness checks. Each check has a state ("go" for pass, "warn", "stop" for fail), a
 reason and a remedy. A secondary also reports whether it can be promoted without force, and what that may lose.`,
   fields: {},
   operations: { read: { summary: 'Show the readiness of performance replication.', ...STATUS } },
+});
+
+export const sysReplicationPerformanceVerdict = declare({
+  ...sysReplicationPerformanceReadiness,
+  path: 'replication/performance/verdict',
+  description: 'Alias of sys/replication/performance/readiness.',
 });
 
 export const sysReplicationPerformanceDoctor = declare({

@@ -13,7 +13,7 @@ Usage: {program} operator dr <subcommand> [options] [args]
   Show the replication status of this cluster:
 
       $ {program} operator dr status
-      $ {program} operator dr verdict
+      $ {program} operator dr readiness
 
   Promote this DR secondary after the primary has failed:
 

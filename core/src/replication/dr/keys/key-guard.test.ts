@@ -19,7 +19,7 @@ async function pairWithKey(safety: Partial<SafetySettings> = {}) {
 }
 
 async function unprotected(site: Site): Promise<string[]> {
-  const rows = (await site.read(`${DR}/verdict`)).rows('data.checks', 'name', 'state', 'subject');
+  const rows = (await site.read(`${DR}/readiness`)).rows('data.checks', 'name', 'state', 'subject');
   return rows.flatMap((row) => /^keys warn (.+)/.exec(row)?.[1] ?? []);
 }
 

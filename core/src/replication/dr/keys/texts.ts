@@ -5,7 +5,7 @@ import type { ShareConflict } from './share-conflict.ts';
 const LOST_REKEY = 'holdfast operator dr lost-rekey';
 const NAMES_SHOWN_MAX = 8;
 const WAY_OUT = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
-const READINESS = '"holdfast operator dr verdict"';
+const READINESS = '"holdfast operator dr readiness"';
 
 function listed(names: readonly string[]): string {
   const more = names.length - NAMES_SHOWN_MAX;

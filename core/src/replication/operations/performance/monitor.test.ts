@@ -6,7 +6,7 @@ import { performanceStatus, Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
 
-const verdict = (site: Site) => site.read(`${PERFORMANCE}/verdict`);
+const verdict = (site: Site) => site.read(`${PERFORMANCE}/readiness`);
 const findings = async (site: Site) =>
   (await verdict(site)).rows('data.checks', 'name', 'state').filter((row) => !row.endsWith(' go'));
 const events = async (site: Site) => (await site.read(`${PERFORMANCE}/events`)).rows('data.events', 'kind');

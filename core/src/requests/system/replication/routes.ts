@@ -28,6 +28,7 @@ import { performancePrimaryRoutes } from './performance/primary.ts';
 import { performanceRetainedItemRoute, performanceRetainedRoute } from './performance/retained.ts';
 import { performanceSecondaryRoutes } from './performance/secondary.ts';
 import { putBackRoutes } from './put-back.ts';
+import { readinessRoutes } from './readiness.ts';
 import { recoverRoutes } from './recover.ts';
 import { reindexRoutes } from './reindex.ts';
 import { revivedRevokeRoutes } from './revived/revoke.ts';
@@ -36,7 +37,6 @@ import { statusRoutes } from './status.ts';
 import { strandedRecordsRoutes } from './stranded/records.ts';
 import { strandedRoutes } from './stranded.ts';
 import { replicationTopologyRoute } from './topology.ts';
-import { verdictRoutes } from './verdict.ts';
 
 export const replicationRoutes: readonly Route[] = [
   replicationDrTopologyRoute,
@@ -76,6 +76,6 @@ export const replicationRoutes: readonly Route[] = [
   ...statusRoutes,
   ...strandedRecordsRoutes,
   ...strandedRoutes,
-  ...verdictRoutes,
+  ...readinessRoutes,
   replicationTopologyRoute,
 ];
