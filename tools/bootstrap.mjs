@@ -158,6 +158,7 @@ const scripts = {
   soak: [['tests/soak/main.ts', ...args]],
   bench: [['bench/main.ts', ...args]],
   'api-coverage': [['tools/coverage/main.ts']],
+  reference: [['tools/reference/main.ts']],
   stalls: [['bench/main.ts', 'stalls', 'dr-stalls', ...args]],
 };
 if (script === 'format') {

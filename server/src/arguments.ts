@@ -44,7 +44,7 @@ export class ArgumentError extends Error {
 
 type Kind = 'bool' | 'text' | 'list' | 'duration' | 'int';
 
-const FLAGS: Readonly<
+export const FLAGS: Readonly<
   Record<string, { readonly kind: Kind; readonly help?: string; readonly use?: 'ignored' }>
 > = {
   help: { kind: 'bool' },

@@ -3,7 +3,7 @@ import { wrap } from '../output/wrap.ts';
 import { durationText } from './duration.ts';
 import type { Flag, FlagKind, Flags } from './flag.ts';
 
-const EXAMPLES: Readonly<Record<FlagKind, string>> = {
+export const PLACEHOLDERS: Readonly<Record<FlagKind, string>> = {
   bool: '',
   'optional-bool': '=<*bool>',
   string: '=<string>',
@@ -18,11 +18,17 @@ export function flagHelp(groups: readonly (readonly [string, Flags])[]): string 
   return groups.map(([title, flags]) => [`${title}:`, ...flagTexts(flags)].join('\n\n')).join('\n\n');
 }
 
-function flagTexts(flags: Flags): readonly string[] {
+/** The flags that help shows, by name. */
+export function listedFlags(flags: Flags): readonly (readonly [string, Flag])[] {
   return Object.entries(flags)
     .filter(([, flag]) => flag.hidden !== true)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, flag]) => `  -${name}${EXAMPLES[flag.kind]}\n${wrap(usage(flag), 6)}`);
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+}
+
+function flagTexts(flags: Flags): readonly string[] {
+  return listedFlags(flags).map(
+    ([name, flag]) => `  -${name}${PLACEHOLDERS[flag.kind]}\n${wrap(usage(flag), 6)}`,
+  );
 }
 
 function usage(flag: Flag): string {
@@ -41,7 +47,7 @@ function listed(aliases: readonly string[]): string {
   return quoted.length < 3 ? quoted.join(' and ') : `${quoted.slice(0, -1).join(', ')}, and ${quoted.at(-1)}`;
 }
 
-function defaultText(flag: Flag): string {
+export function defaultText(flag: Flag): string {
   if (flag.default === undefined || flag.default === false || Number(flag.default) <= 0) return '';
   return flag.kind === 'duration' ? durationText(Number(flag.default)) : String(flag.default);
 }

@@ -34,7 +34,7 @@ const SCHEMA: { readonly [type in FieldType]: Schema } = {
 };
 
 /** In the type that the schema names: a duration may be declared as a number of seconds. */
-function shownDefault({ type, default: value }: Field): Field['default'] {
+export function shownDefault({ type, default: value }: Field): Field['default'] {
   return type === 'duration' && typeof value === 'number' ? `${value}s` : value;
 }
 
@@ -58,7 +58,7 @@ function parameter(name: string, field: Field, where: 'path' | 'query'): Json {
 }
 
 /** Names of the parameters in a path template. */
-function pathNames(path: string): ReadonlySet<string> {
+export function pathNames(path: string): ReadonlySet<string> {
   return new Set([...path.matchAll(/\{(\w+)(?:\.\.\.)?\}/g)].map((found) => found[1] ?? ''));
 }
 

@@ -1,0 +1,208 @@
+/** The API reference, from the declarations that the router, OpenAPI and path help also use. */
+import type { Access, Endpoint, Field, NodeState, OperationDeclaration } from '@holdfast/api/endpoint';
+import { unsupportedAt } from '@holdfast/api/unsupported-fields';
+import { pathNames, shownDefault } from '@holdfast/core/model/logical/openapi';
+import type { Page } from '../documents.ts';
+import { AREAS, type Area, areaOf } from './areas.ts';
+import { code, linkTo, page, paragraphs, prose, sentences, table } from './markdown.ts';
+
+const METHODS = [
+  ['read', 'GET'],
+  ['list', 'LIST'],
+  ['update', 'POST'],
+  ['patch', 'PATCH'],
+  ['delete', 'DELETE'],
+] as const;
+
+const ACCESS: Readonly<Record<Access, string>> = {
+  unauthenticated: 'unauthenticated',
+  login: 'unauthenticated',
+  token: 'token',
+  sudo: 'sudo',
+  'dr-operation': 'DR operation token',
+};
+
+const STATES: Readonly<Record<NodeState, string>> = {
+  uninitialized: 'uninitialized',
+  sealed: 'sealed',
+  standby: 'standby node',
+  active: 'active',
+  'dr-secondary': 'DR secondary',
+  fenced: 'fenced',
+};
+
+const FIXED_MOUNTS: readonly string[] = ['sys', 'token', 'identity', 'cubbyhole'];
+
+/** A shorter table of fields is easier to read twice than to look up. */
+const SHARED_FIELDS_MIN = 8;
+
+const CONVENTIONS = `## Requests
+
+Every path begins with \`/v1/\`. Send the token in \`X-Vault-Token\`, and fields as a JSON object, or as query parameters of \`GET\` and
+\`LIST\`. \`PUT\` is the same as \`POST\`, and \`GET\` with \`?list=true\` the same as \`LIST\`. \`PATCH\` takes the content type
+\`application/merge-patch+json\`. \`X-Vault-Namespace\` selects a namespace, and \`X-Vault-Wrap-TTL\` wraps the response.
+
+In a path, \`{name}\` is one segment and \`{name...}\` may contain slashes.
+
+| Type | Value |
+|---|---|
+| string, int, bool | A JSON string, integer or boolean. |
+| duration | A number of seconds, or a string such as \`"90s"\` or \`"1h30m"\`. |
+| list | An array of strings, or one comma-separated string. |
+| array | An array of strings. A single string is one item, even with commas. |
+| kvpairs | An object with string values, or an array of \`"key=value"\`. |
+| map | A JSON object. |
+| any | See the description of the field. |
+
+A field of Vault that Holdfast lacks is marked **unsupported** if setting it fails with 400, and **ignored** if it only causes a warning.
+
+## Responses
+
+Most responses have their result in \`data\`, a new token in \`auth\`, and \`warnings\`. A success without a body is 204. A failure is
+\`{"errors": ["…"]}\` with a status of 400 or above; see [error messages](../errors.md).
+
+## Access
+
+| Access | The request needs |
+|---|---|
+| token | A token whose [policies](../policies.md) grant the operation on the path. |
+| sudo | The same, and the \`sudo\` capability. |
+| DR operation token | A DR operation token, or a batch token whose policies grant the path. |
+| unauthenticated | No token. |
+
+By default an operation needs an *active* cluster: one that is unsealed, and neither a DR secondary nor fenced. A standby node
+forwards what it cannot serve. The column "Node states" lists the states of operations that differ.`;
+
+/** Paths that take the same request, under the heading of the first. */
+type Section = { readonly heading: string; readonly first: Endpoint; readonly all: readonly Endpoint[] };
+
+export function apiPages(endpoints: readonly Endpoint[]): readonly Page[] {
+  const byArea = Map.groupBy(endpoints, areaOf);
+  const contents = [...Map.groupBy(AREAS, ({ kind }) => kind)].flatMap(([kind, areas]) => [
+    `## ${kind}`,
+    areas.map(({ name, title }) => `- [${title}](api/${name}.md)`).join('\n'),
+  ]);
+  const introduction = `Every endpoint of the HTTP API, with its methods and request fields. A running server describes its own mounts with
+[\`path-help\`](cli/general.md#path-help), and as OpenAPI at \`sys/internal/specs/openapi\`. [API coverage](../coverage.md) lists the paths of Vault that
+are missing.`;
+  return [
+    page('api', 'API reference', [introduction, ...contents, CONVENTIONS]),
+    ...[...byArea].map(([area, own]) => areaPage(area, own)),
+  ];
+}
+
+function areaPage({ name, title, mount, backend }: Area, endpoints: readonly Endpoint[]): Page {
+  const sorted = endpoints.toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
+  const alike = Map.groupBy(sorted, (one) =>
+    JSON.stringify([one.synopsis, one.description, one.operations, one.inNamespaces, requestRows(one)]),
+  );
+  const sections = [...alike.values()].flatMap((all) =>
+    all.slice(0, 1).map((first) => ({ heading: mount + first.path, first, all })),
+  );
+  return page(`api/${name}`, `API: ${title}`, [
+    sentences([
+      !FIXED_MOUNTS.includes(backend) && `The paths assume a mount at ${code(mount)}.`,
+      'The [API reference](../api.md#requests) explains types and access.',
+    ]),
+    table(
+      ['Path', 'Purpose'],
+      sections.map(({ heading, first }) => [linkTo(heading), prose(first.synopsis)]),
+    ),
+    ...sections.map((section, at) => sectionText(mount, section, sections.slice(0, at))),
+  ]);
+}
+
+/** A path comes first, then its items, then the other paths below it. */
+function sortKey({ path }: Endpoint): string {
+  return path.replaceAll('/', ' ').replaceAll('{', '!');
+}
+
+function sectionText(mount: string, { heading, first, all }: Section, earlier: readonly Section[]): string {
+  const others = all.slice(1).map(({ path }) => code(mount + path));
+  const operations = METHODS.flatMap(([name, method]) => {
+    const one = first.operations[name];
+    return one === undefined ? [] : [[code(method), prose(one.summary), accessText(one), statesText(one)]];
+  });
+  const own = requestRows(first);
+  const twin =
+    own.length < SHARED_FIELDS_MIN
+      ? undefined
+      : earlier.find((other) => requestRows(other.first).join() === own.join());
+  const inPath = new Map(
+    all.flatMap(({ path, fields }) => Object.entries(fields).filter(([name]) => pathNames(path).has(name))),
+  );
+  return paragraphs([
+    `## ${code(heading)}`,
+    sentences([
+      prose(first.synopsis),
+      first.description !== first.synopsis && paragraphs(first.description.split('\n\n').map(prose)),
+      first.backend === 'sys' && !first.inNamespaces && '**Root namespace only.**',
+    ]),
+    others.length === 0 ? '' : `Also at ${others.join(', ')}.`,
+    table(['Method', 'Operation', 'Access', 'Node states'], operations),
+    table(
+      ['Field', 'Type', 'Default', 'Description'],
+      [...[...inPath].map(([name, field]) => fieldRow(name, { ...field, in: 'path' })), ...(twin ? [] : own)],
+    ),
+    twin === undefined ? '' : `The request has the same fields as ${linkTo(twin.heading)}.`,
+  ]);
+}
+
+function accessText({ access, sudo, onDrSecondary, onFenced }: OperationDeclaration): string {
+  return [
+    ACCESS[access],
+    sudo && 'a batch token needs sudo',
+    onDrSecondary && `on a DR secondary: ${ACCESS[onDrSecondary]}`,
+    onFenced && `when fenced: also ${ACCESS[onFenced]}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+function statesText({ states = ['active'], onPerformanceSecondary }: OperationDeclaration): string {
+  const listed =
+    states.length === Object.keys(STATES).length ? 'all' : states.map((state) => STATES[state]).join(', ');
+  if (onPerformanceSecondary === 'refuse') return `${listed}; not on a performance secondary`;
+  return listed === 'active' ? '' : listed;
+}
+
+/** The fields of the body and the query: required ones first, Vault's unsupported ones last. */
+function requestRows(endpoint: Endpoint): readonly (readonly string[])[] {
+  const inPath = pathNames(endpoint.path);
+  const rank = (field: Field) => (field.required ? 0 : field.deprecated ? 2 : 1);
+  const fields = Object.entries(endpoint.fields)
+    .filter(([name]) => !inPath.has(name))
+    .sort(([, a], [, b]) => rank(a) - rank(b));
+  // A row of unsupported fields covers every path below its own, including those that take no such fields.
+  const lacking = [...unsupportedAt(endpoint)].filter(([name]) => inVault(endpoint, name));
+  return [
+    ...fields.map(([name, field]) => fieldRow(name, field)),
+    ...[...Map.groupBy(lacking, ([, row]) => row)].map(([{ kind, reason }, named]) => [
+      named.map(([name]) => code(name)).join(', '),
+      '',
+      '',
+      `**${kind === 'harmless' ? 'Ignored' : 'Unsupported'}:** ${prose(reason)}.`,
+    ]),
+  ];
+}
+
+function inVault({ operations }: Endpoint, name: string): boolean {
+  return operations.update !== undefined && !name.includes('.');
+}
+
+function fieldRow(name: string, field: Field): readonly string[] {
+  const preset = shownDefault(field) ?? '';
+  const choices = field.choices?.filter((choice) => choice !== '') ?? [];
+  return [
+    code(name),
+    sentences([field.whole ? 'array' : field.type, field.in && `(${field.in})`]),
+    preset === '' ? '' : code(preset),
+    sentences([
+      field.required && field.in !== 'path' && '**Required.**',
+      field.deprecated && !/deprecated/i.test(field.description) && '**Deprecated.**',
+      prose(field.description),
+      choices.some((choice) => !field.description.includes(choice)) &&
+        `Values: ${choices.map(code).join(', ')}.`,
+    ]),
+  ];
+}
