@@ -29,7 +29,8 @@ const OLD_PERIOD = {
 const ROLE_OPTIONS = {
   bind_secret_id: {
     type: 'bool',
-    description: 'On by default. Without it the role ID alone logs in, so the role needs bound CIDRs.',
+    description:
+      'Requires a secret ID at login; true by default. Without it the role ID alone logs in, so the role needs bound CIDRs.',
   },
   secret_id_bound_cidrs: {
     type: 'list',

@@ -42,11 +42,11 @@ const CREATE_FIELDS = {
   renewable: {
     type: 'bool',
     default: true,
-    description: 'Otherwise the token expires at the end of its first TTL.',
+    description: 'Whether the token can be renewed beyond its initial TTL.',
   },
   ttl: { type: 'duration', description: "Initial TTL. The mount's default when absent or 0." },
   lease: { type: 'duration', description: 'Old name of ttl.', sameAs: 'ttl', deprecated: true },
-  type: { type: 'string', description: '"service" or "batch".' },
+  type: { type: 'string', description: 'Type of the token: "service" or "batch".' },
   explicit_max_ttl: { type: 'duration', description: 'Explicit maximum TTL, including renewals.' },
   period: {
     type: 'duration',
@@ -262,12 +262,12 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
     orphan: {
       type: 'bool',
       default: false,
-      description: 'Its tokens stay valid when the token that created them is revoked.',
+      description: 'Creates orphan tokens, which stay valid when the token that created them is revoked.',
     },
     renewable: {
       type: 'bool',
       default: true,
-      description: 'Otherwise a token expires at the end of its first TTL.',
+      description: 'Whether its tokens can be renewed beyond their initial TTL.',
     },
     path_suffix: {
       type: 'string',
@@ -330,7 +330,7 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
 export const tokenTidy = declare({
   backend: 'token',
   path: 'tidy',
-  synopsis: 'Removes index rows that point to no token.',
+  synopsis: 'Removes index entries that point to no token.',
   description: `Starts a background scan of the token indexes. Index entries are written and removed atomically with
 their tokens, so it should find nothing; the server log shows what it removed.`,
   fields: {},

@@ -18,7 +18,7 @@ function listing<const Path extends string>(path: Path, what: string) {
     backend,
     path,
     synopsis: `Lists the ${what}.`,
-    description: `Lists the ${what} of this mount.`,
+    description: `Lists the ${what}.`,
     fields: { ...LIST_PAGE },
     operations: { list: { summary: `List the ${what}.`, access: 'token' } },
   });

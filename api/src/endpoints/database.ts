@@ -124,12 +124,12 @@ changes only the given fields. The users of a deleted connection are still dropp
     verify_connection: {
       type: 'bool',
       default: true,
-      description: 'Logs in first, and stores nothing if that fails.',
+      description: 'Tests the connection first, and stores nothing if that fails.',
     },
     password_policy: {
       type: 'string',
       name: true,
-      description: 'Generates new passwords. Without one they are random.',
+      description: 'Name of the password policy for new passwords. Without one they are random.',
     },
     root_rotation_statements: statements('Statements that change the password of the root user.'),
     ...SCHEDULE,

@@ -44,7 +44,7 @@ const TOTP_FIELDS = {
   max_validation_attempts: {
     type: 'int',
     default: 5,
-    description: 'After so many wrong passcodes in a row, the user must wait for one period.',
+    description: 'After this many wrong passcodes in a row, the user must wait for one period.',
   },
   enable_self_enrollment: {
     type: 'bool',
@@ -160,7 +160,11 @@ export const mfaEnforcement = declare({
 a passcode of one of its methods. A write keeps the lists that it does not give.`,
   fields: {
     name: { type: 'string', in: 'path', identifier: true, description: 'Name of the enforcement.' },
-    mfa_method_ids: { type: 'list', uuid: true, description: 'A passcode of any one of them is enough.' },
+    mfa_method_ids: {
+      type: 'list',
+      uuid: true,
+      description: 'IDs of the MFA methods. A passcode of any one of them is enough.',
+    },
     auth_method_accessors: { type: 'list', description: 'Applies to logins at these auth mounts.' },
     auth_method_types: { type: 'list', description: 'Applies to logins at every auth mount of these types.' },
     identity_group_ids: {

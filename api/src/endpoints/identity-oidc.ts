@@ -137,7 +137,7 @@ export const identityOidcIntrospect = declare({
   backend: 'identity',
   path: 'oidc/introspect',
   synopsis: 'Validates an identity token.',
-  description: 'Checks the signature, the times, the issuer, and that the entity exists and not disabled.',
+  description: 'Checks the signature, the times, the issuer, and that the entity exists and is not disabled.',
   fields: {
     token: { type: 'string', pasted: true, sensitive: true, description: 'The identity token.' },
     client_id: { type: 'string', description: 'Required audience of the token. The default is any.' },

@@ -340,10 +340,10 @@ export const identityGroupAliasId = declare({
 });
 
 const LOOKUP_FIELDS = {
-  id: { type: 'string', uuid: true, pasted: true, description: 'Its ID.' },
+  id: { type: 'string', uuid: true, pasted: true, description: 'The ID to look up.' },
   name: { type: 'string', description: 'Its name.' },
-  alias_id: { type: 'string', uuid: true, pasted: true, description: 'ID of an alias of it.' },
-  alias_name: { type: 'string', description: 'Name of an alias of it.' },
+  alias_id: { type: 'string', uuid: true, pasted: true, description: 'ID of one of its aliases.' },
+  alias_name: { type: 'string', description: 'Name of one of its aliases.' },
   alias_mount_accessor: {
     type: 'string',
     pasted: true,

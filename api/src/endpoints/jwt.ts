@@ -22,7 +22,7 @@ configuration.`,
   fields: {
     oidc_discovery_url: {
       type: 'string',
-      description: 'Address of the issuer, without "/.well-known/openid-configuration".',
+      description: 'URL of the issuer, without "/.well-known/openid-configuration".',
     },
     oidc_discovery_ca_pem: {
       type: 'string',
@@ -40,11 +40,11 @@ configuration.`,
       type: 'list',
       description: 'The response types to ask the issuer for: "code" (when empty) or "id_token".',
     },
-    jwks_url: { type: 'string', description: 'Address of the JSON Web Key Set.' },
+    jwks_url: { type: 'string', description: 'URL of the JSON Web Key Set.' },
     jwks_ca_pem: {
       type: 'string',
       public: true,
-      description: 'CA certificates (PEM) for that address.',
+      description: 'CA certificates (PEM) for jwks_url.',
     },
     jwks_pairs: {
       type: 'any',

@@ -98,7 +98,7 @@ export const kubernetesRole = declare({
       type: 'string',
       choices: ['serviceaccount_uid', 'serviceaccount_name'],
       description:
-        'The name of the entity: the UID of the service account (when empty), or namespace and name.',
+        'The name of the entity alias: the UID of the service account (when empty), or namespace and name.',
     },
     ...TOKEN_FIELDS,
     ...OLD_TOKEN_FIELDS,

@@ -45,10 +45,18 @@ secret must not exist yet.`,
     version: {
       type: 'int',
       in: 'query',
-      description: 'For reads: the version wanted. 0 is the current one.',
+      description: 'Version to read. 0 is the current one.',
     },
-    options: { type: 'map', description: 'Options of the write: "cas", the version it is based on.' },
-    data: { type: 'map', description: 'The document to store or to merge.', sensitive: true },
+    options: {
+      type: 'map',
+      description:
+        'Write options. With "cas" (check-and-set), the write succeeds only if that is the current version.',
+    },
+    data: {
+      type: 'map',
+      description: 'The key-value pairs to store, or with PATCH to merge.',
+      sensitive: true,
+    },
   },
   operations: {
     read: { summary: 'Read a version of a secret.', access: 'token' },
@@ -60,7 +68,7 @@ secret must not exist yet.`,
 
 const VERSIONS = {
   type: 'list',
-  description: 'Numbers of the versions.',
+  description: 'Version numbers to act on.',
 } as const satisfies Field;
 
 export const kvV2Delete = declare({
@@ -150,7 +158,7 @@ export const kvV2Subkeys = declare({
 those who may not see the values. Fields below "depth" levels are shown as null too.`,
   fields: {
     path: PATH,
-    version: { type: 'int', in: 'query', description: 'The version wanted. 0 is the current one.' },
+    version: { type: 'int', in: 'query', description: 'Version to read. 0 is the current one.' },
     depth: { type: 'int', in: 'query', description: 'Levels to show. 0 shows all.' },
   },
   operations: { read: { summary: 'Read the structure of a secret.', access: 'token' } },

@@ -79,12 +79,16 @@ export const ldapAuthUser = declare({
   description: 'A user of the directory can log in without such an entry. A write replaces both lists.',
   fields: {
     name: NAME,
-    policies: { type: 'list', compared: 'policy', description: 'Policies beside those of its groups.' },
+    policies: {
+      type: 'list',
+      compared: 'policy',
+      description: 'Policies in addition to those of its groups.',
+    },
     groups: {
       type: 'list',
       compared: 'caseless',
       onlyAdds: true,
-      description: 'Groups beside those that the directory has for the user.',
+      description: 'Groups in addition to those that the directory has for the user.',
     },
   },
   operations: {

@@ -159,7 +159,7 @@ checked out cannot be removed. A write changes only the given fields.`,
     disable_check_in_enforcement: {
       type: 'bool',
       default: false,
-      description: 'Let others than the borrower check an account in.',
+      description: 'Allows anyone with access to check an account in, not only its borrower.',
     },
     skip_import_rotation: {
       type: 'bool',

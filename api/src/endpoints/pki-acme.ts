@@ -99,7 +99,7 @@ export const pkiAcmeAccounts = pkiPaths(['acme/mgmt/account/keyid'], {
 
 export const pkiAcmeAccount = pkiPaths(['acme/mgmt/account/keyid/{keyid}'], {
   description: 'A revoked account can order nothing. Its certificates stay valid.',
-  fields: { status: field.text('valid or revoked.') },
+  fields: { status: field.text('Status of the account: valid or revoked.') },
   operations: {
     read: locally(byToken('Read an ACME account')),
     update: locally(byToken('Change the status of an ACME account')),

@@ -59,7 +59,9 @@ export function pkiPaths<const S extends Shared>(
   paths: readonly string[],
   shared: S,
 ): readonly PkiEndpoint<S>[] {
-  const synopsis = Object.values(shared.operations)[0]?.summary ?? '';
+  const summary = Object.values(shared.operations)[0]?.summary ?? '';
+  const isWritable = shared.operations.update !== undefined;
+  const synopsis = `${isWritable ? summary.replace(/^Read /, 'Manage ') : summary}.`;
   return paths.map((path) => {
     const fields: Record<string, Field> = { ...shared.fields };
     for (const name of path.match(/(?<=\{)\w+/g) ?? []) {

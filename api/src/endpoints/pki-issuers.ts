@@ -24,8 +24,8 @@ const ISSUER_NAME = { issuer_name: field.name('A name for the issuer.') } as con
 const NEW_KEY = {
   ...KEY_FIELDS,
   ...KEY_NAME,
-  managed_key_name: field.text('For the type kms, which this server refuses.'),
-  managed_key_id: field.text('For the type kms, which this server refuses.'),
+  managed_key_name: field.text('Unsupported: only for the key type kms, which is refused.'),
+  managed_key_id: field.text('Unsupported: only for the key type kms, which is refused.'),
 } as const;
 
 const AUTHORITY = {
@@ -33,7 +33,7 @@ const AUTHORITY = {
   ...SUBJECT_FIELDS,
   ...SIGNATURE_FIELDS,
   ...BACKDATING_FIELD,
-  key_usage: field.list('Key usages beside CertSign and CRLSign.'),
+  key_usage: field.list('Key usages in addition to CertSign and CRLSign.'),
 } as const;
 
 const GENERATION = {

@@ -130,7 +130,7 @@ export const pkiOcspByGet = pkiPaths(['ocsp/{req...}', 'unified-ocsp/{req...}'],
   operations: { read: locally(byAnyone('Ask for the status of a certificate')) },
 });
 
-const UNUSED = 'For clients of Vault: this server stores nothing of the kind.';
+const UNUSED = 'Accepted for compatibility; has no effect.';
 
 export const TIDY_SETTINGS = {
   tidy_cert_store: field.flag('Removes expired certificates.'),
@@ -186,7 +186,7 @@ export const pkiTidyCancel = pkiPaths(['tidy-cancel'], {
 
 export const AUTO_TIDY_SETTINGS = {
   enabled: field.flag('Tidy runs automatically.'),
-  interval_duration: field.duration('From the end of one run to the next.', '12h'),
+  interval_duration: field.duration('Time from the end of one run to the start of the next.', '12h'),
   ...TIDY_SETTINGS,
   min_startup_backoff_duration: field.duration(
     'A run that is overdue when the server starts waits at least this long.',

@@ -28,7 +28,7 @@ export const ROLE_SETTINGS = {
   ),
   ...BACKDATING_FIELD,
   allowed_domains: field.list(
-    'A domain allows no name until subdomains, bare domains or glob domains are allowed too.',
+    'Domains for which the role issues. A domain allows no name until subdomains, bare domains or glob domains are allowed too.',
   ),
   allowed_domains_template: field.flag('Allowed domains may contain {{identity.…}} templates.'),
   allow_bare_domains: field.flag('Allows an allowed domain itself, such as example.com.'),

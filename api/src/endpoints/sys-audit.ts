@@ -25,27 +25,27 @@ export const sysAuditPath = declare({
 enabled, a request that none of them can log is refused.
 
 Options of every type:
-  log_raw                secrets in clear; false
-  hmac_accessor          whether token accessors are hashed; true
-  elide_list_responses   numbers in place of the names of LIST answers; false
-  filter                 expression over mount_point, mount_type, namespace, operation and path; only lines that match
-  fallback               gets the lines that no other device wants; false
-  exclude                JSON list of {"condition", "fields"}: fields that are left out of the lines
+  log_raw                logs secrets in plaintext (default false)
+  hmac_accessor          whether token accessors are hashed (default true)
+  elide_list_responses   logs a count instead of the keys of a LIST response (default false)
+  filter                 expression over mount_point, mount_type, namespace, operation and path; logs only matches
+  fallback               logs the entries that no filter matches (default false)
+  exclude                JSON list of {"condition", "fields"}: fields that are left out of the entries
 
 Options of the type "file":
-  file_path              where to append; "stdout" and "discard" are known too
-  mode                   permissions of the file in octal; 0600
+  file_path              file to append to, or "stdout" or "discard"
+  mode                   permissions of the file in octal (default 0600)
 
 Options of the type "socket":
   address                HOST:PORT, or the path of a Unix socket
-  socket_type            tcp, udp, unix, unixgram or unixpacket; tcp
-  write_timeout          limit of a connection attempt and of one entry; 2s
+  socket_type            tcp, udp, unix, unixgram or unixpacket (default tcp)
+  write_timeout          limit of a connection attempt and of one entry (default 2s)
 
 Options of the type "syslog":
-  facility               AUTH
-  tag                    vault
-  address                path of the local agent's socket; /dev/log
-  write_timeout          2s`,
+  facility               syslog facility (default AUTH)
+  tag                    syslog tag (default vault)
+  address                path of the local agent's socket (default /dev/log)
+  write_timeout          time limit of one entry (default 2s)`,
   fields: {
     path: PATH,
     type: {

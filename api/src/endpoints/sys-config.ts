@@ -59,7 +59,7 @@ export const sysConfigUiHeader = declare({
   description: 'Shows, sets or removes a response header that the Web UI is served with.',
   fields: {
     header: { type: 'string', in: 'path', compared: 'caseless', description: 'Name of the header.' },
-    values: { type: 'list', description: 'Its values.' },
+    values: { type: 'list', description: 'Values of the header.' },
     multivalue: {
       type: 'bool',
       in: 'query',

@@ -233,7 +233,7 @@ export const sysLeasesTidy = declare({
   backend: 'sys',
   path: 'leases/tidy',
   inNamespaces: true,
-  synopsis: 'Removes index rows that point to no lease.',
+  synopsis: 'Removes index entries that point to no lease.',
   description: `Starts a background scan of the lease and token indexes. Index entries are written and removed
 atomically with their leases, so it should find nothing; the server log shows what it removed.`,
   fields: {},
@@ -246,7 +246,7 @@ export const sysLeasesCount = declare({
   inNamespaces: true,
   synopsis: 'Counts leases whose engines could not revoke them.',
   description:
-    'Counts irrevocable leases, by mount. Their revocation failed repeatedly; sys/leases/revoke-force drops it.',
+    'Counts irrevocable leases, by mount. Their revocation failed repeatedly; sys/leases/revoke-force removes them.',
   fields: { type: { ...TYPE, in: 'query' }, include_child_namespaces: INCLUDE_CHILD_NAMESPACES },
   operations: { read: { summary: 'Count irrevocable leases.', access: 'token' } },
 });

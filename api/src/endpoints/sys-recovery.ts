@@ -20,7 +20,7 @@ export const sysRecoveryChanges = declare({
   fields: {
     snapshot_id: SNAPSHOT_ID,
     prefix: { type: 'string', default: '', description: 'Only paths that begin with this.' },
-    limit: { type: 'int', default: 1000, description: 'Most changes in one page.' },
+    limit: { type: 'int', default: 1000, description: 'Maximum number of changes per page.' },
     cursor: { type: 'string', default: '', description: 'The "next" of the previous page.' },
   },
   operations: { read: { summary: 'List the changes since a snapshot.', ...HERE } },

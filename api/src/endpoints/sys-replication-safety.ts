@@ -88,7 +88,7 @@ export const sysReplicationDrRevivedRevoke = declare({
   synopsis: 'Revokes revived credentials again.',
   description: `Repeats the lost revocations and restrictions on this cluster, all or chosen ones.`,
   fields: {
-    ids: { type: 'list', description: 'Ids from the list.' },
+    ids: { type: 'list', description: 'IDs from the list of revived credentials.' },
     all: {
       type: 'bool',
       default: false,

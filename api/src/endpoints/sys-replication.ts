@@ -182,7 +182,8 @@ encrypted to that key instead, and the secondary needs no access to this API.`,
       type: 'string',
       public: true,
       default: '',
-      description: 'The answer of secondary/generate-public-key on the cluster that becomes the secondary.',
+      description:
+        'The public key from secondary/generate-public-key on the cluster that becomes the secondary.',
     },
   },
   operations: { update: { summary: 'Generate an activation token.', access: 'sudo' } },
@@ -342,7 +343,7 @@ stranded set first. Give a token, or an empty one to leave the primary and stay 
     force: {
       type: 'bool',
       default: false,
-      description: 'Consent to join another replication set, which replaces all data of this cluster.',
+      description: 'Allows joining another replication set, which replaces all data of this cluster.',
     },
     ...CONNECT,
   },

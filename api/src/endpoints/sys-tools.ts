@@ -7,7 +7,7 @@ export const RANDOM_FIELDS = {
     type: 'string',
     default: 'base64',
     choices: ['base64', 'hex'],
-    description: '"base64" or "hex".',
+    description: 'Encoding of the output: "base64" or "hex".',
   },
 } as const satisfies Readonly<Record<string, Field>>;
 
@@ -73,7 +73,12 @@ export const sysToolsRandomSourceBytes = declare({
 
 export const HASH_FIELDS = {
   input: { type: 'string', description: 'The bytes to hash, in base64.' },
-  format: { type: 'string', default: 'hex', choices: ['hex', 'base64'], description: '"hex" or "base64".' },
+  format: {
+    type: 'string',
+    default: 'hex',
+    choices: ['hex', 'base64'],
+    description: 'Encoding of the output: "hex" or "base64".',
+  },
 } as const satisfies Readonly<Record<string, Field>>;
 
 /** Those of the families SHA-2 and SHA-3. */

@@ -9,7 +9,7 @@ export const TOKEN_FIELDS = {
   token_max_ttl: {
     type: 'duration',
     description:
-      "Renewals end at this age, and the client must log in again. Empty or 0 uses the mount's maximum.",
+      "Maximum TTL of a token: renewals end at this age, and the client must log in again. Empty or 0 uses the mount's maximum.",
   },
   token_explicit_max_ttl: {
     type: 'duration',
@@ -22,12 +22,12 @@ export const TOKEN_FIELDS = {
   token_policies: {
     type: 'list',
     compared: 'policy',
-    description: 'They decide what a token may do. The "default" policy is added unless it is turned off.',
+    description: 'Policies of the issued tokens. The "default" policy is added unless it is turned off.',
   },
   token_no_default_policy: {
     type: 'bool',
     description:
-      'Without the "default" policy, a token cannot look up, renew or revoke itself unless another policy allows it.',
+      'Omits the "default" policy. A token then cannot look up, renew or revoke itself unless another policy allows it.',
   },
   token_bound_cidrs: {
     type: 'list',

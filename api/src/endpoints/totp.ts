@@ -32,7 +32,7 @@ it generates a key for an authenticator app and validates that app's codes. A wr
       type: 'string',
       pasted: true,
       sensitive: true,
-      description: 'The key of another service in base32, instead of its address.',
+      description: 'The key of another service in base32, instead of url.',
     },
     issuer: { type: 'string', description: 'The service that asks for the codes.' },
     account_name: { type: 'string', description: 'The account at that service.' },
@@ -53,7 +53,7 @@ it generates a key for an authenticator app and validates that app's codes. A wr
     exported: {
       type: 'bool',
       default: true,
-      description: 'Whether the response shows a generated key, as an address and a QR code.',
+      description: 'Whether the response shows a generated key, as a URL and a QR code.',
     },
     qr_size: { type: 'int', default: 200, description: 'Width of the QR code in pixels. 0 leaves it out.' },
   },

@@ -174,7 +174,7 @@ export const transitDatakey = declare({
       in: 'path',
       description: '"plaintext" shows the new key and its ciphertext, "wrapped" the ciphertext only.',
     },
-    bits: { type: 'int', default: 256, description: '128, 256 or 512.' },
+    bits: { type: 'int', default: 256, description: 'Size of the data key in bits: 128, 256 or 512.' },
     context: CONTEXT,
     nonce: NONCE,
     key_version: KEY_VERSION,
@@ -211,7 +211,7 @@ const HMAC = {
 export const transitHmac = declare({
   backend: 'transit',
   path: 'hmac/{name}',
-  synopsis: 'Authenticates data with a key.',
+  synopsis: 'Generates an HMAC of data.',
   description: 'Generates an HMAC. Every key type includes an HMAC key.',
   fields: HMAC,
   operations: {
@@ -227,7 +227,7 @@ export const transitHmac = declare({
 export const transitHmacAlgorithm = declare({
   backend: 'transit',
   path: 'hmac/{name}/{urlalgorithm}',
-  synopsis: 'Authenticates data with a key.',
+  synopsis: 'Generates an HMAC of data.',
   description: 'Generates an HMAC. The path names the hash.',
   fields: { ...HMAC, urlalgorithm: PATH_ALGORITHM },
   operations: {
@@ -266,7 +266,8 @@ const SIGNATURE = {
     type: 'string',
     default: 'asn1',
     choices: ['asn1', 'jws'],
-    description: 'Form of the signature: "jws" as JSON Web Signatures have it, also its base64.',
+    description:
+      'Encoding of the signature: "asn1", or "jws" for the format and the base64url of JSON Web Signatures.',
   },
   salt_length: {
     type: 'string',

@@ -72,7 +72,10 @@ export const httpFlags = flags({
     kind: 'bool',
     usage: 'Print the policy that the command requires instead of sending the request.',
   },
-  'policy-override': { kind: 'bool', usage: 'Ask the server to override soft-mandatory policies.' },
+  'policy-override': {
+    kind: 'bool',
+    usage: 'Accepted for compatibility; Holdfast has no Sentinel policies.',
+  },
   'tls-server-name': {
     kind: 'string',
     env: 'TLS_SERVER_NAME',

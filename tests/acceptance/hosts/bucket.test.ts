@@ -163,7 +163,7 @@ test('a pair rehearses, fails over and is lost; the bucket brings back a chosen 
   await promote(b, token);
   await put(b, 'app', 'second');
   const [time, { merkle_root }] = [new Date().toISOString(), await b.drStatus()];
-  assert.match(await dr(b, ['backup', 'status']), /Last proof +\d{4}/);
+  assert.match(await dr(b, ['backup', 'status']), /Last restore test +\d{4}/);
   await put(b, 'app', 'mistake');
   const id = (await b.must('POST', 'sys/replication/dr/backup/load', { time })).data.snapshot_id;
   await until(

@@ -17,7 +17,11 @@ Usage: {program} audit enable [options] TYPE [CONFIG K=V...]
 `,
   flags: flags({
     description: { kind: 'string', usage: 'Description of the device.' },
-    local: { kind: 'bool', usage: 'Mark the device as local to this cluster. It is not replicated.' },
+    local: {
+      kind: 'bool',
+      usage:
+        'Mark the device as local: it is replicated to DR secondaries, but not to performance secondaries.',
+    },
     path: { kind: 'string', usage: 'Path of the device. The default is its type.' },
   }),
   async run(call) {

@@ -39,20 +39,23 @@ export const configurationFlags = flags({
     kind: 'list',
     usage: 'Request header that is passed through to the mount; may be given several times.',
   },
-  'plugin-version': { kind: 'string', usage: 'Version of the plugin to run.' },
+  'plugin-version': { kind: 'string', usage: 'Version of the plugin. Only the built-in one exists.' },
   version: { kind: 'int', usage: 'Version of the engine to run, where there are several (kv: 1 or 2).' },
 });
 
 export const enableFlags = flags({
   'external-entropy-access': {
     kind: 'bool',
-    usage: "Give the mount access to the server's external entropy source.",
+    usage: 'Accepted for compatibility; has no effect.',
   },
-  'identity-token-key': { kind: 'string', usage: "Key that signs the mount's identity tokens." },
-  local: { kind: 'bool', usage: 'Mark the mount as local to this cluster. It is not replicated.' },
+  'identity-token-key': { kind: 'string', usage: 'Unsupported: no engine uses plugin identity tokens.' },
+  local: {
+    kind: 'bool',
+    usage: 'Mark the mount as local: it is replicated to DR secondaries, but not to performance secondaries.',
+  },
   path: { kind: 'string', usage: 'Mount path. The default is the type.' },
   'plugin-name': { kind: 'string', usage: 'Name of the plugin when the type is "plugin".' },
-  'seal-wrap': { kind: 'bool', usage: "Enable seal wrapping of the mount's critical values." },
+  'seal-wrap': { kind: 'bool', usage: 'Accepted for compatibility; all data is encrypted anyway.' },
 });
 
 type Configuration = FlagValues<typeof configurationFlags>;

@@ -46,7 +46,10 @@ const rootFlags = flags({
     nonEmpty: true,
     usage: 'File with a public PGP key to encrypt the token with, instead of an OTP.',
   },
-  'recovery-token': { kind: 'bool', usage: 'Generate a recovery token, on a server in recovery mode.' },
+  'recovery-token': {
+    kind: 'bool',
+    usage: 'Generate a recovery token. Only for Vault: Holdfast has no recovery mode.',
+  },
   status: { kind: 'bool', usage: 'Show the progress of the attempt.' },
 });
 

@@ -64,7 +64,7 @@ Usage: {program} operator dr lag [options]
       'lag',
       { window: `${call.flags.window}ms` },
       {
-        header: ['Standby', 'Time', 'Seconds', 'Records', 'Connected'],
+        header: ['Secondary', 'Time', 'Seconds', 'WAL Entries', 'Connected'],
         rows: (data) =>
           mapsOf(data.get('standbys')).flatMap((standby) =>
             mapsOf(standby.get('points')).map((point) => [

@@ -79,7 +79,7 @@ function setsText(data: TreeMap): readonly (string | false)[] {
     rowsTable(sets, {
       id: 'ID',
       kept_by: 'Kept By',
-      records: 'Records',
+      records: 'Entries',
       first_time: 'First',
       last_time: 'Last',
       complete: 'Complete',

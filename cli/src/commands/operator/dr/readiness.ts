@@ -15,7 +15,8 @@ Usage: {program} operator dr readiness [options]
   Shows whether this cluster is ready for a failover. "Complete until" is its
   recovery point (RPO): a failover may lose the writes after that time. Each
   readiness check reports "go" (pass), "warn" or "stop" (fail), with a reason
-  and a remedy. No token is required. The exit code is 2 if a check fails.
+  and a remedy. The "equality" check compares the Merkle roots of primary and
+  secondary. No token is required. The exit code is 2 if a check fails.
 
       $ {program} operator dr readiness
 `,

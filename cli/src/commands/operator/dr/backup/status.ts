@@ -20,7 +20,7 @@ Usage: {program} operator dr backup status [options]
   backup or restore test failed.
 
   Run it on the primary. "Complete until" is the recovery point of the backup
-  (RPO), and "Last proof" is the last successful restore test.
+  (RPO), and "Last restore test" is the last one that passed.
 
       $ {program} operator dr backup status
 `,
@@ -46,7 +46,7 @@ function rowText(row: BackupRow): string {
     ['Complete until', held(row.last_backup, 'no backup')],
     ['Last full backup', held(row.last_full, 'none')],
     ['Next full backup', row.next_full],
-    ['Last proof', row.last_verified || 'never'],
+    ['Last restore test', row.last_verified || 'never'],
     ['Files', held(row.files === 0 ? '' : `${row.files} (${byteSize(row.bytes)})`, 'none')],
     ...row.windows.map(({ from, to }) => ['Restores', from === to ? from : `${from} to ${to}`]),
     // A server of 0.1.0 sends neither.
@@ -54,6 +54,6 @@ function rowText(row: BackupRow): string {
     ...(row.retention_warning ? [['Retention', row.retention_warning]] : []),
     ...(running === null ? [] : [['Running', `${running.task}, ${running.percent}%`]]),
     ...(row.last_error === '' ? [] : [['BACKUP FAILED', row.last_error]]),
-    ...(proof?.passed === false ? [['PROOF FAILED', proof.error]] : []),
+    ...(proof?.passed === false ? [['RESTORE TEST FAILED', proof.error]] : []),
   ]);
 }

@@ -39,8 +39,8 @@ Usage: {program} operator dr backup verify [options] [NAME]
       ['Restored to', `${proof.restored_to} (WAL index ${proof.index})`],
       ['Files', `${proof.files}`],
       ['Entries', `${proof.entries}`],
-      ['Root of the cluster', proof.expected_root],
-      ['Root of the restore', proof.root],
+      ['Merkle root of the cluster', proof.expected_root],
+      ['Merkle root of the restore', proof.root],
       ['Duration', `${proof.duration_ms} ms`],
     ]);
     call.terminal.output(

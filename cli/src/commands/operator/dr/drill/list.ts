@@ -15,7 +15,8 @@ export const drillList = command({
   help: `
 Usage: {program} operator dr drill list [options] [ID]
 
-  The list ends with the public key that verifies the records.
+  Lists the drills of this cluster, or shows the record of one. The list ends
+  with the public key that verifies the records.
 
       $ {program} operator dr drill list -dr-token="$token"
       $ {program} operator dr drill list -format=json 20260301T031208000Z

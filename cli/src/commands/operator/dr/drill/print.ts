@@ -11,9 +11,9 @@ export function recordText(record: DrillRecord): string {
     ['Drill', record.id],
     ['Finished', record.finished],
     ['Copy', `${record.entries} entries up to WAL index ${record.index}, in ${record.copy_ms} ms`],
-    ['Root', record.root],
+    ['Merkle root', record.root],
     ['Time to serve', time_to_serve_ms === 0 ? '' : `${time_to_serve_ms} ms`],
-    ['Calls kept inside', `${record.blocked_calls}`],
+    ['Blocked outbound calls', `${record.blocked_calls}`],
     ...record.warnings.map((warning) => ['Warning', warning]),
   ]);
   const rows = checks.map(({ name, passed, detail }) => [name, passed ? 'passed' : 'FAILED', detail]);

@@ -16,6 +16,8 @@ export const drillVerify = command({
   help: `
 Usage: {program} operator dr drill verify [options] FILE
 
+  Verifies the signature of a drill record.
+
   Fetches the public key from a cluster of the replication set. With
   -public-key no server is needed. The exit code is 2 if the signature is
   invalid.
