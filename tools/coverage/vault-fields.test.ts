@@ -14,14 +14,12 @@ import {
   RECOVER_SNAPSHOT_PARAMETER,
   RECOVER_SOURCE_HEADER,
 } from '@holdfast/api/loaded-snapshot';
-import { UNSUPPORTED_FIELDS, unsupportedAt } from '@holdfast/api/unsupported-fields';
+import { UNSUPPORTED_FIELDS } from '@holdfast/api/unsupported-fields';
 import { HANDLERS } from '@holdfast/core/node/handlers';
-import { createRouter } from '@holdfast/core/requests/kernel/routing/path-router';
 import { validateFields } from '@holdfast/core/requests/kernel/validation/fields';
 import { ROOT } from '../layers.ts';
-import { ENTERPRISE_FIELDS, knownFields, VAULT_FIELDS } from './vault-fields.ts';
+import { lackingFields } from './vault-fields.ts';
 
-const router = createRouter(HANDLERS.routes);
 const EVERYWHERE = [
   READ_SNAPSHOT_PARAMETER,
   RECOVER_SNAPSHOT_HEADER,
@@ -29,17 +27,9 @@ const EVERYWHERE = [
   RECOVER_SOURCE_HEADER,
 ];
 
-/** Other paths and operations answer 404 or 405, whatever the request holds. */
-const LACKING = [VAULT_FIELDS, ENTERPRISE_FIELDS]
-  .flatMap(knownFields)
-  .flatMap(({ backend, path, operation, names }) => {
-    const endpoint = router.find(backend, path.replace(/\{\w+\}/g, 'x'))?.route.endpoint;
-    if (endpoint?.operations[operation] === undefined) return [];
-    return names
-      .filter((name) => !Object.hasOwn(endpoint.fields, name.replace(/^.*\./, '')))
-      .filter((name) => !EVERYWHERE.includes(name.toLowerCase()))
-      .map((name) => ({ endpoint, operation, name, row: unsupportedAt(endpoint).get(name) }));
-  });
+const LACKING = lackingFields(HANDLERS.routes.map(({ endpoint }) => endpoint)).filter(
+  ({ name }) => !EVERYWHERE.includes(name.toLowerCase()),
+);
 
 const shown = (endpoint: Endpoint, name: string) => `${endpoint.backend} ${endpoint.path} ${name}`;
 

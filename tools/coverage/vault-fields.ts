@@ -5,7 +5,9 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { OperationName } from '@holdfast/api';
+import type { Endpoint, OperationName } from '@holdfast/api';
+import { type UnsupportedFields, unsupportedAt } from '@holdfast/api/unsupported-fields';
+import { createRouter } from '@holdfast/core/requests/kernel/routing/path-router';
 import { ROOT } from '../layers.ts';
 
 export const VAULT_FIELDS = join(ROOT, 'tools', 'coverage', 'vault-fields.txt');
@@ -16,6 +18,13 @@ export type KnownFields = {
   readonly path: string;
   readonly operation: OperationName;
   readonly names: readonly string[];
+};
+
+export type LackingField = {
+  readonly endpoint: Endpoint;
+  readonly operation: OperationName;
+  readonly name: string;
+  readonly row: UnsupportedFields | undefined;
 };
 
 type Schema = { readonly $ref?: string; readonly properties?: object };
@@ -60,5 +69,19 @@ export function knownFields(file: string): readonly KnownFields[] {
       const [backend = '', path = '', operation, ...names] = line.split(' ');
       // Both files hold the words of OPERATIONS, and `list`.
       return { backend, path, operation: operation as OperationName, names };
+    });
+}
+
+/** Vault's fields that `endpoints` do not declare. Other paths and operations answer 404 or 405, whatever the request holds. */
+export function lackingFields(endpoints: readonly Endpoint[]): readonly LackingField[] {
+  const router = createRouter([...new Set(endpoints)].map((endpoint) => ({ endpoint, handlers: {} })));
+  return [VAULT_FIELDS, ENTERPRISE_FIELDS]
+    .flatMap(knownFields)
+    .flatMap(({ backend, path, operation, names }) => {
+      const endpoint = router.find(backend, path.replace(/\{\w+\}/g, 'x'))?.route.endpoint;
+      if (endpoint?.operations[operation] === undefined) return [];
+      return names
+        .filter((name) => !Object.hasOwn(endpoint.fields, name.replace(/^.*\./, '')))
+        .map((name) => ({ endpoint, operation, name, row: unsupportedAt(endpoint).get(name) }));
     });
 }

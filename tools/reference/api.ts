@@ -1,10 +1,10 @@
 /** The API reference, from the declarations that the router, OpenAPI and path help also use. */
 import type { Access, Endpoint, Field, NodeState, OperationDeclaration } from '@holdfast/api/endpoint';
-import { unsupportedAt } from '@holdfast/api/unsupported-fields';
 import { pathNames, shownDefault } from '@holdfast/core/model/logical/openapi';
+import { type LackingField, lackingFields } from '../coverage/vault-fields.ts';
 import type { Page } from '../documents.ts';
 import { AREAS, type Area, areaOf } from './areas.ts';
-import { code, linkTo, page, paragraphs, prose, sentences, table } from './markdown.ts';
+import { code, linkTo, page, paragraphs, preformatted, prose, sentences, table } from './markdown.ts';
 
 const METHODS = [
   ['read', 'GET'],
@@ -73,11 +73,22 @@ Most responses have their result in \`data\`, a new token in \`auth\`, and \`war
 By default an operation needs an *active* cluster: one that is unsealed, and neither a DR secondary nor fenced. A standby node
 forwards what it cannot serve. The column "Node states" lists the states of operations that differ.`;
 
+/** Old names, which do not head a section that has another path. */
+const LEGACY = /blacklist|whitelist|mount-filter|^replication\/(?:primary|secondary)/;
+
+type Rows = readonly (readonly string[])[];
+
 /** Paths that take the same request, under the heading of the first. */
-type Section = { readonly heading: string; readonly first: Endpoint; readonly all: readonly Endpoint[] };
+type Section = {
+  readonly heading: string;
+  readonly first: Endpoint;
+  readonly all: readonly Endpoint[];
+  readonly rows: Rows;
+};
 
 export function apiPages(endpoints: readonly Endpoint[]): readonly Page[] {
   const byArea = Map.groupBy(endpoints, areaOf);
+  const lacking = lackingFields(endpoints);
   const contents = [...Map.groupBy(AREAS, ({ kind }) => kind)].flatMap(([kind, areas]) => [
     `## ${kind}`,
     areas.map(({ name, title }) => `- [${title}](api/${name}.md)`).join('\n'),
@@ -87,18 +98,33 @@ export function apiPages(endpoints: readonly Endpoint[]): readonly Page[] {
 are missing.`;
   return [
     page('api', 'API reference', [introduction, ...contents, CONVENTIONS]),
-    ...[...byArea].map(([area, own]) => areaPage(area, own)),
+    ...[...byArea].map(([area, own]) => areaPage(area, own, lacking)),
   ];
 }
 
-function areaPage({ name, title, mount, backend }: Area, endpoints: readonly Endpoint[]): Page {
-  const sorted = endpoints.toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
+function areaPage(
+  { name, title, mount, backend }: Area,
+  endpoints: readonly Endpoint[],
+  lacking: readonly LackingField[],
+): Page {
+  const isLegacy = ({ path }: Endpoint) => Number(LEGACY.test(path));
+  const sorted = endpoints.toSorted((a, b) => isLegacy(a) - isLegacy(b) || a.path.length - b.path.length);
   const alike = Map.groupBy(sorted, (one) =>
-    JSON.stringify([one.synopsis, one.description, one.operations, one.inNamespaces, requestRows(one)]),
+    JSON.stringify([
+      one.synopsis,
+      one.description,
+      one.operations,
+      one.inNamespaces,
+      requestRows(one, lacking),
+    ]),
   );
-  const sections = [...alike.values()].flatMap((all) =>
-    all.slice(0, 1).map((first) => ({ heading: mount + first.path, first, all })),
-  );
+  const sections = [...alike.values()]
+    .flatMap((all) =>
+      all
+        .slice(0, 1)
+        .map((first) => ({ heading: mount + first.path, first, all, rows: requestRows(first, lacking) })),
+    )
+    .sort((a, b) => (sortKey(a.first) < sortKey(b.first) ? -1 : 1));
   return page(`api/${name}`, `API: ${title}`, [
     sentences([
       !FIXED_MOUNTS.includes(backend) && `The paths assume a mount at ${code(mount)}.`,
@@ -117,35 +143,47 @@ function sortKey({ path }: Endpoint): string {
   return path.replaceAll('/', ' ').replaceAll('{', '!');
 }
 
-function sectionText(mount: string, { heading, first, all }: Section, earlier: readonly Section[]): string {
-  const others = all.slice(1).map(({ path }) => code(mount + path));
+function sectionText(
+  mount: string,
+  { heading, first, all, rows }: Section,
+  earlier: readonly Section[],
+): string {
+  const others = all
+    .slice(1)
+    .map(({ path }) => code(mount + path))
+    .sort();
   const operations = METHODS.flatMap(([name, method]) => {
     const one = first.operations[name];
     return one === undefined ? [] : [[code(method), prose(one.summary), accessText(one), statesText(one)]];
   });
-  const own = requestRows(first);
   const twin =
-    own.length < SHARED_FIELDS_MIN
-      ? undefined
-      : earlier.find((other) => requestRows(other.first).join() === own.join());
+    rows.length < SHARED_FIELDS_MIN ? undefined : earlier.find((other) => other.rows.join() === rows.join());
   const inPath = new Map(
     all.flatMap(({ path, fields }) => Object.entries(fields).filter(([name]) => pathNames(path).has(name))),
   );
   return paragraphs([
     `## ${code(heading)}`,
-    sentences([
-      prose(first.synopsis),
-      first.description !== first.synopsis && paragraphs(first.description.split('\n\n').map(prose)),
-      first.backend === 'sys' && !first.inNamespaces && '**Root namespace only.**',
-    ]),
-    others.length === 0 ? '' : `Also at ${others.join(', ')}.`,
+    descriptionText(first),
+    first.backend === 'sys' && !first.inNamespaces ? '*Root namespace only.*' : '',
+    others.length === 0 ? '' : `The same methods and fields apply to ${others.join(', ')}.`,
     table(['Method', 'Operation', 'Access', 'Node states'], operations),
     table(
       ['Field', 'Type', 'Default', 'Description'],
-      [...[...inPath].map(([name, field]) => fieldRow(name, { ...field, in: 'path' })), ...(twin ? [] : own)],
+      [
+        ...[...inPath].map(([name, field]) => fieldRow(name, { ...field, in: 'path' })),
+        ...(twin ? [] : rows),
+      ],
     ),
     twin === undefined ? '' : `The request has the same fields as ${linkTo(twin.heading)}.`,
   ]);
+}
+
+/** Indented lines keep their layout. A description that begins like its synopsis restates it. */
+function descriptionText({ synopsis, description }: Endpoint): string {
+  const isRestated = description.split(' ')[0] === synopsis.split(' ')[0];
+  const text = isRestated ? description : `${synopsis} ${description}`;
+  const blocks = text.split(/\n\n|(?<=^\S.*)\n(?= )/m);
+  return paragraphs(blocks.map((block) => (block.startsWith(' ') ? preformatted(block) : prose(block))));
 }
 
 function accessText({ access, sudo, onDrSecondary, onFenced }: OperationDeclaration): string {
@@ -167,27 +205,24 @@ function statesText({ states = ['active'], onPerformanceSecondary }: OperationDe
 }
 
 /** The fields of the body and the query: required ones first, Vault's unsupported ones last. */
-function requestRows(endpoint: Endpoint): readonly (readonly string[])[] {
+function requestRows(endpoint: Endpoint, lacking: readonly LackingField[]): Rows {
   const inPath = pathNames(endpoint.path);
   const rank = (field: Field) => (field.required ? 0 : field.deprecated ? 2 : 1);
   const fields = Object.entries(endpoint.fields)
     .filter(([name]) => !inPath.has(name))
     .sort(([, a], [, b]) => rank(a) - rank(b));
-  // A row of unsupported fields covers every path below its own, including those that take no such fields.
-  const lacking = [...unsupportedAt(endpoint)].filter(([name]) => inVault(endpoint, name));
+  const own = new Map(
+    lacking.flatMap(({ endpoint: at, name, row }) => (at === endpoint && row ? [[name, row] as const] : [])),
+  );
   return [
     ...fields.map(([name, field]) => fieldRow(name, field)),
-    ...[...Map.groupBy(lacking, ([, row]) => row)].map(([{ kind, reason }, named]) => [
+    ...[...Map.groupBy(own, ([, row]) => row)].map(([{ kind, reason }, named]) => [
       named.map(([name]) => code(name)).join(', '),
       '',
       '',
       `**${kind === 'harmless' ? 'Ignored' : 'Unsupported'}:** ${prose(reason)}.`,
     ]),
   ];
-}
-
-function inVault({ operations }: Endpoint, name: string): boolean {
-  return operations.update !== undefined && !name.includes('.');
 }
 
 function fieldRow(name: string, field: Field): readonly string[] {

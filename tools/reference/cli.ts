@@ -6,7 +6,7 @@ import { defaultText, listedFlags, PLACEHOLDERS } from '@holdfast/cli/flags/help
 import { detailedFlag, fieldFlag, formatFlag, httpFlags, NOT_SET } from '@holdfast/cli/flags/standard-flags';
 import { FLAGS as SERVER_FLAGS } from '@holdfast/server/arguments';
 import type { Page } from '../documents.ts';
-import { code, linkTo, page, paragraphs, prose, sentences, table } from './markdown.ts';
+import { code, linkTo, page, paragraphs, preformatted, prose, sentences, table } from './markdown.ts';
 import { VARIABLES } from './variables.ts';
 
 const OUTPUT_FLAGS: Flags = { ...detailedFlag, ...fieldFlag, ...formatFlag };
@@ -19,6 +19,8 @@ const OWN_PAGES: readonly string[] = [
   'login',
   'server',
 ];
+
+const PROSE_LINE = /^(?: {2}(?!\$ |[-*] )\S+(?: \S+)*|\w+:)$/;
 
 const INTRODUCTION = `Every command of \`holdfast\`. Each prints the same text with \`-help\`.
 
@@ -64,7 +66,7 @@ export function cliPages(commands: readonly Command[]): readonly Page[] {
       'Each command names those that it takes.',
       flagTable(OUTPUT_FLAGS),
       ENVIRONMENT,
-      variableTable(),
+      variableTable(sorted),
       EXIT_CODES,
     ]),
     ...[...Map.groupBy(sorted, groupOf)].map(([group, own]) =>
@@ -89,12 +91,9 @@ export function helpText(help: string): string {
     .replaceAll('{program}', 'holdfast')
     .trim()
     .split(/\n{2,}/)
-    .map((block) => {
-      const lines = block.split('\n');
-      if (lines.every((line) => /^ {2}(?!\$ |[-*] )\S+(?: \S+)*$/.test(line))) return prose(block);
-      const indent = Math.min(...lines.map((line) => line.search(/\S|$/)));
-      return ['```text', ...lines.map((line) => line.slice(indent)), '```'].join('\n');
-    });
+    .map((block) =>
+      block.split('\n').every((line) => PROSE_LINE.test(line)) ? prose(block) : preformatted(block),
+    );
   return paragraphs(blocks).replaceAll('```\n\n```text\n', '\n');
 }
 
@@ -137,10 +136,17 @@ function flagTable(flags: Flags): string {
   return table(['Flag', 'Default', 'Description'], rows);
 }
 
-function variableTable(): string {
+function variableTable(commands: readonly Command[]): string {
   const ofFlags = listedFlags({ ...httpFlags, ...OUTPUT_FLAGS }).flatMap(([name, { env }]) =>
     env === undefined ? [] : [[code(`VAULT_${env}`), `Default of ${code(`-${name}`)}.`]],
   );
+  const uses = commands.flatMap(({ name, flags }) =>
+    listedFlags(flags).flatMap(([flag, { env }]) => (env === undefined ? [] : [{ name, flag, env }])),
+  );
+  const ofCommands = [...Map.groupBy(uses, ({ env }) => env)].map(([env, all]) => [
+    code(`VAULT_${env}`),
+    `Default of ${code(`-${all[0]?.flag}`)} in ${all.map(({ name }) => code(name)).join(', ')}.`,
+  ]);
   const others = VARIABLES.map(([names, meaning]) => [names.split(' ').map(code).join(', '), meaning]);
-  return table(['Variable', 'Meaning'], [...ofFlags, ...others]);
+  return table(['Variable', 'Meaning'], [...ofFlags, ...others, ...ofCommands]);
 }

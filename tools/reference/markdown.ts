@@ -25,6 +25,13 @@ export function prose(text: string): string {
     .replace(/`[^`]+`|[\\*<~$]|\](?=\()|(?<!\w)_/g, (found) => (found.length > 1 ? found : `\\${found}`));
 }
 
+/** A code block, without the indentation that all its lines share. */
+export function preformatted(text: string): string {
+  const lines = text.split('\n');
+  const indent = Math.min(...lines.map((line) => line.search(/\S|$/)));
+  return ['```text', ...lines.map((line) => line.slice(indent)), '```'].join('\n');
+}
+
 export function code(text: string | number | boolean): string {
   return `\`${text}\``;
 }

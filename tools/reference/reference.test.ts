@@ -56,6 +56,14 @@ test('merging sections loses no path or field', () => {
   assert.deepEqual(missing, []);
 });
 
+test('an unsupported field is marked only where Vault has it', () => {
+  const sections = textOf('api/transit').split('\n## ');
+  const at = (path: string) =>
+    sections.find((text) => text.startsWith(`\`transit/${path}\``)) ?? assert.fail(path);
+  assert.match(at('keys/{name}'), /`parameter_set`.*Unsupported/);
+  assert.doesNotMatch(at('keys/{name}/trim'), /Unsupported/);
+});
+
 test('no two sections of a page have the same anchor', () => {
   const repeated = pages.flatMap(({ text }) =>
     (text.match(/(?<=^## ).*/gm) ?? []).map(anchorOf).filter((anchor, at, all) => all.indexOf(anchor) < at),

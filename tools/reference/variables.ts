@@ -15,10 +15,7 @@ export const VARIABLES: readonly (readonly [names: string, meaning: string])[] =
   ['VAULT_AUTH_GITHUB_TOKEN', 'Personal access token for a GitHub login.'],
   ['VAULT_LDAP_PASSWORD', 'Password for an LDAP login.'],
   ['LOGNAME USER', 'Default username for an LDAP login.'],
-  [
-    'VAULT_SOURCE_ADDR VAULT_SOURCE_TOKEN',
-    'Address and token of the source cluster of an import or a warm standby.',
-  ],
+  ['VAULT_SOURCE_TOKEN', 'Token for the source cluster of an import or a warm standby.'],
   [
     'AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AWS_REGION AWS_DEFAULT_REGION',
     'Credentials and region for an AWS login, and for backup commands that name an S3 bucket.',
