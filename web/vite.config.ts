@@ -54,6 +54,8 @@ export default defineConfig({
       output: {
         // The first page lists every chunk, and hexadecimal hashes compress better.
         hashCharacters: 'hex',
+        // Pages keep their names. Those of the many shared chunks would only lengthen that list.
+        chunkFileNames: ({ isDynamicEntry }) => `assets/${isDynamicEntry ? '[name]' : 'part'}-[hash].js`,
         codeSplitting: {
           groups: [{ name: 'frame', tags: ['$initial'], test: (id) => !/main\.tsx$|\.html$/.test(id) }],
         },
