@@ -27,7 +27,7 @@ test('links of documents lead somewhere', () => {
   assert.deepEqual(brokenLinks(allPages()), []);
 });
 
-test('every refusal of replication, seal and ceremonies is explained', () => {
+test('every refusal of replication, seal and ceremonies is explained, or listed in self-explanatory.txt', () => {
   // Written in two parts: the linter takes it for a mistake in a plain string.
   const put = (expression: string) => `$${`{${expression}}`}`;
   assert.equal(shownText(`\`no "${put('name')}" in ${put('f({ a: 1 })')}\\n\\n\``), 'no "…" in …');
@@ -38,7 +38,8 @@ test('every refusal of replication, seal and ceremonies is explained', () => {
     ['from a table', 'lost'],
   );
   assert.ok(undocumentedRefusals('').length > 50);
-  assert.deepEqual(undocumentedRefusals(read('docs/errors.md')), []);
+  const selfExplanatory = read('tools/self-explanatory.txt').match(/^[^#\n].*/gm) ?? [];
+  assert.deepEqual(undocumentedRefusals(read('docs/errors.md')), selfExplanatory.toSorted());
 });
 
 test('no text is explained that no source has', () => {

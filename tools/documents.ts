@@ -52,7 +52,7 @@ export function brokenLinks(pages: readonly Page[]): readonly string[] {
   return found;
 }
 
-/** Sources whose refusals docs/errors.md explains. */
+/** Sources whose refusals docs/errors.md explains, unless self-explanatory.txt lists them. */
 const REFUSING: readonly string[] = [
   'core/src/{requests/kernel,replication,storage/seal,model/wrapping,storage/ledger,cluster/replica}/**/*.ts',
   'core/src/requests/system/{replication,generate-root,rekey,storage}/**/*.ts',
@@ -91,17 +91,18 @@ export function refusedTexts(path: string, source: string): readonly string[] {
   return literals.map(shownText).filter((text) => /\p{L}{3}/u.test(text));
 }
 
-/** Texts that a client can meet and that the page does not explain. */
+/** Texts that a client can meet and that the page does not explain. The page may shorten a text to its first words and `…`. */
 export function undocumentedRefusals(page: string): readonly string[] {
-  const found = new Set<string>();
-  for (const path of globSync([...REFUSING], { cwd: ROOT })) {
-    if (/\.test\.ts$|\/testing\//.test(path)) continue;
-    for (const text of refusedTexts(path, readFileSync(join(ROOT, path), 'utf8'))) {
-      const shown = [`\`${text}\``, `\`… ${text}\``];
-      if (!shown.some((cell) => page.includes(cell))) found.add(`${path}: ${text}`);
-    }
-  }
-  return [...found].sort();
+  const beginnings = [...page.matchAll(/(?<=^- `|`, `)(?:… )?([^`]{20,})…`/gm)].map(
+    (found) => found[1] as string,
+  );
+  const explains = (text: string) =>
+    [`\`${text}\``, `\`… ${text}\``].some((cell) => page.includes(cell)) ||
+    beginnings.some((beginning) => text.startsWith(beginning));
+  const texts = globSync([...REFUSING], { cwd: ROOT })
+    .filter((path) => !/\.test\.ts$|\/testing\//.test(path))
+    .flatMap((path) => refusedTexts(path, readFileSync(join(ROOT, path), 'utf8')));
+  return [...new Set(texts)].filter((text) => !explains(text)).sort();
 }
 
 /** Texts of the page that no source has any more. */

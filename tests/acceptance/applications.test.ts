@@ -1,6 +1,6 @@
 /** docs/applications.md and docs/transit.md, run as written: operators set up each login, and the application reads its secret by it. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,6 +33,17 @@ function jobToken(privateKey: Parameters<typeof sign>[2]): string {
   return `${signed}.${sign('sha256', Buffer.from(signed), privateKey).toString('base64url')}`;
 }
 
+/** A CA, and the client certificate that it issues to the shop. */
+function writeClientCertificate(folder: string): void {
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
+  const issued = '-CA clients-ca.pem -CAkey ca-key.pem -addext basicConstraints=CA:FALSE';
+  for (const options of [
+    '-subj /CN=clients -keyout ca-key.pem -out clients-ca.pem',
+    `-subj /CN=shop.example.com -keyout shop-key.pem -out shop.pem ${issued}`,
+  ])
+    execFileSync('openssl', `${request} ${options}`.split(' '), { cwd: folder, stdio: 'pipe' });
+}
+
 test('every login of the page gives the application its secret', async (t) => {
   const site = await startSite(t, 'applications');
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-applications-'));
@@ -40,6 +51,7 @@ test('every login of the page gives the application its secret', async (t) => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   writeFileSync(join(folder, 'issuer.pem'), publicKey.export({ type: 'spki', format: 'pem' }));
   writeFileSync(join(folder, 'password'), 'correct horse');
+  writeClientCertificate(folder);
   const env = {
     ...site.node.clientEnv(),
     HOME: folder,
@@ -71,8 +83,8 @@ test('every login of the page gives the application its secret', async (t) => {
     const login = script.split('\n').find((line) => line.startsWith('export VAULT_TOKEN='));
     if (login !== undefined) known = login;
   }
-  const [approle, curl = '', jwt, person = '', team, transit, rewrapped = ''] = said;
-  assert.deepEqual([approle, jwt, team, transit], ['s3cret', 's3cret', 't3am', 'card 4711']);
+  const [approle, curl = '', jwt, cert, person = '', team, transit, rewrapped = ''] = said;
+  assert.deepEqual([approle, jwt, cert, team, transit], ['s3cret', 's3cret', 's3cret', 't3am', 'card 4711']);
   assert.deepEqual(JSON.parse(curl).auth.policies, ['default', 'shop']);
   assert.match(rewrapped, /^vault:v2:/);
   assert.match(person, /^hvs\./);

@@ -38,7 +38,7 @@ export function versionProblem(
 ): string | undefined {
   const step = minorOf(etcdVersion) - etcdMinor;
   const problem = (cluster: string, way: string) =>
-    `node "${id}" has etcd ${etcdVersion}, but ${cluster}. ${way}. The data is unchanged; see "Upgrades" in docs/raft-recovery.md`;
+    `node "${id}" has etcd ${etcdVersion}, but ${cluster}. ${way}. The data is unchanged; see "etcd versions" in docs/upgrading.md`;
   const now = `3.${etcdMinor}`;
   const next = upgradable(etcdMinor + 1);
   if (step < 0 || step > 1 || !isSupported(etcdVersion)) {
