@@ -23,7 +23,6 @@ const NO_LICENSE = 'Holdfast needs no license';
 export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   { name: 'agent', code: 1, instead: 'run Vault Agent, which works with this server' },
   { name: 'debug', code: 1, instead: "run Vault's debug command, which works with this server" },
-  { name: 'events', code: 2, instead: 'an audit device logs every request as it arrives' },
   { name: 'hcp', code: 1, instead: 'set VAULT_ADDR to the address of the server' },
   { name: 'license', code: 2, instead: NO_LICENSE },
   { name: 'monitor', code: 2, instead: "run Vault's monitor command, which works with this server" },

@@ -30,7 +30,7 @@ import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, type UiFiles } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
-import { lowLimitWarning, shareDescriptors } from './process/descriptors.ts';
+import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
 import { memoryLimit } from './process/memory-limit.ts';
@@ -97,15 +97,16 @@ export async function startServer(options: {
     bodyBytes: sharedBudget(bodiesBytesMaxFor(memoryLimit()), 1 + plan.workersMax),
   };
   const nodeHeaders = nodeHeadersOf(config, () => handler);
+  const limit = machine.descriptors;
+  const shares = shareDescriptors(limit, config.listeners.length, plan.workersMax);
   const front = openFront(config, env, budgets, {
     handler: () => handler,
     started: start.promise,
     isConverting: () => isConverting,
     nodeHeaders,
+    subscribersMax: subscribersMaxOf(limit, shares),
   });
   registry.onRead(() => registry.gauge('vault.core.in_flight_requests', front.inFlight()));
-  const limit = machine.descriptors;
-  const shares = shareDescriptors(limit, config.listeners.length, plan.workersMax);
   const lowLimit = lowLimitWarning(limit, shares);
   if (lowLimit !== undefined) log.write('warn', lowLimit);
   const pool = new ConnectionPool(
@@ -310,7 +311,9 @@ function openFront(
   config: ServerConfig,
   env: Env,
   budgets: Budgets,
-  node: Pick<FrontDeps, 'started' | 'isConverting' | 'nodeHeaders'> & { handler(): Vault | undefined },
+  node: Pick<FrontDeps, 'started' | 'isConverting' | 'nodeHeaders' | 'subscribersMax'> & {
+    handler(): Vault | undefined;
+  },
 ): Front {
   return createFront({
     entropy: env.entropy,

@@ -16,10 +16,10 @@ import { memoryFile, TestVault } from '../../core/src/convert/source/testing/vau
 import type { ArchiveFile } from '../../core/src/storage/archive/archive.ts';
 import { encodeMessages, type Message, messagesIn } from '../../core/src/storage/archive/message.ts';
 import { TestKeyService } from '../../core/src/storage/seal/testing/key-service.ts';
+import { encode } from '../../server/src/libraries/protobuf.ts';
 import { valueInFile } from '../../server/src/snapshot/file-storage.ts';
 import { archiveFile } from '../../server/src/snapshot/open.ts';
 import { TAR_END, tarHead, tarPadding } from '../../server/src/snapshot/tar.ts';
-import { encode } from '../../server/src/storage/etcd/protobuf.ts';
 import { latin1, repeated, seed, type Target } from './target.ts';
 
 const LARGE_BYTES = 64 * 1024;

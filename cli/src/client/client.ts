@@ -1,6 +1,7 @@
 /** Vault's API as commands use it. Immutable: `with` gives a client that differs in something. */
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
+import type { WebSocket } from 'ws';
 import { Generated, RequestError } from '../failure.ts';
 import { compactJson } from '../output/json.ts';
 import { mapOf, type Tree, type TreeMap } from '../output/tree.ts';
@@ -18,6 +19,7 @@ import {
   exchange,
   type TransportSettings,
   transfer,
+  upgrade,
 } from './transport.ts';
 
 export type ClientSettings = {
@@ -173,6 +175,24 @@ export class Client {
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
     throw new ApiError(method, url, status, (await answerOf(response)).body, undefined, this.namespace);
+  }
+
+  /** The socket is open and paused. Throws as `request` does. */
+  webSocket(path: string, query: Query): Promise<WebSocket> {
+    const { transport, followRedirects, generate } = this.settings;
+    return this.routed('GET', path, async (address) => {
+      const prepared = this.prepare(address, 'GET', path, { query });
+      if (generate !== undefined) throw new Generated(this.generated(prepared, path, {}));
+      let { url } = prepared;
+      let result = await upgrade(transport, prepared);
+      if ('status' in result && result.status === 307 && followRedirects && result.location !== undefined) {
+        // Vault redirects to ws:// and wss://.
+        url = this.redirected(url, result.location.replace(/^ws(s?):/, 'http$1:'));
+        result = await upgrade(transport, { ...prepared, url });
+      }
+      if (!('status' in result)) return result;
+      throw new ApiError('GET', url, result.status, result.body, result.retryAfter, this.namespace);
+    });
   }
 
   private routed<T>(method: string, path: string, attempt: (address: Address) => Promise<T>): Promise<T> {

@@ -2,13 +2,14 @@
  * One HTTP exchange over TCP, TLS or a unix socket. Knows nothing of Vault but what its own client does about
  * retries: server errors (not 501), 408, 429 and 412, when the caller asked for retries at all.
  */
-import type { Agent, IncomingMessage } from 'node:http';
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isPassingStatus, jittered } from '@holdfast/api/retry';
 import { DialError } from '@holdfast/server/outside/dial';
 import { parseProxy, proxyFor, type Variables } from '@holdfast/server/outside/proxy';
-import { connectionPool, openRequest } from '@holdfast/server/outside/request';
+import { connectionPool, openRequest, requestOptions } from '@holdfast/server/outside/request';
 import type { Trust } from '@holdfast/server/outside/trust';
+import type { WebSocket } from 'ws';
 import { TransportError, transportCause } from './errors.ts';
 import type { TlsFiles } from './tls-files.ts';
 
@@ -91,6 +92,45 @@ export function transfer(
   return send(settings, request, { body }, async (response) => response);
 }
 
+/** An open WebSocket, which is paused until its caller listens, or the answer that refuses it. Throws TransportError. */
+export async function upgrade(settings: TransportSettings, request: Exchange): Promise<WebSocket | Answer> {
+  const { WebSocket } = await import('ws');
+  const url = new URL(request.url);
+  const proxy = proxyOf(settings, request, url);
+  const route = { url, proxy, tls: wayOf(url, proxy, settings).tls, socketPath: request.socketPath };
+  // The time limit is that of the handshake alone.
+  const late = new AbortController();
+  const options = requestOptions(route, {
+    method: 'GET',
+    headers: headerObject(request),
+    signal: late.signal,
+  });
+  const timer = setTimeout(() => late.abort(), settings.timeoutMs);
+  const finishRequest = (sent: ClientRequest): void => {
+    // The library sets its own path, and a proxy needs the whole URL.
+    sent.path = options.path ?? sent.path;
+    sent.end();
+  };
+  try {
+    return await new Promise((resolve, reject) => {
+      const socket = new WebSocket(url, { ...options, perMessageDeflate: false, finishRequest });
+      socket.on('error', reject).on('open', () => {
+        socket.pause();
+        resolve(socket);
+      });
+      socket.on('unexpected-response', (_sent, response) =>
+        collect(response)
+          .then(resolve, reject)
+          .then(() => socket.terminate()),
+      );
+    });
+  } catch (error) {
+    throw transportError(request, error);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
 /** The whole answer as text. */
 export async function answerOf(response: IncomingMessage): Promise<Answer> {
   return collect(response);
@@ -103,8 +143,6 @@ async function send<T>(
   take: (response: IncomingMessage) => Promise<T>,
 ): Promise<T> {
   const url = new URL(request.url);
-  const host = request.socketPath ?? url.hostname;
-  const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   const proxy = proxyOf(settings, request, url);
   const { tls, agent } = wayOf(url, proxy, settings);
@@ -116,9 +154,16 @@ async function send<T>(
   if (body === undefined) sent.end(request.body);
   else body.on('error', (error) => sent.destroy(error)).pipe(sent);
   return promise.catch((error: unknown) => {
-    const [cause, again] = transportCause(error, host, port);
-    throw new TransportError(request.method, request.url, cause, again, error instanceof DialError);
+    throw transportError(request, error);
   });
+}
+
+function transportError(request: Exchange, error: unknown): TransportError {
+  const url = new URL(request.url);
+  const host = request.socketPath ?? url.hostname;
+  const port = url.port || (url.protocol === 'https:' ? '443' : '80');
+  const [cause, again] = transportCause(error, host, port);
+  return new TransportError(request.method, request.url, cause, again, error instanceof DialError);
 }
 
 type Way = { readonly tls: Trust | undefined; readonly agent: Agent | undefined };

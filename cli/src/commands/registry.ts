@@ -17,6 +17,8 @@ const loaders: Readonly<Record<string, Loader>> = {
   'auth tune': () => import('./auth/tune.ts').then((m) => m.authTune),
   completion: () => import('./completion.ts').then((m) => m.completion),
   delete: () => import('./delete.ts').then((m) => m.deletion),
+  events: () => import('./events.ts').then((m) => m.events),
+  'events subscribe': () => import('./events/subscribe.ts').then((m) => m.eventsSubscribe),
   kv: () => import('./kv.ts').then((m) => m.kv),
   'kv delete': () => import('./kv/delete.ts').then((m) => m.kvDelete),
   'kv destroy': () => import('./kv/destroy.ts').then((m) => m.kvDestroy),

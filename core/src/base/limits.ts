@@ -160,8 +160,8 @@ export const SWEEP_ROWS_MAX = 1024;
 export const FETCH_PARALLEL_MAX = 64;
 /** Largest head of an HTTP request (request line and headers), bytes. */
 export const HTTP_HEAD_BYTES_MAX: number = 64 * 1024;
-/** Most headers of an HTTP request. */
-export const HTTP_HEADERS_MAX = 100;
+/** Most headers of an HTTP request. Vault Proxy adds two to its subscription at each attempt to reconnect. */
+export const HTTP_HEADERS_MAX = 2000;
 /** Largest body that is a form, bytes: what it means is found in one go. */
 export const HTTP_FORM_BYTES_MAX: number = 1024 * 1024;
 /** Most parameters of a query string. */

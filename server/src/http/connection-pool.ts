@@ -20,6 +20,8 @@ export class ConnectionPool {
   readonly #silent = new Map<Socket, number>();
   /** Between two requests, the longest first, with the monotonic time of the last one. */
   readonly #idle = new Map<Socket, number>();
+  /** Of event subscribers: they keep their place, and are no load to balance. */
+  readonly #upgraded = new Set<Socket>();
   readonly #onOtherThreads: () => number;
   #moves = 0;
   #answered = 0;
@@ -58,9 +60,15 @@ export class ConnectionPool {
     this.#idle.delete(socket);
   }
 
+  upgraded(socket: Socket): void {
+    this.busy(socket);
+    if (this.#open.has(socket)) this.#upgraded.add(socket);
+  }
+
   idle(socket: Socket): void {
     this.#answered += 1;
-    if (this.#open.has(socket)) this.#idle.set(socket, this.#clock.monotonic());
+    if (this.#open.has(socket) && !this.#upgraded.has(socket))
+      this.#idle.set(socket, this.#clock.monotonic());
   }
 
   /** On this thread. */
@@ -83,7 +91,7 @@ export class ConnectionPool {
   activeWithin(ms: number): number {
     const since = this.#clock.monotonic() - ms;
     const before = (times: Map<Socket, number>) => [...times.values()].filter((time) => time < since).length;
-    return this.#open.size - before(this.#silent) - before(this.#idle);
+    return this.#open.size - this.#upgraded.size - before(this.#silent) - before(this.#idle);
   }
 
   /** Closes up to `count` connections that have been idle for long, to make room on another thread. */
@@ -121,6 +129,7 @@ export class ConnectionPool {
   #leave(socket: Socket): void {
     this.busy(socket);
     this.#open.delete(socket);
+    this.#upgraded.delete(socket);
   }
 
   #tell(): void {

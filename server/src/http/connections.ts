@@ -5,12 +5,17 @@
 import type { ServerResponse } from 'node:http';
 import type { Server, Socket } from 'node:net';
 import type { ConnectionPool } from './connection-pool.ts';
+import type { Answering } from './list-method.ts';
 
 export type Connections = {
   /** To be called first, before the PROXY header and the handshake. */
   accepted(socket: Socket): void;
   /** Tells that `socket` carries a request until `response` is closed. */
   busy(socket: Socket, response: ServerResponse): void;
+  /** Whether an earlier request on `socket` still waits for its response. */
+  owesResponse(socket: Answering): boolean;
+  /** `socket` has left HTTP. `shutDown` asks its owner to end it. */
+  upgraded(socket: Socket, shutDown: () => void): void;
   /** From now on a connection ends as soon as it carries no request. Resolves when all have ended. */
   end(): Promise<void>;
   /** The TCP connection below `secured`, whose handshake is not done; undefined when there is none. */
@@ -24,6 +29,7 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
   const ended = Promise.withResolvers<void>();
   const open = new Map<Socket, number>();
   const shaking = new Map<string, Socket>();
+  const upgraded = new Map<Socket, () => void>();
   let ending = false;
   const key = (socket: Socket): string => `${socket.remoteAddress ?? ''} ${socket.remotePort ?? 0}`;
 
@@ -70,8 +76,17 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
         if (ending && requests === 0) socket.destroySoon();
       });
     },
+    // Over TLS a quick client sends again before Node has finished the last response.
+    owesResponse: (socket) => (open.get(socket) ?? 0) > (socket._httpMessage?.writableEnded ? 1 : 0),
+    upgraded(socket, shutDown) {
+      open.delete(socket);
+      pool.upgraded(socket);
+      upgraded.set(socket, shutDown);
+      socket.once('close', () => upgraded.delete(socket));
+    },
     end() {
       ending = true;
+      for (const shutDown of upgraded.values()) shutDown();
       for (const socket of shaking.values()) socket.destroy();
       for (const [socket, requests] of open) if (requests === 0) socket.destroySoon();
       if (accepted.size === 0) ended.resolve();

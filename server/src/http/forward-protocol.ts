@@ -47,6 +47,8 @@ export type Way = {
   readonly believed?: boolean;
   /** Age of the client's connection, counted from its first request, ms. */
   readonly connectedMs?: number | undefined;
+  /** The client has asked for a WebSocket, so the response can be a stream of event frames. */
+  readonly webSocket?: boolean;
   /** Another cluster has forwarded the request: it goes no further. */
   readonly fromPredecessor?: boolean;
   /** A request worker of this process has begun the request. It is never read from the network. */
@@ -66,6 +68,7 @@ type Written = {
   readonly port: number;
   readonly forwarded: boolean;
   readonly connectedMs?: number;
+  readonly webSocket?: boolean;
   readonly certificates?: readonly string[];
   readonly serial?: string;
   readonly bytesMax: number;
@@ -85,6 +88,7 @@ export function writeOrigin({ method, way, rules }: Origin): string {
     port: client.port,
     forwarded: way.believed ?? false,
     ...(way.connectedMs !== undefined && { connectedMs: Math.round(way.connectedMs) }),
+    ...(way.webSocket && { webSocket: true }),
     ...(certificates !== undefined && {
       certificates: certificates.map((certificate) => Buffer.from(certificate).toString('base64')),
     }),
@@ -112,6 +116,7 @@ export function readOrigin(text: string | undefined): Origin | undefined {
       client: { address: written.address, port: written.port },
       believed: written.forwarded,
       ...(written.connectedMs !== undefined && { connectedMs: written.connectedMs }),
+      ...(written.webSocket && { webSocket: true }),
       certificates: written.certificates?.map((one) => new Uint8Array(Buffer.from(one, 'base64'))),
       certificateSerial: written.serial,
     },
@@ -143,6 +148,7 @@ const KINDS: Readonly<Record<keyof Written, (value: unknown) => boolean>> = {
   port: (value) => typeof value === 'number',
   forwarded: (value) => typeof value === 'boolean',
   connectedMs: (value) => value === undefined || typeof value === 'number',
+  webSocket: (value) => value === undefined || typeof value === 'boolean',
   certificates: (value) => value === undefined || areTexts(value),
   serial: (value) => value === undefined || typeof value === 'string',
   bytesMax: (value) => typeof value === 'number',

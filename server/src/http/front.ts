@@ -12,6 +12,9 @@ import { BodyAborted } from './body.ts';
 import type { Budget } from './budget.ts';
 import { decideCors } from './cors.ts';
 import { measuredForwarder, statusCounter } from './edge-metrics.ts';
+import { FRAMES_HEADER } from './events/frames.ts';
+import { handshakeRefusal } from './events/handshake.ts';
+import { EventStreams, type SubscribersMax } from './events/streams.ts';
 import { createForwarder, relay } from './forward.ts';
 import type { Rules, Way } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
@@ -28,6 +31,7 @@ import {
   writeAnswer,
   writeFeedAnswer,
   writeFileAnswer,
+  writeStreamHead,
 } from './write-answer.ts';
 
 export type FrontDeps = Start & {
@@ -53,6 +57,8 @@ export type FrontDeps = Start & {
   readonly requestsInFlight: Budget;
   /** Of all bodies that are held. */
   readonly bodyBytes: Budget;
+  /** Event subscriptions that this node serves or relays. Absent on a request worker, which hands them over. */
+  readonly subscribersMax?: SubscribersMax;
   /** Present on a request worker. */
   readonly worker?: {
     /** False leaves the request to the main thread before its body is read. `path` is canonical. */
@@ -86,6 +92,12 @@ export function createFront(deps: FrontDeps): Front {
   let closing = false;
   /** Answers that never come to their end by themselves. */
   const following = new Set<HttpResponse>();
+  const streams = new EventStreams(deps.log, deps.metrics);
+  const roomRefusal = (way: Way): HttpAnswer | undefined => {
+    if (closing) return refusalAnswer(new Refusal(503, 'the server is shutting down'));
+    if (deps.subscribersMax && streams.hasRoom(way, deps.subscribersMax)) return undefined;
+    return refusalAnswer(new Refusal(503, 'too many event subscribers on this node'));
+  };
 
   const sendFile = async (
     response: HttpResponse,
@@ -103,15 +115,27 @@ export function createFront(deps: FrontDeps): Front {
     const extra: Record<string, string> = { ...deps.nodeHeaders() };
     const mistake = hostMistake(request);
     const leave = (): void => requestsInFlight.give(1);
-    const handOver = ({ declined: { body, handedOver } }: Declined): void => {
-      deps.worker?.handOver(request, response, { ...way, handedOver }, body);
+    const leaveEarly = (): void => {
       if (response.destroyed) return;
-      // The main thread counts it from here on.
       response.off('close', leave);
       leave();
     };
+    const handOver = ({ declined: { body, handedOver } }: Declined): void => {
+      deps.worker?.handOver(request, response, { ...way, handedOver }, body);
+      // The main thread counts it from here on.
+      leaveEarly();
+    };
     const send = (answer: HttpAnswer | Relayed | Declined): Promise<void> | void => {
       if ('declined' in answer) return handOver(answer);
+      const subscribes =
+        'relayed' in answer ? FRAMES_HEADER in answer.relayed.headers : answer.subscription !== undefined;
+      if (subscribes) {
+        // The node that serves a relayed subscription has checked its origin.
+        const isOriginAllowed = 'relayed' in answer || 'access-control-allow-origin' in extra;
+        const refusal = handshakeRefusal(request, way, isOriginAllowed) ?? roomRefusal(way);
+        if (refusal !== undefined) return send(refusal);
+        leaveEarly();
+      }
       // A snapshot can still fail, and is counted once it is packed.
       if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);
       else if (answer.archive === undefined) countStatus(answer.status);
@@ -119,10 +143,20 @@ export function createFront(deps: FrontDeps): Front {
       // An unread rest of the body would be taken for the next request's head, so such a connection ends.
       // A standby goes on until this node is no longer the active one.
       const close = (closing && way.believed === undefined) || mistake !== undefined || !request.complete;
-      if ('relayed' in answer)
+      if ('relayed' in answer) {
+        if (subscribes) streams.watchRelay(answer, response, way);
         return relay(answer.relayed, response, rules.responseHeaders, close || answer.isLast === true);
+      }
       const context = { secure: way.secure, close, custom: rules.responseHeaders, extra };
       if (answer.archive !== undefined) return sendFile(response, answer, answer.archive, context);
+      if (answer.subscription !== undefined) {
+        writeStreamHead(
+          response,
+          { ...answer, headers: { ...answer.headers, [FRAMES_HEADER]: '1' } },
+          context,
+        );
+        return streams.serve(answer.subscription, response, way);
+      }
       if (answer.feed !== undefined) {
         following.add(response);
         response.once('close', () => following.delete(response));
@@ -189,7 +223,8 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   const target = readTarget(request.url ?? '/');
   // 307 keeps method and body, so that a write arrives as one.
   if (target.moved !== undefined) return movedTo(target.moved);
-  if (deps.worker?.tries(request, target.path) === false) return { declined: {} };
+  if (deps.worker !== undefined && (way.webSocket || !deps.worker.tries(request, target.path)))
+    return { declined: {} };
   const client = clientOf(exchange);
   if (!target.path.startsWith(API_PREFIX)) {
     if (deps.ui === undefined || rules.metrics === 'alone') throw notFound();

@@ -18,6 +18,8 @@ import { bodyTooLarge } from './body.ts';
 import { type Chains, clientCertificates, RecentChains } from './client-certificates.ts';
 import type { ConnectionPool } from './connection-pool.ts';
 import { trackConnections } from './connections.ts';
+import { dropRepeatedHeaders, isHandshake } from './events/handshake.ts';
+import type { Way } from './forward-protocol.ts';
 import type { Front } from './front.ts';
 import { lingerWhenCut } from './linger.ts';
 import { continueWithList, restoreMethod, socketOf } from './list-method.ts';
@@ -80,15 +82,25 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
       });
       answerClientError(error, request.socket);
     });
-    const isVerified = config.tls?.clientCaFile !== undefined;
-    front.serve(request, response, current, {
-      secure,
-      client: proxied.client(request.socket),
-      connectedMs: ageOf(socketOf(request)),
-      certificates: certificates.shownBy(socketOf(request)),
-      certificateSerial: isVerified ? certificateSerial(socketOf(request)) : undefined,
-    });
+    front.serve(request, response, current, wayOf(request));
   };
+  const onHandshake = async (request: IncomingMessage, early: Buffer): Promise<void> => {
+    const { SocketResponse } = await import('./events/socket-response.ts');
+    if (request.socket.destroyed) return;
+    const response = new SocketResponse(request, early);
+    for (const socket of new Set([request.socket, socketOf(request)]))
+      connections.upgraded(socket, () => response.shutDown());
+    dropRepeatedHeaders(request);
+    front.serve(request, response, current, { ...wayOf(request), webSocket: true });
+  };
+  const isVerified = config.tls?.clientCaFile !== undefined;
+  const wayOf = (request: IncomingMessage): Way => ({
+    secure,
+    client: proxied.client(request.socket),
+    connectedMs: ageOf(socketOf(request)),
+    certificates: certificates.shownBy(socketOf(request)),
+    certificateSerial: isVerified ? certificateSerial(socketOf(request)) : undefined,
+  });
   const firstRequests = new WeakMap<Socket, number>();
   const ageOf = (socket: Socket): number => {
     const now = deps.clock.monotonic();
@@ -97,7 +109,12 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     return now - (first ?? now);
   };
   const certificates = clientCertificates(deps.chains ?? new RecentChains());
-  const server = createServer(settings, deps, onRequest);
+  const server = createServer(
+    settings,
+    deps,
+    onRequest,
+    (request): boolean => isHandshake(request) && !connections.owesResponse(request.socket),
+  );
   const proxied = unwrapProxied(server, () => current.proxyProtocol, deps);
   const connections = trackConnections(server, secure, deps.pool);
   server.maxHeadersCount = HTTP_HEADERS_MAX;
@@ -106,6 +123,14 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     // A client that asks first is spared sending a body that is refused anyway.
     if (!declaresTooMuch(request, current)) response.writeContinue();
     onRequest(request, response);
+  });
+  server.on('upgrade', (request: IncomingMessage, socket: Socket, early: Buffer) => {
+    // Node has taken its own listener away.
+    socket.on('error', () => socket.destroy());
+    onHandshake(request, early).catch((error: unknown) => {
+      log.write('error', 'could not handle a request', { error: String(error) });
+      socket.destroy();
+    });
   });
   server.on('clientError', (error: ClientError, socket: Socket) => {
     if (!continueWithList(server, error, socket)) answerClientError(error, socket);
@@ -146,6 +171,7 @@ function createServer(
   { config, tls }: HttpSettings,
   deps: HttpServerDeps,
   onRequest: (request: IncomingMessage, response: ServerResponse) => void,
+  shouldUpgradeCallback: (request: IncomingMessage) => boolean,
 ): Server | HttpsServer {
   const options: ServerOptions = {
     maxHeaderSize: HTTP_HEAD_BYTES_MAX,
@@ -157,6 +183,7 @@ function createServer(
     insecureHTTPParser: false,
     // Node's own answer has no body; the front refuses with one that clients can show.
     requireHostHeader: false,
+    shouldUpgradeCallback,
   };
   if (tls === undefined) return createHttp(options, onRequest);
   const handshakeTimeout = deps.handshakeMsMax ?? HANDSHAKE_MS_MAX;

@@ -11,7 +11,7 @@ import { Duplex } from 'node:stream';
 /** What node tells of bytes that its parser did not take. */
 type ParseError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
 /** Node's HTTP server keeps the answer on its connection until the answer is finished. */
-type Answering = Socket & { readonly _httpMessage?: ServerResponse | null };
+export type Answering = Socket & { readonly _httpMessage?: ServerResponse | null };
 
 const STAND_INS = [
   { method: 'LIST', begins: /^list /i, shown: 'LINK' },

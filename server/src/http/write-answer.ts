@@ -79,17 +79,21 @@ export async function writeFileAnswer(
   await pipeline(file.bytes, response);
 }
 
-/** Sends lines as they come. The connection ends with them: whoever follows a log does nothing else over it. */
+/** Begins a response without a length, which may be silent for hours. The connection ends with it. */
+export function writeStreamHead(response: HttpResponse, answer: HttpAnswer, context: AnswerContext): void {
+  writeHead(response, answer, { ...context, close: true });
+  response.setTimeout(0);
+  response.flushHeaders();
+}
+
+/** Sends lines as they come. */
 export function writeFeedAnswer(
   response: HttpResponse,
   answer: HttpAnswer,
   feed: Feed,
   context: AnswerContext,
 ): void {
-  writeHead(response, answer, { ...context, close: true });
-  // A log may be silent for hours.
-  response.setTimeout(0);
-  response.flushHeaders();
+  writeStreamHead(response, answer, context);
   if (response.req.method === 'HEAD') {
     response.end();
     return;

@@ -1,5 +1,5 @@
 /** Opens an HTTP request of the server or the command line: directly or through a proxy, with or without TLS. */
-import type { Agent, ClientRequest, OutgoingHttpHeaders } from 'node:http';
+import type { Agent, ClientRequest, ClientRequestArgs, OutgoingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { dial, dialTls, type Resolve, startTls } from './dial.ts';
 import { dialThrough, forwarded, placeOf } from './proxy.ts';
@@ -29,8 +29,13 @@ const http = () => process.getBuiltinModule('node:http');
 
 /** The caller sends the body. A failure to connect is the request's `error`. */
 export function openRequest(route: Route, asking: Asking): ClientRequest {
+  return http().request(requestOptions(route, asking));
+}
+
+/** For a library that opens the request itself. */
+export function requestOptions(route: Route, asking: Asking): ClientRequestArgs {
   const { url, proxy } = route;
-  return http().request({
+  return {
     ...asking,
     ...placeOf(url),
     defaultPort: url.protocol === 'https:' ? 443 : 80,
@@ -42,7 +47,7 @@ export function openRequest(route: Route, asking: Asking): ClientRequest {
         // Node reads no socket beside an error.
         (error) => done(error, undefined as never),
       ),
-  });
+  };
 }
 
 /** Keeps connections open. It tells them apart only by host and port, so its requests must share scheme, trust and proxy. */

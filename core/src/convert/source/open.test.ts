@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encode } from '../../../../server/src/storage/etcd/protobuf.ts';
+import { encode } from '../../../../server/src/libraries/protobuf.ts';
 import { type Bytes, concat, EMPTY, text, utf8 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';

@@ -1,5 +1,5 @@
 /** A source whose tokens and leases a test writes as Vault does. */
-import { type Encodable, encode } from '../../../../server/src/storage/etcd/protobuf.ts';
+import { type Encodable, encode } from '../../../../server/src/libraries/protobuf.ts';
 import { concat, EMPTY, toBase64Url, toHex, utf8 } from '../../base/bytes.ts';
 import { namespaceSuffixOf } from '../../base/namespace.ts';
 import { type TestEnv, testEnv } from '../../base/testing/env.ts';

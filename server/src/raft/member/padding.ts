@@ -10,8 +10,8 @@ import type { Duplex } from 'node:stream';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import { encode } from '../../libraries/protobuf.ts';
 import { type EtcdStatus, METHODS, type Operation, type Request } from '../../storage/etcd/api.ts';
-import { encode } from '../../storage/etcd/protobuf.ts';
 import { sizeOf } from '../../storage/etcd/staging.ts';
 import { within } from './status.ts';
 

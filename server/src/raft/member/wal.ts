@@ -14,7 +14,7 @@ import { decode } from '@holdfast/api/protobuf';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { crcOf } from '@holdfast/core/base/crc';
 import { Fault } from '@holdfast/core/base/refusal';
-import { encode } from '../../storage/etcd/protobuf.ts';
+import { encode } from '../../libraries/protobuf.ts';
 import { walFiles } from './directory.ts';
 
 const RECORD = { type: [1, 'int'], crc: [2, 'int'], data: [3, 'bytes'] } as const;

@@ -1,6 +1,6 @@
 /** The calls and fields of etcd's v3 API that are used here. Field numbers are those of `rpc.proto` and `kv.proto`, 3.4 to 3.6. */
 import type { Decoded, Schema } from '@holdfast/api/protobuf';
-import type { Encodable } from './protobuf.ts';
+import type { Encodable } from '../../libraries/protobuf.ts';
 
 const HEADER = { clusterId: [1, 'id'], memberId: [2, 'id'], revision: [3, 'int'], term: [4, 'int'] } as const;
 const header = [1, () => HEADER] as const;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decode } from '@holdfast/api/protobuf';
+import { encode } from '../../libraries/protobuf.ts';
 import { METHODS } from './api.ts';
 import { EtcdClient } from './client.ts';
 import { EtcdProblem, statusProblem } from './problem.ts';
-import { encode } from './protobuf.ts';
 import { endpointTo } from './testing/model.ts';
 import { type Behavior, EtcdWorld, HEALTHY, NO_ANSWER } from './testing/world.ts';
 

@@ -2,9 +2,9 @@
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import { decode, type Schema } from '@holdfast/api/protobuf';
+import { encode } from '../../libraries/protobuf.ts';
 import { METHODS, type Method, type Request, type Response } from './api.ts';
 import { EtcdProblem, statusProblem } from './problem.ts';
-import { encode } from './protobuf.ts';
 
 /** Before each message: one byte for compression, four for its length. */
 const PREFIX_BYTES = 5;

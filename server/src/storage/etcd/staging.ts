@@ -5,11 +5,11 @@
  */
 
 import { decode } from '@holdfast/api/protobuf';
+import { encode } from '../../libraries/protobuf.ts';
 import { hasRevision, METHODS, type Operation, revisionOf } from './api.ts';
 import type { CallOptions } from './call.ts';
 import type { EtcdClient } from './client.ts';
 import type { Layout } from './layout.ts';
-import { encode } from './protobuf.ts';
 
 /** What one transaction may hold: etcd's `--max-request-bytes` and `--max-txn-ops`. */
 export type RequestLimits = { readonly bytesMax: number; readonly operationsMax: number };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import type { Schema } from '@holdfast/api/protobuf';
-import { type Encodable, encode } from '../../../../../server/src/storage/etcd/protobuf.ts';
+import { type Encodable, encode } from '../../../../../server/src/libraries/protobuf.ts';
 import { constraintsOf } from '../../../backends/engines/identity/mfa/constraints.ts';
 import { converted } from '../../../testing/convert/converted.ts';
 import { type TestMount, TestSource } from '../../../testing/convert/source.ts';

@@ -1,5 +1,5 @@
 /** Writes storage and snapshots as Vault does, from plaintext entries. */
-import { encode } from '../../../../../server/src/storage/etcd/protobuf.ts';
+import { encode } from '../../../../../server/src/libraries/protobuf.ts';
 import type { ScratchFile } from '../../../backup/deps.ts';
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, concat, EMPTY, toBase64, toHex, utf8 } from '../../../base/bytes.ts';

@@ -1,6 +1,7 @@
 /** A model of etcd's key-value store: revisions, transactions, compaction and limits. For fast tests and the simulation. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { SortedMap } from '@holdfast/core/storage/engine/sorted-map';
+import { encode } from '../../../libraries/protobuf.ts';
 import {
   type Compare,
   type KeyValue,
@@ -13,7 +14,6 @@ import {
 import type { Channel } from '../grpc.ts';
 import type { Endpoint } from '../link.ts';
 import { statusProblem } from '../problem.ts';
-import { encode } from '../protobuf.ts';
 import { DEFAULT_LIMITS } from '../staging.ts';
 
 /** gRPC status codes. */

@@ -1,5 +1,5 @@
 /** The entries of a KV version 2 mount, as Vault writes them. */
-import { encode } from '../../../../../../server/src/storage/etcd/protobuf.ts';
+import { encode } from '../../../../../../server/src/libraries/protobuf.ts';
 import { type Bytes, toHex, utf8 } from '../../../../base/bytes.ts';
 import type { Crypto } from '../../../../base/crypto.ts';
 import { TIME } from '../../../source/protobuf.ts';

@@ -1,0 +1,220 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { Refusal } from '@holdfast/core/base/refusal';
+import type { ClientOptions } from 'ws';
+import { type Edge, exchange, openEdge, RawClient } from '../testing/edge.ts';
+import { EVENT, Publisher, subscriberAt } from '../testing/events.ts';
+import { clusterMaterial, type Lead, openNode } from '../testing/nodes.ts';
+import { PING_MS, UNANSWERED_PINGS_MAX } from './socket-response.ts';
+import { HEARTBEAT_MS } from './streams.ts';
+
+const PATH = '/v1/sys/events/subscribe/kv*';
+const UPGRADE = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'];
+const HANDSHAKE = [...UPGRADE, `Sec-WebSocket-Key: ${'A'.repeat(22)}==`];
+const material = await clusterMaterial();
+
+const subscribe = ({ port }: Edge, options?: ClientOptions) =>
+  subscriberAt(`ws://127.0.0.1:${port}${PATH}?json=true`, options);
+
+async function openPair() {
+  const publisher = new Publisher();
+  const lead: Lead = { active: undefined };
+  const nodes = new AsyncDisposableStack();
+  const active = nodes.use(await openNode(lead, material, { handle: publisher.handle }));
+  const standby = nodes.use(
+    await openNode(lead, material, { front: { subscribersMax: { direct: 2, total: 3 } } }),
+  );
+  lead.active = active;
+  return { publisher, lead, active, standby, [Symbol.asyncDispose]: () => nodes.disposeAsync() };
+}
+
+for (const node of ['active', 'standby'] as const) {
+  test(`the ${node} node sends both encodings, and then the reason of the end`, async () => {
+    await using pair = await openPair();
+    const { edge } = pair[node];
+    const json = await subscribe(edge);
+    const binary = await subscriberAt(`ws://127.0.0.1:${edge.port}${PATH}`);
+    assert.equal(edge.front.inFlight(), 0);
+    pair.publisher.publish();
+    for (const sink of pair.publisher.sinks) sink.end({ kind: 'resync', reason: 'é'.repeat(100) });
+    for (const { closed } of [json, binary]) assert.equal(await closed, `1012 ${'é'.repeat(61)}`);
+    assert.deepEqual(json.messages, [
+      '{"id":"id","source":"vault://node","specversion":"1.0","type":"*","data":{"event":{"id":"id","metadata":{"modified":"true","path":"kv/data/é"}},"event_type":"kv-v2/data-write","plugin_info":{"mount_class":"secret","mount_accessor":"kv_1","mount_path":"kv/","plugin":"kv","version":"2"}},"datacontentype":"application/cloudevents","time":"1970-01-01T00:00:01.500Z"}\n',
+    ]);
+    const fields = [
+      '\n\x30\n\x02id\x12\x2a\n\x12\n\x08modified\x12\x06\x1a\x04true\n\x14\n\x04path\x12\x0c\x1a\x0akv/data/é',
+      '\x1a\x10kv-v2/data-write',
+      '\x22\x1a\n\x06secret\x12\x04kv_1\x1a\x03kv/\x22\x02kv\x32\x012',
+    ];
+    assert.deepEqual(binary.messages, [Buffer.from(fields.join('')).toString('hex')]);
+    assert.equal(edge.front.inFlight(), 0);
+  });
+
+  test(`the ${node} node drops a slow subscriber without a gap, and serves the others`, async () => {
+    await using pair = await openPair();
+    const [slow, quick] = [await subscribe(pair[node].edge), await subscribe(pair[node].edge)];
+    slow.socket.pause();
+    const ids: string[] = [];
+    while (pair.publisher.sinks.size === 2) {
+      const id = String(ids.length);
+      ids.push(id);
+      pair.publisher.publish({ ...EVENT, id, metadata: { path: 'a'.repeat(100_000) } });
+      await once(quick.socket, 'message');
+    }
+    slow.socket.resume();
+    assert.equal(await slow.closed, '1013 the subscriber reads too slowly');
+    assert.deepEqual(
+      slow.messages.map((message) => JSON.parse(message).id),
+      ids,
+    );
+    quick.socket.terminate();
+    await pair.publisher.untilSubscribers(0);
+  });
+
+  test(`the ${node} node refuses a wrong handshake with an error of the API`, async () => {
+    await using pair = await openPair();
+    for (const [headers, status, message] of [
+      [[], 426, /need a WebSocket/],
+      [UPGRADE, 400, /Sec-WebSocket-Key/],
+      [[...HANDSHAKE, 'Origin: https://other.example'], 403, /origin not allowed/],
+      [[...HANDSHAKE, 'Origin: null'], 403, /origin not allowed/],
+      [[...HANDSHAKE, 'Host: second'], 400, /too many Host headers/],
+    ] as const) {
+      const answer = await exchange(pair[node].edge.port, 'GET', PATH, { headers });
+      assert.equal(answer?.status, status);
+      assert.match(JSON.parse(answer.body).errors[0], message);
+    }
+    await pair.publisher.untilSubscribers(0);
+  });
+
+  test(`the ${node} node takes the newest token of a Vault Proxy that has reconnected often`, async () => {
+    await using pair = await openPair();
+    const headers = [
+      ...HANDSHAKE,
+      'Origin: http://localhost',
+      ...Array(300).fill('X-Vault-Namespace: team/'),
+      ...Array(300).fill('X-Vault-Token: expired'),
+      'X-Vault-Token: current',
+    ];
+    assert.equal((await exchange(pair[node].edge.port, 'GET', PATH, { headers }))?.status, 101);
+    const [request] = pair.active.edge.requests;
+    assert.deepEqual([request?.token, request?.headers['x-vault-namespace']], ['current', 'team/']);
+  });
+
+  test(`the ${node} node shuts down without waiting for its subscribers`, async () => {
+    await using pair = await openPair();
+    const { closed } = await subscribe(pair[node].edge);
+    await pair[node].edge.listener.close(3_600_000);
+    assert.equal(await closed, '1001 the server is shutting down');
+    await pair.publisher.untilSubscribers(0);
+  });
+}
+
+test('subscribers are limited, and one that is refused holds nothing on the active node', async () => {
+  await using pair = await openPair();
+  const first = await subscribe(pair.standby.edge);
+  await subscribe(pair.standby.edge);
+  await assert.rejects(subscribe(pair.standby.edge), /503/);
+  first.socket.close();
+  await pair.publisher.untilSubscribers(1);
+  await subscribe(pair.standby.edge);
+});
+
+test('a relayed subscription ends when the active node goes away', async () => {
+  await using pair = await openPair();
+  const { closed } = await subscribe(pair.standby.edge);
+  await pair.active.cut();
+  assert.equal(await closed, '1001 the event stream was interrupted');
+});
+
+test('a relayed subscription ends when another node becomes active', async () => {
+  await using pair = await openPair();
+  const { closed } = await subscribe(pair.standby.edge);
+  pair.lead.active = pair.standby;
+  assert.equal(await closed, '1001 the event stream was interrupted');
+});
+
+test('a relayed subscription ends when the active node is silent', async (t) => {
+  await using pair = await openPair();
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { closed } = await subscribe(pair.standby.edge);
+  t.mock.timers.tick(3 * HEARTBEAT_MS);
+  t.mock.timers.reset();
+  assert.equal(await closed, '1001 the event stream was interrupted');
+});
+
+test('only a client that answers pings stays subscribed', async (t) => {
+  await using edge = await openEdge({ handle: new Publisher().handle });
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const [dead, { socket }] = [await subscribe(edge, { autoPong: false }), await subscribe(edge)];
+  for (let ping = 0; ping <= UNANSWERED_PINGS_MAX + 1; ping++) {
+    t.mock.timers.tick(PING_MS);
+    await once(socket, 'ping');
+    await turn();
+  }
+  assert.equal(await dead.closed, '1001 the subscriber does not answer pings');
+});
+
+test('a client that sends a message is disconnected', async () => {
+  await using edge = await openEdge({ handle: new Publisher().handle });
+  for (const [bytes, code] of [
+    [1, /^1008/],
+    [2000, /^1009/],
+  ] as const) {
+    const { socket, closed } = await subscribe(edge);
+    socket.send('a'.repeat(bytes));
+    assert.match(await closed, code);
+  }
+});
+
+test('a subscriber outlasts the time limits of its listener, and keeps its place in a full pool', async () => {
+  const publisher = new Publisher();
+  const settings = { http_write_timeout: '1s', http_idle_timeout: '1s', http_read_header_timeout: '1s' };
+  const cors = { enabled: true, allowedOrigins: ['https://app.example'], allowedHeaders: [] };
+  await using edge = await openEdge({ handle: publisher.handle, settings, cors, connectionsMax: 2 });
+  const { socket } = await subscribe(edge, { origin: 'https://app.example' });
+  await Promise.all([new RawClient(edge.port).ended(), new RawClient(edge.port).ended()]);
+  assert.equal(publisher.sinks.size, 1);
+  publisher.publish();
+  await once(socket, 'message');
+});
+
+test('other requests ignore Upgrade, and their connection can subscribe afterwards', async () => {
+  const settings = { proxy_protocol_behavior: 'use_always', chroot_namespace: 'team' };
+  await using edge = await openEdge({ handle: new Publisher().handle, settings });
+  using client = new RawClient(edge.port);
+  client.write('PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n');
+  for (const [line, headers, body, status] of [
+    ['POST /v1/kv/a', ['Connection: Upgrade', 'Upgrade: h2c', 'Content-Length: 7'], '{"a":1}', 200],
+    ['GET /v1/kv/a', HANDSHAKE, '', 200],
+    ['GET /v1/kv/a', [], '', 200],
+    ['LIST /v1/kv', [], '', 200],
+    [`GET ${PATH}`, HANDSHAKE, '', 101],
+  ] as const) {
+    client.send([`${line} HTTP/1.1`, 'Host: localhost', ...headers, ''], body);
+    assert.equal((await client.answer())?.status, status, line);
+  }
+  assert.equal(edge.requests[0]?.body['a'], 1);
+  assert.deepEqual(
+    [edge.requests[3]?.remoteAddress, edge.requests[3]?.listener.chroot],
+    ['192.0.2.1', 'team/'],
+  );
+});
+
+test('a pipelined handshake is refused in its turn', async () => {
+  await using edge = await openEdge({ handle: new Publisher().handle });
+  using client = new RawClient(edge.port);
+  client.send(['GET /v1/kv/a HTTP/1.1', 'Host: a', '', `GET ${PATH} HTTP/1.1`, 'Host: a', ...HANDSHAKE, '']);
+  assert.deepEqual([(await client.answer())?.status, (await client.answer())?.status], [200, 426]);
+});
+
+test('a refusal of core comes before the upgrade, and ends the connection', async () => {
+  await using edge = await openEdge({ handle: () => Promise.reject(new Refusal(403, 'permission denied')) });
+  using client = new RawClient(edge.port);
+  client.send([`GET ${PATH} HTTP/1.1`, 'Host: a', ...HANDSHAKE, '']);
+  assert.equal((await client.answer())?.body, '{"errors":["permission denied"]}\n');
+  await client.ended();
+  assert.equal(edge.front.inFlight(), 0);
+});

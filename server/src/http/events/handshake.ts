@@ -1,0 +1,62 @@
+/** The request that opens a subscription. */
+import type { IncomingMessage } from 'node:http';
+import { Refusal } from '@holdfast/core/base/refusal';
+import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { Way } from '../forward-protocol.ts';
+import type { HttpRequest } from '../messages.ts';
+import { refusalAnswer } from '../write-answer.ts';
+
+/** A namespace may precede it. */
+const SUBSCRIBE = /^[^?]*\/sys\/events\/subscribe\//;
+
+/** On any other request an `Upgrade` header is ignored: Java's client offers h2c with each. */
+export function isHandshake({ method, url = '', headers }: IncomingMessage): boolean {
+  return (
+    method === 'GET' &&
+    headers.upgrade?.toLowerCase() === 'websocket' &&
+    headers['transfer-encoding'] === undefined &&
+    Number(headers['content-length'] ?? 0) === 0 &&
+    SUBSCRIBE.test(url)
+  );
+}
+
+/**
+ * Vault's command line sends the namespace twice. Vault Proxy adds it again at each reconnect, with its current token behind
+ * those that have expired. Different namespaces stay, and are refused as on any request.
+ */
+export function dropRepeatedHeaders(request: IncomingMessage): void {
+  const { headers, headersDistinct } = request;
+  for (const name of ['x-vault-token', 'x-vault-namespace']) {
+    const values = headersDistinct[name] ?? [];
+    const last = values.at(-1);
+    if (last === undefined || (name === 'x-vault-namespace' && new Set(values).size > 1)) continue;
+    headers[name] = last;
+    headersDistinct[name] = [last];
+  }
+  request.rawHeaders = Object.entries(headersDistinct).flatMap(([name, values = []]) =>
+    values.flatMap((value) => [name, value]),
+  );
+}
+
+/** Why this client cannot have the subscription that core has granted. */
+export function handshakeRefusal(
+  { headers }: HttpRequest,
+  way: Way,
+  isAllowedByCors: boolean,
+): HttpAnswer | undefined {
+  if (!way.webSocket) {
+    const refusal = new Refusal(
+      426,
+      'event subscriptions need a WebSocket: the client and each proxy must send the Upgrade header',
+    );
+    return { ...refusalAnswer(refusal), headers: { upgrade: 'websocket' } };
+  }
+  // Browsers apply no CORS rules to a WebSocket, and a proxy in between may add the token.
+  if (!headers.origin || isAllowedByCors || isSameHost(headers.origin, headers.host)) return undefined;
+  return refusalAnswer(new Refusal(403, 'origin not allowed'));
+}
+
+function isSameHost(origin: string, host = ''): boolean {
+  const url = URL.parse(origin);
+  return url !== null && url.host === URL.parse(`${url.protocol}//${host}`)?.host;
+}
