@@ -68,10 +68,11 @@ Most responses have their result in \`data\`, a new token in \`auth\`, and \`war
 | token | A token whose [policies](../policies.md) grant the operation on the path. |
 | sudo | The same, and the \`sudo\` capability. |
 | DR operation token | A DR operation token, or a batch token whose policies grant the path. |
-| unauthenticated | No token. |
+| unauthenticated | No token, unless the description asks for one. \`enable_unauthenticated_access\` in the [configuration](../configuration.md) can require one for key ceremonies. |
 
 By default an operation needs an *active* cluster: one that is unsealed, and neither a DR secondary nor fenced. A standby node
-forwards what it cannot serve. The column "Node states" lists the states of operations that differ.`;
+forwards what it cannot serve. The column "Node states" lists the states in which other operations are routed. These may still
+refuse a request that does not fit the state.`;
 
 /** Old names, which do not head a section that has another path. */
 const LEGACY = /blacklist|whitelist|mount-filter|^replication\/(?:primary|secondary)/;
