@@ -70,8 +70,8 @@ export const sysHaStatus = declare({
   backend: 'sys',
   path: 'ha-status',
   synopsis: 'Lists the nodes of this cluster.',
-  description: `One row per node with its addresses, version and whether it is active. On a DR secondary, no token
-is required.`,
+  description: `One row per node with its addresses, version and whether it is active. Requires a token,
+except on a DR secondary.`,
   fields: {},
   operations: {
     read: {
