@@ -64,6 +64,12 @@ test("a group's policies reach a member of an ancestor in the group's namespace 
   const may = async (path: string) =>
     (await ann.write('sys/capabilities-self', { path })).at('data.capabilities');
   assert.deepEqual([await may('red/app/kv/data/a'), await may('blue/kv/data/a')], [['read'], ['deny']]);
+  const rulesIn = async (namespace: string) =>
+    (await ann.send('read', 'sys/internal/ui/resultant-acl', { namespace })).at('data.glob_paths');
+  assert.deepEqual(
+    [await rulesIn('red'), await rulesIn('blue'), await rulesIn('none')],
+    [{ 'kv/data/': { capabilities: ['read'] } }, {}, {}],
+  );
 
   await root.write('identity/group/name/staff', { member_entity_ids: [] });
   assert.deepEqual(await readable(ann), []);

@@ -5,6 +5,8 @@
  * slash; else the most specific pattern (see `moreSpecific`). Rules for the same path in several policies add
  * up, a denial winning. What no rule names is denied. Where a handler ignores the letter case of a name, so do the rules.
  */
+
+import { matchesPath, moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
 import type { Namespace } from '../../base/namespace.ts';
 import { atOnce, type Steps } from '../../base/pace.ts';
 import type {
@@ -16,7 +18,6 @@ import type {
   GrantingPolicy,
   ResultantAcl,
 } from './acl.ts';
-import { matchesPath, moreSpecific, type Pattern, parsePattern } from './pattern.ts';
 import { mergePermissions, type Permissions, permits } from './permissions.ts';
 import type { PathRule } from './policy.ts';
 import { renderTemplate, type TemplateIdentity, templateText } from './template.ts';

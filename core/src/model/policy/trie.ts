@@ -2,8 +2,9 @@
  * Patterns by segment. A lookup visits a node at most once, so it costs at most the size of the policies,
  * whatever they and the path hold; nothing is turned into a regular expression.
  */
+
+import { moreSpecific, type Pattern } from '@holdfast/api/policy-pattern';
 import type { Steps } from '../../base/pace.ts';
-import { moreSpecific, type Pattern } from './pattern.ts';
 
 const STEP_NODES = 500;
 

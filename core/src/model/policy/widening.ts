@@ -1,12 +1,12 @@
 /** Whether a change of a policy or a role certainly takes no access away. Each answer errs towards "it may". */
 
+import { parsePattern } from '@holdfast/api/policy-pattern';
 import { isObject } from '@holdfast/api/values';
 import { sameJson } from '../../base/json.ts';
 import { inTurns, type Pace } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { Capability } from './acl.ts';
-import { parsePattern } from './pattern.ts';
 import { getPolicy } from './policies.ts';
 import { isTemplated, readPolicy } from './policy.ts';
 

@@ -22,11 +22,15 @@ export function folderAccess(
   mount: MountEntry,
   known: { readonly named: ReadonlySet<string>; readonly typed: string },
 ): (path: string) => { readonly folder: string; readonly access: FolderAccess } {
-  const base = `${mount.path}${backendOf(mount) === 'kv-v2' ? 'metadata/' : ''}`;
+  const parts = backendOf(mount) === 'kv-v2' ? ['metadata/', '+/'] : [''];
+  const base = mount.path + parts[0];
+  // `secret/+/team/*` and `+/metadata/team/*` spell out the folder too.
+  const bases = parts.flatMap((part) => [mount.path + part, `+/${part}`]);
+  const isNamed = (folder: string) => bases.some((one) => known.named.has(one + folder));
   const decided = new Map<string, FolderAccess>();
   const decide = (folder: string, above: FolderAccess): FolderAccess => {
     const path = base + folder;
-    if (above !== 'listable' && !known.typed.startsWith(folder) && !known.named.has(path)) return 'closed';
+    if (above !== 'listable' && !known.typed.startsWith(folder) && !isNamed(folder)) return 'closed';
     return acl.decide({ operation: 'list', path, body: {}, wrapTtlMs: undefined }).allowed
       ? 'listable'
       : 'passage';

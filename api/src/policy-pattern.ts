@@ -50,7 +50,7 @@ export function moreSpecific(a: Pattern, b: Pattern): number {
   );
 }
 
-/** Whether one pattern matches `path`. `PatternTrie` finds the best of many. */
+/** Whether one pattern matches `path`. */
 export function matchesPath({ segments, last, glob }: Pattern, path: string): boolean {
   const parts = path.split('/');
   const end = parts[segments.length];
