@@ -176,20 +176,9 @@ describe('access', () => {
     const other = await Visitor.open(browser, server.address, '/');
     await logIn(other, String(Object(made['auth']).client_token));
     const entries = other.page.getByRole('navigation', { name: 'Areas' }).getByRole('link');
-    await entries.filter({ hasText: 'Audit devices' }).waitFor({ state: 'detached' });
+    await entries.filter({ hasText: 'Auth methods' }).waitFor();
     const shown = await entries.allTextContents();
-    assert.deepEqual(shown, [
-      'Overview',
-      'Tasks',
-      'Secrets',
-      'Replication',
-      'Auth methods',
-      'Tokens',
-      'Leases',
-      'Console',
-      'Wrapping',
-      'Cubbyhole',
-    ]);
+    assert.deepEqual(shown, ['Overview', 'Secrets', 'Auth methods', 'Console', 'Wrapping', 'Cubbyhole']);
     await other.follow('Auth methods');
     assert.equal(await other.page.getByRole('link', { name: 'Enable a method' }).count(), 0);
     await other.follow('userpass/');

@@ -419,7 +419,7 @@ describe('daily work', () => {
     await bob.go('/secrets/kv/secret/edit/shared');
     await bob.see('Your token lacks the capability "update" on secret/data/shared.');
     await bob.go('/policies');
-    await bob.see('Your token does not allow this. A policy can grant it.');
+    await bob.see('No policy is shared with you');
     await bob.go('/audit');
     await bob.see('Your token does not allow this. A policy can grant it.');
     assert.deepEqual(await violations(bob), []);

@@ -367,7 +367,7 @@ const FRANKFURT: readonly Screen[] = [
     name: 'secrets-unlisted',
     route: '/secrets/kv/:mount/list/*',
     at: 'frankfurt',
-    ...unlisted(`${DATABASE}/list/web`, 'secret/metadata/web/', 'Open a secret by its path'),
+    ...unlisted(`${DATABASE}/list/web`, 'secret/metadata/web/', 'Open a folder or secret by its path'),
   },
   {
     name: 'secrets-folder',
@@ -522,7 +522,7 @@ const FRANKFURT: readonly Screen[] = [
     name: 'aws-unlisted',
     route: '/secrets/aws/:mount/:tab',
     at: 'frankfurt',
-    ...unlisted('/secrets/aws/aws/static-roles', 'aws/static-roles', 'Open a role by its name'),
+    ...unlisted('/secrets/aws/aws/static-roles', 'aws/static-roles', 'Open a static role by its name'),
   },
   {
     name: 'aws-create',

@@ -134,7 +134,7 @@ describe('a session', () => {
   });
 
   test('what the token may not do is said beside the button', async () => {
-    await visitor.follow('Replication');
+    await visitor.walk('/replication');
     await visitor.follow('Enable');
     await visitor.see('The token you are using is not authorized to enable primary replication.');
     assert.equal(await visitor.button('Enable replication').getAttribute('aria-disabled'), 'true');
@@ -163,6 +163,7 @@ describe('a session', () => {
     );
     const token = String(made.json.auth.client_token);
     await logIn(visitor, token);
+    await visitor.see('No secrets are shared with you yet');
     await pair.a.call('POST', 'auth/token/revoke', { token }, { token: keys.rootToken });
     await visitor.follow('Secrets');
     await visitor.see('Your token has expired or was revoked.');

@@ -1,4 +1,5 @@
 /** Leads a visitor through every screen, one after the other. */
+import assert from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
 import { until } from '../../tools/cluster/node.ts';
 import { logIn } from './pair.ts';
@@ -70,4 +71,50 @@ async function show(screen: Screen, visitor: Visitor, scene: Scene): Promise<voi
   await visitor.page.locator('main h1').waitFor();
   await screen.act?.(visitor, scene);
   await until('everything is read', async () => (await visitor.page.locator('.loading').count()) === 0);
+}
+
+/** Bounds a tour whose links never repeat. */
+const PAGES_MAX = 150;
+
+/** Opens every link that the visitor is offered, and those on the pages behind them. Gives the pages that refuse or do not exist. */
+export async function followEveryLink(visitor: Visitor, skipped?: RegExp): Promise<readonly string[]> {
+  const origins = new Map<string, string>();
+  const refusals: string[] = [];
+  const look = async (place: string): Promise<void> => {
+    await settled(visitor);
+    const { links, alerts } = await visitor.page.evaluate<{ links: string[]; alerts: string[] }>(`({
+      links: [...document.querySelectorAll('a[href^="/ui/"]')].map((link) => link.getAttribute('href').slice(3)),
+      alerts: [...document.querySelectorAll('main [role=alert], main h1')]
+        .filter((node) => node.role === 'alert' || /not found|^Only in/.test(node.innerText))
+        .map((node) => node.innerText),
+    })`);
+    refusals.push(...alerts.map((text) => `${place} (from ${origins.get(place)}): ${text}`));
+    for (const link of links.map((one) => one.replace(/\?below=[^&]*$|(?<=.)\/$/, ''))) {
+      if (!origins.has(link) && !skipped?.test(link)) origins.set(link, place);
+    }
+    assert.ok(origins.size < PAGES_MAX, `${origins.size} pages`);
+  };
+  await look('the first page');
+  for (const place of origins.keys()) {
+    await visitor.walk(place);
+    await look(place);
+  }
+  return refusals;
+}
+
+/** Resolves when the page has drawn the answers to all of its requests. */
+export async function settled({ page }: Visitor): Promise<void> {
+  await page.evaluate(`(async () => {
+    if (window.unanswered === undefined) {
+      window.unanswered = 0;
+      const send = fetch;
+      window.fetch = (...request) => (unanswered++, send(...request).finally(() => unanswered--));
+    }
+    const end = Date.now() + 60000;
+    for (let calm = 0; calm < 3; calm++) {
+      await new Promise(requestAnimationFrame);
+      if (unanswered > 0 || document.querySelector('.loading') || !document.querySelector('main h1')) calm = 0;
+      if (Date.now() > end) throw new Error(location.href + ' keeps loading');
+    }
+  })()`);
 }

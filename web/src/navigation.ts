@@ -22,7 +22,7 @@ import {
   Timer,
   Users,
 } from 'lucide-react';
-import type { Area } from './api/reach.ts';
+import { type Area, listing } from './api/reach.ts';
 
 export type NavigationEntry = {
   readonly to: string;
@@ -49,14 +49,34 @@ export const REPLICATION: NavigationEntry = {
   icon: ArrowLeftRight,
   words: 'disaster recovery dr performance',
   also: ['/dr'],
+  needs: [{ path: 'sys/replication/', without: 'sys/replication/status' }],
   rootOnly: true,
 };
+
+/** What the tabs of Tokens need. */
+export const TOKEN_AREAS = {
+  all: [{ path: 'auth/token/accessors/', can: 'list', sudo: true }],
+  create: [{ path: 'auth/token/create', change: true }],
+  lookup: [{ path: 'auth/token/lookup', change: true, without: 'auth/token/lookup-self' }],
+  roles: listing('auth/token/roles/'),
+} as const;
 
 export const NAVIGATION: readonly NavigationGroup[] = [
   {
     entries: [
       { to: '/', label: 'Overview', icon: LayoutDashboard, words: 'home dashboard' },
-      { to: '/tasks', label: 'Tasks', icon: ListChecks, words: 'guided setup get started' },
+      {
+        to: '/tasks',
+        label: 'Tasks',
+        icon: ListChecks,
+        words: 'guided setup get started',
+        needs: [
+          { path: 'sys/policies/acl/', change: true },
+          { path: 'sys/mounts/', change: true },
+          { path: 'sys/replication/dr/', change: true },
+          { path: 'sys/replication/performance/primary/', change: true },
+        ],
+      },
       { to: '/secrets', label: 'Secrets', icon: FileKey, words: 'engines mounts' },
     ],
   },
@@ -70,7 +90,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         icon: ArchiveRestore,
         words: 'restore point-in-time recovery',
         rootOnly: true,
-        needs: [{ path: 'sys/replication/dr/backup/' }],
+        needs: [{ path: 'sys/replication/dr/backup/status', can: 'read' }],
       },
       {
         to: '/storage/raft',
@@ -78,7 +98,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         icon: Server,
         words: 'peers nodes quorum snapshot step down migrate vault openbao',
         rootOnly: true,
-        needs: [{ path: 'sys/storage/raft/' }],
+        needs: [{ path: 'sys/storage/raft/configuration', can: 'read' }],
         storage: 'raft',
       },
       {
@@ -89,7 +109,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         rootOnly: true,
         needs: [
           { path: 'sys/rekey' },
-          { path: 'sys/seal' },
+          { path: 'sys/seal', can: 'update' },
           { path: 'sys/rotate' },
           { path: 'sys/key-status' },
         ],
@@ -100,7 +120,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         icon: ScrollText,
         words: 'log',
         rootOnly: true,
-        needs: [{ path: 'sys/audit' }],
+        needs: [{ path: 'sys/audit', can: 'read', sudo: true }],
       },
     ],
   },
@@ -119,31 +139,39 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         label: 'Policies',
         icon: FileText,
         words: 'acl policy',
-        needs: [{ path: 'sys/polic' }],
+        needs: [...listing('sys/policies/acl/'), { path: 'sys/policies/acl/' }],
       },
-      { to: '/tokens', label: 'Tokens', icon: KeyRound, words: 'accessors' },
+      {
+        to: '/tokens',
+        label: 'Tokens',
+        icon: KeyRound,
+        words: 'accessors',
+        needs: Object.values(TOKEN_AREAS).flat(),
+      },
       {
         to: '/identity',
         label: 'Identity',
         icon: Users,
         words: 'entities groups aliases',
-        // Everybody may read the entity that they are.
-        needs: [
-          { path: 'identity/entity/id', without: 'identity/entity/id/' },
-          { path: 'identity/group/id', without: 'identity/group/id/' },
-        ],
+        needs: listing('identity/entity/id/', 'identity/group/id/'),
       },
       {
         to: '/mfa',
         label: 'Login MFA',
         icon: Smartphone,
         words: 'totp second factor',
-        needs: [{ path: 'identity/mfa/', without: 'identity/mfa/method/totp/generate' }],
+        needs: listing('identity/mfa/method/totp/', 'identity/mfa/login-enforcement/'),
       },
-      { to: '/oidc', label: 'OIDC provider', icon: Globe, needs: [{ path: 'identity/oidc/client' }] },
-      { to: '/namespaces', label: 'Namespaces', icon: Boxes, needs: [{ path: 'sys/namespaces' }] },
-      { to: '/leases', label: 'Leases', icon: Timer, needs: [{ path: 'sys/leases/' }] },
-      { to: '/quotas', label: 'Quotas', icon: Gauge, words: 'rate limit', needs: [{ path: 'sys/quotas/' }] },
+      { to: '/oidc', label: 'OIDC provider', icon: Globe, needs: listing('identity/oidc/client/') },
+      { to: '/namespaces', label: 'Namespaces', icon: Boxes, needs: listing('sys/namespaces/') },
+      { to: '/leases', label: 'Leases', icon: Timer, needs: [leasesArea()] },
+      {
+        to: '/quotas',
+        label: 'Quotas',
+        icon: Gauge,
+        words: 'rate limit',
+        needs: listing('sys/quotas/rate-limit/', 'sys/quotas/lease-count/'),
+      },
     ],
   },
   {
@@ -156,8 +184,9 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         icon: Package,
         words: 'wrap unwrap lookup rewrap',
         also: ['/tools'],
+        needs: [{ path: 'sys/wrapping/' }],
       },
-      { to: '/cubbyhole', label: 'Cubbyhole', icon: Inbox, needs: [{ path: 'cubbyhole/' }] },
+      { to: '/cubbyhole', label: 'Cubbyhole', icon: Inbox, needs: listing('cubbyhole/') },
     ],
   },
 ];
@@ -170,4 +199,8 @@ export function isHere(entry: NavigationEntry, path: string): boolean {
 
 export function isRootOnlyPage(path: string): boolean {
   return NAVIGATION.some(({ entries }) => entries.some((entry) => entry.rootOnly && isHere(entry, path)));
+}
+
+export function leasesArea(prefix = ''): Area {
+  return { path: `sys/leases/lookup/${prefix}`, can: 'list', sudo: true };
 }

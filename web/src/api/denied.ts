@@ -27,3 +27,8 @@ export function deniedText(error: unknown, loggedIn: boolean): string | undefine
     ? 'Your token does not allow this. A policy can grant it.'
     : 'The token is invalid, or does not allow this.';
 }
+
+/** Whether the policies of a token are all that stands in the way. */
+export function isDenied(error: unknown): boolean {
+  return deniedWords(error)?.includes('invalid token') === false;
+}

@@ -40,3 +40,30 @@ test('a rule that only reads changes nothing', () => {
     [false, true, true, true, false],
   );
 });
+
+test('a rule with a + reaches only what it matches', () => {
+  const acl = {
+    glob_paths: { '+/data/team/*': rule('read'), 'identity/oidc/provider/+/authorize': rule('read') },
+  };
+  const paths = ['secret/data/', 'secret/metadata/', 'sys/audit', 'auth/', 'identity/oidc/client'];
+  assert.deepEqual(
+    paths.filter((path) => reaches(acl, { path })),
+    ['secret/data/'],
+  );
+});
+
+test('a list is decided with and without its slash, and may need sudo', () => {
+  const acl = {
+    exact_paths: { a: rule('list') },
+    glob_paths: { 'b/': rule('list', 'sudo'), 'b/+/c': rule('deny'), 'd/': rule('read') },
+  };
+  const paths = ['a/', 'a/x/', 'b/', 'b/x/c/', 'd/'];
+  assert.deepEqual(
+    paths.filter((path) => reaches(acl, { path, can: 'list' })),
+    ['a/', 'b/'],
+  );
+  assert.deepEqual(
+    paths.filter((path) => reaches(acl, { path, can: 'list', sudo: true })),
+    ['b/'],
+  );
+});

@@ -1,4 +1,9 @@
-/** What a token reaches, from all of its rules together. Pure. */
+/**
+ * What a token reaches, from all of its rules together. It only decides what is offered: the server also knows parameter
+ * constraints and equivalent paths, and refuses what it must. `acl` is the `data` of sys/internal/ui/resultant-acl. Pure.
+ */
+import { matchesPath, moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
+import { list, object } from '../cluster/members.ts';
 import type { Json } from './call.ts';
 
 /** An area of the API that a page is about: everything that begins with `path`. */
@@ -8,46 +13,110 @@ export type Area = {
   readonly without?: string;
   /** Only rules that let a token make or change something count. */
   readonly change?: true;
+  /** Only this capability on `path` itself counts. A path to list ends with a slash. */
+  readonly can?: 'read' | 'list' | 'update';
+  /** With `can`: the endpoint also requires `sudo`. */
+  readonly sudo?: true;
 };
 
-type Rule = {
-  readonly path: string;
-  readonly isPrefix: boolean;
-  readonly denies: boolean;
-  readonly changes: boolean;
-};
+/** What holds on a path that a rule names. The path may contain `ANY_SEGMENT`, and end with `ANY_REST`. */
+export type Grant = { readonly path: string; readonly capabilities: readonly string[] };
 
-/**
- * Whether a token with these rules can do anything in `area`. Segments that stand for any name (`+`) count as fitting.
- *
- * @param acl `data` of sys/internal/ui/resultant-acl.
- */
-export function reaches(acl: Json, area: Area): boolean {
-  if (acl['root'] === true) return true;
-  const rules = [...rulesOf(acl['exact_paths'], false), ...rulesOf(acl['glob_paths'], true)];
-  const isInside = (path: string): boolean =>
-    path.startsWith(area.path) && (area.without === undefined || !path.startsWith(area.without));
-  const isEnough = (rule: Rule | undefined): boolean =>
-    rule !== undefined && !rule.denies && (area.change !== true || rule.changes);
-  if (rules.some((rule) => isEnough(rule) && isInside(rule.path))) return true;
-  // The longest rule around the area decides.
-  const around = rules.filter((rule) => rule.isPrefix && area.path.startsWith(rule.path));
-  around.sort((a, b) => b.path.length - a.path.length);
-  return isEnough(around[0]);
+/** They stand for a rule's `+` and `*`. No policy spells them out, so only wildcards match them. */
+export const ANY_SEGMENT = '\u0001';
+export const ANY_REST = '\u0002';
+
+export const CHANGING: readonly string[] = ['create', 'update', 'patch'];
+export const EVERYTHING = { capabilities: [...CHANGING, 'read', 'list', 'delete', 'sudo'] } as const;
+
+type Rule = Pattern & Pick<Grant, 'capabilities'> & { readonly literal: string };
+
+/** `patterns` has the most specific first. */
+type Rules = { readonly exact: ReadonlyMap<string, Rule>; readonly patterns: readonly Rule[] };
+
+const parsed = new WeakMap<Json, Rules>();
+
+export function listing(...paths: readonly string[]): readonly Area[] {
+  return paths.map((path) => ({ path, can: 'list' }));
 }
 
-const CHANGING: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'root']);
+export function reaches(acl: Json, { path, without, change, can, sudo }: Area): boolean {
+  if (can !== undefined) {
+    const granted = capabilitiesOn(acl, path);
+    return granted.includes(can) && (!sudo || granted.includes('sudo'));
+  }
+  for (const grant of grantsBelow(acl, path)) {
+    if (without !== undefined && grant.path.startsWith(without)) continue;
+    if (!change || grant.capabilities.some((name) => CHANGING.includes(name))) return true;
+  }
+  return false;
+}
 
-function rulesOf(paths: unknown, isPrefix: boolean): readonly Rule[] {
-  return Object.entries(typeof paths === 'object' ? (paths ?? {}) : {}).map(
-    ([path, rule]: [string, { readonly capabilities?: readonly string[] } | null]) => {
-      const plus = path.search(/(?:^|\/)\+(?:\/|$)/);
-      return {
-        path: plus < 0 ? path : path.slice(0, plus + 1).replace(/\+$/, ''),
-        isPrefix: isPrefix || plus >= 0,
-        denies: rule?.capabilities?.includes('deny') === true,
-        changes: rule?.capabilities?.some((name) => CHANGING.has(name)) === true,
-      };
-    },
-  );
+/** Empty where the path is denied. A path with a final slash is decided as the server decides a LIST. */
+export function capabilitiesOn(acl: Json, path: string): readonly string[] {
+  const { exact, patterns } = rulesOf(acl);
+  const bare = path.replace(/\/$/, '');
+  const named = exact.get(path) ?? exact.get(bare);
+  if (named !== undefined) return named.capabilities;
+  const best = (asked: string) =>
+    patterns.find((rule) => asked.startsWith(rule.literal) && matchesPath(rule, asked));
+  const folder = best(path);
+  const entry = bare === path ? undefined : best(bare);
+  if (folder && entry?.capabilities.length === 0 && moreSpecific(entry, folder) > 0) return [];
+  return (folder ?? entry)?.capabilities ?? [];
+}
+
+/** One grant for each rule that allows something on paths that begin with `prefix`, unless another rule overrides it. */
+export function* grantsBelow(acl: Json, prefix: string): Generator<Grant> {
+  const { exact, patterns } = rulesOf(acl);
+  // A leading `+` is meant for mounts or namespaces, although `+/data/*` also matches `auth/data/x`.
+  const isBuiltIn = /^(?:sys|auth|identity)\//.test(prefix);
+  for (const rule of [...exact.values(), ...patterns]) {
+    if (rule.capabilities.length === 0 || (isBuiltIn && rule.segments[0] === '+')) continue;
+    if (!prefix.startsWith(rule.literal) && !rule.literal.startsWith(prefix)) continue;
+    const path = narrowed(rule, prefix);
+    const capabilities = path.startsWith(prefix) && matchesPath(rule, path) ? capabilitiesOn(acl, path) : [];
+    if (capabilities.length > 0) yield { path, capabilities };
+  }
+}
+
+/** The pattern with its wildcards filled from `prefix`, as far as that goes. */
+function narrowed({ segments, last, glob }: Pattern, prefix: string): string {
+  const given = prefix.split('/');
+  if (given.length > segments.length + 1) return prefix + ANY_REST;
+  return [...segments, last]
+    .map((segment, at) => {
+      const part = given[at] ?? '';
+      if (at < given.length - 1) return part;
+      if (glob && at === segments.length) return (segment.startsWith(part) ? segment : part) + ANY_REST;
+      return segment === '+' ? part + ANY_SEGMENT : segment;
+    })
+    .join('/');
+}
+
+function rulesOf(acl: Json): Rules {
+  const known = parsed.get(acl);
+  if (known !== undefined) return known;
+  const globs = acl['root'] === true ? { '': EVERYTHING } : object(acl['glob_paths']);
+  const rules = {
+    exact: new Map(
+      Object.entries(object(acl['exact_paths']) ?? {}).map(([path, rule]) => [path, ruleOf(path, rule)]),
+    ),
+    // The server leaves out the final `*` of a path that has no `+`.
+    patterns: Object.entries(globs ?? {})
+      .map(([path, rule]) => ruleOf(parsePattern(path).wildcards > 0 ? path : `${path}*`, rule))
+      .sort((a, b) => moreSpecific(b, a)),
+  };
+  parsed.set(acl, rules);
+  return rules;
+}
+
+function ruleOf(path: string, rule: unknown): Rule {
+  const pattern = parsePattern(path);
+  const names = list(object(rule)?.['capabilities']).map(String);
+  return {
+    ...pattern,
+    literal: pattern.text.slice(0, pattern.firstWildcard),
+    capabilities: names.includes('deny') ? [] : names,
+  };
 }

@@ -5,7 +5,7 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { Names } from '../api/use-names.ts';
 import { Filtered } from './filtered.tsx';
-import { ErrorNotice, Loading } from './page.tsx';
+import { ErrorNotice, Loading, Tag } from './page.tsx';
 
 type ListProps = {
   readonly label: string;
@@ -20,7 +20,8 @@ export function NameList({
   kind = () => undefined,
   ...listed
 }: ListProps & {
-  readonly to: (name: string) => string;
+  /** Undefined for a name that the token cannot open. */
+  readonly to: (name: string) => string | undefined;
   /** Of the names that are not folders. */
   readonly icon?: LucideIcon;
   /** What is said beside a name. */
@@ -30,15 +31,26 @@ export function NameList({
     <NamePages {...listed}>
       {(names) => (
         <ul className="names" aria-label={listed.label}>
-          {names.map((name) => (
-            <li key={name}>
-              <Link href={to(name)}>
+          {names.map((name) => {
+            const place = to(name);
+            const shown = (
+              <>
                 {name.endsWith('/') ? <Folder className="folder" /> : <Icon />}
                 <span>{name}</span>
-              </Link>
-              {kind(name)}
-            </li>
-          ))}
+              </>
+            );
+            return place === undefined ? (
+              <li key={name}>
+                <span className="closed">{shown}</span>
+                <Tag>No access</Tag>
+              </li>
+            ) : (
+              <li key={name}>
+                <Link href={place}>{shown}</Link>
+                {kind(name)}
+              </li>
+            );
+          })}
         </ul>
       )}
     </NamePages>

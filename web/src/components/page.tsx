@@ -2,16 +2,16 @@
 
 import { type ReactNode, useEffect, useId, useLayoutEffect, useRef } from 'react';
 import { Link, useLocation } from 'wouter';
-import { aclStore } from '../api/acl-store.ts';
 import { deniedText } from '../api/denied.ts';
 import { type Area, reaches } from '../api/reach.ts';
 import { errorLines } from '../api/server-error.ts';
+import { useAcl } from '../api/use-acl.ts';
 import { currentToken } from '../session/session.ts';
-import { useStore } from '../session/use-store.ts';
 import { showTitle } from './title.ts';
 import type { Tone } from './tone.ts';
 
-export type Crumb = { readonly to: string; readonly label: string };
+/** It is left out for a token that does not reach what it `needs`. */
+export type Crumb = { readonly to: string; readonly label: string; readonly needs?: Area };
 
 /** The top of a page: its only h1, which also names the browser's tab. */
 export function PageHeader({
@@ -34,11 +34,13 @@ export function PageHeader({
   useEffect(() => {
     showTitle(part, title);
   }, [title, part]);
+  const acl = useAcl();
+  const offered = crumbs.filter(({ needs }) => needs === undefined || reaches(acl, needs));
   return (
     <header className="page-header">
-      {crumbs.length > 0 && (
+      {offered.length > 0 && (
         <nav aria-label="Breadcrumb" className="crumbs">
-          {crumbs.map((crumb) => (
+          {offered.map((crumb) => (
             <Link key={crumb.to} href={crumb.to}>
               {crumb.label}
             </Link>
@@ -73,12 +75,16 @@ export function useOpenTab(tabs: readonly Tab[]): string | undefined {
   return tabs.find((tab) => isOpen(tab, tabs, path))?.label;
 }
 
-/** Tabs are links: each is a route of its own. */
+/** Tabs are links: each is a route of its own. Menus lead to the first; a token that has no use for it is sent on. */
 export function Tabs({ label, tabs }: { readonly label: string; readonly tabs: readonly Tab[] }) {
-  const [path] = useLocation();
-  const acl = useStore(aclStore);
-  const isShown = (tab: Tab): boolean =>
-    acl === undefined || isOpen(tab, tabs, path) || (tab.needs?.some((area) => reaches(acl, area)) ?? true);
+  const [path, go] = useLocation();
+  const acl = useAcl();
+  const isOffered = (tab: Tab): boolean => tab.needs?.some((area) => reaches(acl, area)) ?? true;
+  const isShown = (tab: Tab): boolean => isOpen(tab, tabs, path) || isOffered(tab);
+  const start = (path === tabs[0]?.to && tabs.find(isOffered)?.to) || path;
+  useEffect(() => {
+    if (start !== path) go(start, { replace: true });
+  }, [start, path, go]);
   const nav = useRef<HTMLElement>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: on narrow screens the tabs scroll, and `path` moves the mark
   useEffect(() => {

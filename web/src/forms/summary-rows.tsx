@@ -70,7 +70,12 @@ function Names({ reference, names }: { readonly reference: Reference; readonly n
     const choice = choiceOf(reference, choices ?? [], name);
     const source = choice?.source ?? (reference.sources.length === 1 ? reference.sources[0] : undefined);
     const place = isGlob(reference, name) || reference.unoffered?.includes(name) ? undefined : source?.place;
-    return place === undefined ? name : <Link href={place(name)}>{choice?.name ?? name}</Link>;
+    // A token that may not list them is unlikely to read them.
+    return place === undefined || choices === undefined ? (
+      name
+    ) : (
+      <Link href={place(name)}>{choice?.name ?? name}</Link>
+    );
   };
   return (
     <ul className="summary-items">

@@ -2,18 +2,21 @@
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { sysPoliciesAcl } from '@holdfast/api/endpoints/sys-policies';
 import { Database, FileKey, FileText, LogIn, type LucideIcon, Search } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { useEffect, useMemo, useState } from 'react';
 import { aclStore } from '../api/acl-store.ts';
+import { isPattern } from '../api/granted-names.ts';
 import { reaches } from '../api/reach.ts';
+import { useAcl } from '../api/use-acl.ts';
 import { useRead } from '../api/use-read.ts';
 import { type Searching, useSearch } from '../api/use-search.ts';
 import { list } from '../cluster/members.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
-import { mountType } from '../mount-types.ts';
 import { NAVIGATION, REPLICATION } from '../navigation.ts';
+import { grantedItems } from '../pages/overview/granted-items.ts';
 import { mayOpen } from '../pages/replication/area-pages.ts';
 import { usePagesOf } from '../pages/replication/use-pages-of.ts';
-import { isBuiltIn, parseMounts, typeWords } from '../pages/secrets/mounts.ts';
+import { entranceOf } from '../pages/secrets/collections.ts';
+import { isBuiltIn, mayOpenMethod, parseMounts, typeWords } from '../pages/secrets/mounts.ts';
 import { TASKS } from '../pages/tasks/catalog.ts';
 import { authMountPlace, mountPlace, policyPlace, secretPlace } from '../places.ts';
 import { useStore } from '../session/use-store.ts';
@@ -59,7 +62,9 @@ export function useResults(typed: string): {
     kind: 'Page',
   };
   const hasMore = query !== '' && (secrets.state === 'searching' || secrets.state === 'full');
-  return { results: [...known.slice(0, SHOWN_MAX), ...found, ...(hasMore ? [all] : [])], secrets };
+  const first = known.slice(0, SHOWN_MAX);
+  const others = found.filter(({ to }) => !first.some((result) => result.to === to));
+  return { results: [...first, ...others, ...(hasMore ? [all] : [])], secrets };
 }
 
 function usePages(): readonly Result[] {
@@ -95,22 +100,33 @@ function usePages(): readonly Result[] {
 
 function useMounts(when: boolean): readonly Result[] {
   const { answer } = useRead(sysInternalUiMounts, {}, { when });
+  const acl = useAcl();
+  const granted = useMemo(
+    () => parseMounts(answer?.data['secret']).flatMap((mount) => grantedItems(acl, mount)),
+    [acl, answer],
+  );
   const of = (table: string) => parseMounts(answer?.data[table]).filter(({ type }) => !isBuiltIn(type));
   return [
     ...of('secret').map((mount) => ({
-      to: (mountType(mount.type).contents ?? mountPlace)(mount.path),
+      to: entranceOf(acl, mount) ?? mountPlace(mount.path),
       label: mount.path,
       words: `${mount.type} ${mount.description}`,
       icon: Database,
       kind: typeWords(mount),
     })),
-    ...of('auth').map((mount) => ({
-      to: authMountPlace(mount.path),
-      label: mount.path,
-      words: `auth/${mount.path} ${mount.type} ${mount.description}`,
-      icon: LogIn,
-      kind: 'Auth method',
-    })),
+    // The server's search finds only what can be listed, and no roles.
+    ...granted
+      .filter(({ name }) => name !== '' && !isPattern(name))
+      .map(({ to, mount, name, kind }) => ({ to, label: mount.path + name, icon: FileKey, kind })),
+    ...of('auth')
+      .filter((mount) => mayOpenMethod(acl, mount))
+      .map((mount) => ({
+        to: authMountPlace(mount.path),
+        label: mount.path,
+        words: `auth/${mount.path} ${mount.type} ${mount.description}`,
+        icon: LogIn,
+        kind: 'Auth method',
+      })),
   ];
 }
 

@@ -2,10 +2,13 @@
 
 import type { Endpoint } from '@holdfast/api';
 import { tokenLookupSelf, tokenRenewSelf, tokenRevokeSelf } from '@holdfast/api/endpoints/auth-token';
+import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type Answer, call, type Json } from '../api/call.ts';
+import { isDenied } from '../api/denied.ts';
 import { ServerError } from '../api/server-error.ts';
-import { chrootStore, isWithin, learnChroot, parseNamespace } from './namespace.ts';
+import { list, object } from '../cluster/members.ts';
+import { chrootStore, isWithin, learnChroot, namespaceStore, parseNamespace } from './namespace.ts';
 import {
   beginSession,
   forgetSession,
@@ -59,7 +62,29 @@ export async function resumeSession(): Promise<void> {
 }
 
 async function lookUp(token: string): Promise<Session> {
-  const { data } = await call(tokenLookupSelf, 'read', {}, { token, ...OF_TOKEN });
+  try {
+    return sessionOf(token, (await call(tokenLookupSelf, 'read', {}, { token, ...OF_TOKEN })).data);
+  } catch (error) {
+    if (!isDenied(error)) throw error;
+    // A token without the default policy is still of use if it reaches an engine. Only a valid token is shown accessors.
+    const { data } = await call(sysInternalUiMounts, 'read', {}, { token });
+    const mounts = Object.values(object(data['secret']) ?? {}).map(object);
+    if (!mounts.some((mount) => mount?.['accessor'] && !/cubbyhole$|system$/.test(String(mount['type']))))
+      throw error;
+    return {
+      token,
+      isOpaque: true,
+      displayName: 'token',
+      identity: identityOf({}, token),
+      namespace: namespaceStore.get(),
+      policies: [],
+      expires: undefined,
+      renewable: false,
+    };
+  }
+}
+
+function sessionOf(token: string, data: Json): Session {
   learnChroot(data);
   const own = parseNamespace(String(data['namespace_path'] ?? ''));
   return {
@@ -67,7 +92,7 @@ async function lookUp(token: string): Promise<Session> {
     displayName: typeof data['display_name'] === 'string' ? data['display_name'] : 'token',
     identity: identityOf(data, token),
     namespace: isWithin(own, chrootStore.get()) ? own : chrootStore.get(),
-    policies: Array.isArray(data['policies']) ? data['policies'].map(String) : [],
+    policies: [...new Set([...list(data['policies']), ...list(data['identity_policies'])].map(String))],
     expires: typeof data['expire_time'] === 'string' ? Date.parse(data['expire_time']) : undefined,
     renewable: data['renewable'] === true,
   };

@@ -10,6 +10,8 @@ import { createStore, type Store } from './store.ts';
 
 export type Session = {
   readonly token: string;
+  /** The token may not look itself up, so its name, policies and expiry are unknown. */
+  readonly isOpaque?: true;
   /** Name to show, as `lookup-self` gives it. */
   readonly displayName: string;
   /** The same for every token of one person; of no use but to be compared. */

@@ -1,12 +1,14 @@
-/** The sidebar: the pages on which the session's token may do something, or those of a cluster that takes no logins. */
-import { sysInternalUiResultantAcl } from '@holdfast/api/endpoints/sys-internal';
-import { useEffect } from 'react';
 import { Link, useLocation } from 'wouter';
-import { aclStore } from '../api/acl-store.ts';
-import { useOwnRights } from '../api/use-own-rights.ts';
 import { HOME } from '../cluster/screen.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
-import { isHere, NAVIGATION, type NavigationGroup, REPLICATION } from '../navigation.ts';
+import {
+  isHere,
+  NAVIGATION,
+  type NavigationEntry,
+  type NavigationGroup,
+  REPLICATION,
+} from '../navigation.ts';
+import { useAclReading } from './use-acl-reading.ts';
 import { useOffered } from './use-offered.ts';
 
 type Props = {
@@ -36,13 +38,9 @@ export function Navigation({ isOpen, onLeave }: Props) {
 }
 
 function OfToken({ onLeave }: Pick<Props, 'onLeave'>) {
-  // Once: a token may be good for few requests, and the server refuses what it must when policies change.
-  const { answer } = useOwnRights(sysInternalUiResultantAcl);
-  useEffect(() => {
-    aclStore.set(answer?.data);
-    return () => aclStore.set(undefined);
-  }, [answer]);
-  const isOffered = useOffered();
+  const isKnown = useAclReading();
+  const offers = useOffered();
+  const isOffered = (entry: NavigationEntry) => (isKnown || entry.needs === undefined) && offers(entry);
   return NAVIGATION.map((group) => (
     <Group key={group.label ?? ''} {...group} entries={group.entries.filter(isOffered)} onLeave={onLeave} />
   ));

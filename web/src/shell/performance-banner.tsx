@@ -3,21 +3,22 @@ import { Link, useLocation } from 'wouter';
 import { secondaryTrouble } from '../cluster/performance.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { Notice } from '../components/page.tsx';
-import { useNamespace } from '../session/use-store.ts';
+import { REPLICATION } from '../navigation.ts';
+import { useOffered } from './use-offered.ts';
 
 const PAGE = '/replication/performance';
 
 export function PerformanceBanner() {
   const { performance, reachable, screen } = useCluster();
   const [path] = useLocation();
-  const isInRoot = useNamespace() === '';
+  const isOperator = useOffered()(REPLICATION);
   const trouble = reachable && performance?.mode === 'secondary' ? secondaryTrouble(performance) : undefined;
   if (trouble === undefined) return null;
   return (
     <Notice tone={trouble.role.tone} title={trouble.title}>
       <p>
         {trouble.text}{' '}
-        {screen === 'app' && isInRoot && !path.startsWith(PAGE) && <Link href={PAGE}>Show the status</Link>}
+        {screen === 'app' && isOperator && !path.startsWith(PAGE) && <Link href={PAGE}>Show the status</Link>}
       </p>
     </Notice>
   );

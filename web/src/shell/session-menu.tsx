@@ -15,10 +15,12 @@ import { sharedStore, shareSession, stopSharing } from '../session/sharing.ts';
 import { useSession, useStore } from '../session/use-store.ts';
 import { Menu } from './menu.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
+import { useOffered } from './use-offered.ts';
 
 export default function SessionMenu() {
   const { session } = useSession();
   const isShared = useStore(sharedStore);
+  const mayEnroll = useOffered()({ needs: [{ path: 'identity/mfa/method/totp/generate', can: 'update' }] });
   const now = useNow();
   const [error, setError] = useState<unknown>();
   const [busy, setBusy] = useState(false);
@@ -28,8 +30,8 @@ export default function SessionMenu() {
     if (over) forgetSession('expired');
   }, [over]);
   if (session === undefined) return null;
-  const leftText =
-    left === undefined ? 'does not expire' : `${durationText(Math.max(0, Math.ceil(left)))} left`;
+  const endless = session.isOpaque ? 'expiry unknown' : 'does not expire';
+  const leftText = left === undefined ? endless : `${durationText(Math.max(0, Math.ceil(left)))} left`;
   const attempt = async (act: () => Promise<unknown>): Promise<void> => {
     setBusy(true);
     setError(undefined);
@@ -74,7 +76,7 @@ export default function SessionMenu() {
             >
               Renew
             </Button>
-            {session.identity.startsWith('entity ') && (
+            {mayEnroll && session.identity.startsWith('entity ') && (
               <Link href="/mfa-setup" onClick={close}>
                 Set up MFA
               </Link>

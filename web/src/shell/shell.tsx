@@ -13,6 +13,7 @@ import { Notice, Warnings } from '../components/page.tsx';
 import { titleStore } from '../components/title.ts';
 import { guardedStore, leavingStore } from '../leaving/guards.ts';
 import { currentPath } from '../leaving/history.ts';
+import { REPLICATION } from '../navigation.ts';
 import { patiently } from '../patiently.ts';
 import { returnedStore } from '../session/drafts.ts';
 import { logOut } from '../session/login.ts';
@@ -26,6 +27,7 @@ import { ServingNow } from './serving-now.tsx';
 import { Silent } from './silent.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
 import { useArrival } from './use-arrival.ts';
+import { useOffered } from './use-offered.ts';
 
 /** Not needed before login; without it one can log out. */
 const SessionMenu = lazy<ComponentType>(() =>
@@ -138,7 +140,7 @@ function Banners() {
   const [path] = useLocation();
   const { screen, seal, dr, reachable } = useCluster();
   const since = useUnknownSince();
-  const isInRoot = useNamespace() === '';
+  const isOperator = useOffered()(REPLICATION);
   const isReturned = useStore(returnedStore) === currentPath();
   return (
     <div className="banners">
@@ -166,12 +168,12 @@ function Banners() {
       )}
       <ServingNow />
       <PerformanceBanner />
-      {isInRoot && dr?.autoFailover?.last_failover && (
+      {isOperator && dr?.autoFailover?.last_failover && (
         <Suspense>
           <AutoFailoverBanner />
         </Suspense>
       )}
-      {screen === 'app' && isInRoot && dr?.lostWrites !== undefined && (
+      {screen === 'app' && isOperator && dr?.lostWrites !== undefined && (
         <Suspense>
           <LostWritesBanner />
         </Suspense>

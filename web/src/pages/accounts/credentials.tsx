@@ -12,6 +12,7 @@ import { durationText, utcText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { folderOf } from '../../declared.ts';
 import { askBefore } from '../../leaving/guards.ts';
+import { leasesArea } from '../../navigation.ts';
 import { leasePlace, leasesPlace } from '../../places.ts';
 import type { Entry } from './engine.ts';
 
@@ -56,7 +57,12 @@ export function NewUser(entry: Source) {
         ) : (
           <Button onClick={() => askBefore(forget)}>Done</Button>
         )}
-        <ButtonLink to={leasesPlace(`${entry.mount}creds/${entry.name}/`)}>Leases of this role</ButtonLink>
+        <ButtonLink
+          to={leasesPlace(`${entry.mount}creds/${entry.name}/`)}
+          needs={leasesArea(`${entry.mount}creds/${entry.name}/`)}
+        >
+          Leases of this role
+        </ButtonLink>
       </div>
     </Card>
   );

@@ -1,21 +1,26 @@
-/** The top of the pages of an engine that manages accounts. */
-import { ButtonLink } from '../../components/button.tsx';
-import { PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
-import { mountPlace } from '../../places.ts';
-import type { Engine } from './engine.ts';
+import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { areasOf } from '../secrets/collections.ts';
+import { SettingsLink } from '../secrets/settings-link.tsx';
+import { collectionOf, type Engine } from './engine.ts';
 
 export function EngineHeader({ engine, mount }: { readonly engine: Engine; readonly mount: string }) {
-  const tabs = [...engine.kinds, ...(engine.moreTabs ?? [])].map(({ tab, many }) => ({
-    to: engine.place(mount, tab),
-    label: many,
-  }));
+  const tabs = [...engine.kinds, ...(engine.moreTabs ?? [])].map(
+    (part): Tab => ({
+      to: engine.place(mount, part.tab),
+      label: part.many,
+      needs:
+        'reads' in part
+          ? [{ path: mount + part.reads, can: 'read' }]
+          : areasOf(collectionOf(engine, mount, part)),
+    }),
+  );
   return (
     <>
       <PageHeader
         title={mount}
         part={useOpenTab(tabs)}
         crumbs={[{ to: '/secrets', label: 'Secrets' }]}
-        actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
+        actions={<SettingsLink mount={mount} />}
       >
         {engine.purpose}
       </PageHeader>

@@ -4,6 +4,7 @@ import type { ReactNode } from 'react';
 import type { Json } from '../../api/call.ts';
 import type { CheckedFormProps } from '../../forms/checked-form.tsx';
 import { segmentInUrl } from '../../places.ts';
+import { type Collection, collectionsOf } from '../secrets/collections.ts';
 
 export type Kind<Tab extends string = string> = {
   readonly tab: Tab;
@@ -13,16 +14,15 @@ export type Kind<Tab extends string = string> = {
   readonly item: Endpoint;
   readonly purpose: string;
   readonly afterDeletion: string;
-  /** For a kind that gives no credentials: the tab of one that does. */
-  readonly credentialsTab?: Tab;
 };
 
 export type Engine<K extends Kind = Kind> = {
+  readonly type: string;
   readonly purpose: string;
   readonly place: (mount: string, tab: string) => string;
   readonly kinds: readonly [K, ...K[]];
   /** After those of the kinds. */
-  readonly moreTabs?: readonly Pick<Kind, 'tab' | 'many'>[];
+  readonly moreTabs?: readonly (Pick<Kind, 'tab' | 'many'> & { readonly reads: string })[];
 };
 
 export type Entry = { readonly mount: string; readonly name: string };
@@ -38,4 +38,10 @@ export function kindOf<K extends Kind>({ kinds }: Engine<K>, tab: string): K {
 
 export function showPlace({ place }: Engine, { mount, name }: Entry, { tab }: Kind): string {
   return `${place(mount, tab)}/show/${segmentInUrl(name)}`;
+}
+
+export function collectionOf({ type, place }: Engine, mount: string, { tab }: Kind): Collection {
+  const found = collectionsOf({ path: mount, type }).find(({ listPlace }) => listPlace === place(mount, tab));
+  if (found === undefined) throw new Error(`${type} has no collection ${tab}`);
+  return found;
 }

@@ -1,16 +1,13 @@
 /** The entries of the open tab of an engine, or of one folder where its names have slashes. */
 import type { ReactNode } from 'react';
-import { ServerError } from '../../api/server-error.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty } from '../../components/page.tsx';
 import { folderOf } from '../../declared.ts';
-import { segmentInUrl } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
-import { type Engine, kindOf, showPlace } from './engine.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
+import { collectionOf, type Engine, kindOf } from './engine.ts';
 import { EngineHeader } from './engine-header.tsx';
-import { OpenEntry } from './open-entry.tsx';
 
 const NAMES_PER_PAGE = 500;
 
@@ -43,16 +40,13 @@ export function EntryList({
       <Card
         key={tab + folder}
         title={folder === '' ? kind.many : `${kind.many} in ${folder}`}
-        actions={list.names.length > 0 && create}
+        actions={(list.names.length > 0 || list.error !== undefined) && create}
       >
-        <NameList
+        <CollectionList
           label={kind.many}
           list={list}
-          to={(name) =>
-            name.endsWith('/')
-              ? `${engine.place(mount, kind.tab)}/in/${segmentInUrl(folder + name.slice(0, -1))}`
-              : showPlace(engine, { mount, name: folder + name }, kind)
-          }
+          of={collectionOf(engine, mount, kind)}
+          folder={folder}
           empty={
             <Empty title={`There are no ${kind.many.toLowerCase()} yet`} action={create}>
               {kind.purpose} {hint}
@@ -60,9 +54,6 @@ export function EntryList({
           }
         />
       </Card>
-      {list.error instanceof ServerError && list.error.status === 403 && (
-        <OpenEntry key={`open ${tab} ${folder}`} {...{ engine, mount, kind, folder }} />
-      )}
     </>
   );
 }

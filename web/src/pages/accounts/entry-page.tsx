@@ -2,6 +2,7 @@
 
 import { type ReactNode, useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -64,7 +65,7 @@ function Shown<K extends Kind>({
         {kind.purpose}
       </PageHeader>
       {usage(entry, kind, saves)}
-      <ErrorNotice error={error} title="The settings cannot be shown" />
+      {!isDenied(error) && <ErrorNotice error={error} title="The settings cannot be shown" />}
       {loading && <Loading what={`Loading the ${kind.one}`} />}
       {data !== undefined && (
         <>

@@ -1,17 +1,20 @@
 /** The auth methods: ways to log in. */
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { authMountPlace } from '../../places.ts';
 import { MountTable } from '../secrets/mount-table.tsx';
-import { isBuiltIn, parseMounts } from '../secrets/mounts.ts';
+import { mayOpenMethod, parseMounts, settingsArea } from '../secrets/mounts.ts';
 
 export default function AuthMethods() {
   const all = useRead(sysAuth);
   // A token that may not list them all shows those that it reaches.
   const reached = useRead(sysInternalUiMounts, {}, { when: all.error !== undefined });
+  const acl = useAcl();
   const mounts = parseMounts(all.answer?.data ?? reached.answer?.data['auth']);
   return (
     <>
@@ -32,7 +35,7 @@ export default function AuthMethods() {
       </PageHeader>
       <ErrorNotice error={reached.error} title="The auth methods cannot be listed" />
       {all.error !== undefined && reached.answer !== undefined && (
-        <Notice>Your token cannot list all auth methods. These are the ones it can access.</Notice>
+        <Notice>These are the auth methods that your token can see.</Notice>
       )}
       {mounts.length === 0 && reached.error === undefined && (
         <Loading what="Loading the list of auth methods" />
@@ -41,8 +44,10 @@ export default function AuthMethods() {
         <MountTable
           label="Auth methods"
           mounts={mounts}
-          to={(mount) => (isBuiltIn(mount.type) ? undefined : authMountPlace(mount.path))}
-          settings={(path) => authMountPlace(path, 'settings')}
+          to={(mount) => (mayOpenMethod(acl, mount) ? authMountPlace(mount.path) : undefined)}
+          settings={(path) =>
+            reaches(acl, settingsArea(`auth/${path}`)) ? authMountPlace(path, 'settings') : undefined
+          }
         />
       )}
     </>

@@ -1,10 +1,10 @@
 /** The users, roles or the like of an auth method. */
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty } from '../../components/page.tsx';
 import { type DeclaredList, folderOf, nounOf } from '../../declared.ts';
-import { createEntryPlace, entryPlace } from '../../places.ts';
+import { authMountPlace, createEntryPlace, entryPlace } from '../../places.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
 import type { Method } from './use-method.ts';
 
 const NAMES_PER_PAGE = 500;
@@ -24,11 +24,17 @@ export function Entries({ method, list }: { readonly method: Method; readonly li
     </ButtonLink>
   );
   return (
-    <Card title={noun.many} actions={names.names.length > 0 && create}>
-      <NameList
+    <Card title={noun.many} actions={(names.names.length > 0 || names.error !== undefined) && create}>
+      <CollectionList
         label={noun.many}
         list={names}
-        to={(name) => entryPlace(mount, list.path, name)}
+        of={{
+          one: noun.one,
+          path: `auth/${mount}${folderOf(list.item.path)}/`,
+          uses: [],
+          listPlace: authMountPlace(mount, list.path),
+          place: (name) => entryPlace(mount, list.path, name),
+        }}
         empty={
           <Empty title={`There are no ${noun.many.toLowerCase()} yet`} action={create}>
             {list.item.description.split('\n\n')[0]}

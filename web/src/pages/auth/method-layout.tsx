@@ -1,8 +1,10 @@
 /** The frame of the pages of one auth method. */
 import type { ReactNode } from 'react';
+import type { Area } from '../../api/reach.ts';
 import { ErrorNotice, Loading, PageHeader, type Tab, Tabs, Tag, useOpenTab } from '../../components/page.tsx';
 import { type Declared, nounOf } from '../../declared.ts';
 import { authMountPlace } from '../../places.ts';
+import { settingsArea } from '../secrets/mounts.ts';
 import { type Method, useMethod } from './use-method.ts';
 
 const NO_TABS: readonly Tab[] = [];
@@ -28,7 +30,11 @@ export function MethodLayout({
   const tabs =
     method === undefined
       ? NO_TABS
-      : tabsOf(method.declared).map(({ name, label }) => ({ to: authMountPlace(mount, name), label }));
+      : tabsOf(method.declared).map(({ name, label }) => ({
+          to: authMountPlace(mount, name),
+          label,
+          needs: [areaOf(mount, name)],
+        }));
   const part = useOpenTab(tabs);
   return (
     <>
@@ -46,4 +52,9 @@ export function MethodLayout({
       {method !== undefined && children(method)}
     </>
   );
+}
+
+function areaOf(mount: string, tab: string): Area {
+  if (tab === 'settings') return settingsArea(`auth/${mount}`);
+  return { path: `auth/${mount}${tab}` };
 }

@@ -1,8 +1,10 @@
 /** Credentials of a role. The page asks for none before a click: each request creates or reveals a key. */
-import { awsCreds, awsRole, awsStaticCreds } from '@holdfast/api/endpoints/aws';
+import { awsCreds, awsRole, awsStaticCreds, awsSts } from '@holdfast/api/endpoints/aws';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { type Answer, call } from '../../api/call.ts';
+import { capabilitiesOn } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
@@ -10,8 +12,10 @@ import { SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Notice, Rows, Warnings } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
+import { folderOf } from '../../declared.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { askBefore } from '../../leaving/guards.ts';
+import { leasesArea } from '../../navigation.ts';
 import { leasePlace, leasesPlace } from '../../places.ts';
 import type { Entry } from '../accounts/engine.ts';
 
@@ -36,7 +40,11 @@ export function NewCredentials({ saves, ...entry }: Entry & { readonly saves: nu
 
 function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: Answer) => void }) {
   const { answer, loading } = useRead(awsRole, { name }, { mount });
-  const path = `${mount}creds/${name}`;
+  const acl = useAcl();
+  const grants = (folder: string) => capabilitiesOn(acl, `${mount}${folder}/${name}`).length > 0;
+  // Both paths do the same, and a policy may grant only one.
+  const endpoint = grants('sts') && !grants('creds') ? awsSts : awsCreds;
+  const path = `${mount}${folderOf(endpoint.path)}/${name}`;
   const whyNot = useWhyNotMay([path]);
   if (loading) return null;
   // Many may use a role that they may not read, and they get every field.
@@ -52,12 +60,16 @@ function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: An
   const operation = whyNot(path, 'update') === undefined ? 'update' : 'read';
   return (
     <EndpointForm
-      {...{ endpoint: awsCreds, operation, fields, onDone }}
+      {...{ endpoint, operation, fields, onDone }}
       values={{ name }}
       options={{ mount }}
       submit="Generate credentials"
       why={whyNot(path, operation)}
-      cancel={<ButtonLink to={leasesPlace(`${path}/`)}>Leases of this role</ButtonLink>}
+      cancel={
+        <ButtonLink to={leasesPlace(`${path}/`)} needs={leasesArea(`${path}/`)}>
+          Leases of this role
+        </ButtonLink>
+      }
     />
   );
 }

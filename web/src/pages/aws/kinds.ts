@@ -5,6 +5,7 @@ import type { Engine } from '../accounts/engine.ts';
 
 export const AWS: Engine = {
   purpose: 'Issues IAM users and STS credentials, and rotates the access keys of existing users.',
+  type: 'aws',
   place: awsPlace,
   kinds: [
     {
@@ -27,7 +28,7 @@ export const AWS: Engine = {
       afterDeletion: 'Its access keys are deleted in AWS. The IAM user stays.',
     },
   ],
-  moreTabs: [{ tab: 'configuration', many: 'Configuration' }],
+  moreTabs: [{ tab: 'configuration', many: 'Configuration', reads: 'config/root' }],
 };
 
 export const LABELS: Readonly<Record<string, string>> = {

@@ -18,7 +18,6 @@ export const CONNECTIONS: Kind = {
   many: 'Connections',
   list: databaseConnections,
   item: databaseConnection,
-  credentialsTab: 'roles',
   purpose:
     'A connection holds the address of a database and the credentials of the engine. Each role uses one.',
   afterDeletion:
@@ -51,6 +50,7 @@ const KINDS: Engine<Kind>['kinds'] = [
 export const DATABASE: Engine<Kind> = {
   purpose:
     'Issues dynamic database users that expire with their leases, and rotates the passwords of static users.',
+  type: 'database',
   place: databasePlace,
   kinds: KINDS,
 };

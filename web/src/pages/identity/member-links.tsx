@@ -1,5 +1,7 @@
 /** Entities or groups by their names, where the API gives IDs. */
 import { Link } from 'wouter';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { memberPlace } from '../../places.ts';
 import { inNamespace } from '../../session/namespace.ts';
 import { type Kind, memberText, textsOf } from './kinds.ts';
@@ -11,15 +13,22 @@ export function MemberLinks({ kind, ids }: { readonly kind: Kind; readonly ids: 
 }
 
 function Links({ kind, ids }: { readonly kind: Kind; readonly ids: readonly string[] }) {
+  const acl = useAcl();
   const { members } = useCandidates(kind, ids);
   return (
     <span className="row-actions">
       {ids.map((id) => {
         const known = members.find((member) => member.id === id);
         const place = memberPlace(kind.name, id);
+        const label = known === undefined ? id : memberText(known);
+        if (
+          known?.namespace === undefined &&
+          !reaches(acl, { path: `${kind.request}/id/${id}`, can: 'read' })
+        )
+          return <span key={id}>{label}</span>;
         return (
           <Link key={id} href={known?.namespace === undefined ? place : inNamespace(place, known.namespace)}>
-            {known === undefined ? id : memberText(known)}
+            {label}
           </Link>
         );
       })}

@@ -1,6 +1,8 @@
 /** Entities and groups, and the users of auth methods that they stand for. */
 import '../../components/daily.css';
 import { Link } from 'wouter';
+import { isDenied } from '../../api/denied.ts';
+import { listing } from '../../api/reach.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import {
@@ -20,8 +22,8 @@ import { type Alias, KINDS, type Kind, type Member } from './kinds.ts';
 import { useMembers } from './use-members.ts';
 
 const TABS: readonly Tab[] = [
-  { to: identityPlace('entities'), label: 'Entities' },
-  { to: identityPlace('groups'), label: 'Groups' },
+  { to: identityPlace('entities'), label: 'Entities', needs: listing('identity/entity/id/') },
+  { to: identityPlace('groups'), label: 'Groups', needs: listing('identity/group/id/') },
   { to: identityPlace('aliases'), label: 'Aliases' },
 ];
 
@@ -103,7 +105,14 @@ function Aliases() {
   return (
     <Card title="Aliases">
       <p className="help">An alias maps a user or group of an auth method to an entity or a group.</p>
-      <ErrorNotice error={entities.error ?? groups.error} title="The list cannot be read" />
+      <ErrorNotice
+        error={
+          isDenied(entities.error)
+            ? groups.error
+            : (entities.error ?? (isDenied(groups.error) ? undefined : groups.error))
+        }
+        title="The list cannot be read"
+      />
       {loading && <Loading what="Loading the list" />}
       {!loading && rows.length === 0 && (
         <Empty title="There are no aliases yet">A user's first login creates one.</Empty>

@@ -6,6 +6,7 @@ import type { Engine } from '../accounts/engine.ts';
 export const LDAP: Engine = {
   purpose:
     'Rotates the passwords of directory accounts, creates short-lived users, and lends shared accounts.',
+  type: 'ldap',
   place: ldapPlace,
   kinds: [
     {
@@ -38,5 +39,5 @@ export const LDAP: Engine = {
       afterDeletion: 'Its accounts keep their last passwords, which the engine no longer stores.',
     },
   ],
-  moreTabs: [{ tab: 'configuration', many: 'Configuration' }],
+  moreTabs: [{ tab: 'configuration', many: 'Configuration', reads: 'config' }],
 };

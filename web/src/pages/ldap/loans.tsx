@@ -7,6 +7,7 @@ import {
 } from '@holdfast/api/endpoints/ldap';
 import { useEffect, useState } from 'react';
 import { type Answer, call } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
@@ -47,7 +48,7 @@ export function Loans({ mount, name, saves }: Entry & { readonly saves: number }
   const accounts = Object.entries(answer?.data ?? {}) as [string, Status][];
   return (
     <Card title="Accounts">
-      <ErrorNotice error={error} title="The status cannot be shown" />
+      {!isDenied(error) && <ErrorNotice error={error} title="The status cannot be shown" />}
       <ErrorNotice error={failure} title="No account was checked out" />
       <Warnings lines={answer?.warnings ?? []} />
       {loan !== undefined && <Made answer={loan} ending="checks this account in" />}

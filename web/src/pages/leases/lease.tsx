@@ -10,6 +10,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows, Warnings } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
+import { leasesArea } from '../../navigation.ts';
 import { leasesPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { parentOf } from '../secrets/path.ts';
@@ -35,15 +36,19 @@ export default function Lease() {
       <PageHeader
         title="Lease"
         crumbs={[
-          { to: leasesPlace(), label: 'Leases' },
-          ...(parent === '' ? [] : [{ to: leasesPlace(`${parent}/`), label: parent }]),
+          { to: leasesPlace(), label: 'Leases', needs: leasesArea() },
+          ...(parent === ''
+            ? []
+            : [{ to: leasesPlace(`${parent}/`), label: parent, needs: leasesArea(`${parent}/`) }]),
         ]}
       >
         <code>{id}</code>
       </PageHeader>
       {revoked && (
         <Notice tone="success" live title="The lease is revoked.">
-          <ButtonLink to={leasesPlace()}>All leases</ButtonLink>
+          <ButtonLink to={leasesPlace()} needs={leasesArea()}>
+            All leases
+          </ButtonLink>
         </Notice>
       )}
       {!revoked && <ErrorNotice error={error} title="This lease cannot be shown" />}

@@ -17,6 +17,7 @@ import { TextField } from '../../components/field.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
+import { leasesArea } from '../../navigation.ts';
 import { leasePlace, leasesPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { foldersAbove, leafOf } from '../secrets/path.ts';
@@ -35,10 +36,11 @@ export default function Leases() {
           path === ''
             ? []
             : [
-                { to: leasesPlace(), label: 'Leases' },
+                { to: leasesPlace(), label: 'Leases', needs: leasesArea() },
                 ...foldersAbove(path).map((folder) => ({
                   to: leasesPlace(`${folder}/`),
                   label: leafOf(folder),
+                  needs: leasesArea(`${folder}/`),
                 })),
               ]
         }

@@ -3,6 +3,7 @@ import { mfaEnforcements, mfaTotpMethods } from '@holdfast/api/endpoints/identit
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
@@ -83,6 +84,12 @@ function Listing({
   readonly create: ReactNode;
   readonly children: (item: Json) => readonly ReactNode[];
 }) {
+  if (isDenied(list.error))
+    return (
+      <Card title={title} actions={create}>
+        <p className="muted">Your policies do not include this list.</p>
+      </Card>
+    );
   return (
     <Card title={title} actions={create}>
       <ErrorNotice error={list.error} title="The list cannot be read" />

@@ -1,4 +1,6 @@
 /** The clients, providers, scopes, assignments or keys of the OIDC provider. */
+
+import { listing } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -10,7 +12,7 @@ import { createPlace, itemPlace, KINDS, type Kind, kindAt, listPlace, pathOf } f
 const TABS: readonly Tab[] = KINDS.map((kind) => ({
   to: listPlace(kind),
   label: kind.title,
-  needs: [{ path: `identity/oidc/${kind.one}` }],
+  needs: listing(`identity/oidc/${kind.one}/`),
 }));
 
 export default function List() {

@@ -8,10 +8,12 @@ import { useOutageTitle, useUnknownSince } from '../../cluster/use-outage.ts';
 import { newestVersion } from '../../cluster/version.ts';
 import { roleWords, stateWords, type Words } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, PageHeader, Rows, Tag } from '../../components/page.tsx';
+import { Card, Loading, PageHeader, Rows, Tag } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 import { fetched } from '../../fetched.tsx';
-import { useNamespace, useStore } from '../../session/use-store.ts';
+import { NAVIGATION, REPLICATION } from '../../navigation.ts';
+import { useStore } from '../../session/use-store.ts';
+import { useOffered } from '../../shell/use-offered.ts';
 import { Gaps } from '../replication/gaps.tsx';
 import { furthestBehindText, protectionText } from './protection.ts';
 
@@ -32,16 +34,24 @@ const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
 const TaskSection = fetched(() => import('./task-section.tsx'));
-const NamespaceOverview = fetched(() => import('./of-namespace.tsx'));
+const UserOverview = fetched(() => import('./of-user.tsx'));
+const Granted = fetched(() => import('./granted.tsx'));
 
 /** A cluster of a performance replication set is not standalone. */
 const NO_DR: Words = { text: 'No DR replication', tone: 'neutral' };
 
 /** Where one lands after login. */
 export default function Overview() {
+  const acl = useStore(aclStore);
+  const isOffered = useOffered();
+  if (acl === undefined) return <Loading what="Loading your policies" />;
+  const isOperator = NAVIGATION.some(({ entries }) =>
+    entries.some((entry) => entry.rootOnly && isOffered(entry)),
+  );
   return (
     <>
-      {useNamespace() === '' ? <ClusterOverview /> : <NamespaceOverview />}
+      {isOperator ? <ClusterOverview /> : <UserOverview />}
+      {isOperator && acl['root'] !== true && <Granted />}
       <TaskSection />
     </>
   );
@@ -52,6 +62,7 @@ function ClusterOverview() {
   const { seal, dr, performance } = useCluster();
   const acl = useStore(aclStore);
   const may = (path: string): boolean => acl !== undefined && reaches(acl, { path });
+  const replicates = useOffered()(REPLICATION);
   const history = useRead(sysVersionHistory, {}, { operation: 'list' });
   const version = dr?.build || newestVersion(history.answer?.data);
   const since = useUnknownSince();
@@ -63,26 +74,28 @@ function ClusterOverview() {
     <>
       <PageHeader title={since === undefined ? 'Overview' : (outage ?? '')} />
       {seal.auto !== undefined && <SealNotice />}
-      {dr !== undefined && <Gaps dr={dr} />}
-      {dr?.mode === 'primary' && <SafetyCard />}
+      {replicates && dr !== undefined && <Gaps dr={dr} />}
+      {replicates && dr?.mode === 'primary' && <SafetyCard />}
       <div className="grid even">
-        <Card title="Protection" actions={<Tag tone={role.tone}>{role.text}</Tag>}>
-          <p>{since === undefined ? protectionText(dr) : `Unknown since ${since}.`}</p>
-          {dr?.mode === 'primary' && since === undefined && (
-            <Rows
-              rows={[
-                { term: 'State', value: stateWords(dr.state).text },
-                { term: 'Last WAL entry', value: numberText(dr.lastWal) },
-                { term: 'Maximum lag', value: furthestBehindText(dr) },
-              ]}
-            />
-          )}
-          <div className="form-actions">
-            <ButtonLink to={dr?.mode === 'primary' ? '/replication/dr' : '/replication'} kind="primary">
-              Replication
-            </ButtonLink>
-          </div>
-        </Card>
+        {replicates && (
+          <Card title="Protection" actions={<Tag tone={role.tone}>{role.text}</Tag>}>
+            <p>{since === undefined ? protectionText(dr) : `Unknown since ${since}.`}</p>
+            {dr?.mode === 'primary' && since === undefined && (
+              <Rows
+                rows={[
+                  { term: 'State', value: stateWords(dr.state).text },
+                  { term: 'Last WAL entry', value: numberText(dr.lastWal) },
+                  { term: 'Maximum lag', value: furthestBehindText(dr) },
+                ]}
+              />
+            )}
+            <div className="form-actions">
+              <ButtonLink to={dr?.mode === 'primary' ? '/replication/dr' : '/replication'} kind="primary">
+                Replication
+              </ButtonLink>
+            </div>
+          </Card>
+        )}
         {may('sys/replication/dr/backup/status') && <BackupSummary />}
         <Card title="Cluster">
           <Rows
@@ -101,8 +114,7 @@ function ClusterOverview() {
           />
         </Card>
       </div>
-      {may('sys/replication/') &&
-        (isInSet ? <ReplicationTopologyCard /> : dr?.mode === 'primary' && <TopologyCard />)}
+      {replicates && (isInSet ? <ReplicationTopologyCard /> : dr?.mode === 'primary' && <TopologyCard />)}
     </>
   );
 }

@@ -1,11 +1,11 @@
-/** The tabs of a PKI engine. */
-import { ButtonLink } from '../../components/button.tsx';
 import { PageHeader, Tabs } from '../../components/page.tsx';
-import { mountPlace, pkiPlace } from '../../places.ts';
+import { pkiPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { NotFound } from '../not-found.tsx';
+import { SettingsLink } from '../secrets/settings-link.tsx';
 import { Acme, Keys } from './key-lists.tsx';
 import { Certificates, Issuers, Roles } from './lists.tsx';
+import { tabAreas } from './parts.tsx';
 import { Tidy } from './tidy.tsx';
 
 const TABS = Object.entries({ Issuers, Roles, Certificates, Keys, ACME: Acme, Tidy });
@@ -20,13 +20,17 @@ export default function Engine() {
         title={mount}
         part={part}
         crumbs={[{ to: '/secrets', label: 'Secrets' }]}
-        actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
+        actions={<SettingsLink mount={mount} config="config/urls" />}
       >
         Issuers sign certificates. Roles limit their names and lifetimes.
       </PageHeader>
       <Tabs
         label={`Parts of ${mount}`}
-        tabs={TABS.map(([label]) => ({ to: pkiPlace(mount, label.toLowerCase()), label }))}
+        tabs={TABS.map(([label]) => ({
+          to: pkiPlace(mount, label.toLowerCase()),
+          label,
+          needs: tabAreas(mount, label.toLowerCase()),
+        }))}
       />
       <Content key={mount} />
     </>

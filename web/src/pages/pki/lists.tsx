@@ -1,15 +1,19 @@
 /** The issuers, roles and certificates of a PKI engine. */
 import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
-import { NameList, NamePages } from '../../components/name-list.tsx';
+import { NamePages } from '../../components/name-list.tsx';
 import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { pkiPlace, taskPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
+import { pkiRolesOf } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
 import { OrderLinks, Standing, useListed } from './parts.tsx';
 
@@ -28,7 +32,9 @@ export function Issuers() {
         <Empty
           title="There are no issuers yet"
           action={
-            <ButtonLink to={taskPlace('certificate', mount)}>Set up a CA and issue a certificate</ButtonLink>
+            <ButtonLink to={taskPlace('certificate', mount)} needs={{ path: `${mount}root/`, change: true }}>
+              Set up a CA and issue a certificate
+            </ButtonLink>
           }
         >
           The guided task creates a root, a role and the first certificate in this mount.
@@ -52,12 +58,12 @@ export function Issuers() {
 function IssuerRow({ id, info }: { readonly id: string; readonly info: Json }) {
   const { mount } = usePlace();
   const details = useRead(pki('issuer/{issuer_ref}/details'), { issuer_ref: id }, { mount }).answer?.data;
+  const name = String(info['issuer_name'] || details?.['common_name'] || id);
+  const mayRead = reaches(useAcl(), { path: `${mount}issuer/${id}`, can: 'read' });
   return (
     <tr>
       <td>
-        <Link href={pkiPlace(mount, 'issuer', id)}>
-          {String(info['issuer_name'] || details?.['common_name'] || id)}
-        </Link>{' '}
+        {mayRead ? <Link href={pkiPlace(mount, 'issuer', id)}>{name}</Link> : name}{' '}
         {info['is_default'] === true && <Tag tone="info">Default</Tag>}{' '}
         {info['key_id'] === '' && <Tag>No key</Tag>}
       </td>
@@ -71,12 +77,14 @@ function IssuerRow({ id, info }: { readonly id: string; readonly info: Json }) {
 export function Roles() {
   const { mount } = usePlace();
   const list = useNames(pki('roles'), {}, { mount, pageSize: ROWS_PER_PAGE });
+  // Without the Certificates tab, this is the way to a revocation.
+  const hasCertificates = reaches(useAcl(), { path: `${mount}certs/detailed/`, can: 'list' });
   return (
-    <Card title="Roles" actions={<OrderLinks to={['role']} />}>
-      <NameList
+    <Card title="Roles" actions={<OrderLinks to={hasCertificates ? ['role'] : ['role', 'revoke']} />}>
+      <CollectionList
         label="Roles"
         list={list}
-        to={(name) => pkiPlace(mount, 'role', name)}
+        of={pkiRolesOf(mount)}
         empty={<Empty title="There are no roles yet">Each certificate is issued through a role.</Empty>}
       />
     </Card>

@@ -2,6 +2,8 @@
 import { useState } from 'react';
 import type { Answer } from '../../api/call.ts';
 import { isThere } from '../../api/is-there.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
@@ -14,7 +16,7 @@ import { NotFound } from '../not-found.tsx';
 import { pki } from './endpoints.ts';
 import { Issued } from './issued.tsx';
 import { allowedName, layoutOf, ORDERS, type Order } from './orders.ts';
-import { crumbsOf } from './parts.tsx';
+import { crumbsOf, tabAreas } from './parts.tsx';
 import { useMaxTtl } from './use-max-ttl.tsx';
 
 export default function OrderPage() {
@@ -44,7 +46,9 @@ function Ordering({ order }: { readonly order: Order }) {
     options: { mount },
   });
   const maxTtl = useMaxTtl(form, mount, order.isLongLived === true);
-  const back = pkiPlace(mount, order.tab);
+  const acl = useAcl();
+  const tab = tabAreas(mount, order.tab).some((area) => reaches(acl, area)) ? order.tab : 'roles';
+  const back = pkiPlace(mount, tab);
   const refuseTakenName = async () => {
     const role = form.typed['name'];
     if (role && (await isThere(endpoint, { name: role }, { mount })))
@@ -52,7 +56,7 @@ function Ordering({ order }: { readonly order: Order }) {
   };
   return (
     <>
-      <PageHeader title={order.title} crumbs={crumbsOf(mount, order.tab)}>
+      <PageHeader title={order.title} crumbs={crumbsOf(mount, tab)}>
         {endpoint.description}
       </PageHeader>
       {answer === undefined ? (

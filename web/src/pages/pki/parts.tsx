@@ -1,5 +1,6 @@
 /** Parts that the pages of PKI share. */
 import type { Json } from '../../api/call.ts';
+import { type Area, listing } from '../../api/reach.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
@@ -8,8 +9,22 @@ import { type Crumb, ErrorNotice, Loading, Rows, Tag } from '../../components/pa
 import { utcText } from '../../components/time.ts';
 import { pkiPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
+import { areasOf, pkiRolesOf } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
 import { ORDERS } from './orders.ts';
+
+/** What each tab of the engine needs. */
+export function tabAreas(mount: string, tab: string): readonly Area[] {
+  const areas: Readonly<Record<string, readonly Area[]>> = {
+    issuers: [{ path: `${mount}issuer` }, { path: `${mount}root/` }, { path: `${mount}intermediate/` }],
+    roles: areasOf(pkiRolesOf(mount)),
+    certificates: listing(`${mount}certs/detailed/`),
+    keys: listing(`${mount}keys/`),
+    acme: [{ path: `${mount}config/acme`, can: 'read' }],
+    tidy: [{ path: `${mount}tidy-status`, can: 'read' }],
+  };
+  return areas[tab] ?? [];
+}
 
 export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
   return [
@@ -26,6 +41,12 @@ export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)
       {to.map((order, at) => (
         <ButtonLink
           key={order}
+          needs={{
+            path:
+              mount +
+              ORDERS[order].path.replace(/\{(?:role|issuer_ref)\}/, () => name).replace(/\{\w+\}$/, ''),
+            change: true,
+          }}
           to={pkiPlace(mount, 'new', order, ...(name === '' ? [] : [name]))}
           kind={at === 0 && order !== 'revoke' ? 'primary' : 'secondary'}
         >

@@ -1,9 +1,10 @@
 /** One role of a PKI engine. */
 import { call } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { Card, Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { pkiPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
@@ -30,7 +31,13 @@ export default function RolePage() {
         crumbs={crumbsOf(mount, 'roles')}
         actions={<OrderLinks to={['issue', 'sign', 'role-eab']} />}
       />
-      <ErrorNotice error={reading.error} title="This role cannot be shown" />
+      {isDenied(reading.error) ? (
+        <Empty title="Certificates of this role">
+          The role limits their names and lifetimes. Your policies do not include its settings.
+        </Empty>
+      ) : (
+        <ErrorNotice error={reading.error} title="This role cannot be shown" />
+      )}
       {reading.loading && <Loading what="Loading the role" />}
       <Changes
         endpoint={endpoint}

@@ -3,9 +3,9 @@ import { sysPoliciesAcl } from '@holdfast/api/endpoints/sys-policies';
 import { ScrollText } from 'lucide-react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader, Tag } from '../../components/page.tsx';
 import { policyPlace } from '../../places.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
 
 export default function Policies() {
   const list = useNames(sysPoliciesAcl, {});
@@ -26,11 +26,17 @@ export default function Policies() {
         A policy grants access to paths. Each token has a list of policies.
       </PageHeader>
       <Card title="ACL policies">
-        <NameList
+        <CollectionList
           label="Policies"
           list={list}
           icon={ScrollText}
-          to={policyPlace}
+          of={{
+            one: 'policy',
+            path: 'sys/policies/acl/',
+            uses: [],
+            listPlace: '/policies',
+            place: (name) => policyPlace(name),
+          }}
           kind={(name) => (name === 'root' || name === 'default') && <Tag>Built in</Tag>}
           empty={<Empty title="There is no policy" />}
         />

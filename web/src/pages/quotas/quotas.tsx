@@ -1,4 +1,6 @@
 /** The quotas of one type. */
+
+import { listing } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -6,7 +8,11 @@ import { Card, Empty, PageHeader, Tabs } from '../../components/page.tsx';
 import { usePlace } from '../../use-place.ts';
 import { QUOTA_KINDS, type QuotaKind, quotaKind, quotaPlace, quotasPlace } from './kinds.ts';
 
-const TABS = QUOTA_KINDS.map((kind) => ({ to: quotasPlace(kind), label: kind.many }));
+const TABS = QUOTA_KINDS.map((kind) => ({
+  to: quotasPlace(kind),
+  label: kind.many,
+  needs: listing(`sys/quotas/${kind.type}/`),
+}));
 
 export default function Quotas() {
   const kind = quotaKind(usePlace().tab);

@@ -2,18 +2,30 @@
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { KeyRound } from 'lucide-react';
-import { type FormEvent, useState } from 'react';
-import { useNames } from '../../api/use-names.ts';
-import { Button, ButtonLink } from '../../components/button.tsx';
-import { TextField } from '../../components/field.tsx';
+import { call } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
+import { isPattern, patternText } from '../../api/granted-names.ts';
+import { useAcl } from '../../api/use-acl.ts';
+import { type Names, useNames } from '../../api/use-names.ts';
+import { type ButtonKind, ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
+import { OpenByName } from '../../components/open-by-name.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Tag } from '../../components/page.tsx';
-import { useGo } from '../../leaving/use-go.ts';
-import { createSecretPlace, folderPlace, mountPlace, secretPlace } from '../../places.ts';
+import { createSecretPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { kvCrumbs } from './crumbs.ts';
-import { type Mount, typeWords, writingArea } from './mounts.ts';
+import {
+  creatableFolder,
+  grantedPaths,
+  isFolder,
+  kvPrefixes,
+  literalPart,
+  mayOpen,
+  placeOf,
+} from './granted-paths.ts';
+import { type Mount, typeWords } from './mounts.ts';
 import { checkPath, joinPath, leafOf } from './path.ts';
+import { SettingsLink } from './settings-link.tsx';
 import { useMount } from './use-mount.ts';
 
 const NAMES_PER_PAGE = 500;
@@ -32,16 +44,10 @@ export default function Folder() {
             <ButtonLink to={`/secrets/search?${new URLSearchParams({ below: path + folder })}`}>
               Search below
             </ButtonLink>
-            {folder === '' && <ButtonLink to={mountPlace(path)}>Settings</ButtonLink>}
-            {mount !== undefined && (
-              <ButtonLink
-                to={createSecretPlace(path, folder)}
-                kind="primary"
-                needs={writingArea(mount, folder)}
-              >
-                Create secret
-              </ButtonLink>
+            {folder === '' && (
+              <SettingsLink mount={path} config={mount?.version === 2 ? 'config' : undefined} />
             )}
+            {mount !== undefined && <CreateLink mount={mount} folder={folder} kind="primary" />}
           </>
         }
       />
@@ -52,70 +58,108 @@ export default function Folder() {
   );
 }
 
-export function Contents({ mount, folder }: { readonly mount: Mount; readonly folder: string }) {
+type Props = { readonly mount: Mount; readonly folder: string };
+
+export function Contents({ mount, folder }: Props) {
+  const acl = useAcl();
+  const prefix = joinPath(folder, '');
   const list = useNames(
-    mount.version === 2 ? kvV2Metadata : kvV1Secret,
-    { path: folder === '' ? '' : `${folder}/` },
+    listEndpoint(mount),
+    { path: prefix },
     { mount: mount.path, pageSize: NAMES_PER_PAGE },
   );
+  if (isDenied(list.error)) return <Unlisted mount={mount} folder={folder} list={list} />;
   return (
-    <>
-      <Card title="Contents">
-        <NameList
-          label="Contents"
-          list={list}
-          to={(name) =>
-            name.endsWith('/')
-              ? folderPlace(mount.path, joinPath(folder, name))
-              : secretPlace(mount.path, joinPath(folder, name))
-          }
-          icon={KeyRound}
-          empty={
-            <Empty
-              title={folder === '' ? 'There are no secrets here yet' : 'This folder is empty'}
-              action={
-                <ButtonLink to={createSecretPlace(mount.path, folder)} needs={writingArea(mount, folder)}>
-                  Create secret
-                </ButtonLink>
-              }
-            >
-              A secret is a set of keys and values at a path. Folders are implicit: create app/db to get a
-              folder app.
-            </Empty>
-          }
-        />
-      </Card>
-      {list.error !== undefined && <OpenPath mount={mount} folder={folder} />}
-    </>
+    <Card title="Contents">
+      <NameList
+        label="Contents"
+        list={list}
+        to={(name) => (mayOpen(acl, mount, prefix + name) ? placeOf(mount, prefix + name) : undefined)}
+        icon={KeyRound}
+        empty={
+          <Empty
+            title={folder === '' ? 'There are no secrets here yet' : 'This folder is empty'}
+            action={<CreateLink mount={mount} folder={folder} kind="secondary" />}
+          >
+            A secret is a set of keys and values at a path. Folders are implicit: create app/db to get a
+            folder app.
+          </Empty>
+        }
+      />
+    </Card>
   );
 }
 
-/** For those who may read a secret but not list its folder. */
-function OpenPath({ mount, folder }: { readonly mount: Mount; readonly folder: string }) {
-  const go = useGo();
-  const [typed, setTyped] = useState('');
-  const path = joinPath(folder, typed.trim());
-  const wrong = typed.trim() === '' ? 'Enter a path.' : checkPath(path);
-  const open = (event: FormEvent): void => {
-    event.preventDefault();
-    if (wrong === undefined) go(secretPlace(mount.path, path));
+/** A folder that the token may not list shows what its rules name below it. */
+function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
+  const acl = useAcl();
+  const prefix = joinPath(folder, '');
+  const granted = grantedPaths(acl, mount, prefix).map(({ path }) => path.slice(prefix.length));
+  const names = [...new Set(granted.map(literalPart))].filter((name) => name !== '');
+  const patterns = granted.filter(isPattern).map(patternText);
+  const find = async (typed: string): Promise<string | undefined> => {
+    const path = prefix + typed;
+    const asFolder = isFolder(path) ? path : `${path}/`;
+    const hasContents = await call(
+      listEndpoint(mount),
+      'list',
+      { path: asFolder, limit: 1 },
+      { mount: mount.path },
+    ).then(
+      () => true,
+      () => false,
+    );
+    const found = hasContents ? asFolder : [path, asFolder].find((one) => mayOpen(acl, mount, one));
+    return found && placeOf(mount, found);
   };
   return (
-    <Card title="Open a secret by its path">
-      <form className="stack" onSubmit={open}>
-        <TextField
+    <Card title="Shared with you">
+      {granted.length === 0 ? (
+        <Empty
+          title="Nothing here is shared with you"
+          action={<ButtonLink to="/">Show your secrets</ButtonLink>}
+        >
+          An administrator can grant access with a policy for {kvPrefixes(mount).data}
+          {prefix}*.
+        </Empty>
+      ) : (
+        <p className="help">
+          {names.length > 0
+            ? 'Your policies name these paths. The folder may hold others.'
+            : 'Your policies include secrets here, but not the list of their names.'}
+        </p>
+      )}
+      <NameList
+        label="Contents"
+        list={{ ...list, error: undefined, names }}
+        to={(name) => placeOf(mount, prefix + name)}
+        icon={KeyRound}
+        empty={null}
+      />
+      {granted.length > 0 && (
+        <OpenByName
+          title="Open a folder or secret by its path"
           label="Path"
-          value={typed}
-          onChange={setTyped}
-          error={typed.trim() === '' ? undefined : wrong}
-          help={`Below ${mount.path}${folder === '' ? '' : `${folder}/`}. A policy may let you read a secret although you may not list its folder.`}
+          help={`Below ${mount.path}${prefix}${patterns.length > 0 ? `. Your policies include ${patterns.join(', ')}` : ''}${patterns.some((one) => one.includes('+')) ? ', where + is any one name' : ''}.`}
+          check={(typed) => checkPath(typed.replace(/\/$/, ''))}
+          placeOf={find}
         />
-        <div className="form-actions">
-          <Button type="submit" why={wrong} whyHidden>
-            Open
-          </Button>
-        </div>
-      </form>
+      )}
     </Card>
   );
+}
+
+function CreateLink({ mount, folder, kind }: Props & { readonly kind: ButtonKind }) {
+  const own = creatableFolder(useAcl(), mount, joinPath(folder, ''));
+  return (
+    own !== undefined && (
+      <ButtonLink to={createSecretPlace(mount.path, own)} kind={kind}>
+        Create secret
+      </ButtonLink>
+    )
+  );
+}
+
+function listEndpoint({ version }: Mount) {
+  return version === 2 ? kvV2Metadata : kvV1Secret;
 }

@@ -16,7 +16,8 @@ export function MountTable({
   readonly mounts: readonly Mount[];
   /** Where what is in it is shown; undefined when there is no page for it. */
   readonly to: (mount: Mount) => string | undefined;
-  readonly settings: (path: string) => string;
+  /** Undefined when the token may not read them. */
+  readonly settings: (path: string) => string | undefined;
 }) {
   const sorted = [
     ...mounts.filter(({ type }) => !isBuiltIn(type)),
@@ -46,7 +47,7 @@ function MountRow({
 }: {
   readonly mount: Mount;
   readonly to: string | undefined;
-  readonly settings: string;
+  readonly settings: string | undefined;
 }) {
   return (
     <tr className="mount-row">
@@ -70,6 +71,8 @@ function MountRow({
       <td>
         {isBuiltIn(mount.type) ? (
           <span className="muted">Built in</span>
+        ) : settings === undefined ? (
+          <span className="muted">–</span>
         ) : (
           <Link href={settings} aria-label={`Settings of ${mount.path}`}>
             Settings

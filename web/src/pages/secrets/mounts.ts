@@ -1,6 +1,6 @@
 /** The mounts that the server lists, as the pages use them. Pure. */
 import type { Json } from '../../api/call.ts';
-import type { Area } from '../../api/reach.ts';
+import { type Area, reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
 
 export type Mount = {
@@ -51,6 +51,16 @@ export function typeWords({ type, version }: Mount): string {
 /** Writing secrets of a KV engine, at or below `path`: for buttons that lead there. */
 export function writingArea({ path: mount, version }: Mount, path = ''): Area {
   return { path: `${mount}${version === 2 ? 'data/' : ''}${path}`, change: true };
+}
+
+/** What the settings page of a mount reads first. An auth method's path begins with `auth/`. */
+export function settingsArea(mount: string): Area {
+  return { path: `sys/${mount.startsWith('auth/') ? '' : 'mounts/'}${mount}tune`, can: 'read' };
+}
+
+/** Everybody sees the auth methods of the login page, but their pages need a rule. */
+export function mayOpenMethod(acl: Json, { path, type }: Mount): boolean {
+  return !isBuiltIn(type) && reaches(acl, { path: `auth/${path}` });
 }
 
 function objectOf(value: unknown): Json {

@@ -1,15 +1,23 @@
 /** Secrets by name, across folders and engines. */
+
+import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { type FormEvent, useEffect, useState } from 'react';
 import { Link, useSearchParams } from 'wouter';
+import { isPattern } from '../../api/granted-names.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
+import { useRead } from '../../api/use-read.ts';
 import { type Match, type Searching, useSearch } from '../../api/use-search.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
-import { pageRange } from '../../components/filter.ts';
+import { matcher, pageRange } from '../../components/filter.ts';
 import { Card, Empty, ErrorNotice, PageHeader, Table } from '../../components/page.tsx';
 import { Pager } from '../../components/pager.tsx';
 import { countedText } from '../../components/time.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
-import { leafOf, parentOf } from './path.ts';
+import { grantedPaths, isFolder, kvPrefixes } from './granted-paths.ts';
+import { parseMounts } from './mounts.ts';
+import { joinPath, leafOf, parentOf } from './path.ts';
 
 export default function Search() {
   const [search, setSearch] = useSearchParams();
@@ -17,7 +25,7 @@ export default function Search() {
   const below = search.get('below') ?? '';
   const [typed, setTyped] = useState(query);
   useEffect(() => setTyped(query), [query]);
-  const found = useSearch(query.trim(), below);
+  const found = useWithGranted(useSearch(query.trim(), below), query, below);
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     setSearch({ q: typed, ...(below !== '' && { below }) }, { replace: typed === query });
@@ -25,7 +33,8 @@ export default function Search() {
   return (
     <>
       <PageHeader title="Find a secret" crumbs={[{ to: '/secrets', label: 'Secrets' }]}>
-        Searches secret names in every folder that your token can list. It reads no values.
+        Searches secret names in every folder that your token can list, and in your policies. It reads no
+        values.
       </PageHeader>
       <Card title={below === '' ? 'In all key-value engines' : `Below ${below}`}>
         <form className="stack" onSubmit={submit}>
@@ -56,6 +65,29 @@ export default function Search() {
       )}
     </>
   );
+}
+
+/** The server finds what can be listed. A policy may also name a single secret in a folder that cannot. */
+function useWithGranted(found: Searching, query: string, below: string): Searching {
+  const acl = useAcl();
+  const { answer } = useRead(sysInternalUiMounts, {}, { when: acl['root'] !== true && query !== '' });
+  if (found.state !== 'done') return found;
+  const named = parseMounts(answer?.data['secret'])
+    .filter(({ type }) => type === 'kv')
+    .flatMap((mount) =>
+      grantedPaths(acl, mount)
+        .filter(({ path }) => !isFolder(path) && !isPattern(path))
+        .filter(
+          ({ path }) =>
+            !reaches(acl, { path: kvPrefixes(mount).metadata + joinPath(parentOf(path), ''), can: 'list' }),
+        )
+        .map(({ path }) => ({ mount: mount.path, path })),
+    )
+    .filter(
+      ({ mount, path }) =>
+        (mount + path).startsWith(joinPath(below.replace(/\/$/, ''), '')) && matcher(query)(mount + path),
+    );
+  return { ...found, matches: [...found.matches, ...named] };
 }
 
 function progressText({ state, matches }: Searching): string {

@@ -1,16 +1,19 @@
 /** The secrets engines: where secrets are kept. */
 import { tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { mountType } from '../../mount-types.ts';
 import { mountPlace } from '../../places.ts';
+import { entranceOf } from './collections.ts';
 import { MountTable } from './mount-table.tsx';
-import { isBuiltIn, parseMounts } from './mounts.ts';
+import { isBuiltIn, parseMounts, settingsArea } from './mounts.ts';
 
 export default function Secrets() {
   const { answer, error, loading } = useRead(sysInternalUiMounts);
+  const acl = useAcl();
   const mounts = parseMounts(answer?.data['secret']);
   // A token that was revoked gets an empty list, too. Asking for the token itself tells, and ends the session.
   useRead(tokenLookupSelf, {}, { when: answer !== undefined && mounts.length === 0 });
@@ -42,9 +45,13 @@ export default function Secrets() {
       {mounts.length > 0 && (
         <MountTable
           label="Secrets engines"
-          mounts={mounts}
-          to={(mount) => mountType(mount.type).contents?.(mount.path)}
-          settings={mountPlace}
+          mounts={
+            reaches(acl, { path: 'sys/mounts' })
+              ? mounts
+              : mounts.filter(({ type }) => type !== 'system' && type !== 'identity')
+          }
+          to={(mount) => (reaches(acl, { path: mount.path }) ? entranceOf(acl, mount) : undefined)}
+          settings={(path) => (reaches(acl, settingsArea(path)) ? mountPlace(path) : undefined)}
         />
       )}
     </>

@@ -2,6 +2,7 @@
 
 import type { Endpoint } from '@holdfast/api';
 import type { Json } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Card, ErrorNotice, Loading, type Row } from '../../components/page.tsx';
@@ -44,7 +45,11 @@ export function SettingsCard({
   if (data === undefined) {
     return (
       <Card title={title}>
-        <ErrorNotice error={error} title="The settings cannot be read" />
+        {isDenied(error) ? (
+          <p className="muted">Your policies do not include these settings.</p>
+        ) : (
+          <ErrorNotice error={error} title="The settings cannot be read" />
+        )}
         {loading && <Loading what="Loading the settings" />}
       </Card>
     );

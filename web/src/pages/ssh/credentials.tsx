@@ -2,6 +2,8 @@
 import { sshCreds, sshIssue, sshRole, sshSign } from '@holdfast/api/endpoints/ssh';
 import { useState } from 'react';
 import type { Answer } from '../../api/call.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { downloadText, SecretValue } from '../../components/copy.tsx';
@@ -51,8 +53,13 @@ function Credentials({ mount, role }: { readonly mount: string; readonly role: s
   const { answer: settings, loading } = useRead(sshRole, { role }, { mount });
   const [chosen, setChosen] = useState('');
   const [made, setMade] = useState<Answer>();
-  // Many may use a role that they may not read, and they get every way.
-  const ways = WAYS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
+  const acl = useAcl();
+  // Many may use a role that they may not read, so its type may be unknown.
+  const fitting = WAYS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
+  const granted = fitting.filter(({ value }) =>
+    reaches(acl, { path: `${mount}${value}/${role}`, can: 'update' }),
+  );
+  const ways = granted.length > 0 ? granted : fitting;
   const way = ways.find(({ value }) => value === chosen) ?? ways[0];
   if (loading || way === undefined) return <Loading what="Loading the role" />;
   return (

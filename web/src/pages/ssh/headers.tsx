@@ -1,14 +1,15 @@
-/** The tops of the pages of an SSH engine. */
-import { ButtonLink } from '../../components/button.tsx';
-import { PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
-import { mountPlace, sshPlace, sshRolePlace } from '../../places.ts';
+import { listing } from '../../api/reach.ts';
+import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { sshPlace, sshRolePlace } from '../../places.ts';
+import { areasOf, sshRolesOf } from '../secrets/collections.ts';
+import { SettingsLink } from '../secrets/settings-link.tsx';
 
 const SECRETS = { to: '/secrets', label: 'Secrets' };
 
 export function EngineHeader({ mount }: { readonly mount: string }) {
-  const tabs = [
-    { to: sshPlace(mount), label: 'Roles' },
-    { to: `${sshPlace(mount)}/authority`, label: 'CA keys' },
+  const tabs: readonly Tab[] = [
+    { to: sshPlace(mount), label: 'Roles', needs: areasOf(sshRolesOf(mount)) },
+    { to: `${sshPlace(mount)}/authority`, label: 'CA keys', needs: listing(`${mount}issuers/`) },
   ];
   return (
     <>
@@ -16,7 +17,7 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
         title={mount}
         part={useOpenTab(tabs)}
         crumbs={[SECRETS]}
-        actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
+        actions={<SettingsLink mount={mount} />}
       >
         Issues certificates and one-time passwords for SSH logins.
       </PageHeader>
@@ -27,9 +28,13 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
 
 export function RoleHeader({ mount, name }: { readonly mount: string; readonly name: string }) {
   const place = sshRolePlace(mount, name);
-  const tabs = [
-    { to: place, label: 'Credentials' },
-    { to: `${place}/settings`, label: 'Settings' },
+  const tabs: readonly Tab[] = [
+    {
+      to: place,
+      label: 'Credentials',
+      needs: sshRolesOf(mount).uses.map(({ path }) => ({ path: path + name, can: 'update' })),
+    },
+    { to: `${place}/settings`, label: 'Settings', needs: [{ path: `${mount}roles/${name}`, can: 'read' }] },
   ];
   return (
     <>

@@ -2,10 +2,11 @@
 import { sshRoles } from '@holdfast/api/endpoints/ssh';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty } from '../../components/page.tsx';
-import { sshPlace, sshRolePlace } from '../../places.ts';
+import { sshPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
+import { sshRolesOf } from '../secrets/collections.ts';
 import { EngineHeader } from './headers.tsx';
 
 const NAMES_PER_PAGE = 500;
@@ -25,11 +26,11 @@ export default function Roles() {
   return (
     <>
       <EngineHeader mount={mount} />
-      <Card title="Roles" actions={list.names.length > 0 && create}>
-        <NameList
+      <Card title="Roles" actions={(list.names.length > 0 || list.error !== undefined) && create}>
+        <CollectionList
           label="Roles"
           list={list}
-          to={(name) => sshRolePlace(mount, name)}
+          of={sshRolesOf(mount)}
           empty={
             <Empty title="There are no roles yet" action={create}>
               A role defines the allowed users and hosts. Certificates also require a key under CA keys.

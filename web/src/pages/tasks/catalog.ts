@@ -31,7 +31,7 @@ export const TASKS: readonly Task[] = [
     title: 'Give an application a login',
     text: 'An AppRole login with a policy for its own secrets.',
     icon: KeyRound,
-    needs: [{ path: 'sys/polic', change: true }],
+    needs: [{ path: 'sys/policies/acl/', change: true }],
   },
   {
     to: '/tasks/certificate',

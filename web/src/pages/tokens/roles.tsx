@@ -2,9 +2,9 @@
 import { tokenRoles } from '@holdfast/api/endpoints/auth-token';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty } from '../../components/page.tsx';
 import { rolePlace } from '../../places.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
 import { TokenTabs } from './tabs.tsx';
 
 const ROLES_PER_PAGE = 500;
@@ -18,14 +18,20 @@ export default function Roles() {
   );
   return (
     <TokenTabs>
-      <Card title="Token roles" actions={list.names.length > 0 && create}>
+      <Card title="Token roles" actions={(list.names.length > 0 || list.error !== undefined) && create}>
         <p className="help">
           A role lets users create tokens with policies that they do not have themselves.
         </p>
-        <NameList
+        <CollectionList
           label="Token roles"
           list={list}
-          to={rolePlace}
+          of={{
+            one: 'role',
+            path: 'auth/token/roles/',
+            uses: [],
+            listPlace: '/tokens/roles',
+            place: rolePlace,
+          }}
           empty={
             <Empty title="There is no role" action={create}>
               A role limits the policies, TTLs and types of the tokens that a client can create.

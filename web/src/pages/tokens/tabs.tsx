@@ -1,12 +1,13 @@
 /** The frame of the pages about tokens. */
 import type { ReactNode } from 'react';
 import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { TOKEN_AREAS } from '../../navigation.ts';
 
 const TABS: readonly Tab[] = [
-  { to: '/tokens', label: 'All tokens' },
-  { to: '/tokens/create', label: 'Create', needs: [{ path: 'auth/token/create', change: true }] },
+  { to: '/tokens', label: 'All tokens', needs: TOKEN_AREAS.all },
+  { to: '/tokens/create', label: 'Create', needs: TOKEN_AREAS.create },
   { to: '/tokens/lookup', label: 'Look up' },
-  { to: '/tokens/roles', label: 'Roles', needs: [{ path: 'auth/token/roles' }] },
+  { to: '/tokens/roles', label: 'Roles', needs: TOKEN_AREAS.roles },
 ];
 
 export function TokenTabs({ children }: { readonly children: ReactNode }) {

@@ -2,6 +2,9 @@
 import { totpCode, totpKey } from '@holdfast/api/endpoints/totp';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
@@ -30,6 +33,7 @@ function Key({ mount, name }: Named) {
   const go = useGo();
   const { answer, error } = useRead(totpKey, { name }, { mount });
   const whyNot = useWhyNotMay([`${mount}keys/${name}`, `${mount}code/${name}`]);
+  const mayValidate = reaches(useAcl(), { path: `${mount}code/${name}`, can: 'update' });
   // Each read of a code stands in the audit log, so the page reads none unasked.
   const [isShown, setShown] = useState(false);
   return (
@@ -43,7 +47,11 @@ function Key({ mount, name }: Named) {
       />
       <Card
         title="Current code"
-        actions={<Button onClick={() => setShown(!isShown)}>{isShown ? 'Stop' : 'Get code'}</Button>}
+        actions={
+          <Button why={whyNot(`${mount}code/${name}`, 'read')} onClick={() => setShown(!isShown)}>
+            {isShown ? 'Stop' : 'Get code'}
+          </Button>
+        }
       >
         {isShown ? (
           <Countdown mount={mount} name={name} period={Number(answer?.data['period'] ?? USUAL_PERIOD_S)} />
@@ -51,32 +59,34 @@ function Key({ mount, name }: Named) {
           <p className="muted">The server generates the same code as an app with this key.</p>
         )}
       </Card>
-      <Validation mount={mount} name={name} why={whyNot(`${mount}code/${name}`, 'update')} />
-      <Card title="Key">
-        <ErrorNotice error={error} title="The settings cannot be shown" />
-        {answer && (
-          <Rows
-            rows={Object.entries(answer.data).map(([field, value]) => ({
-              term: fieldLabel(field),
-              value: `${value}${field === 'period' ? ' s' : ''}`,
-            }))}
-          />
-        )}
-        <div className="actions-list">
-          <DeleteAction
-            what="key"
-            name={name}
-            text="The server no longer generates or validates its codes."
-            why={whyNot(`${mount}keys/${name}`, 'delete')}
-            act={async () => {
-              await call(totpKey, 'delete', { name }, { mount });
-              go(totpPlace(mount));
-            }}
-          >
-            An account that asks for these codes needs another second factor first.
-          </DeleteAction>
-        </div>
-      </Card>
+      {mayValidate && <Validation mount={mount} name={name} why={whyNot(`${mount}code/${name}`, 'update')} />}
+      {!isDenied(error) && (
+        <Card title="Key">
+          <ErrorNotice error={error} title="The settings cannot be shown" />
+          {answer && (
+            <Rows
+              rows={Object.entries(answer.data).map(([field, value]) => ({
+                term: fieldLabel(field),
+                value: `${value}${field === 'period' ? ' s' : ''}`,
+              }))}
+            />
+          )}
+          <div className="actions-list">
+            <DeleteAction
+              what="key"
+              name={name}
+              text="The server no longer generates or validates its codes."
+              why={whyNot(`${mount}keys/${name}`, 'delete')}
+              act={async () => {
+                await call(totpKey, 'delete', { name }, { mount });
+                go(totpPlace(mount));
+              }}
+            >
+              An account that asks for these codes needs another second factor first.
+            </DeleteAction>
+          </div>
+        </Card>
+      )}
     </>
   );
 }

@@ -3,10 +3,12 @@ import { totpKeys } from '@holdfast/api/endpoints/totp';
 import { Clock } from 'lucide-react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader } from '../../components/page.tsx';
-import { mountPlace, totpKeyPlace, totpPlace } from '../../places.ts';
+import { totpPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
+import { totpKeysOf } from '../secrets/collections.ts';
+import { SettingsLink } from '../secrets/settings-link.tsx';
 
 const NAMES_PER_PAGE = 500;
 
@@ -27,16 +29,16 @@ export default function Keys() {
       <PageHeader
         title={mount}
         crumbs={[{ to: '/secrets', label: 'Secrets' }]}
-        actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
+        actions={<SettingsLink mount={mount} />}
       >
         The server generates codes for shared accounts, and validates the codes of authenticator apps.
       </PageHeader>
-      <Card title="Keys" actions={list.names.length > 0 && create}>
-        <NameList
+      <Card title="Keys" actions={(list.names.length > 0 || list.error !== undefined) && create}>
+        <CollectionList
           label="Keys"
           list={list}
           icon={Clock}
-          to={(name) => totpKeyPlace(mount, name)}
+          of={totpKeysOf(mount)}
           empty={
             <Empty title="There are no keys yet" action={create}>
               Each account has its own key.

@@ -10,7 +10,7 @@ import { FieldInput } from '../../forms/field-input.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { checkTyped, formFields, initialTyped, type Typed, typedValues } from '../../forms/model.ts';
 import { ActionResult } from './action-result.tsx';
-import type { Action } from './actions.ts';
+import { type Action, requestOf } from './actions.ts';
 import { toBase64 } from './data.ts';
 
 export function ActionForm({
@@ -22,8 +22,8 @@ export function ActionForm({
   readonly mount: string;
   /** Of the key; absent for what needs none. */
   readonly name?: string;
-  /** Every use of the key names a context. */
-  readonly isDerived?: boolean;
+  /** Every use of the key names a context. Where that is unknown, the context is optional. */
+  readonly isDerived?: boolean | 'unknown';
   readonly action: Action;
 }) {
   const fields = formFields(action.endpoint, [...action.fields, ...action.more]);
@@ -33,10 +33,10 @@ export function ActionForm({
   const [isBase64, setBase64] = useState(false);
   const [isHidden, setHidden] = useState(false);
   const [answer, setAnswer] = useState<Answer>();
-  const request = `${mount}${action.name}${action.name === 'datakey' ? '/plaintext' : ''}${name === undefined ? '' : `/${name}`}`;
+  const request = requestOf(action, mount, name);
   const whyNot = useWhyNotMay([request]);
   const dataFields = [...action.data, ...(isDerived ? ['context'] : [])];
-  const needed = [...action.needed, ...(isDerived ? ['context'] : [])];
+  const needed = [...action.needed, ...(isDerived === true ? ['context'] : [])];
   const isEmpty = (field: string): boolean => (texts[field] ?? typed[field] ?? '') === '';
   const missing = needed.find(isEmpty);
   const change = (field: string, value: string | boolean): void => {
@@ -103,7 +103,11 @@ export function ActionForm({
               label="Context"
               value={texts[field] ?? ''}
               onChange={(value) => change(field, value)}
-              help="Key derivation context. The same context is required for every operation."
+              help={
+                isDerived === true
+                  ? 'Key derivation context. The same context is required for every operation.'
+                  : 'Leave it empty unless the key uses derivation.'
+              }
             />
           ) : (
             <TextArea

@@ -141,3 +141,8 @@ export const TOOLS: readonly Action[] = [
 export function actionsOf(key: Json): readonly Action[] {
   return ACTIONS.filter(({ ability }) => ability === undefined || key[ability] === true);
 }
+
+/** The API path of an action, with the key `name` unless it needs none. */
+export function requestOf(action: Action, mount: string, name?: string): string {
+  return `${mount}${action.name}${action.name === 'datakey' ? '/plaintext' : ''}${name === undefined ? '' : `/${name}`}`;
+}

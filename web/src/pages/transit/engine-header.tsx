@@ -1,13 +1,17 @@
-/** The top of the pages of a transit engine: its keys, and what it does without one. */
-import { ButtonLink } from '../../components/button.tsx';
 import { PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
-import { mountPlace, transitPlace, transitToolPlace } from '../../places.ts';
+import { transitPlace, transitToolPlace } from '../../places.ts';
+import { areasOf, transitKeysOf } from '../secrets/collections.ts';
+import { SettingsLink } from '../secrets/settings-link.tsx';
 import { TOOLS } from './actions.ts';
 
 export function EngineHeader({ mount }: { readonly mount: string }) {
   const tabs = [
-    { to: transitPlace(mount), label: 'Keys' },
-    ...TOOLS.map(({ name, label }) => ({ to: transitToolPlace(mount, name), label })),
+    { to: transitPlace(mount), label: 'Keys', needs: areasOf(transitKeysOf(mount)) },
+    ...TOOLS.map(({ name, label }) => ({
+      to: transitToolPlace(mount, name),
+      label,
+      needs: [{ path: mount + name, can: 'update' as const }],
+    })),
   ];
   const part = useOpenTab(tabs);
   return (
@@ -16,7 +20,7 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
         title={mount}
         part={part}
         crumbs={[{ to: '/secrets', label: 'Secrets' }]}
-        actions={<ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>}
+        actions={<SettingsLink mount={mount} config="config/keys" />}
       >
         Applications send data here to be encrypted or signed. The keys stay on the server.
       </PageHeader>

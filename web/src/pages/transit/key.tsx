@@ -9,6 +9,8 @@ import {
 } from '@holdfast/api/endpoints/transit-keys';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
@@ -25,7 +27,7 @@ import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { keyUsePlace, transitPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
-import { actionsOf } from './actions.ts';
+import { actionsOf, requestOf } from './actions.ts';
 import { ExportKey } from './export-key.tsx';
 import { versionsOf } from './versions.ts';
 
@@ -34,7 +36,12 @@ const SETTINGS_MORE = ['exportable', 'allow_plaintext_backup'];
 export default function KeyPage() {
   const { mount, name } = usePlace();
   const { answer, error, loading, again } = useRead(transitKey, { name }, { mount });
-  const first = answer === undefined ? undefined : actionsOf(answer.data)[0];
+  const acl = useAcl();
+  const first =
+    answer &&
+    actionsOf(answer.data).find((action) =>
+      reaches(acl, { path: requestOf(action, mount, name), can: 'update' }),
+    );
   return (
     <>
       <PageHeader

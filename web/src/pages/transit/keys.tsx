@@ -3,10 +3,11 @@ import { transitKeys } from '@holdfast/api/endpoints/transit-keys';
 import { KeyRound } from 'lucide-react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty } from '../../components/page.tsx';
-import { createKeyPlace, keyPlace } from '../../places.ts';
+import { createKeyPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
+import { CollectionList } from '../secrets/collection-list.tsx';
+import { transitKeysOf } from '../secrets/collections.ts';
 import { EngineHeader } from './engine-header.tsx';
 
 const NAMES_PER_PAGE = 500;
@@ -22,12 +23,12 @@ export default function Keys() {
   return (
     <>
       <EngineHeader mount={mount} />
-      <Card title="Keys" actions={list.names.length > 0 && create}>
-        <NameList
+      <Card title="Keys" actions={(list.names.length > 0 || list.error !== undefined) && create}>
+        <CollectionList
           label="Keys"
           list={list}
           icon={KeyRound}
-          to={(name) => keyPlace(mount, name)}
+          of={transitKeysOf(mount)}
           empty={
             <Empty title="There are no keys yet" action={create}>
               Give each application its own key, so that its access can be revoked separately.

@@ -1,18 +1,24 @@
 /** Encrypting, signing and the like with a key, by hand: to try it, or for a single value. */
 import { transitKey } from '@holdfast/api/endpoints/transit-keys';
+import { isDenied } from '../../api/denied.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ErrorNotice, Loading, Notice, PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
 import { keyPlace, keyUsePlace, transitPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { ActionForm } from './action-form.tsx';
-import { actionsOf } from './actions.ts';
+import { ACTIONS, actionsOf, requestOf } from './actions.ts';
 
 export default function UseKey() {
   const { mount, name, tab } = usePlace();
   const { answer, error, loading } = useRead(transitKey, { name }, { mount });
-  const actions = answer === undefined ? [] : actionsOf(answer.data);
+  // Many may use a key that they may not read.
+  const actions = isDenied(error) ? ACTIONS : answer === undefined ? [] : actionsOf(answer.data);
   const action = actions.find((one) => one.name === tab);
-  const tabs = actions.map((one) => ({ to: keyUsePlace(mount, name, one.name), label: one.label }));
+  const tabs = actions.map((one) => ({
+    to: keyUsePlace(mount, name, one.name),
+    label: one.label,
+    needs: [{ path: requestOf(one, mount, name), can: 'update' as const }],
+  }));
   const part = useOpenTab(tabs);
   return (
     <>
@@ -22,21 +28,21 @@ export default function UseKey() {
         crumbs={[
           { to: '/secrets', label: 'Secrets' },
           { to: transitPlace(mount), label: mount },
-          { to: keyPlace(mount, name), label: name },
+          { to: keyPlace(mount, name), label: name, needs: { path: `${mount}keys/${name}`, can: 'read' } },
         ]}
       />
       {tabs.length > 0 && <Tabs label="Operations" tabs={tabs} />}
-      <ErrorNotice error={error} title="This key cannot be shown" />
+      {!isDenied(error) && <ErrorNotice error={error} title="This key cannot be shown" />}
       {loading && <Loading what="Loading the key" />}
       {answer !== undefined && action === undefined && (
         <Notice tone="warning" title={`A key of type ${String(answer.data['type'])} cannot do this.`} />
       )}
-      {answer !== undefined && action !== undefined && (
+      {action !== undefined && (
         <ActionForm
           key={action.name}
           mount={mount}
           name={name}
-          isDerived={answer.data['derived'] === true}
+          isDerived={answer === undefined ? 'unknown' : answer.data['derived'] === true}
           action={action}
         />
       )}

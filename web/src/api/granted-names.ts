@@ -1,0 +1,46 @@
+/** The roles, keys or other named things that a token's rules let it use. Pure. */
+import type { Json } from './call.ts';
+import { ANY_REST, ANY_SEGMENT, capabilitiesOn, grantsBelow } from './reach.ts';
+
+/** Something to do with a name: a request to `path`, the name and `suffix`, with one of the capabilities `can`. */
+export type Use = {
+  readonly label: string;
+  readonly path: string;
+  readonly suffix?: string;
+  readonly can: readonly string[];
+};
+
+export function viewing(path: string): Use {
+  return { label: 'View settings', path, can: ['read'] };
+}
+
+export function usesOf(acl: Json, uses: readonly Use[], name: string): readonly Use[] {
+  return uses.filter(({ path, suffix = '', can }) =>
+    capabilitiesOn(acl, path + name + suffix).some((one) => can.includes(one)),
+  );
+}
+
+/** Sorted. Some may be patterns. Only `isNested` names contain slashes. */
+export function grantedNames(acl: Json, uses: readonly Use[], isNested = false): readonly string[] {
+  const names = uses.flatMap((use) =>
+    [...grantsBelow(acl, use.path)]
+      .map(({ path }) => nameIn(path.slice(use.path.length), use))
+      .filter((name) => name !== '' && !name.endsWith('/') && (isNested || !name.includes('/')))
+      .filter((name) => usesOf(acl, [use], name).length > 0),
+  );
+  return [...new Set(names)].sort();
+}
+
+export function isPattern(name: string): boolean {
+  return name.includes(ANY_SEGMENT) || name.includes(ANY_REST);
+}
+
+/** As a policy writes it. */
+export function patternText(name: string): string {
+  return name.replaceAll(ANY_SEGMENT, '+').replaceAll(ANY_REST, '*');
+}
+
+function nameIn(rest: string, { suffix }: Use): string {
+  const end = suffix && [suffix, `/${ANY_REST}`, `/${ANY_SEGMENT}`].find((one) => rest.endsWith(one));
+  return end ? rest.slice(0, -end.length) : rest;
+}

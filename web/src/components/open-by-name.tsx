@@ -1,0 +1,52 @@
+/** For a token that may use things that it may not list. */
+import { type FormEvent, useState } from 'react';
+import { useGo } from '../leaving/use-go.ts';
+import { Button } from './button.tsx';
+import { TextField } from './field.tsx';
+
+export function OpenByName({
+  title,
+  label,
+  help,
+  check,
+  placeOf,
+}: {
+  readonly title: string;
+  readonly label: string;
+  readonly help: string;
+  /** Why the text is not a name. */
+  readonly check: (name: string) => string | undefined;
+  /** Undefined when the token has nothing there. */
+  readonly placeOf: (name: string) => Promise<string | undefined>;
+}) {
+  const go = useGo();
+  const [typed, setTyped] = useState('');
+  const [closed, setClosed] = useState<string>();
+  const name = typed.trim();
+  const wrong = name === '' ? `Enter a ${label.toLowerCase()}.` : check(name);
+  const open = async (event: FormEvent): Promise<void> => {
+    event.preventDefault();
+    if (wrong !== undefined) return;
+    const place = await placeOf(name);
+    if (place === undefined) setClosed(name);
+    else go(place);
+  };
+  const error = closed === name ? `Your policies do not include ${name}.` : wrong;
+  return (
+    <form className="stack" onSubmit={(event) => void open(event)}>
+      <p>{title}.</p>
+      <TextField
+        label={label}
+        value={typed}
+        onChange={setTyped}
+        error={name === '' ? undefined : error}
+        help={help}
+      />
+      <div className="form-actions">
+        <Button type="submit" why={wrong} whyHidden>
+          Open
+        </Button>
+      </div>
+    </form>
+  );
+}

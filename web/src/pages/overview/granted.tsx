@@ -1,0 +1,70 @@
+/** The token's own secrets, roles and keys, as cards. */
+import '../tasks/tasks.css';
+import { Folder } from 'lucide-react';
+import type { ReactNode } from 'react';
+import { Link } from 'wouter';
+import { patternText } from '../../api/granted-names.ts';
+import { useAcl } from '../../api/use-acl.ts';
+import { Filtered } from '../../components/filtered.tsx';
+import { ErrorNotice, Loading } from '../../components/page.tsx';
+import { MountIcon } from '../secrets/mount-icon.tsx';
+import type { GrantedItem } from './granted-items.ts';
+import { useGranted } from './use-granted.ts';
+
+type Shortcut = {
+  readonly to: string;
+  readonly label: string;
+  readonly text: string;
+  readonly icon: ReactNode;
+};
+
+export default function Granted({ empty }: { readonly empty?: ReactNode }) {
+  const acl = useAcl();
+  const { items, error } = useGranted(acl);
+  if (error !== undefined) return <ErrorNotice error={error} title="The engines cannot be listed" />;
+  if (items === undefined) return <Loading what="Loading your secrets" />;
+  if (items.length === 0) return empty;
+  const shortcutOf = ({ mount, name, kind, access, to }: GrantedItem): Shortcut => ({
+    to,
+    label: mount.path + patternText(name),
+    text: acl['estimated'] === true ? kind : `${kind} · ${access.join(', ')}`,
+    icon: mount.type === 'kv' && kind !== 'Secret' ? <Folder /> : <MountIcon type={mount.type} />,
+  });
+  return (
+    <>
+      <Shortcuts what="secrets" items={items.filter(({ mount }) => mount.type === 'kv').map(shortcutOf)} />
+      <Shortcuts
+        what="roles and keys"
+        items={items.filter(({ mount }) => mount.type !== 'kv').map(shortcutOf)}
+      />
+    </>
+  );
+}
+
+export function Shortcuts({ what, items }: { readonly what: string; readonly items: readonly Shortcut[] }) {
+  if (items.length === 0) return null;
+  const title = `Your ${what}`;
+  return (
+    <section className="stack" aria-label={title}>
+      <h2>{title}</h2>
+      <Filtered
+        label={title}
+        scope={`${what.split(' ')[0]}-`}
+        items={items}
+        text={({ label, text }) => `${label} ${text}`}
+      >
+        {(shown) => (
+          <ul className="task-cards">
+            {shown.map(({ to, label, text, icon }) => (
+              <li key={`${to} ${label}`}>
+                <span className="task-icon">{icon}</span>
+                <Link href={to}>{label}</Link>
+                <p>{text}</p>
+              </li>
+            ))}
+          </ul>
+        )}
+      </Filtered>
+    </section>
+  );
+}

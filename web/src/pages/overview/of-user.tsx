@@ -1,0 +1,59 @@
+/** The first page of everybody who does not operate the cluster, and of every namespace. */
+import { Boxes } from 'lucide-react';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
+import { useNamespaces } from '../../api/use-namespaces.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { Card, Empty, Loading, PageHeader, Rows } from '../../components/page.tsx';
+import { inNamespace, isWithin, namespaceLabel } from '../../session/namespace.ts';
+import { useNamespace, useSession } from '../../session/use-store.ts';
+import Granted, { Shortcuts } from './granted.tsx';
+
+export default function UserOverview() {
+  const { session } = useSession();
+  const acl = useAcl();
+  const namespace = useNamespace();
+  const { names, loading } = useNamespaces();
+  const below = names.filter((name) => name !== namespace && isWithin(name, namespace));
+  const empty = reaches(acl, { path: 'sys/mounts/', change: true }) ? (
+    <Empty
+      title="There are no secrets here yet"
+      action={<ButtonLink to="/secrets/enable">Enable an engine</ButtonLink>}
+    />
+  ) : (
+    <Empty title="No secrets are shared with you yet">
+      Ask an administrator for a policy that grants your team's folders or roles, and pass on the details
+      below.
+    </Empty>
+  );
+  return (
+    <>
+      <PageHeader title="Overview" actions={<ButtonLink to="/secrets/search">Find a secret</ButtonLink>}>
+        {acl['estimated'] === true
+          ? 'The engines that your token reaches. With the default policy, this page also shows your single secrets and roles.'
+          : `What your policies let you use${namespace === '' ? '' : ` in ${namespace}`}.`}
+      </PageHeader>
+      <Granted empty={loading ? <Loading what="Loading your namespaces" /> : below.length === 0 && empty} />
+      <Shortcuts
+        what="namespaces"
+        items={below.map((name) => ({
+          to: inNamespace('/', name),
+          label: name,
+          text: 'Namespace',
+          icon: <Boxes />,
+        }))}
+      />
+      {session !== undefined && !session.isOpaque && (
+        <Card title="You">
+          <Rows
+            rows={[
+              { term: 'Name', value: session.displayName },
+              { term: 'Logged in to', value: `Namespace ${namespaceLabel(session.namespace)}` },
+              { term: 'Policies', value: session.policies.join(', ') },
+            ]}
+          />
+        </Card>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,60 @@
+/** The names of a collection: from its LIST, or from the rules of a token that may not list it. */
+import type { ComponentProps, ReactNode } from 'react';
+import { isDenied } from '../../api/denied.ts';
+import { grantedNames, isPattern, patternText, usesOf, viewing } from '../../api/granted-names.ts';
+import { useAcl } from '../../api/use-acl.ts';
+import { NameList } from '../../components/name-list.tsx';
+import { OpenByName } from '../../components/open-by-name.tsx';
+import { Empty } from '../../components/page.tsx';
+import { segmentInUrl } from '../../places.ts';
+import type { Collection } from './collections.ts';
+import { checkPath } from './path.ts';
+
+type Props = Omit<ComponentProps<typeof NameList>, 'to'> & {
+  readonly of: Collection;
+  /** The folder that was listed, with its slash. */
+  readonly folder?: string;
+};
+
+export function CollectionList({ of, folder = '', ...shown }: Props): ReactNode {
+  const acl = useAcl();
+  const uses = [...of.uses, viewing(of.path)];
+  const placeOf = (name: string): string | undefined => {
+    if (of.isNested && name.endsWith('/')) return `${of.listPlace}/in/${segmentInUrl(name.slice(0, -1))}`;
+    return usesOf(acl, uses, name).length > 0 ? of.place(name, acl) : undefined;
+  };
+  if (!isDenied(shown.list.error)) return <NameList {...shown} to={(name) => placeOf(folder + name)} />;
+  // The status of a library set has a path like that of a nested set.
+  const granted = grantedNames(acl, uses, of.isNested).filter((name) => !name.endsWith('/status'));
+  const patterns = granted.filter(isPattern).map(patternText);
+  if (granted.length === 0) {
+    return (
+      <Empty title={`No ${of.one} is shared with you`}>
+        An administrator can grant access with a policy.
+      </Empty>
+    );
+  }
+  return (
+    <>
+      <NameList
+        {...shown}
+        list={{ ...shown.list, error: undefined, names: granted.filter((name) => !isPattern(name)) }}
+        empty={null}
+        to={placeOf}
+      />
+      {patterns.length > 0 && (
+        <OpenByName
+          title={`Open a ${of.one} by its name`}
+          label="Name"
+          help={
+            patterns.includes('*')
+              ? 'Your policies do not include the list of names.'
+              : `Your policies include names that match ${patterns.join(', ')}.`
+          }
+          check={checkPath}
+          placeOf={async (name) => placeOf(name)}
+        />
+      )}
+    </>
+  );
+}

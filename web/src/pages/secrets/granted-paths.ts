@@ -1,0 +1,87 @@
+/** The folders and secrets of a KV engine that a token's rules name. Pure. */
+import type { Json } from '../../api/call.ts';
+import { isPattern } from '../../api/granted-names.ts';
+import { ANY_REST, ANY_SEGMENT, CHANGING, capabilitiesOn, grantsBelow, reaches } from '../../api/reach.ts';
+import { folderPlace, secretPlace } from '../../places.ts';
+import type { Mount } from './mounts.ts';
+import { leafOf, parentOf } from './path.ts';
+
+type Kv = Pick<Mount, 'path' | 'version'>;
+
+export type GrantedPath = {
+  /** Below the mount. A folder ends with a slash, or is empty. It may be a pattern. */
+  readonly path: string;
+  readonly access: 'Read and write' | 'Read' | 'Write' | 'List';
+};
+
+export function kvPrefixes({ path, version }: Kv): { readonly data: string; readonly metadata: string } {
+  return version === 2
+    ? { data: `${path}data/`, metadata: `${path}metadata/` }
+    : { data: path, metadata: path };
+}
+
+/** At or below `folder`, sorted. A folder that can only be listed is left out when it merely leads to the others. */
+export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly GrantedPath[] {
+  const { data, metadata } = kvPrefixes(mount);
+  const found = new Map<string, GrantedPath['access']>();
+  for (const { path, capabilities } of grantsBelow(acl, data + folder)) {
+    const access = accessOf(capabilities);
+    const name = withoutWildLeaf(path.slice(data.length));
+    if (access !== undefined && !path.endsWith('/') && !found.has(name)) found.set(name, access);
+  }
+  const usable = [...found.keys()];
+  for (const { path, capabilities } of grantsBelow(acl, metadata + folder)) {
+    const name = withoutWildLeaf(path.slice(metadata.length));
+    const listed = isFolder(name) || name.endsWith(ANY_REST) ? name : `${name}/`;
+    if (
+      capabilities.includes('list') &&
+      !found.has(name) &&
+      !usable.some((other) => other.startsWith(listed))
+    )
+      found.set(listed, 'List');
+  }
+  return [...found].map(([path, access]) => ({ path, access })).sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Whether the page of a folder or secret has anything for the token. */
+export function mayOpen(acl: Json, mount: Kv, path: string): boolean {
+  const { data, metadata } = kvPrefixes(mount);
+  return isFolder(path)
+    ? reaches(acl, { path: metadata + path, can: 'list' }) || grantedPaths(acl, mount, path).length > 0
+    : accessOf(capabilitiesOn(acl, data + path)) !== undefined ||
+        reaches(acl, { path: metadata + path, can: 'read' });
+}
+
+/** The topmost folder at or below `folder` in which the token can create a secret. */
+export function creatableFolder(acl: Json, mount: Kv, folder: string): string | undefined {
+  const { data } = kvPrefixes(mount);
+  return [...grantsBelow(acl, data + folder)]
+    .filter(({ capabilities }) => capabilities.includes('create'))
+    .map(({ path }) => parentOf(literalPart(path.slice(data.length))))
+    .sort()[0];
+}
+
+/** Of a pattern, the folder before its first wildcard. */
+export function literalPart(path: string): string {
+  const segments = path.split('/');
+  const wild = segments.findIndex(isPattern);
+  return wild < 0 ? path : [...segments.slice(0, wild), ''].join('/');
+}
+
+export function placeOf(mount: Kv, path: string): string {
+  return isFolder(path) ? folderPlace(mount.path, path) : secretPlace(mount.path, path);
+}
+
+export function isFolder(path: string): boolean {
+  return path === '' || path.endsWith('/');
+}
+
+function withoutWildLeaf(path: string): string {
+  return [ANY_REST, ANY_SEGMENT].includes(leafOf(path)) ? path.slice(0, -1) : path;
+}
+
+function accessOf(capabilities: readonly string[]): GrantedPath['access'] | undefined {
+  const writes = capabilities.some((name) => CHANGING.includes(name));
+  if (capabilities.includes('read')) return writes ? 'Read and write' : 'Read';
+  return writes ? 'Write' : undefined;
+}

@@ -1,0 +1,35 @@
+import { sysInternalUiResultantAcl } from '@holdfast/api/endpoints/sys-internal';
+import { useEffect, useRef } from 'react';
+import { useLocation } from 'wouter';
+import { aclStore, UNRESTRICTED } from '../api/acl-store.ts';
+import { isDenied } from '../api/denied.ts';
+import { useOwnRights } from '../api/use-own-rights.ts';
+import { useStore } from '../session/use-store.ts';
+
+/**
+ * Fills `aclStore`, and tells whether it is filled. A token may be good for few requests, so the rules are read only in each
+ * namespace and on each return to the overview.
+ */
+export function useAclReading(): boolean {
+  const { answer, error, again } = useOwnRights(sysInternalUiResultantAcl);
+  const isHome = useLocation()[0] === '/';
+  const wasAway = useRef(false);
+  useEffect(() => {
+    if (isHome && wasAway.current && aclStore.get() !== undefined) again();
+    wasAway.current = !isHome;
+  }, [isHome, again]);
+  useEffect(() => {
+    let isCurrent = true;
+    if (isDenied(error)) {
+      void import('./estimated-acl.ts')
+        .then(({ estimateAcl }) => estimateAcl())
+        .catch(() => UNRESTRICTED)
+        .then((acl) => isCurrent && aclStore.set(acl));
+    } else aclStore.set(answer?.data ?? (error === undefined ? undefined : UNRESTRICTED));
+    return () => {
+      isCurrent = false;
+    };
+  }, [answer, error]);
+  useEffect(() => () => aclStore.set(undefined), []);
+  return useStore(aclStore) !== undefined;
+}
