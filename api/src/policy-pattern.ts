@@ -58,3 +58,17 @@ export function matchesPath({ segments, last, glob }: Pattern, path: string): bo
     return false;
   return glob ? end.startsWith(last) : parts.length === segments.length + 1 && (last === '+' || last === end);
 }
+
+/** Whether some path at or below the folder `parts` could match `pattern`. */
+export function reachesBelow(pattern: Pattern, parts: readonly string[]): boolean {
+  const own = [...pattern.segments, pattern.last];
+  for (const [i, part] of parts.entries()) {
+    const segment = own[i];
+    const last = i === own.length - 1;
+    if (segment === undefined) return false;
+    if (last && pattern.glob) return part.startsWith(segment);
+    if (segment !== '+' && segment !== part) return false;
+    if (last) return false;
+  }
+  return true;
+}

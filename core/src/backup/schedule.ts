@@ -265,6 +265,7 @@ export class Schedule {
       'backup-failed',
       'error',
       'Files of a backup are missing or damaged.',
+      { name: this.#name },
     );
     if (lastFull !== undefined || this.#proofs.newest?.passed !== true) return;
     // The files that passed the restore test are gone.
@@ -353,6 +354,12 @@ export class Schedule {
   async #takeFull(progress: Progress): Promise<void> {
     const { full, increment } = this.#ordered;
     await this.archiver.full(progress);
+    this.#deps.replication.history.announce({
+      kind: 'backup-completed',
+      level: 'info',
+      text: 'A full backup was stored.',
+      details: { name: this.#name },
+    });
     this.#settle('full', full);
     this.#settle('increment', increment);
     // The destination works again, and the next increment need not wait.
@@ -399,7 +406,9 @@ export class Schedule {
       name: this.#name,
       root: proof.root,
     });
-    replication.history.record('backup-verified', 'info', 'Backup verified: checksum matches.');
+    replication.history.record('backup-verified', 'info', 'Backup verified: checksum matches.', {
+      name: this.#name,
+    });
   }
 
   #begin(task: BackupTask, work: (progress: Progress) => Promise<void>): void {
@@ -424,7 +433,8 @@ export class Schedule {
     const said = task === 'verify' ? 'a restore test failed' : 'a backup failed; retrying';
     this.#log.write('error', said, { name: this.#name, task, reason: error });
     const what = task === 'verify' ? 'The restore test of a backup' : 'A backup';
-    if (failures === 1) replication.history.record('backup-failed', 'error', `${what} failed.`);
+    if (failures === 1)
+      replication.history.record('backup-failed', 'error', `${what} failed.`, { name: this.#name });
   }
 
   #error(): string {

@@ -18,6 +18,7 @@ export type Resource =
   | 'key_threads'
   | 'password_threads'
   | 'mount_table'
+  | 'subscriptions'
   | 'prefix_revocations';
 
 /** Gives back what was taken. Call it once. */

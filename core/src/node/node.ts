@@ -90,7 +90,9 @@ export class Node {
         await stopRole(this.#core, role);
         return await this.#commit(commit);
       } finally {
-        await this.#resume(cluster);
+        await this.#resume(cluster).finally(() =>
+          this.#core.events.close(reason === 'step-down' ? reason : 'role-change'),
+        );
       }
     });
   }
@@ -192,6 +194,7 @@ export class Node {
       await this.#deps.gate.exclusively(async () => {
         const state = this.#state;
         assert('cluster' in state, `a node that is ${state.kind} has nothing to stop`);
+        this.#core.events.close(next === 'sealed' ? next : 'step-down');
         this.#become({ kind: 'sealing', cluster: state.cluster });
         if (state.kind === 'standby') await state.reads?.close();
         await stopRole(this.#core, state.kind === 'serving' ? state.role : undefined);

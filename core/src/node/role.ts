@@ -99,6 +99,7 @@ async function startServing({ core, rateLimits, outside }: RoleDeps): Promise<Se
     outside,
     sharesCredentials: core.config.sharesCredentials,
     caching: true,
+    events: core.events,
     epochs: await loadEpochs(core, 'active'),
     mayWrite: () => guard.mayWrite(),
     reachStore: (own) => keys.awaiting(own),

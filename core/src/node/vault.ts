@@ -16,6 +16,7 @@ import { createReplication } from '../replication/replication.ts';
 import type { RequestHandler, RequestHead } from '../requests/kernel/answer.ts';
 import { createInFlight } from '../requests/kernel/bulkheads/in-flight.ts';
 import type { Core } from '../requests/kernel/core.ts';
+import { EventBus } from '../requests/kernel/events/bus.ts';
 import { createRelay } from '../requests/kernel/forwarding/peer-commands.ts';
 import { createPipeline } from '../requests/kernel/main-thread.ts';
 import type { HelpDeps } from '../requests/kernel/matrix/help.ts';
@@ -213,6 +214,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     ...(autopilot && { autopilot }),
     ...(deps.raftLifecycle && { raftLifecycle: deps.raftLifecycle }),
     identity,
+    events: new EventBus(() => core, deps.loadRegex),
     loggers: deps.loggers ?? NO_LOGGERS,
     metrics: deps.metrics,
     hostInfo: deps.hostInfo,

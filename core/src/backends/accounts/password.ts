@@ -11,7 +11,7 @@ import {
   parsePasswordPolicy,
   passwordPolicyText,
 } from '../../model/policy/password-policy.ts';
-import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { getJson, parseJsonEntry, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Task } from './agenda.ts';
 import { failure } from './failure.ts';
@@ -39,8 +39,14 @@ export function getPassword(view: ReadTx, owner: Task): Promise<Password | undef
   return getJson(view, `password/${owner}`);
 }
 
-export function putPassword(view: Tx, owner: Task, password: Password): void {
-  putJson(view, `password/${owner}`, password);
+export function putPassword(view: Tx, owner: Task, password: Password, isNew = false): void {
+  putJson(view, `password/${owner}`, { ...password, isNew: isNew || undefined });
+}
+
+/** Whether the write of this entry completed a rotation (docs/formats/event-notes.md). */
+export function isRotation(stored: Bytes): boolean {
+  const { isNew, pending } = parseJsonEntry<Password & { readonly isNew?: true }>(stored);
+  return isNew === true && pending === undefined;
 }
 
 export function deletePassword(view: Tx, owner: Task): void {
@@ -67,7 +73,7 @@ export function replacePassword(
     if ((await getPassword(view, owner))?.current !== before.current) {
       throw failure('another request changed or deleted the password concurrently; try again');
     }
-    putPassword(view, owner, after);
+    putPassword(view, owner, after, after.current !== before.current);
     return after;
   });
 }

@@ -8,6 +8,7 @@ import type { Context, Route } from './context.ts';
 import type { JobContext } from './instance.ts';
 import type { KeyMaterial } from './key-material.ts';
 import type { FindRevived, LostRule } from './lost-writes.ts';
+import type { EventSource } from './mount-events.ts';
 import type { Reach, World } from './reach.ts';
 import type { Recovery } from './recovery.ts';
 import type { Json } from './request.ts';
@@ -124,6 +125,8 @@ export type Backend = Plugin & {
   };
   /** Engines of static secrets: the API path of a key below the mount's storage, undefined for others. */
   readonly placeOf?: (mount: MountEntry, key: string) => StoredPlace | undefined;
+  /** Engines that send event notifications. */
+  readonly events?: EventSource;
   /** Engines that store keys: a DR primary waits for its secondaries before it uses them. */
   readonly keyMaterial?: KeyMaterial;
   /** After a crash failover: a rule for each of its storage keys; the first that fits counts. */

@@ -17,6 +17,7 @@ import { SharedCache } from '../../base/shared-cache.ts';
 import { type Owner, ownerOf } from '../../base/shares.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import type { MountEntry, MountId } from '../mounts/mount.ts';
+import type { MountEvent } from './mount-events.ts';
 import type { Reach } from './reach.ts';
 import type { Json } from './request.ts';
 
@@ -42,6 +43,8 @@ export interface MountInstance {
   pool<T>(slot: PoolSlot<T>): T;
   /** Runs work outside of a transaction. A disable lets it finish; the end of the role aborts it. */
   readonly reach: Reach;
+  /** Sends an event that no stored entry shows, to the subscribers of this cluster. A handler calls it in `afterCommit`. */
+  notify(event: MountEvent): void;
 }
 
 /** The instances of one node. */

@@ -20,6 +20,8 @@ export function aclBelow(acl: Acl, prefix: string): Acl {
     },
     capabilities: (path) => acl.capabilities(question(typeof path === 'string' ? { path } : path)),
     reaches: (mount) => acl.reaches(full(mount)),
+    allowsEvent: (path, type) => acl.allowsEvent(full(path), type),
+    subscribable: () => acl.subscribable().flatMap((pattern) => patternBelow(pattern, names) ?? []),
     resultant: () => resultantBelow(acl.resultant(), names),
   };
 }

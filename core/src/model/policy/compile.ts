@@ -6,7 +6,8 @@
  * up, a denial winning. What no rule names is denied. Where a handler ignores the letter case of a name, so do the rules.
  */
 
-import { matchesPath, moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
+import { matchesPath, moreSpecific, type Pattern, parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
+import { matchesAny } from '../../base/glob.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { atOnce, type Steps } from '../../base/pace.ts';
 import type {
@@ -18,7 +19,7 @@ import type {
   GrantingPolicy,
   ResultantAcl,
 } from './acl.ts';
-import { mergePermissions, type Permissions, permits } from './permissions.ts';
+import { DENY, mergePermissions, type Permissions, permits } from './permissions.ts';
 import type { PathRule } from './policy.ts';
 import { renderTemplate, type TemplateIdentity, templateText } from './template.ts';
 import { PatternTrie } from './trie.ts';
@@ -34,6 +35,8 @@ export const ROOT_ACL: Acl = {
   rulePath: () => '*',
   capabilities: () => ['root'],
   reaches: () => true,
+  allowsEvent: () => true,
+  subscribable: () => ['*'],
   resultant: () => ({ root: true, exact_paths: {}, glob_paths: {} }),
 };
 
@@ -214,6 +217,15 @@ class CompiledAcl implements Acl {
     return this.#sums(near).some(({ value }) => grants(value));
   }
 
+  allowsEvent(path: string, type: string): boolean {
+    const { capabilities, eventTypes } = this.#find({ path }, false)?.value ?? DENY;
+    return capabilities.has('subscribe') && capabilities.has('list') && matchesAny(eventTypes, type);
+  }
+
+  subscribable(): readonly string[] {
+    return this.#sums(({ value }) => value.capabilities.has('subscribe')).map(({ pattern }) => pattern.text);
+  }
+
   resultant(): ResultantAcl {
     const exact: Record<string, { capabilities: readonly Capability[] }> = Object.create(null);
     const glob: Record<string, { capabilities: readonly Capability[] }> = Object.create(null);
@@ -300,18 +312,4 @@ function sorted(permissions: Permissions): readonly Capability[] {
 
 function grants(permissions: Permissions): boolean {
   return permissions.capabilities.size > 0 && !permissions.capabilities.has('deny');
-}
-
-/** Whether some path at or below the folder `parts` could match `pattern`. */
-function reachesBelow(pattern: Pattern, parts: readonly string[]): boolean {
-  const own = [...pattern.segments, pattern.last];
-  for (const [i, part] of parts.entries()) {
-    const segment = own[i];
-    const last = i === own.length - 1;
-    if (segment === undefined) return false;
-    if (last && pattern.glob) return part.startsWith(segment);
-    if (segment !== '+' && segment !== part) return false;
-    if (last) return false;
-  }
-  return true;
 }

@@ -11,6 +11,8 @@ import {
 export type Permissions = ParameterConstraints & {
   /** Only `deny` when it is in. */
   readonly capabilities: ReadonlySet<Capability>;
+  /** `subscribe_event_types`. */
+  readonly eventTypes: readonly string[];
   /** 0 sets no bound. */
   readonly minWrappingTtlMs: number;
   readonly maxWrappingTtlMs: number;
@@ -21,6 +23,7 @@ export const DENY: Permissions = {
   allowedParameters: undefined,
   deniedParameters: undefined,
   requiredParameters: [],
+  eventTypes: [],
   minWrappingTtlMs: 0,
   maxWrappingTtlMs: 0,
 };
@@ -36,6 +39,7 @@ export function mergePermissions(a: Permissions, b: Permissions): Permissions {
     allowedParameters: mergeParameters(a.allowedParameters, b.allowedParameters),
     deniedParameters: mergeParameters(a.deniedParameters, b.deniedParameters),
     requiredParameters: [...new Set([...a.requiredParameters, ...b.requiredParameters])],
+    eventTypes: b.eventTypes.length === 0 ? a.eventTypes : [...new Set([...a.eventTypes, ...b.eventTypes])],
     minWrappingTtlMs: smallerBound(a.minWrappingTtlMs, b.minWrappingTtlMs),
     maxWrappingTtlMs: smallerBound(a.maxWrappingTtlMs, b.maxWrappingTtlMs),
   };

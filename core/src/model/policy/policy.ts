@@ -154,6 +154,10 @@ function permissionsOf(body: HclObject): Permissions {
     allowedParameters: parameters(body, 'allowed_parameters'),
     deniedParameters: parameters(body, 'denied_parameters'),
     requiredParameters: texts(body, 'required_parameters'),
+    // Released versions have stored policies with any value here. What is no string grants nothing.
+    eventTypes: members(body, 'subscribe_event_types')
+      .flatMap(({ value }) => listed(value))
+      .flatMap((item) => (item.kind === 'string' ? item.value : [])),
     minWrappingTtlMs: duration(body, 'min_wrapping_ttl'),
     maxWrappingTtlMs: duration(body, 'max_wrapping_ttl'),
   };

@@ -6,7 +6,6 @@ import { sameJson } from '../../base/json.ts';
 import { inTurns, type Pace } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import type { Capability } from './acl.ts';
 import { getPolicy } from './policies.ts';
 import { isTemplated, readPolicy } from './policy.ts';
 
@@ -26,7 +25,8 @@ type Grant = {
   /** The text before its first wildcard or template. */
   readonly stem: string;
   readonly matches: 'stem' | 'all-below' | 'some-below';
-  readonly capabilities: ReadonlySet<Capability>;
+  /** Each pattern of `subscribe_event_types` counts as one. */
+  readonly capabilities: ReadonlySet<string>;
 };
 
 export function mayForbid(policyText: string): boolean {
@@ -94,12 +94,13 @@ async function grantsOf(text: string, pace: Pace): Promise<readonly Grant[] | un
   if (policy === undefined || policy.rules.length > RULES_MAX) return undefined;
   return policy.rules.map((rule) => {
     const { text: path, firstWildcard, glob, wildcards } = parsePattern(rule.path[0]?.text ?? '');
+    const { capabilities, eventTypes } = rule.permissions;
     const isPlain = wildcards === 0 && !isTemplated(rule);
     return {
       id: JSON.stringify(rule.path),
       stem: path.slice(0, firstWildcard),
       matches: isPlain ? (glob ? 'all-below' : 'stem') : 'some-below',
-      capabilities: rule.permissions.capabilities,
+      capabilities: new Set([...capabilities, ...eventTypes.map((type) => `event ${type}`)]),
     };
   });
 }

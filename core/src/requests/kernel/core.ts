@@ -27,6 +27,7 @@ import type { Ceremonies } from '../../storage/seal/ceremonies.ts';
 import type { SealControl } from '../../storage/seal/control.ts';
 import type { InFlight, WorkerRequests } from './bulkheads/in-flight.ts';
 import type { ConversionControl } from './conversions.ts';
+import type { EventBus } from './events/bus.ts';
 import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
 /** What the tenants of one thread share. */
@@ -113,6 +114,7 @@ export interface Core {
   /** Absent where there is no scratch storage, as in a drill's own copy. */
   readonly conversions?: ConversionControl | undefined;
   readonly audit: AuditBroker;
+  readonly events: EventBus;
   readonly loggers: Loggers;
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];

@@ -18,6 +18,7 @@ export type ServingDeps = Omit<ReachDeps, 'env'> & {
   readonly core: Core;
   readonly rateLimits: RateLimits;
   readonly caching: Caching;
+  readonly events?: Core['events'];
 };
 
 /** A scope does not follow these. A standby node or a worker stops serving when one changes, until it has loaded it. */

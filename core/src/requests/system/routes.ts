@@ -17,6 +17,7 @@ import { groupPolicyApplicationRoute } from './config/group-policy-application.t
 import { configStateSanitizedRoute } from './config/state/sanitized.ts';
 import { configUiHeaderRoute, configUiHeadersRoute } from './config/ui/headers.ts';
 import { decodeTokenRoute } from './decode-token.ts';
+import { eventsSubscribeRoute } from './events/subscribe.ts';
 import { featuresRoute } from './features.ts';
 import { generateRootAttemptRoute, generateRootTokenAttemptRoute } from './generate-root/attempt.ts';
 import { generateRootTokenUpdateRoute, generateRootUpdateRoute } from './generate-root/update.ts';
@@ -132,6 +133,7 @@ export const systemRoutes: readonly Route[] = [
   metricsRoute,
   mfaValidateRoute,
   monitorRoute,
+  eventsSubscribeRoute,
   mountRoute,
   mountTuneRoute,
   mountsRoute,

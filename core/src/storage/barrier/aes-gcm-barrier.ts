@@ -361,12 +361,11 @@ class AesGcmBarrier implements BarrierControl {
     const own = sealed.length === 0 ? this.#open() : this.#openKept(sealed);
     if (own === undefined) return undefined;
     const keyrings = { ...own, set: set && this.#openSet(set) };
-    return (key, stored) => {
-      if (UNENCRYPTED_KEYS.has(key)) return stored;
-      const { handles, id } = keyringFor(keyrings, key);
-      const handle = handles.get(termOf(stored) ?? -1);
-      return handle && openEnvelope(handle, { use: USE_ENTRY, barrierId: id, name: utf8(key) }, stored);
-    };
+    return (key, stored) => openEntryWith(keyrings, key, stored);
+  }
+
+  openEntry(key: string, stored: Bytes): Bytes | undefined {
+    return openEntryWith(this.#open(), key, stored);
   }
 
   resealKeyrings(kept: Bytes, rootKey?: Bytes): Bytes {
@@ -858,6 +857,13 @@ class AesGcmBarrier implements BarrierControl {
       }
     }
   }
+}
+
+function openEntryWith(keyrings: OpenKeyring, key: string, stored: Bytes): Bytes | undefined {
+  if (UNENCRYPTED_KEYS.has(key)) return stored;
+  const { handles, id } = keyringFor(keyrings, key);
+  const handle = handles.get(termOf(stored) ?? -1);
+  return handle && openEnvelope(handle, { use: USE_ENTRY, barrierId: id, name: slabUtf8(key) }, stored);
 }
 
 function setKeyringIn(sealed: Bytes, roots: RootKeys): Keyring {

@@ -136,6 +136,8 @@ export interface BarrierControl extends Store {
    * cannot open that keyring. A set keyring that was kept alone opens on every cluster of its replication set.
    */
   openerOf(keyring: Bytes): ((key: string, stored: Bytes) => Bytes | undefined) | undefined;
+  /** The plaintext of a write in the WAL; undefined when no present key opens it. Refusal 503 while sealed. */
+  openEntry(key: string, stored: Bytes): Bytes | undefined;
   /** A kept or stored keyring under `rootKey` or the present one, for a cluster that may lack the key that it is under. */
   resealKeyrings(kept: Bytes, rootKey?: Bytes): Bytes;
   /** The stored form of the entry `key` below `own/`, for a snapshot that takes it to another storage. */

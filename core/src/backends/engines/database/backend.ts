@@ -6,6 +6,7 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import { configRoutes } from './config.ts';
 import { credsRoute } from './creds.ts';
+import { databaseEvents } from './events.ts';
 import { KEPT } from './kept.ts';
 import { operationRoutes } from './operations.ts';
 import { databasePutBack } from './put-back.ts';
@@ -37,6 +38,7 @@ export const databaseBackend: Backend = {
     ...staticCredsRoutes,
   ],
   jobs: [upkeep],
+  events: databaseEvents,
   localPaths: ['findings/', KEPT, 'left-user/', SECONDARY_AGENDA, 'series/', 'user/'],
   secrets: userLeases,
   recovery: databaseRecovery,

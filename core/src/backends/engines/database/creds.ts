@@ -19,6 +19,7 @@ import { type Connection, connectionFor, dialectOf } from './connection.ts';
 import { unsupportedCredential } from './credential.ts';
 import type { Session } from './dialects/dialect.ts';
 import { unpacked } from './dialects/statements.ts';
+import { databaseEvent } from './events.ts';
 import { keepConnection } from './kept.ts';
 import { getRole, passwordPolicyOf, type Role, templateOf } from './role.ts';
 import { targetDigest, unlessRefused } from './session.ts';
@@ -81,6 +82,7 @@ async function reach(order: Order, world: World): Promise<Made> {
     await asRoot(world, connection, (session) => create(order, session, world), { secret: password });
     return { ...order, secret };
   } catch (error) {
+    world.instance.notify(databaseEvent('creds-create-fail', role.name));
     if (!(error instanceof DatabaseFailure)) throw error;
     const refusal = failure(`failed to create user: ${error.message}`);
     if (error.kind === 'lost') throw refusal;
@@ -119,8 +121,9 @@ async function create(
   }
 }
 
-async function handle({ view }: Call, { role, life, user, secret }: Made): Promise<Response> {
+async function handle({ view, instance }: Call, { role, life, user, secret }: Made): Promise<Response> {
   setUserState(view, user, 'leased');
+  view.afterCommit(() => instance.notify(databaseEvent('creds-create', role.name)));
   // A certificate has its end in it.
   const renewable = role.credential.type === 'password';
   return {

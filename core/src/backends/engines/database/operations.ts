@@ -19,6 +19,7 @@ import { getPassword } from '../../accounts/password.ts';
 import { nextRotation } from '../../accounts/schedule.ts';
 import { asRoot, rootAccount } from './account.ts';
 import { CONNECTIONS, type Connection, dialectOf, getConnection, needConnection } from './connection.ts';
+import { databaseEvent } from './events.ts';
 import { rotate } from './rotation.ts';
 import { refuseWith, unlessRefused } from './session.ts';
 import { sharedRootWarnings } from './shared-users.ts';
@@ -103,7 +104,10 @@ export const operationRoutes = [
   route(databaseReset, {
     update: reaching({
       ask: ({ view, fields }) => needConnection(view, fields.name),
-      reach: reconnect,
+      async reach(connection, world) {
+        await reconnect(connection, world);
+        world.instance.notify(databaseEvent('reset', connection.name));
+      },
       handle: async () => NO_CONTENT,
     }),
   }),
@@ -112,6 +116,7 @@ export const operationRoutes = [
       ask: connectionsOfPlugin,
       async reach(connections, world) {
         for (const connection of connections) await reconnect(connection, world);
+        if (connections[0]) world.instance.notify(databaseEvent('reload', connections[0].plugin));
         return connections.map(({ name }) => name);
       },
       handle: async ({ fields }, connections) => ({

@@ -26,12 +26,13 @@ import {
   successor,
 } from './account.ts';
 import { dialectOf } from './connection.ts';
+import { rotationFailed } from './events.ts';
 import { inSession, isPassing, type Work } from './session.ts';
 
 export function rotate(world: World, account: Account): Promise<Password> {
   return exclusively(world, account.owner, async () =>
     change(world, account, await settled(world, account, account.isOnItsOwn)),
-  );
+  ).catch(rotationFailed(world, account.owner));
 }
 
 /** Ends every doubt, and rotates when the schedule says so. Gives the time of the next rotation. */
@@ -48,7 +49,7 @@ export function attend(world: World, account: Account, schedule?: Schedule): Pro
     );
     const isUnfinished = password.pending !== undefined;
     return next(isUnfinished || (await isDue(password)) ? await change(world, account, password) : password);
-  });
+  }).catch(rotationFailed(world, account.owner));
 }
 
 async function change(world: World, account: Account, before: Password): Promise<Password> {

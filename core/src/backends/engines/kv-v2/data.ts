@@ -64,7 +64,12 @@ async function append(
   const { history: next, pruned } = withNewVersion(history, settings, call.env.clock.now());
   storeVersion(call, path, next.currentVersion, await encodeDocument(call.env, document));
   dropVersions(call, path, pruned);
-  storeHistory(call, path, next);
+  storeHistory(
+    call,
+    path,
+    next,
+    call.request.operation === 'patch' ? { operation: 'data-patch' } : undefined,
+  );
   const version = next.versions[next.currentVersion];
   return version === undefined
     ? NO_CONTENT
@@ -112,7 +117,8 @@ async function remove(call: Call): Promise<Response> {
   const current = history?.versions[history.currentVersion];
   if (history === undefined || current === undefined || current.destroyed) return NO_CONTENT;
   if (isDeleted(current, env.clock.now())) return NO_CONTENT;
-  storeHistory(call, fields.path, withDeleted(history, [history.currentVersion], env.clock.now()));
+  const next = withDeleted(history, [history.currentVersion], env.clock.now());
+  storeHistory(call, fields.path, next, { operation: 'data-delete' });
   return NO_CONTENT;
 }
 

@@ -109,7 +109,12 @@ async function update(call: Call): Promise<Response> {
   if (Object.keys(changes).length === 0) return NO_CONTENT;
   const now = env.clock.now();
   const history = (await loadHistoryToChange(call, fields.path)) ?? newHistory(now);
-  storeHistory(call, fields.path, { ...history, ...changes, updatedTime: now });
+  storeHistory(
+    call,
+    fields.path,
+    { ...history, ...changes, updatedTime: now },
+    { operation: 'metadata-write' },
+  );
   return answer(call);
 }
 
@@ -132,7 +137,7 @@ async function patch(call: Call): Promise<Response> {
   const history = await loadHistoryToChange(call, fields.path);
   if (history === undefined) throw notFound();
   const changes = { ...settings, ...patchedPairs(call, history), updatedTime: env.clock.now() };
-  storeHistory(call, fields.path, { ...history, ...changes });
+  storeHistory(call, fields.path, { ...history, ...changes }, { operation: 'metadata-patch' });
   return answer(call);
 }
 

@@ -18,6 +18,7 @@ import { compareKeys } from '../../../storage/engine/key-order.ts';
 import { getDocument, listPrefix } from '../document.ts';
 import { V1_PREFIX } from '../kv-v1/secret.ts';
 import { type History, upgradedHistory } from './history.ts';
+import { type LastChange, withLastChange } from './last-change.ts';
 
 /** A mount's storage and what is known of its past. */
 export type Place = { readonly view: Tx; readonly mount: MountEntry };
@@ -50,8 +51,8 @@ export async function loadHistoryToChange(place: Place, path: string): Promise<H
   return history;
 }
 
-export function storeHistory({ view }: Place, path: string, history: History): void {
-  putJson(view, METADATA + path, history);
+export function storeHistory({ view }: Place, path: string, history: History, change?: LastChange): void {
+  putJson(view, METADATA + path, withLastChange(history, change));
 }
 
 /** The document of a version that is neither deleted nor destroyed. */

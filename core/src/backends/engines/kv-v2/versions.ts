@@ -1,9 +1,11 @@
 /** <mount>/delete/<path>, undelete/<path> and destroy/<path>. Only destroy removes the data of the versions. */
+
 import { kvV2Delete, kvV2Destroy, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { type History, withDeleted, withDestroyed, withUndeleted } from './history.ts';
 import { rootWarning } from './invalid-path.ts';
+import type { VersionOperation } from './last-change.ts';
 import { parseVersions } from './numbers.ts';
 import { dropVersions, loadHistoryToChange, storeHistory } from './secrets.ts';
 import { loadSettings } from './settings.ts';
@@ -13,17 +15,17 @@ type Change = (call: Call, history: History, numbers: readonly number[]) => Prom
 
 export const kvV2VersionRoutes: readonly Route[] = [
   route(kvV2Delete, {
-    update: changing('No version number provided', async ({ env }, history, numbers) =>
+    update: changing('delete', 'No version number provided', async ({ env }, history, numbers) =>
       withDeleted(history, numbers, env.clock.now()),
     ),
   }),
   route(kvV2Undelete, {
-    update: changing('No version number provided', async ({ view, env }, history, numbers) =>
+    update: changing('undelete', 'No version number provided', async ({ view, env }, history, numbers) =>
       withUndeleted(history, await loadSettings(view), numbers, env.clock.now()),
     ),
   }),
   route(kvV2Destroy, {
-    update: changing('no version number provided', async (call, history, numbers) => {
+    update: changing('destroy', 'no version number provided', async (call, history, numbers) => {
       const stored = numbers.filter((number) => history.versions[number] !== undefined);
       dropVersions(call, call.fields.path, stored);
       return withDestroyed(history, numbers);
@@ -32,13 +34,19 @@ export const kvV2VersionRoutes: readonly Route[] = [
 ];
 
 /** `missing` is Vault's refusal of a request without versions. */
-function changing(missing: string, change: Change): (call: Call) => Promise<Response> {
+function changing(
+  operation: VersionOperation,
+  missing: string,
+  change: Change,
+): (call: Call) => Promise<Response> {
   return async (call) => {
     const { fields, request } = call;
     if (fields.path === '') return rootWarning(request);
     const numbers = parseVersions(fields.versions, missing);
     const history = await loadHistoryToChange(call, fields.path);
-    if (history !== undefined) storeHistory(call, fields.path, await change(call, history, numbers));
+    if (history === undefined) return NO_CONTENT;
+    const versions = [...new Set(numbers.filter((number) => history.versions[number] !== undefined))];
+    storeHistory(call, fields.path, await change(call, history, numbers), { operation, versions });
     return NO_CONTENT;
   };
 }

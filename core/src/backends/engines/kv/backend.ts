@@ -6,6 +6,7 @@ import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { kvV1Routes } from '../kv-v1/routes.ts';
 import { kvV2Routes } from '../kv-v2/routes.ts';
+import { kvEvents } from './events.ts';
 import { kvPutBack } from './put-back.ts';
 import { kvRecovery } from './recovery.ts';
 
@@ -15,6 +16,7 @@ export const kvBackend: Backend = {
   version: 'v0.20.0+builtin',
   routes: [...kvV1Routes, ...kvV2Routes],
   placeOf,
+  events: kvEvents,
   recovery: kvRecovery,
   putBack: [kvPutBack, settingRow('config', 'config', unlessDeleted)],
 };

@@ -26,6 +26,7 @@ import {
   withDestroyed,
   withNewVersion,
 } from '../kv-v2/history.ts';
+import { withoutLastChange } from '../kv-v2/last-change.ts';
 import {
   dropSecret,
   dropVersions,
@@ -66,13 +67,21 @@ export const kvPutBack: PutBack = {
     if (lost === undefined) return undefined;
     const hasVersions = rows.has(METADATA + lost.name);
     if (backendOf(at.mount) === 'kv-v1') return hasVersions ? withoutVersions(at, lost) : copyRows(at, rows);
-    const copy = await copyRows(at, rows);
+    const copy = await copySecret(at, rows, METADATA + lost.name);
     // This mount may have got versions since: then an old row below a history would be taken for its first version.
     const fits = hasVersions || (await at.view.get(METADATA + lost.name)) === undefined;
     return fits && copy.state !== 'conflict' ? { ...copy, action: lost.action } : merge(at, lost);
   },
   restrictions,
 };
+
+/** The copy repeats all lost changes, so its event must not be that of the last one. */
+async function copySecret(at: Mending, rows: LostRows, historyKey: string): Promise<PutBackPlan> {
+  const exact = await copyRows(at, rows);
+  const history = rows.get(historyKey);
+  if (history === undefined || exact.state === 'same') return exact;
+  return copyRows(at, new Map(rows).set(historyKey, withoutLastChange(history)));
+}
 
 /** Those of `rows` that complete a secret here: versions that its metadata lists without data, or the metadata of its versions. */
 async function missingRows(at: Mending, rows: LostRows): Promise<LostRows> {

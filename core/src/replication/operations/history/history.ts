@@ -20,9 +20,20 @@ import {
 } from './events.ts';
 import { HOUR_MS, type LagPoint, MINUTE_MS, readHour, saveLag, stepOf, worstBy } from './lag.ts';
 
+/** An event as subscribers get it. `details` are not stored. */
+export type Notice = Omit<ClusterEvent, 'time'> & {
+  readonly details?: Readonly<Record<string, string>> | undefined;
+};
+
 export interface ClusterHistory {
   /** Never throws. `text` is a sentence that callers without a token may read. */
-  record(kind: string, level: EventLevel, text: string): void;
+  record(kind: string, level: EventLevel, text: string, details?: Notice['details']): void;
+  /** Only tells the watchers: for what is too frequent to keep, or needs a token. */
+  announce(notice: Notice): void;
+  /** `watcher` gets each event from now on, until the result is called. */
+  watch(watcher: (notice: Notice) => void): () => void;
+  /** Records the lag, and an event for each change since the last sample. */
+  sample(): void;
   /** Oldest first. */
   events(): Promise<readonly ClusterEvent[]>;
   /** The highest lag of each step between two times. `stepMs` divides an hour. */
@@ -61,6 +72,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
   readonly #store: Store;
   readonly #observed: Observed<Observation>;
   readonly #tasks: Tasks;
+  readonly #watchers = new Set<(notice: Notice) => void>();
   #unsavedEvents: readonly ClusterEvent[] = [];
   #unsavedPoints: readonly LagPoint[] = [];
   /** Undefined on a sealed or standby node. */
@@ -94,7 +106,6 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     this.#lastSample = undefined;
   }
 
-  /** Records the lag, and an event for each change since the last sample. */
   sample(): void {
     if (this.#lastSample === undefined) return;
     const now = this.#observed.observe(this.#lastSample);
@@ -105,10 +116,20 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     this.#lastSample = now;
   }
 
-  record(kind: string, level: EventLevel, text: string): void {
+  record(kind: string, level: EventLevel, text: string, details?: Notice['details']): void {
     // Changes that happened earlier come first.
     this.sample();
-    this.#add(kind, level, text);
+    this.#add(kind, level, text, details);
+  }
+
+  announce(notice: Notice): void {
+    for (const watcher of this.#watchers) watcher(notice);
+  }
+
+  watch(watcher: (notice: Notice) => void): () => void {
+    this.sample();
+    this.#watchers.add(watcher);
+    return () => this.#watchers.delete(watcher);
   }
 
   events(): Promise<readonly ClusterEvent[]> {
@@ -135,7 +156,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     return viewOf(tx, this.#observed.prefix);
   }
 
-  #add(kind: string, level: EventLevel, text: string): void {
+  #add(kind: string, level: EventLevel, text: string, details?: Notice['details']): void {
     const event = {
       time: Math.floor(this.#env.clock.now()),
       kind,
@@ -143,6 +164,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
       text: text.slice(0, EVENT_CHARACTERS_MAX),
     };
     this.#unsavedEvents = [...this.#unsavedEvents, event].slice(-EVENTS_MAX);
+    this.announce({ ...event, details });
   }
 
   /** Minutes without lag are stored several at once. */

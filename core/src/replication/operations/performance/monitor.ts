@@ -12,6 +12,7 @@ import type { Performance } from '../../performance/performance.ts';
 import type { OperationsDeps } from '../deps.ts';
 import { PUBLISH_INTERVAL_MS } from '../gauges.ts';
 import { HistoryRecorder } from '../history/history.ts';
+import { readinessAnnouncer } from '../history/readiness-change.ts';
 import { rootKeyChecks } from '../readiness/root-key-check.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
 import { Tasks } from '../tasks.ts';
@@ -45,6 +46,7 @@ export class PerformanceMonitor {
 
   start(sealed: Signal): void {
     const { roles } = this.#performance;
+    const announce = readinessAnnouncer(this.history);
     this.history.start(sealed);
     this.#tasks.start(sealed);
     this.#tasks.every(PUBLISH_INTERVAL_MS, {
@@ -55,6 +57,7 @@ export class PerformanceMonitor {
         const status = await this.#performance.status();
         const readiness = status.mode === 'disabled' ? undefined : await this.#readinessOf(status);
         publishGauges(roles.deps.env.metrics, status, readiness);
+        announce(readiness);
         if (roles.isStarted() && roles.deps.dr.mode() === 'primary')
           await storeMembers(roles.deps.barrier, await membersOf(roles));
       },

@@ -17,6 +17,7 @@ import { type Protection, protectionOf } from '../facts/protection.ts';
 import { type Snapshot, type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import { type GaugeValues, PUBLISH_INTERVAL_MS, publishChecks, publishValues } from '../gauges.ts';
 import type { ClusterHistory } from '../history/history.ts';
+import { type ReadinessSample, readinessAnnouncer } from '../history/readiness-change.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 import { Tasks } from '../tasks.ts';
@@ -28,12 +29,14 @@ export class Gauges {
   readonly #readiness: ReadinessChecker;
   readonly #history: ClusterHistory;
   readonly #tasks: Tasks;
+  readonly #announce: (sample: ReadinessSample) => void;
   #couldTakeOver = true;
 
   constructor(dr: Source, readiness: ReadinessChecker, history: ClusterHistory) {
     this.#dr = dr;
     this.#readiness = readiness;
     this.#history = history;
+    this.#announce = readinessAnnouncer(history);
     this.#tasks = new Tasks(dr.deps.env);
   }
 
@@ -75,6 +78,7 @@ export class Gauges {
     this.#publish({ seconds_since_auto_failover: deps.witness && (await this.#sinceAutoFailover(snapshot)) });
     const readiness = mode === 'disabled' ? undefined : await this.#readiness.current();
     this.#publishReadiness(readiness);
+    this.#announce(readiness);
     if (readiness !== undefined) this.#recordChange(readiness);
   }
 

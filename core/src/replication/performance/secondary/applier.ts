@@ -90,6 +90,11 @@ export class Applier {
     return !this.isPartial && this.#restartKeyring === undefined;
   }
 
+  /** In the primary's order, with repeated keys. The ledger's listeners see those of the commit that they are told of. */
+  get uncommitted(): readonly StoredWrite[] {
+    return this.#writes;
+  }
+
   get held(): MountSet {
     return this.#next.held;
   }

@@ -12,6 +12,7 @@ import { type Namespace, sameNamespace } from '../../../base/namespace.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { MountInstance, Mounts, PoolSlot } from '../../../model/logical/instance.ts';
+import type { MountEvent } from '../../../model/logical/mount-events.ts';
 import type { Reach, ReachOptions, World } from '../../../model/logical/reach.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, type MountId, mountPrefix, parseMountPrefix } from '../../../model/mounts/mount.ts';
@@ -20,6 +21,7 @@ import { mountByUuid } from '../../../model/mounts/table.ts';
 import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
 import { type ReachDeps, reachFrom, roleLeft } from '../bulkheads/reach.ts';
+import type { EventBus } from '../events/bus.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 
 export type MountInstancesDeps = ReachDeps & {
@@ -28,6 +30,8 @@ export type MountInstancesDeps = ReachDeps & {
   /** Aborted when this node stops serving. */
   readonly role: Signal;
   readonly backends: readonly Backend[];
+  /** Only on the main thread of the active node. */
+  readonly events?: EventBus;
 };
 
 type TypedId = MountId & Pick<MountEntry, 'type' | 'namespace'>;
@@ -101,6 +105,10 @@ export class Instance implements MountInstance {
     } finally {
       state.calls -= 1;
     }
+  }
+
+  notify(event: MountEvent): void {
+    if (this.#state.kind === 'running') this.#state.deps.events?.notify(this.prefix, event);
   }
 
   /** Runs `task` with a signal that a disable aborts. Undefined when the task was aborted, or the instance has ended. */

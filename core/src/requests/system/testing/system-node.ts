@@ -33,6 +33,7 @@ import { Seal } from '../../../storage/seal/seal.ts';
 import { memoryBarrier } from '../../../storage/seal/testing/memory-barrier.ts';
 import { createInFlight } from '../../kernel/bulkheads/in-flight.ts';
 import type { Core, CoreConfig } from '../../kernel/core.ts';
+import { EventBus } from '../../kernel/events/bus.ts';
 import { createPipeline } from '../../kernel/main-thread.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { LeaseQuotas } from '../../kernel/quotas/lease-quotas.ts';
@@ -185,6 +186,7 @@ export async function systemNode(
     }),
     // The endpoints under test reach these parts of them only.
     replication: replication as Core['replication'],
+    events: new EventBus(() => core),
     backups: {} as Core['backups'],
     drills: {} as Core['drills'],
     audit: {

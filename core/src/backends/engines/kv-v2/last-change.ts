@@ -1,0 +1,37 @@
+/**
+ * A history's note of the request that wrote it, from which its event is derived (docs/formats/event-notes.md). A new version
+ * needs none. Older programs copy the note into the histories that they write, so it counts only with a matching checksum.
+ */
+import { type Bytes, utf8 } from '../../../base/bytes.ts';
+import { crcOf } from '../../../base/crc.ts';
+import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import type { History } from './history.ts';
+
+export type VersionOperation = 'delete' | 'undelete' | 'destroy';
+
+export type LastChange =
+  | { readonly operation: 'data-patch' | 'data-delete' | 'metadata-write' | 'metadata-patch' }
+  | { readonly operation: VersionOperation; readonly versions: readonly number[] };
+
+type Noted = History & { readonly lastChange?: (LastChange & { readonly crc: number }) | undefined };
+
+const crc32 = crcOf(0xedb88320);
+
+export function withLastChange(history: Noted, change: LastChange | undefined): Noted {
+  if (change === undefined && history.lastChange === undefined) return history;
+  return { ...history, lastChange: change && { ...change, crc: checksumOf(history) } };
+}
+
+export function lastChangeOf(history: Noted): LastChange | undefined {
+  const { lastChange } = history;
+  return lastChange && lastChange.crc === checksumOf(history) ? lastChange : undefined;
+}
+
+/** For a stored history that is copied, and so may stand for several changes. */
+export function withoutLastChange(stored: Bytes): Bytes {
+  return jsonEntry(withLastChange(parseJsonEntry<Noted>(stored), undefined));
+}
+
+function checksumOf(history: Noted): number {
+  return crc32(utf8(JSON.stringify({ ...history, lastChange: undefined })));
+}

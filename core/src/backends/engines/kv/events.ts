@@ -1,0 +1,71 @@
+/**
+ * The events of key-value secrets. Vault Proxy reads again only the `path` of an event, or the secret whose versions it lists. So
+ * every change of what `data/` returns has an event of one of these two forms.
+ */
+import type { CommittedWrite, EventSource, MountEvent } from '../../../model/logical/mount-events.ts';
+import { backendOf } from '../../../model/mounts/table.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { V1_PREFIX } from '../kv-v1/secret.ts';
+import type { History } from '../kv-v2/history.ts';
+import { lastChangeOf } from '../kv-v2/last-change.ts';
+import { METADATA } from '../kv-v2/secrets.ts';
+
+/** By operation: what stands before the secret's name in `path`, and in `data_path`. */
+const V2_PATHS = {
+  'config-write': ['', ''],
+  'data-write': ['data/', 'data/'],
+  'data-patch': ['data/', 'data/'],
+  'data-delete': ['data/', 'data/'],
+  delete: ['delete/', 'data/'],
+  undelete: ['undelete/', 'data/'],
+  destroy: ['destroy/', 'data/'],
+  'metadata-write': ['metadata/', 'metadata/'],
+  'metadata-patch': ['metadata/', 'metadata/'],
+  'metadata-delete': ['metadata/', 'metadata/'],
+} as const;
+
+const VERSION_FIELDS = {
+  delete: 'deleted_versions',
+  undelete: 'undeleted_versions',
+  destroy: 'destroyed_versions',
+} as const;
+
+export const kvEvents: EventSource = {
+  types: ['kv-v1/write', 'kv-v1/delete', ...Object.keys(V2_PATHS).map((operation) => `kv-v2/${operation}`)],
+  eventsOf(write, mount) {
+    const { key, change } = write;
+    if (key.startsWith(METADATA)) return ofHistory(write, key.slice(METADATA.length));
+    if (key === 'config') return [v2Event('config-write', key)];
+    if (!key.startsWith(V1_PREFIX)) return [];
+    const path = key.slice(V1_PREFIX.length);
+    const operation = change === 'delete' ? 'delete' : 'write';
+    if (backendOf(mount) === 'kv-v1')
+      return [{ type: `kv-v1/${operation}`, path, dataPath: path, modified: true }];
+    // The first write after an upgrade moves the old document.
+    return write.comesWith(METADATA + path) ? [] : [v2Event(`data-${operation}`, path)];
+  },
+};
+
+function ofHistory(write: CommittedWrite, name: string): readonly MountEvent[] {
+  if (write.change === 'delete') return [v2Event('metadata-delete', name), v2Event('data-delete', name)];
+  const history = parseJsonEntry<History>(write.value());
+  const last = lastChangeOf(history);
+  return [
+    v2Event(last?.operation ?? 'data-write', name, {
+      current_version: String(history.currentVersion),
+      oldest_version: String(history.oldestVersion),
+      ...(last && 'versions' in last && { [VERSION_FIELDS[last.operation]]: JSON.stringify(last.versions) }),
+    }),
+  ];
+}
+
+function v2Event(operation: keyof typeof V2_PATHS, name: string, details = {}): MountEvent {
+  const [path, dataPath] = V2_PATHS[operation];
+  return {
+    type: `kv-v2/${operation}`,
+    path: path + name,
+    dataPath: dataPath + name,
+    modified: true,
+    details,
+  };
+}

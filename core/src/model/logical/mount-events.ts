@@ -1,0 +1,32 @@
+/** How a secrets engine reports events. They hold names and numbers, and never a stored value or the text of an error. */
+import type { Bytes } from '../../base/bytes.ts';
+import type { MountEntry } from '../mounts/mount.ts';
+
+/** Paths count from the mount. */
+export type MountEvent = {
+  /** `kv-v2/data-write`: its last segment is the operation. */
+  readonly type: string;
+  /** Of the request that does this. */
+  readonly path: string;
+  /** Where the changed data is read. */
+  readonly dataPath?: string;
+  readonly modified: boolean;
+  readonly details?: Readonly<Record<string, string>>;
+};
+
+/** Keys count from the mount's storage. */
+export type CommittedWrite = {
+  readonly key: string;
+  readonly change: 'create' | 'update' | 'delete';
+  /** Decrypts the new value. Not for a deletion. */
+  value(): Bytes;
+  /** Whether the same commit writes or deletes another key. */
+  comesWith(key: string): boolean;
+};
+
+export type EventSource = {
+  /** Including those of `MountInstance.notify`. */
+  readonly types: readonly string[];
+  /** Called after the commit, whichever handler, job, thread or performance primary has written. */
+  eventsOf(write: CommittedWrite, mount: MountEntry): readonly MountEvent[];
+};

@@ -1,0 +1,314 @@
+/**
+ * The subscribers of a node, and which of them gets an event. One task calls the asynchronous methods, one at a time.
+ *
+ * Invariants
+ *   -   Rights are cached with the keys that they were read from. A commit of such a key makes them stale at once, and stale or
+ *       expired rights are loaded again before the next event.
+ *   -   The indexes only find candidates. The Acl decides each event.
+ */
+import { matchesAny } from '../../../base/glob.ts';
+import {
+  isWithin,
+  type Namespace,
+  namespacePath,
+  relativeTo,
+  sameNamespace,
+} from '../../../base/namespace.ts';
+import type { Pace } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { type Owner, Shares } from '../../../base/shares.ts';
+import type { Ending, Event, EventSink } from '../../../model/events/event.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../core.ts';
+import { PathIndex } from './path-index.ts';
+import {
+  allows,
+  type Grant,
+  hasExpired,
+  type Interest,
+  loadGrant,
+  loadRights,
+  type Rights,
+} from './rights.ts';
+
+export type Joining = Interest & { readonly owner: Owner; readonly sink: EventSink };
+
+type Subscriber = Joining & {
+  /** It gets what has a higher sequence number. */
+  readonly since: number;
+  /** The engines that have events of its type. */
+  readonly engines: readonly string[];
+  rights: Rights | undefined;
+  /** The patterns before the last reload. Deleting a namespace takes away the rights in it before its mounts. */
+  former: readonly string[];
+};
+
+const SUBSCRIPTIONS_MAX = 16_384;
+/** Less than one listener takes, so that no tenant fills that either. */
+const TENANT_FRACTION = 1 / 8;
+/** Cached for one subscriber. */
+const GRANTS_MAX = 64;
+/** With fewer candidates for the average event, no subscriber is the cause of a backlog. */
+const COSTLY_FAN_OUT_MIN = 8;
+
+const LOCKED: Ending = { kind: 'resync', reason: 'data has changed in a locked namespace' };
+const MOUNT_CHANGED: Ending = { kind: 'resync', reason: 'a secrets engine was disabled, moved or replaced' };
+const TOO_COSTLY: Ending = {
+  kind: 'resync',
+  reason: 'this subscription matches more events than the server can send',
+};
+const UNCHECKED: Ending = { kind: 'unavailable', reason: 'the token could not be checked' };
+
+export class Audience {
+  readonly #core: Core;
+  readonly #all = new Set<Subscriber>();
+  readonly #stale = new Set<Subscriber>();
+  readonly #ofEngines = new Set<Subscriber>();
+  readonly #shares = new Shares(SUBSCRIPTIONS_MAX, TENANT_FRACTION);
+  /** Those whose filter names its data paths. The others are in `#byPolicy`, with paths from the root namespace. */
+  readonly #byFilter = new PathIndex<Subscriber>();
+  readonly #byPolicy = new PathIndex<Subscriber>();
+  readonly #byStorageKey = new PathIndex<Subscriber>();
+  /** Since `forgetWork`: how often each was a candidate, of how many events. */
+  readonly #work = new Map<Subscriber, number>();
+  #events = 0;
+
+  constructor(core: Core) {
+    this.#core = core;
+  }
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  get hasStale(): boolean {
+    return this.#stale.size > 0;
+  }
+
+  get wantsEngines(): boolean {
+    return this.#ofEngines.size > 0;
+  }
+
+  hasRoom(owner: Owner): boolean {
+    return this.#shares.room(owner) > 0;
+  }
+
+  /** The result removes the subscriber, without a call of its sink. */
+  add(joining: Joining, since: number): () => void {
+    const engines = this.#core.backends
+      .filter(({ events }) => events?.types.some((type) => matchesAny([joining.type], type)))
+      .map(({ name }) => name);
+    const subscriber: Subscriber = { ...joining, since, engines, rights: undefined, former: [] };
+    this.#all.add(subscriber);
+    this.#stale.add(subscriber);
+    if (engines.length > 0) this.#ofEngines.add(subscriber);
+    for (const path of joining.filter.dataPaths ?? []) this.#byFilter.add(subscriber, path);
+    this.#count(subscriber, 1);
+    return () => this.#remove(subscriber);
+  }
+
+  invalidate(keys: readonly string[]): void {
+    for (const key of keys) this.#byStorageKey.collect(key, this.#stale);
+  }
+
+  invalidateExpired(): void {
+    for (const subscriber of this.#all)
+      if (subscriber.rights && hasExpired(this.#core, subscriber.rights)) this.#stale.add(subscriber);
+  }
+
+  /** Loads the rights that are stale now. What becomes stale meanwhile waits, so that no token can hold up the events of others. */
+  async refresh(pace: Pace): Promise<void> {
+    for (const subscriber of [...this.#stale]) {
+      await this.#reload(subscriber);
+      await pace();
+    }
+  }
+
+  /** `event.namespace` counts from the root. */
+  async deliver(event: Event, namespace: Namespace | undefined, sequence: number, pace: Pace): Promise<void> {
+    let delivered = 0;
+    this.#events += 1;
+    for (const subscriber of this.#candidatesFor(event)) {
+      if (subscriber.since >= sequence || !covers(subscriber, namespace)) continue;
+      await pace();
+      this.#work.set(subscriber, (this.#work.get(subscriber) ?? 0) + 1);
+      const shown = shownTo(subscriber, event);
+      if (!isWanted(subscriber, shown)) continue;
+      const grant =
+        this.#cachedGrant(subscriber, namespace) ?? (await this.#loadGrant(subscriber, namespace));
+      if (grant === undefined || !this.#all.has(subscriber) || !allows(grant.acl, event)) continue;
+      if (!grant.isLocked) {
+        subscriber.sink.take(shown);
+        delivered += 1;
+      } else if (event.metadata['modified'] === 'true') this.#end(subscriber, LOCKED);
+    }
+    if (delivered > 0) this.#core.env.metrics.increment('vault.events.delivered', delivered);
+  }
+
+  /** Ends the subscriptions that could get events of `mount`; without one, of any mount. */
+  async resync(mount: MountEntry | undefined, sequence: number, pace: Pace): Promise<void> {
+    for (const subscriber of this.#ofEngines) {
+      if (subscriber.since < sequence && (mount === undefined || watches(subscriber, mount)))
+        this.#end(subscriber, MOUNT_CHANGED);
+      await pace();
+    }
+  }
+
+  /** Under a backlog: ends the busiest subscriptions of the tenant that causes the most work. */
+  shed(): void {
+    const byOwner = new Shares();
+    for (const [{ owner }, work] of this.#work) byOwner.change(owner, work);
+    if (byOwner.held() >= COSTLY_FAN_OUT_MIN * this.#events) {
+      const [tenant] = byOwner.largest();
+      const ofTenant = [...this.#work].filter(([{ owner }]) => owner[0] === tenant);
+      const most = ofTenant.reduce((max, [, work]) => Math.max(max, work), 0);
+      for (const [subscriber, work] of ofTenant) if (2 * work >= most) this.#end(subscriber, TOO_COSTLY);
+    }
+    this.forgetWork();
+  }
+
+  forgetWork(): void {
+    this.#work.clear();
+    this.#events = 0;
+  }
+
+  endAll(ending: Ending): void {
+    for (const subscriber of this.#all) this.#end(subscriber, ending);
+  }
+
+  #candidatesFor({ namespace, metadata: { path, data_path: dataPath } }: Event): ReadonlySet<Subscriber> {
+    const found = new Set<Subscriber>();
+    this.#byFilter.collect(dataPath ?? '', found);
+    this.#byPolicy.collect(namespace + path, found);
+    if (dataPath !== undefined && dataPath !== path) this.#byPolicy.collect(namespace + dataPath, found);
+    return found;
+  }
+
+  #currentRights(subscriber: Subscriber): Rights | undefined {
+    const { rights } = subscriber;
+    return rights && !this.#stale.has(subscriber) && !hasExpired(this.#core, rights) ? rights : undefined;
+  }
+
+  #cachedGrant(subscriber: Subscriber, namespace: Namespace | undefined): Grant | undefined {
+    return this.#currentRights(subscriber)?.grants.get(namespace?.id);
+  }
+
+  async #loadGrant(subscriber: Subscriber, namespace: Namespace | undefined): Promise<Grant | undefined> {
+    const current = this.#currentRights(subscriber);
+    const rights = current && current.grants.size < GRANTS_MAX ? current : await this.#reload(subscriber);
+    if (rights === undefined) return undefined;
+    const grant =
+      rights.grants.get(namespace?.id) ??
+      (await this.#read(subscriber, (tx) => loadGrant(tx, this.#core, rights.token, namespace)));
+    if (grant !== undefined) rights.grants.set(namespace?.id, grant);
+    return grant;
+  }
+
+  async #reload(subscriber: Subscriber): Promise<Rights | undefined> {
+    this.#stale.delete(subscriber);
+    this.#byStorageKey.delete(subscriber);
+    const rights = await this.#read(subscriber, (tx) => loadRights(tx, this.#core, subscriber));
+    if (rights === undefined || !this.#all.has(subscriber)) return undefined;
+    const before = subscriber.rights?.patterns ?? [];
+    subscriber.rights = rights;
+    if (before.length === rights.patterns.length && before.every((one, at) => one === rights.patterns[at]))
+      return rights;
+    subscriber.former = before;
+    this.#byPolicy.delete(subscriber);
+    if (subscriber.filter.dataPaths === undefined)
+      for (const pattern of rights.patterns) this.#byPolicy.add(subscriber, pattern);
+    return rights;
+  }
+
+  /** Each key is watched before it is read, so no commit falls in between. Any failure ends the subscription. */
+  async #read<T>(subscriber: Subscriber, work: (tx: ReadTx) => Promise<T>): Promise<T | undefined> {
+    if (!this.#all.has(subscriber)) return undefined;
+    const watch = (key: string, glob = '') => {
+      if (this.#all.has(subscriber)) this.#byStorageKey.add(subscriber, key + glob);
+      return key;
+    };
+    try {
+      return await this.#core.store.read((tx) =>
+        work({
+          isOutsideSet: tx.isOutsideSet,
+          get: (key, reader) => tx.get(watch(key), reader),
+          parsed: (key, parse, reader) => tx.parsed(watch(key), parse, reader),
+          list: (prefix, page) => tx.list(watch(prefix, '*'), page),
+          scan: (prefix, limit, after) => tx.scan(watch(prefix, '*'), limit, after),
+        }),
+      );
+    } catch (failure) {
+      this.#end(subscriber, endingFor(failure));
+      return undefined;
+    }
+  }
+
+  #end(subscriber: Subscriber, ending: Ending): void {
+    if (!this.#remove(subscriber)) return;
+    this.#core.env.metrics.increment('vault.events.ended', 1, { cause: ending.kind });
+    subscriber.sink.end(ending);
+  }
+
+  #remove(subscriber: Subscriber): boolean {
+    if (!this.#all.delete(subscriber)) return false;
+    for (const holder of [
+      this.#stale,
+      this.#ofEngines,
+      this.#work,
+      this.#byFilter,
+      this.#byPolicy,
+      this.#byStorageKey,
+    ])
+      holder.delete(subscriber);
+    this.#count(subscriber, -1);
+    return true;
+  }
+
+  #count({ owner }: Subscriber, change: number): void {
+    this.#shares.change(owner, change);
+    this.#core.env.metrics.gauge('vault.events.subscriptions', this.size);
+  }
+}
+
+function covers({ request, namespaces }: Interest, namespace: Namespace | undefined): boolean {
+  if (sameNamespace(namespace, request.namespace)) return true;
+  if (!isWithin(namespace, request.namespace)) return false;
+  return matchesAny(namespaces, relativeTo(request.namespace, namespacePath(namespace)).slice(0, -1));
+}
+
+/** A client joins namespace and path, and sends the result to the same listener. */
+function shownTo({ request }: Interest, event: Event): Event {
+  const { chroot } = request.listener;
+  return chroot === undefined ? event : { ...event, namespace: event.namespace.slice(chroot.length) };
+}
+
+function isWanted(
+  { type: pattern, filter }: Interest,
+  { type, namespace, metadata, plugin }: Event,
+): boolean {
+  return (
+    matchesAny([pattern], type) &&
+    filter.matches({
+      event_type: type,
+      operation: metadata['operation'] ?? '',
+      source_plugin_mount: plugin?.mountPath ?? '',
+      data_path: metadata['data_path'] ?? '',
+      namespace,
+    })
+  );
+}
+
+function watches(subscriber: Subscriber, mount: MountEntry): boolean {
+  const { engines, filter, rights, former } = subscriber;
+  if (!engines.includes(mount.type) || !covers(subscriber, mount.namespace)) return false;
+  if (filter.dataPaths?.every((path) => !path.startsWith(mount.path))) return false;
+  const folder = mountRequestPath(mount).split('/').slice(0, -1);
+  return [...(rights?.patterns ?? []), ...former].some((text) => reachesBelow(parsePattern(text), folder));
+}
+
+function endingFor(failure: unknown): Ending {
+  if (!(failure instanceof Refusal)) return UNCHECKED;
+  return { kind: failure.status < 500 ? 'denied' : 'unavailable', reason: failure.errors.join('; ') };
+}

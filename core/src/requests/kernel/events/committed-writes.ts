@@ -1,0 +1,37 @@
+/** The writes of one WAL entry, as secrets engines get them to derive their events. */
+import { Fault } from '../../../base/refusal.ts';
+import type { CommittedWrite } from '../../../model/logical/mount-events.ts';
+import type { BarrierControl, StoredWrite } from '../../../storage/barrier/barrier.ts';
+import type { Op } from '../../../storage/ledger/ledger.ts';
+
+/** Matches the storage prefix of a secrets engine. */
+export const OF_ENGINE = /^(?:shared|local)\/logical\/[^/]+\//;
+
+/**
+ * A performance secondary commits many of its primary's entries as one, which keeps only the last write of each key.
+ * `replicated` has them all, in order.
+ */
+export function* committedWrites(
+  barrier: BarrierControl,
+  ops: readonly Op[],
+  replicated: readonly StoredWrite[] | undefined,
+): Generator<CommittedWrite & { readonly prefix: string }> {
+  const exists = new Map(ops.map(({ key, was }) => [key, was !== undefined]));
+  const isOfPrimary = replicated !== undefined && ops.some(({ key }) => key.startsWith('shared/logical/'));
+  for (const { key, value } of isOfPrimary ? replicated : ops) {
+    const prefix = OF_ENGINE.exec(key)?.[0];
+    if (prefix === undefined) continue;
+    yield {
+      prefix,
+      key: key.slice(prefix.length),
+      change: value === undefined ? 'delete' : exists.get(key) ? 'update' : 'create',
+      comesWith: (other) => exists.has(prefix + other),
+      value() {
+        const plaintext = value && barrier.openEntry(key, value);
+        if (plaintext === undefined) throw new Fault('a committed entry cannot be decrypted');
+        return plaintext;
+      },
+    };
+    exists.set(key, value !== undefined);
+  }
+}

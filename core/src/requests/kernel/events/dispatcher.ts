@@ -1,0 +1,282 @@
+/**
+ * Turns commits into events and hands them to the audience, in order. It runs while the active node has subscribers.
+ *
+ * Invariants
+ *   -   A commit only joins a queue, and waits for nothing here.
+ *   -   An open subscription has missed no event. Whatever would lose one ends the subscription.
+ */
+import { uuid } from '../../../base/ids.ts';
+import { namespacePath } from '../../../base/namespace.ts';
+import { type Pace, paceOf } from '../../../base/pace.ts';
+import { repeat } from '../../../base/repeat.ts';
+import { createScope, type Scope } from '../../../base/scope.ts';
+import type { Owner } from '../../../base/shares.ts';
+import type { Ending, Event } from '../../../model/events/event.ts';
+import type { MountEvent } from '../../../model/logical/mount-events.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import type { StoredWrite } from '../../../storage/barrier/barrier.ts';
+import type { EncodedRecord } from '../../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
+import { indexHeader } from '../consistency/headers.ts';
+import type { Core } from '../core.ts';
+import { Audience, type Joining } from './audience.ts';
+import { type OwnEvent, ofHistory } from './cluster-events.ts';
+import { committedWrites, OF_ENGINE } from './committed-writes.ts';
+import { MountWatch } from './mount-watch.ts';
+
+type Item =
+  | {
+      readonly kind: 'commit';
+      readonly records: readonly EncodedRecord[];
+      readonly replicated: readonly StoredWrite[] | undefined;
+    }
+  | { readonly kind: 'of-mount'; readonly prefix: string; readonly event: MountEvent }
+  | { readonly kind: 'of-cluster'; readonly event: OwnEvent }
+  | { readonly kind: 'resync'; readonly mount: MountEntry | undefined };
+
+/** `queued` is on the monotonic clock. */
+type Queued = {
+  readonly item: Item;
+  readonly sequence: number;
+  readonly bytes: number;
+  readonly queued: number;
+};
+
+/** What the items that are taken from the queue together share. */
+type Round = { readonly pace: Pace; index?: string | undefined };
+
+const QUEUE_BYTES_MAX: number = 128 * 1024 * 1024;
+/** Counted for each item, beside its WAL entries. */
+const ITEM_BYTES = 256;
+const BACKLOG_MS_MAX = 5000;
+/** How soon an expired token, a backlog and a node that has stopped serving are noticed. */
+const CHECK_INTERVAL_MS = 500;
+const DRAIN_MS_MAX = 1000;
+/** It outlasts its last subscriber, so that a reconnect needs no new scan of the mount table. */
+const IDLE_MS_MAX = 60_000;
+
+export const NOT_SERVING: Ending = { kind: 'unavailable', reason: 'this node has stopped serving' };
+const REPLACED: Ending = { kind: 'resync', reason: 'the data of this cluster is being replaced' };
+const LOST: Ending = { kind: 'resync', reason: 'the server could not send all events' };
+
+export function isServing(core: Core): boolean {
+  const { replication, ha } = core;
+  if (core.nodeState() !== 'active' || ha.database.isUnreachable()) return false;
+  return !replication.isOutOfService() && !replication.performance.isPartial();
+}
+
+export class Dispatcher {
+  readonly #core: Core;
+  readonly #source: string;
+  readonly #scope: Scope = createScope();
+  readonly #audience: Audience;
+  readonly #mounts: MountWatch;
+  readonly #unwatch: readonly (() => void)[];
+  readonly #queue: Queued[] = [];
+  #bytes = 0;
+  #sequence = 0;
+  #isDraining = false;
+  /** The item that is being delivered. */
+  #current: Queued | undefined;
+  #idleMs = 0;
+  /** Once it is set, nothing joins the queue. */
+  #ending: Ending | undefined;
+
+  constructor(core: Core) {
+    const { barrier, replication, config, env } = core;
+    this.#core = core;
+    this.#source = `vault://${encodeURIComponent(config.raftNodeId || (core.identity()?.clusterName ?? ''))}`;
+    this.#audience = new Audience(core);
+    this.#mounts = new MountWatch(core, this.#scope, {
+      changed: (mount, sequence) => this.enqueue({ kind: 'resync', mount }, sequence),
+      failed: this.#fail,
+    });
+    this.#unwatch = [
+      barrier.ledger.onChange((keys, _head, records) => this.#committed(keys, records)),
+      barrier.ledger.onReplace(() => this.#end(REPLACED)),
+      replication.history.watch((notice) =>
+        this.enqueue({ kind: 'of-cluster', event: ofHistory('dr', notice) }),
+      ),
+      replication.performanceMonitor.history.watch((notice) =>
+        this.enqueue({ kind: 'of-cluster', event: ofHistory('performance', notice) }),
+      ),
+    ];
+    repeat(this.#scope, env.timers, CHECK_INTERVAL_MS, {
+      run: async () => this.#check(),
+      failed: this.#fail,
+    });
+  }
+
+  get isOpen(): boolean {
+    return this.#ending === undefined;
+  }
+
+  hasRoom(owner: Owner): boolean {
+    return this.#audience.hasRoom(owner);
+  }
+
+  add(joining: Joining): () => void {
+    const remove = this.#audience.add(joining, this.#sequence);
+    this.#wake();
+    return remove;
+  }
+
+  enqueue(item: Item, sequence: number = ++this.#sequence): void {
+    if (!this.isOpen || this.#audience.size === 0) return;
+    const bytes = bytesOf(item);
+    this.#queue.push({ item, sequence, bytes, queued: this.#core.env.clock.monotonic() });
+    this.#bytes += bytes;
+    if (this.#bytes > QUEUE_BYTES_MAX) this.#end(LOST);
+    else this.#wake();
+  }
+
+  /** Ends all subscriptions after the queued events, the changes of roles until now, and `last`. The caller does not wait. */
+  close(ending: Ending, last?: OwnEvent): void {
+    if (!this.isOpen) return;
+    const { replication, env } = this.#core;
+    replication.history.sample();
+    replication.performanceMonitor.history.sample();
+    if (last !== undefined) this.enqueue({ kind: 'of-cluster', event: last });
+    this.#ending = ending;
+    this.#wake();
+    this.#scope.run(
+      (signal) => env.timers.sleep(DRAIN_MS_MAX, signal).then(() => this.#end(ending)),
+      this.#fail,
+    );
+  }
+
+  #committed(keys: readonly string[], records: readonly EncodedRecord[]): void {
+    const role = this.#core.replication.performance.roles.running();
+    const applier = role?.kind === 'secondary' ? role.applier : undefined;
+    // Tokens and policies are a mixture too, so nothing more is delivered.
+    if (applier?.isPartial) this.#end(REPLACED);
+    this.#audience.invalidate(keys);
+    if (!this.isOpen) return;
+    this.#mounts.committed(keys, ++this.#sequence);
+    if (this.#audience.wantsEngines && keys.some((key) => OF_ENGINE.test(key)))
+      this.enqueue({ kind: 'commit', records, replicated: applier?.uncommitted });
+    else if (this.#audience.hasStale) this.#wake();
+  }
+
+  #check(): void {
+    const now = this.#core.env.clock.monotonic();
+    this.#idleMs = this.#audience.size === 0 ? this.#idleMs + CHECK_INTERVAL_MS : 0;
+    if (!isServing(this.#core) || this.#idleMs >= IDLE_MS_MAX) this.close(NOT_SERVING);
+    const backlogMs = now - (this.#current?.queued ?? now);
+    if (backlogMs > BACKLOG_MS_MAX || this.#bytes > QUEUE_BYTES_MAX / 4) this.#audience.shed();
+    else this.#audience.forgetWork();
+    this.#audience.invalidateExpired();
+    if (this.#audience.hasStale) this.#wake();
+  }
+
+  #wake(): void {
+    if (this.#isDraining) return;
+    this.#isDraining = true;
+    this.#scope.run(() => this.#drain(), this.#fail);
+  }
+
+  async #drain(): Promise<void> {
+    const { env } = this.#core;
+    const { signal } = this.#scope;
+    while (this.#queue.length > 0 || (this.isOpen && this.#audience.hasStale)) {
+      // The writers get their answers first, and the barrier loads a key that the commit has brought.
+      await env.timers.sleep(0, signal);
+      const round: Round = { pace: paceOf(env) };
+      const taken = this.#queue.splice(0).reverse();
+      await this.#audience.refresh(round.pace);
+      for (this.#current = taken.pop(); this.#current && !signal.aborted; this.#current = taken.pop()) {
+        await this.#dispatch(this.#current, round);
+        this.#bytes -= this.#current.bytes;
+      }
+    }
+    this.#isDraining = false;
+    if (this.#ending !== undefined) this.#end(this.#ending);
+  }
+
+  async #dispatch({ item, sequence }: Queued, round: Round): Promise<void> {
+    const { barrier, backends, env } = this.#core;
+    if (item.kind === 'resync') return this.#audience.resync(item.mount, sequence, round.pace);
+    if (item.kind === 'of-cluster') {
+      const event = {
+        ...item.event,
+        id: uuid(env.entropy),
+        source: this.#source,
+        time: env.clock.now(),
+        namespace: '',
+      };
+      return this.#audience.deliver(event, undefined, sequence, round.pace);
+    }
+    if (item.kind === 'of-mount') {
+      const mount = await this.#mounts.find(item.prefix);
+      return mount && this.#deliver(mount, item.event, env.clock.now(), sequence, round);
+    }
+    for (const { bytes } of item.records) {
+      const { ops, time } = decodeRecord(bytes);
+      for (const write of committedWrites(barrier, ops, item.replicated)) {
+        const mount = await this.#mounts.find(write.prefix);
+        if (mount === undefined) continue;
+        for (const event of backendAt(backends, mount)?.events?.eventsOf(write, mount) ?? [])
+          await this.#deliver(mount, event, time, sequence, round);
+        await round.pace();
+      }
+    }
+  }
+
+  async #deliver(
+    mount: MountEntry,
+    given: MountEvent,
+    time: number,
+    sequence: number,
+    round: Round,
+  ): Promise<void> {
+    const { type, path, dataPath, modified, details } = given;
+    round.index ??= await indexHeader(this.#core, 0);
+    const metadata: Record<string, string> = {
+      modified: String(modified),
+      operation: type.slice(type.lastIndexOf('/') + 1),
+      path: mount.path + path,
+      ...details,
+    };
+    if (dataPath !== undefined) metadata['data_path'] = mount.path + dataPath;
+    if (modified && round.index !== undefined) metadata['vault_index'] = round.index;
+    const event: Event = {
+      id: uuid(this.#core.env.entropy),
+      source: this.#source,
+      time,
+      type,
+      namespace: namespacePath(mount.namespace),
+      metadata,
+      plugin: {
+        mountClass: 'secret',
+        mountAccessor: mount.accessor,
+        mountPath: mount.path,
+        plugin: mount.type,
+        version: mount.options?.['version'] ?? '',
+      },
+    };
+    await this.#audience.deliver(event, mount.namespace, sequence, round.pace);
+  }
+
+  readonly #fail = (error: unknown): void => {
+    if (this.isOpen)
+      this.#core.env.log
+        .named('core')
+        .write('warn', 'failed to send events; closing all subscriptions', { reason: String(error) });
+    this.#end(LOST);
+  };
+
+  #end(ending: Ending): void {
+    this.#ending ??= ending;
+    this.#queue.length = 0;
+    for (const unwatch of this.#unwatch) unwatch();
+    void this.#scope.end();
+    this.#audience.endAll(this.#ending);
+  }
+}
+
+function bytesOf(item: Item): number {
+  if (item.kind !== 'commit') return ITEM_BYTES;
+  const replicated = item.replicated?.reduce((sum, { value }) => sum + (value?.length ?? 0), 0) ?? 0;
+  return item.records.reduce((sum, { bytes }) => sum + bytes.length, ITEM_BYTES + replicated);
+}

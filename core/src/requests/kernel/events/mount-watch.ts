@@ -1,0 +1,129 @@
+/**
+ * The mounts that have events, and when all secrets at a path change at once. It compares the mount table with what it has seen, so
+ * a disable, a move, an upgrade, a recovery and a paths filter need no code of their own.
+ */
+import { paceOf } from '../../../base/pace.ts';
+import type { Scope } from '../../../base/scope.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import {
+  type MountEntry,
+  mountPrefix,
+  mountRequestPath,
+  parseMountPrefix,
+} from '../../../model/mounts/mount.ts';
+import { HELD_MOUNTS_KEY } from '../../../model/mounts/mount-set.ts';
+import { backendOf, mountByUuid } from '../../../model/mounts/table.ts';
+import { eachMountInCluster } from '../../../model/mounts/walk.ts';
+import type { Core } from '../core.ts';
+
+export type MountListener = {
+  /** `mount` is undefined when any may have changed. `sequence` is that of the last change of the table. */
+  changed(mount: MountEntry | undefined, sequence: number): void;
+  failed(error: unknown): void;
+};
+
+const ENGINE_TABLE = /^(?:shared|local)\/core\/mounts/;
+const REMEMBERED_MAX = 10_000;
+/** A scan is followed by a pause of this many times its duration. */
+const PAUSE_FACTOR = 9;
+
+/** Mounts are named by their storage prefixes. */
+export class MountWatch {
+  readonly #core: Core;
+  readonly #scope: Scope;
+  readonly #listener: MountListener;
+  readonly #known = new Map<string, MountEntry>();
+  /** They have had data without being served. */
+  readonly #absent = new Set<string>();
+  /** Lookups since the last change of the table. */
+  readonly #found = new Map<string, Promise<MountEntry | undefined>>();
+  #sequence = 0;
+  #state: 'first-scan' | 'scanning' | 'idle' = 'first-scan';
+
+  constructor(core: Core, scope: Scope, listener: MountListener) {
+    this.#core = core;
+    this.#scope = scope;
+    this.#listener = listener;
+    scope.run(() => this.#scanUntilCurrent(), listener.failed);
+  }
+
+  committed(keys: readonly string[], sequence: number): void {
+    if (!keys.some((key) => key === HELD_MOUNTS_KEY || ENGINE_TABLE.test(key))) return;
+    this.#found.clear();
+    this.#sequence = sequence;
+    if (this.#state === 'first-scan') this.#listener.changed(undefined, sequence);
+    if (this.#state !== 'idle') return;
+    this.#state = 'scanning';
+    this.#scope.run(() => this.#scanUntilCurrent(), this.#listener.failed);
+  }
+
+  /** Undefined unless this cluster serves the mount now. */
+  find(prefix: string): Promise<MountEntry | undefined> {
+    if (this.#found.size > REMEMBERED_MAX) this.#found.clear();
+    const found = this.#found.get(prefix) ?? this.#lookUp(prefix);
+    this.#found.set(prefix, found);
+    return found;
+  }
+
+  async #lookUp(prefix: string): Promise<MountEntry | undefined> {
+    const id = parseMountPrefix(prefix);
+    const mount = await this.#core.store.read((tx) => mountByUuid(tx, id, id.uuid));
+    if (mount === undefined) this.#noteAbsent(prefix);
+    else if (backendAt(this.#core.backends, mount)?.events) this.#notePresent(mount);
+    return mount;
+  }
+
+  async #scanUntilCurrent(): Promise<void> {
+    const { clock, timers } = this.#core.env;
+    for (let scanned = -1; scanned !== this.#sequence; ) {
+      // The commit may have brought a key that the barrier is about to load.
+      if (this.#state !== 'first-scan') await timers.sleep(0, this.#scope.signal);
+      scanned = this.#sequence;
+      const begun = clock.monotonic();
+      await this.#scan();
+      this.#state = 'scanning';
+      await timers.sleep(PAUSE_FACTOR * (clock.monotonic() - begun), this.#scope.signal);
+    }
+    this.#state = 'idle';
+  }
+
+  async #scan(): Promise<void> {
+    const { store, env, backends } = this.#core;
+    const pace = paceOf(env);
+    const unseen = new Set(this.#known.keys());
+    for (const { name } of backends.filter(({ events }) => events)) {
+      for await (const mount of eachMountInCluster(store, pace, 'mounts', { order: 'type', value: name })) {
+        if (this.#scope.signal.aborted) return;
+        unseen.delete(mountPrefix(mount));
+        this.#notePresent(mount);
+      }
+    }
+    for (const prefix of unseen) {
+      await this.#lookUp(prefix);
+      await pace();
+    }
+  }
+
+  #notePresent(mount: MountEntry): void {
+    const prefix = mountPrefix(mount);
+    const before = this.#known.get(prefix);
+    this.#known.set(prefix, mount);
+    if (before === undefined) {
+      const bringsData = this.#absent.delete(prefix) || mount.formerUuids !== undefined;
+      if (bringsData) this.#listener.changed(mount, this.#sequence);
+    } else if (
+      mountRequestPath(before) !== mountRequestPath(mount) ||
+      backendOf(before) !== backendOf(mount)
+    ) {
+      for (const place of [before, mount]) this.#listener.changed(place, this.#sequence);
+    }
+  }
+
+  #noteAbsent(prefix: string): void {
+    const before = this.#known.get(prefix);
+    this.#known.delete(prefix);
+    if (this.#absent.size > REMEMBERED_MAX) this.#absent.clear();
+    this.#absent.add(prefix);
+    if (before !== undefined) this.#listener.changed(before, this.#sequence);
+  }
+}

@@ -1,0 +1,438 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import type { Json, Request } from '../model/logical/request.ts';
+import { testRequest } from '../model/logical/testing/request.ts';
+import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
+import { getJson, putJson } from '../storage/barrier/json-entry.ts';
+import { AclServer, CONNECTION } from '../testing/backends/database.ts';
+import { eventPolicy, subscribe } from '../testing/events.ts';
+import { RecoveryWorld } from '../testing/recovery.ts';
+import { Regions } from '../testing/regions.ts';
+import { servedSite } from '../testing/served.ts';
+import { SeveralNodes } from '../testing/several-nodes.ts';
+import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
+
+const SECRET = { data: { password: 'hunter2' } };
+const ALL_NAMESPACES = { namespaces: ['*'] };
+
+function at(sites: Sites, site: Site) {
+  const { clock } = sites.env;
+  return {
+    clock,
+    listen: (type = 'kv*', request: Partial<Request> = {}) =>
+      subscribe(site.vault, clock, type, { token: site.keys.root, ...request }),
+    async put(...paths: string[]) {
+      for (const path of paths) await site.write(path, SECRET);
+    },
+    async tokenWith(name: string, policy: string, body: Json = {}, namespace = '') {
+      await site.write(`${namespace}sys/policies/acl/${name}`, { policy });
+      return (await site.write(`${namespace}auth/token/create`, { policies: [name], ...body })).text(
+        'auth.client_token',
+      );
+    },
+  };
+}
+
+/** Each namespace has `kv/`. */
+async function setUp(...namespaces: string[]) {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv-v2', old: 'kv' });
+  for (const path of namespaces) {
+    await a.write(path.replace(/[^/]+$/, 'sys/namespaces/$&'));
+    await a.write(`${path}/sys/mounts/kv`, { type: 'kv-v2' });
+  }
+  return { world, a, ...at(world, a) };
+}
+
+async function logIn(site: Site) {
+  await site.write('sys/policies/acl/base', { policy: eventPolicy([]) });
+  await site.write('sys/auth/approle', { type: 'approle' });
+  const role = {
+    role_id: 'app',
+    bind_secret_id: false,
+    token_bound_cidrs: '0.0.0.0/0',
+    token_policies: 'base',
+  };
+  await site.write('auth/approle/role/app', role);
+  const login = await site.write('auth/approle/login', { role_id: 'app' });
+  return { token: login.text('auth.client_token'), entity: login.text('auth.entity_id') };
+}
+
+/** Gives the events that it must cause. */
+async function everyOperation(site: Site): Promise<string[]> {
+  await site.write('kv/config', { max_versions: 5 });
+  await site.write('kv/data/x', SECRET);
+  await site.send('patch', 'kv/data/x', SECRET);
+  await site.send('delete', 'kv/data/x');
+  for (const operation of ['undelete', 'delete', 'destroy'])
+    await site.write(`kv/${operation}/x`, { versions: [1, 2, 9] });
+  await site.write('kv/metadata/x', { custom_metadata: { owner: 'hunter2' } });
+  await site.send('patch', 'kv/metadata/x', { max_versions: 4 });
+  await site.write('kv/data/x', SECRET);
+  assert.equal((await site.send('update', 'kv/data/x', { ...SECRET, options: { cas: 1 } })).status, 400);
+  await site.send('delete', 'kv/metadata/x');
+  return [
+    'kv-v2/config-write kv/config',
+    'kv-v2/data-write kv/data/x',
+    'kv-v2/data-patch kv/data/x',
+    'kv-v2/data-delete kv/data/x',
+    'kv-v2/undelete kv/undelete/x',
+    'kv-v2/delete kv/delete/x',
+    'kv-v2/destroy kv/destroy/x',
+    'kv-v2/metadata-write kv/metadata/x',
+    'kv-v2/metadata-patch kv/metadata/x',
+    'kv-v2/data-write kv/data/x',
+    'kv-v2/metadata-delete kv/metadata/x',
+    'kv-v2/data-delete kv/data/x',
+  ];
+}
+
+describe('sources of events', () => {
+  test('each committed KV operation has its event, in order and without a value', async () => {
+    const { a, listen, put } = await setUp();
+    const all = await listen();
+    const expected = await everyOperation(a);
+    await put('old/y');
+    await a.send('delete', 'old/y');
+    const late = await listen();
+    assert.deepEqual(await all.news(), [...expected, 'kv-v1/write old/y', 'kv-v1/delete old/y']);
+    assert.deepEqual(await late.news(), []);
+    const { vault_index, ...metadata } = all.events[6]?.metadata ?? {};
+    assert.match(atob(vault_index ?? ''), /^v1:/);
+    assert.deepEqual(metadata, {
+      current_version: '2',
+      oldest_version: '0',
+      destroyed_versions: '[1,2]',
+      modified: 'true',
+      operation: 'destroy',
+      path: 'kv/destroy/x',
+      data_path: 'kv/data/x',
+    });
+    assert.doesNotMatch(JSON.stringify(all.events), /hunter2|password/);
+  });
+
+  test('a note that an older version has copied into another history does not count', async () => {
+    const { a, listen } = await setUp();
+    await a.write('kv/metadata/x', { max_versions: 3 });
+    const key = `shared/logical/${(await a.read('sys/mounts/kv')).text('data.uuid')}/metadata/x`;
+    const all = await listen();
+    await a.vault.core.store.transact(async (tx) =>
+      putJson(tx, key, { ...(await getJson<Json>(tx, key)), currentVersion: 1 }),
+    );
+    assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x']);
+  });
+
+  test('the writes of request workers have events', async () => {
+    const { sites, site, one, two } = await servedSite();
+    const all = await at(sites, site).listen();
+    await one.put('x', 1);
+    await two.put('y', 2);
+    assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x', 'kv-v2/data-write kv/data/y']);
+  });
+
+  test('a performance secondary that catches up sends every event, across a key rotation', async () => {
+    const { regions, a, b } = await Regions.joined();
+    const all = await at(regions, b).listen();
+    regions.network.cut(a.address, b.address);
+    await a.write('sys/rotate');
+    const expected = await everyOperation(a);
+    regions.network.heal(a.address, b.address);
+    await regions.inStep(a, b);
+    assert.deepEqual(await all.news(), expected);
+  });
+
+  test('the database engine reports changes, rotations and failures', async () => {
+    const [sites, server] = [new Sites(), new AclServer()];
+    sites.outside = { ...sites.outside, databases: server };
+    const a = await sites.add('a');
+    await a.write('sys/mounts/db', { type: 'database' });
+    const { listen, clock } = at(sites, a);
+    const all = await listen('database/*');
+    const after = async (request: Promise<unknown>, ...expected: string[]) => {
+      await sites.settle(request);
+      assert.deepEqual(
+        await all.news(),
+        expected.map((line) => `database/${line}`),
+      );
+    };
+    const rotation = ['rotate db/rotate-role/s', 'static-creds-create db/static-creds/s'];
+    await after(a.write('db/config/c', CONNECTION), 'config-write db/config/c');
+    await after(a.write('db/roles/r', { db_name: 'c' }), 'role-create db/roles/r');
+    await after(a.write('db/roles/r', { default_ttl: 600 }), 'role-update db/roles/r');
+    await after(a.read('db/creds/r'), 'creds-create db/creds/r');
+    const role = { db_name: 'c', username: 'app', rotation_period: 10 };
+    await after(a.write('db/static-roles/s', role), 'static-role-create db/static-roles/s', ...rotation);
+    await after(a.write('db/rotate-role/s'), ...rotation);
+    await clock.advance(16_000);
+    await after(a.write('db/reset/c'), ...rotation, 'reset db/reset/c');
+    await after(a.send('delete', 'db/static-roles/s'), 'static-role-delete db/static-roles/s');
+    await after(a.write('db/rotate-root/c'), 'rotate-root db/rotate-root/c');
+    server.users.clear();
+    await after(a.send('update', 'db/rotate-root/c'), 'rotate-root-fail db/rotate-root/c');
+    await after(a.read('db/creds/r'), 'creds-create-fail db/creds/r');
+  });
+
+  test('readiness and a demotion reach only those whose policy names them', async () => {
+    const { sites, a, b, clock } = await Sites.pair();
+    const { listen, tokenWith } = at(sites, a);
+    const operator = await listen('*', { token: await tokenWith('dr', eventPolicy([`${DR}/status`])) });
+    const app = await listen('*', { token: await tokenWith('app', eventPolicy(['kv/*'])) });
+    await clock.advance(11_000);
+    await operator.news();
+    await sites.part(a, b);
+    await clock.advance(30_000);
+    assert.ok((await operator.news()).includes(`replication/dr/readiness-changed ${DR}/status`));
+    await sites.settle(a.write(`${DR}/primary/demote`));
+    assert.deepEqual(await operator.news(), [`replication/dr/demoted ${DR}/status`, 'end resync']);
+    assert.deepEqual(await app.news(), ['end resync']);
+  });
+});
+
+describe('who gets an event', () => {
+  test('a subscription needs its policy, a type and a valid filter', async () => {
+    const { listen, tokenWith } = await setUp();
+    await assert.rejects(listen('kv*', { token: await tokenWith('none', '# nothing') }), /403/);
+    await assert.rejects(listen(''), /400.*did not specify/);
+    await assert.rejects(listen('kv*', { query: { filter: ['path =='] } }), /400/);
+    await assert.rejects(listen('kv*', { query: { namespaces: ['x'.repeat(2000)] } }), /400/);
+  });
+
+  test('type, filter and policy each select', async () => {
+    const { a, listen, put, tokenWith } = await setUp();
+    const under = async (name: string, policy: string) =>
+      listen('*', { token: await tokenWith(name, policy) });
+    const ofX = [
+      await listen('kv*', { query: { filter: ['data_path == "kv/data/x"'] } }),
+      await listen('kv*', { query: { filter: ['data_path != "kv/data/y"'] } }),
+      await under('exact', eventPolicy(['kv/data/x'])),
+      await under('plus', eventPolicy(['kv/+/x'])),
+      await under('deny', `${eventPolicy(['kv/*'])}path "kv/data/y" { capabilities = ["deny"] }`),
+    ];
+    const ofDestroy = [
+      await listen('*/destroy'),
+      await under('types', eventPolicy(['kv/*'], 'kv-v2/des*')),
+      await under('path', eventPolicy(['kv/destroy/*'])),
+    ];
+    const ofNothing = [
+      await under('no-list', eventPolicy(['kv/*']).replace('"list"', '"read"')),
+      await under('no-subscribe', eventPolicy(['kv/*']).replace('"subscribe"', '"read"')),
+      await under('no-types', eventPolicy(['kv/*']).replace('["*"]', '7')),
+    ];
+    await put('kv/data/x', 'kv/data/y');
+    for (const name of ['x', 'y']) await a.write(`kv/destroy/${name}`, { versions: [1] });
+    for (const one of ofX)
+      assert.deepEqual(await one.news(), ['kv-v2/data-write kv/data/x', 'kv-v2/destroy kv/destroy/x']);
+    for (const one of ofDestroy)
+      assert.deepEqual(await one.news(), ['kv-v2/destroy kv/destroy/x', 'kv-v2/destroy kv/destroy/y']);
+    for (const one of ofNothing) assert.deepEqual(await one.news(), []);
+  });
+
+  test('a change of a policy, a group or the entity holds for the next event', async () => {
+    const { a, listen, put } = await setUp();
+    const { token, entity } = await logIn(a);
+    const app = await listen('kv*', { token });
+    const after = async (path: string, body: Json) => {
+      await a.write(path, body);
+      await put('old/x', 'old/y');
+      return app.news();
+    };
+    assert.deepEqual(await after('sys/policy/team', { policy: eventPolicy(['old/x']) }), []);
+    const group = { policies: 'team', member_entity_ids: [entity] };
+    assert.deepEqual(await after('identity/group/name/g', group), ['kv-v1/write old/x']);
+    assert.deepEqual(await after('sys/policy/team', { policy: eventPolicy(['old/y']) }), [
+      'kv-v1/write old/y',
+    ]);
+    assert.deepEqual(await after('identity/group/name/g', { member_entity_ids: [] }), []);
+    assert.deepEqual(await after(`identity/entity/id/${entity}`, { disabled: true }), ['end denied']);
+  });
+
+  test('a subscription ends with its token, and lasts while that is renewed', async () => {
+    const { a, listen, put, tokenWith, clock } = await setUp();
+    const policy = `${eventPolicy(['old/*'])}path "auth/token/create" { capabilities = ["update"] }`;
+    const create = (body: Json) => tokenWith('app', policy, body);
+    const [parent, renewed, counted] = [
+      await create({}),
+      await create({ ttl: 2 }),
+      await create({ num_uses: 2 }),
+    ];
+    const child = (await a.write('auth/token/create', {}, parent)).text('auth.client_token');
+    const open = (token: string) => listen('kv*', { token });
+    const [ofChild, ofRenewed, ofCounted] = [await open(child), await open(renewed), await open(counted)];
+    const batch = await create({ ttl: 2, type: 'batch' });
+    const [busy, idle] = [await open(batch), await listen('other', { token: batch })];
+    await a.write('auth/token/renew-self', { increment: 100 }, renewed);
+    await a.write('auth/token/revoke', { token: parent });
+    await clock.advance(2000);
+    await put('old/x');
+    for (const one of [ofChild, busy]) assert.deepEqual(await one.news(), ['end denied']);
+    for (const one of [ofRenewed, ofCounted]) assert.deepEqual(await one.news(), ['kv-v1/write old/x']);
+    await a.send('read', 'auth/token/lookup-self', {}, counted);
+    await clock.advance(500);
+    for (const one of [ofCounted, idle]) assert.match(one.ending?.reason ?? '', /invalid token/);
+    await a.send('delete', 'sys/policy/app');
+    assert.deepEqual(await ofRenewed.news(), ['end denied']);
+  });
+
+  test('events stay inside the namespace of the request, and of the listener', async () => {
+    const { a, listen, put, tokenWith } = await setUp('t', 't/sub', 'tt');
+    const token = await tokenWith('all', eventPolicy(['*']), {}, 't/');
+    const headers = { 'x-vault-namespace': 't' };
+    const listener = { statusEndpointsDisabled: false, unauthenticatedMetrics: false, chroot: 't/' };
+    const tenant = await listen('*', { token, headers, query: { namespaces: ['*', '../*', '..'] } });
+    const cases = [
+      [await listen(), ['']],
+      [await listen('kv*', { query: ALL_NAMESPACES }), ['', 't/', 't/sub/', 'tt/']],
+      [await listen('kv*', { query: { namespaces: ['t/*', '/tt/'] } }), ['', 't/sub/', 'tt/']],
+      [
+        await listen('kv*', { query: ALL_NAMESPACES, token: await tokenWith('p', eventPolicy(['t/kv/*'])) }),
+        ['t/'],
+      ],
+      [await listen('kv*', { query: ALL_NAMESPACES, listener }), ['', 'sub/']],
+      [tenant, ['t/', 't/sub/']],
+    ] as const;
+    await assert.rejects(listen('kv*', { token, query: ALL_NAMESPACES }), /403/);
+    await put('kv/data/x', 't/kv/data/x', 't/sub/kv/data/x', 'tt/kv/data/x');
+    a.vault.core.replication.history.record('drill', 'info', 'A drill passed.');
+    for (const [one, namespaces] of cases)
+      assert.deepEqual(
+        await one.news(),
+        namespaces.map((path) => `kv-v2/data-write ${path}kv/data/x`),
+      );
+    await a.write('sys/namespaces/api-lock/lock/t');
+    assert.deepEqual(await tenant.news(), ['end unavailable']);
+  });
+
+  test("a child namespace's group grants events there, until the namespace is deleted", async () => {
+    const { world, a, listen, put } = await setUp('t');
+    const { token, entity } = await logIn(a);
+    const app = await listen('kv*', { token, query: ALL_NAMESPACES });
+    await a.write('t/sys/policy/guest', { policy: eventPolicy(['kv/data/x']) });
+    await a.write('t/identity/group/name/g', { policies: 'guest', member_entity_ids: [entity] });
+    await put('kv/data/x', 't/kv/data/x', 't/kv/data/y');
+    assert.deepEqual(await app.news(), ['kv-v2/data-write t/kv/data/x']);
+    await world.remove(a, 'sys/namespaces/t');
+    assert.deepEqual(await app.news(), ['end resync']);
+  });
+
+  test('one tenant cannot take all subscriptions', async () => {
+    const { a, listen, tokenWith } = await setUp('t');
+    const token = await tokenWith('all', eventPolicy([]), {}, 't/');
+    const request = testRequest({ operation: 'read', path: 't/sys/events/subscribe/*', token });
+    const { subscription } = await a.vault.handle(request);
+    const stops = Array.from({ length: 2048 }, () => subscription?.open({ take() {}, end() {} }));
+    assert.equal((await a.vault.handle(request)).status, 429);
+    assert.equal((await a.read('sys/events/subscribe/*')).status, 200);
+    for (const stop of stops) stop?.();
+    assert.equal((await listen('*', request)).ending, undefined);
+  });
+});
+
+describe('no cache stays stale', () => {
+  const CHANGES: Record<string, (site: Site) => Promise<unknown>> = {
+    disabled: (site) => site.send('delete', 'sys/mounts/old'),
+    moved: (site) => site.write('sys/remount', { from: 'old', to: 'new' }),
+    upgraded: (site) => site.write('sys/mounts/old/tune', { options: { version: '2' } }),
+  };
+  for (const [name, change] of Object.entries(CHANGES)) {
+    test(`a mount that is ${name} ends only the subscriptions that cover it`, async () => {
+      const { world, a, listen, put, tokenWith, clock } = await setUp();
+      await put('old/x');
+      const covering = await listen();
+      const others = [
+        await listen('database/*'),
+        await listen('kv*', { token: await tokenWith('p', eventPolicy(['kv/*'])) }),
+        await listen('kv*', { query: { filter: ['data_path == "kv/data/x"'] } }),
+      ];
+      await a.write('sys/mounts/other', { type: 'kv' });
+      await a.write('sys/mounts/old/tune', { description: 'tuned' });
+      assert.deepEqual(await covering.news(), []);
+      await world.settle(change(a));
+      await clock.advance(2500);
+      assert.deepEqual(await covering.news(), ['end resync']);
+      for (const one of others) assert.deepEqual(await one.news(), []);
+    });
+  }
+
+  test('a recovered secret has an event, and a recovered mount ends the subscription', async () => {
+    const { world, a, listen, put } = await setUp();
+    await put('kv/data/x', 'old/x');
+    await a.write('kv/metadata/x', { max_versions: 3 });
+    const snapshot = await world.snapshot(a);
+    await world.remove(a, 'kv/metadata/x', 'sys/mounts/old');
+    const all = await listen();
+    await snapshot.recover('kv/data/x');
+    assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x']);
+    await snapshot.recover('old/');
+    assert.equal((await all.news()).at(-1), 'end resync');
+  });
+
+  test('a secret that is put back has an event at its data path, whatever its last change was', async () => {
+    const { sites, a, b } = await Sites.pair();
+    await sites.part(a, b);
+    await a.write('kv/data/x', SECRET);
+    await a.write('kv/metadata/x', { max_versions: 3 });
+    await sites.settle(b.operate('promote', { force: true }));
+    await sites.rejoin(b, a);
+    const all = await at(sites, b).listen();
+    const id = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
+    await sites.settle(b.write(`${DR}/put-back/${id}`, { all: true }));
+    assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x']);
+  });
+
+  test('a paths filter ends subscriptions when it changes, and a filtered mount has no events', async () => {
+    const { regions, a, b, clock } = await Regions.joined((site) => site.write('kv/data/x', SECRET));
+    const { listen } = at(regions, b);
+    const before = await listen();
+    await a.write(`${PERFORMANCE}/primary/paths-filter/b`, { mode: 'deny', paths: ['kv/'] });
+    await clock.advance(3000);
+    assert.deepEqual(await before.news(), ['end resync']);
+    const during = await listen();
+    await a.write('kv/data/y', SECRET);
+    await clock.advance(3000);
+    assert.deepEqual(await during.news(), []);
+    await a.send('delete', `${PERFORMANCE}/primary/paths-filter/b`);
+    await clock.advance(3000);
+    assert.equal((await during.news()).at(-1), 'end resync');
+  });
+
+  test('a Merkle sync ends the subscriptions of a performance secondary', async () => {
+    const { regions, a, b } = await Regions.joined();
+    const file = fileOf(await regions.settle(snapshotOf(a.vault.core)));
+    await a.write('kv/data/x', SECRET);
+    await regions.inStep(a, b);
+    const [here, there] = [await at(regions, a).listen(), await at(regions, b).listen()];
+    const { replication, seal } = a.vault.core;
+    await regions.settle(replication.restore({ file, force: false, seal: (swap) => seal.seal(swap) }));
+    assert.deepEqual(await here.news(), ['end resync']);
+    await regions.until(
+      'the secret is gone',
+      async () => (await regions.settle(b.read('kv/data/x'))).status === 404,
+    );
+    assert.deepEqual(await there.news(), ['end resync']);
+  });
+
+  test('a standby forwards a subscription, which ends at a step-down, a loss of the storage and a seal', async () => {
+    const cluster = new SeveralNodes({ config: { performanceStandby: true } });
+    await cluster.begin();
+    const onActive = async () => {
+      await cluster.env.clock.advance(15_000);
+      await cluster.until('a node is active', () => cluster.active() !== undefined);
+      const node = cluster.active() ?? assert.fail();
+      return { node, all: await subscribe(node.vault, cluster.env.clock, '*', { token: cluster.token }) };
+    };
+    const first = await onActive();
+    const standby = cluster.nodes.find((node) => node !== first.node) ?? assert.fail();
+    assert.equal(
+      (await cluster.settle(cluster.call(standby, 'read', 'sys/events/subscribe/*'))).by,
+      first.node.name,
+    );
+    await cluster.settle(cluster.ask(first.node, 'update', 'sys/step-down'));
+    const second = await onActive();
+    assert.deepEqual(await first.all.news(), ['node/step-down sys/leader', 'end unavailable']);
+    cluster.leases.cut.add(second.node.name);
+    await cluster.until('it ends', () => second.all.ending?.kind === 'unavailable');
+    const third = await onActive();
+    await cluster.settle(cluster.ask(third.node, 'update', 'sys/seal'));
+    assert.deepEqual(await third.all.news(), ['node/sealed sys/leader', 'end unavailable']);
+    await cluster.close();
+  });
+});
