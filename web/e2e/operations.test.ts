@@ -75,7 +75,7 @@ describe('the tasks of an operator', () => {
     await use(a.button('Create drill token'), 'Enter');
     const token = await copied(a.button('Copy drill token'));
     assert.match(await runLine(await commandOf('A token for scheduled drills'), pair.a), /hvb\./);
-    const link = await a.page.getByRole('link', { name: 'Drills of dr-secondary' }).getAttribute('href');
+    const link = await a.page.getByRole('link', { name: 'Open Drills on dr-secondary' }).getAttribute('href');
     assert.equal(link, `${pair.b.node.address}/ui/dr/drills`);
     const b = await pair.visit(pair.b, '/dr/drills');
     await use(b.page.getByText('I already have a token'), 'Enter');

@@ -102,7 +102,7 @@ export function connectionWords(state: string): StateWords {
 export const SIGHTING: Readonly<Record<Sighting['state'], Words>> = {
   serving: { text: 'Primary, serving', tone: 'success' },
   standby: { text: 'DR secondary', tone: 'info' },
-  replaced: { text: 'Not replicating', tone: 'warning' },
+  replaced: { text: 'Must rejoin', tone: 'warning' },
   sealed: { text: 'Sealed', tone: 'warning' },
   unreachable: { text: 'Unreachable', tone: 'danger' },
   'out-of-service': { text: 'Primary, out of service', tone: 'danger' },

@@ -64,7 +64,7 @@ export function PrepareDrill() {
         {secondaries.map(({ label, apiAddress }) => (
           <p key={label}>
             <UiLink address={apiAddress} page="dr/drills">
-              Drills of {label}
+              Open Drills on {label}
             </UiLink>
           </p>
         ))}

@@ -10,7 +10,8 @@ import { UiLink } from '../../components/ui-link.tsx';
 import type { Doubt } from './doubts.ts';
 
 export function Sightings({ who }: { readonly who: WhoServes }) {
-  const sharesWal = useCluster().dr?.source === undefined;
+  const { dr } = useCluster();
+  const sharesWal = dr?.source === undefined;
   return (
     <Table
       label="Clusters of the replication set"
@@ -29,6 +30,8 @@ export function Sightings({ who }: { readonly who: WhoServes }) {
           <td>
             {cluster.state === 'left' && cluster.serves ? (
               <Tag tone="danger">Serving outside the set</Tag>
+            ) : cluster.this_cluster && dr?.role === 'fenced' ? (
+              <Tag tone="danger">Fenced</Tag>
             ) : (
               <Tag tone={SIGHTING[cluster.state].tone}>{SIGHTING[cluster.state].text}</Tag>
             )}

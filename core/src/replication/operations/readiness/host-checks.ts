@@ -128,7 +128,8 @@ function clockCheck(skewMs: number): Check {
 }
 
 function diskCheck({ freeBytes }: NonNullable<HostFacts['disk']>): Check {
-  const free = `${Math.floor(freeBytes / 1024 ** 2)} MiB are free`;
+  const mib = Math.floor(freeBytes / 1024 ** 2);
+  const free = `${mib < 1024 ? `${mib} MiB` : `${(mib / 1024).toFixed(1)} GiB`} of disk space is free`;
   if (freeBytes >= DISK_WARN_BYTES) return go('disk', '', `${free}.`);
   const state = freeBytes >= DISK_STOP_BYTES ? 'warn' : 'stop';
   const reason = `Only ${free}: writes fail when the disk is full.`;

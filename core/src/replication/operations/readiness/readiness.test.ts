@@ -86,7 +86,7 @@ test('a full disk shows in the metrics within a minute; it stops a failover, and
   const gauge = (name: string) => (b.env.metrics as TestEnv['metrics']).value(`vault.replication.dr.${name}`);
   assert.deepEqual([gauge('verdict'), gauge('can_take_over')], [2, 0]);
   assert.equal((await b.replication.workflows.plan('failover', '')).possible, 'force');
-  assert.match(String((await promote(b)).warnings), /Only 0 MiB are free/);
+  assert.match(String((await promote(b)).warnings), /Only 0 MiB of disk space is free/);
   await world.close();
 });
 

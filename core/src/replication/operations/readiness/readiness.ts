@@ -91,7 +91,7 @@ function primarySummary({ snapshot, isOutOfService }: ReadinessFacts, checks: re
   const leading = checks.filter(({ state }, at) => at === 0 || state === 'stop').map(({ reason }) => reason);
   return {
     can_take_over: null,
-    summary: `${nameOf(snapshot.self)} ${isOutOfService ? 'is out of service' : 'serves'}. ${leading.join(' ')}`,
+    summary: `${nameOf(snapshot.self)} ${isOutOfService ? 'is out of service' : 'is serving clients'}. ${leading.join(' ')}`,
   };
 }
 
