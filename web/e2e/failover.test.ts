@@ -52,6 +52,7 @@ describe('a failover with open browsers', () => {
   /** Opens each entry of the area's navigation by keyboard. Gives the entries; no two pages share a title. */
   async function walkTheArea({ page }: Visitor): Promise<readonly string[]> {
     const area = page.getByRole('navigation', { name: 'Replication pages' });
+    await area.getByRole('link', { name: 'Details' }).waitFor();
     const entries = await area.getByRole('link').allInnerTexts();
     const titles = new Set<string>();
     // Backwards, so that it ends at Details.
@@ -77,6 +78,13 @@ describe('a failover with open browsers', () => {
       ),
     );
     await a.see('Equal');
+    await b.see('Equal');
+    assert.equal(await b.page.getByRole('navigation').count(), 1);
+    for (const fact of [/^Merkle root/, /WAL entry/])
+      await until(
+        `${fact} is shown once`,
+        async () => (await b.page.locator('dt', { hasText: fact }).count()) === 1,
+      );
   });
 
   test('the primary dies: its page says so and keeps trying, the page of the secondary says what it lost', async () => {

@@ -112,7 +112,6 @@ export type DrFacts = {
   readonly lastWal: number | undefined;
   /** On a secondary: the last WAL entry on its disk, applied or not. */
   readonly lastDurableWal: number | undefined;
-  readonly lastRemoteWal: number | undefined;
   readonly announcedIndex: number | undefined;
   readonly merkleRoot: string;
   /** On a secondary: the root that the primary announced last. */
@@ -263,7 +262,6 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
     secondaries: list(json.secondaries).map((row) => parseSecondary(object(row) ?? {})),
     lastWal: number(json.last_wal),
     lastDurableWal: number(json.last_durable_wal ?? json.last_wal),
-    lastRemoteWal: number(json.last_remote_wal),
     announcedIndex: number(json.primary_announced_index),
     merkleRoot: text(json.merkle_root),
     primaryMerkleRoot: text(json.primary_merkle_root),

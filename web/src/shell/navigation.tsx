@@ -1,13 +1,9 @@
+/** The sidebar: the pages on which the session's token may do something, or those of a cluster that takes no logins. */
 import { Link, useLocation } from 'wouter';
-import { HOME } from '../cluster/screen.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
-import {
-  isHere,
-  NAVIGATION,
-  type NavigationEntry,
-  type NavigationGroup,
-  REPLICATION,
-} from '../navigation.ts';
+import { Fault } from '../components/fault.tsx';
+import { fetched } from '../fetched.tsx';
+import { isHere, NAVIGATION, type NavigationEntry, type NavigationGroup } from '../navigation.ts';
 import { useAclReading } from './use-acl-reading.ts';
 import { useOffered } from './use-offered.ts';
 
@@ -17,20 +13,23 @@ type Props = {
   readonly onLeave: () => void;
 };
 
+const ReplicationGroups = fetched<Pick<Props, 'onLeave'>>(() => import('./replication-groups.tsx'));
+
 export function Navigation({ isOpen, onLeave }: Props) {
   const { screen } = useCluster();
   return (
-    <nav id="navigation" aria-label="Areas" className={isOpen ? 'side open' : 'side'}>
+    <nav
+      id="navigation"
+      aria-label={screen === 'app' ? 'Areas' : 'Replication pages'}
+      className={isOpen ? 'side open' : 'side'}
+    >
       <div className="side-groups">
         {screen === 'app' ? (
           <OfToken onLeave={onLeave} />
         ) : (
-          <>
-            <Group label="Cluster" entries={[{ ...REPLICATION, to: HOME[screen] }]} onLeave={onLeave} />
-            <p className="side-note">
-              This cluster takes no logins. Secrets and access are managed on the primary.
-            </p>
-          </>
+          <Fault place={screen}>
+            <ReplicationGroups onLeave={onLeave} />
+          </Fault>
         )}
       </div>
     </nav>

@@ -70,7 +70,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
       <a className="skip" href="#main">
         Skip to the page
       </a>
-      <header className="top">
+      <header className="top" ref={publishHeight}>
         {withNavigation && (
           <button
             type="button"
@@ -134,6 +134,15 @@ export function Shell({ children }: { readonly children: ReactNode }) {
       </main>
     </div>
   );
+}
+
+/** For what has to stay below the header. */
+function publishHeight(header: HTMLElement): () => void {
+  const observer = new ResizeObserver(() =>
+    document.documentElement.style.setProperty('--top', `${header.offsetHeight}px`),
+  );
+  observer.observe(header);
+  return () => observer.disconnect();
 }
 
 function Banners() {

@@ -3,9 +3,9 @@ import './frame.css';
 import { useEffect, useId, useRef } from 'react';
 import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
-import { ENTRY_GROUPS, type ReplicationPage } from '../../replication-pages.ts';
+import type { ReplicationPage } from '../../replication-pages.ts';
 import { useStore } from '../../session/use-store.ts';
-import { mayOpen } from './area-pages.ts';
+import { entryGroups, mayOpen } from './area-pages.ts';
 import { REPLICATION_TYPES, type ReplicationType, TYPES } from './types.ts';
 import { usePagesOf } from './use-pages-of.ts';
 
@@ -24,24 +24,20 @@ export function AreaNavigation({ type, page }: Props) {
   }, [open]);
   return (
     <nav aria-label="Replication pages" className="area-navigation" ref={nav}>
-      {ENTRY_GROUPS.map(({ label, entries }) => {
-        const shown = entries.flatMap((name) => pages.filter(({ entry }) => entry === name));
-        if (shown.length === 0) return null;
-        return (
-          <div key={label}>
-            <span id={id + label}>{label}</span>
-            <ul aria-labelledby={id + label}>
-              {shown.map(({ to, entry }) => (
-                <li key={to}>
-                  <Link href={to} aria-current={entry === open ? 'page' : undefined}>
-                    {entry}
-                  </Link>
-                </li>
-              ))}
-            </ul>
-          </div>
-        );
-      })}
+      {entryGroups(pages).map(({ label, shown }) => (
+        <div key={label}>
+          <span id={id + label}>{label}</span>
+          <ul aria-labelledby={id + label}>
+            {shown.map(({ to, entry }) => (
+              <li key={to}>
+                <Link href={to} aria-current={entry === open ? 'page' : undefined}>
+                  {entry}
+                </Link>
+              </li>
+            ))}
+          </ul>
+        </div>
+      ))}
     </nav>
   );
 }

@@ -1,7 +1,7 @@
 /** Which pages of the Replication area a cluster has now, and which of them an address shows. Pure. */
 import { reaches } from '../../api/reach.ts';
 import type { Screen } from '../../cluster/screen.ts';
-import { REPLICATION_PAGES, type ReplicationPage } from '../../replication-pages.ts';
+import { ENTRY_GROUPS, REPLICATION_PAGES, type ReplicationPage } from '../../replication-pages.ts';
 
 type Type = ReplicationPage['type'];
 
@@ -44,4 +44,14 @@ export function pagesOf(
       (page.warmStandby ?? warmStandby) === warmStandby &&
       (page.storage === undefined || page.storage === storage),
   );
+}
+
+/** The groups of the navigation that have one of `pages`. */
+export function entryGroups(
+  pages: readonly ReplicationPage[],
+): readonly { readonly label: string; readonly shown: readonly ReplicationPage[] }[] {
+  return ENTRY_GROUPS.map(({ label, entries }) => ({
+    label,
+    shown: entries.flatMap((name) => pages.filter(({ entry }) => entry === name)),
+  })).filter(({ shown }) => shown.length > 0);
 }

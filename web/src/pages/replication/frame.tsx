@@ -29,6 +29,7 @@ export function ReplicationFrame({
   const [path] = useLocation();
   const outage = useOutageTitle();
   const page = pageAt(path, type);
+  const isInSidebar = cluster.screen === 'dr-secondary' || cluster.screen === 'fenced';
   const state = type === 'dr' ? (outage ?? drTitle(cluster)) : 'Performance Replication';
   return (
     <>
@@ -39,7 +40,7 @@ export function ReplicationFrame({
         actions={<TypeSwitch type={type} page={page} />}
       />
       <div className="area">
-        <AreaNavigation type={type} page={page} />
+        {!isInSidebar && <AreaNavigation type={type} page={page} />}
         <div className="area-page">
           {type === 'dr' && !quiet && (
             <>

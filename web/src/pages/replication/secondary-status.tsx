@@ -122,43 +122,18 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
       </Card>
       {!without && <PrimaryCards dr={dr} />}
       <Card title="Replication set">
-        <StatusRows dr={dr} more={[{ term: 'Secondary ID', value: dr.secondaryId }]} />
+        <StatusRows dr={dr} isCompared={!without} more={[{ term: 'Secondary ID', value: dr.secondaryId }]} />
       </Card>
     </>
   );
 }
 
 function PrimaryCards({ dr }: { readonly dr: DrStatus }) {
-  const agreement = secondaryAgreement(dr);
   const asOf = dr.lagUnknownSince === undefined ? '' : `, as of ${clockText(dr.lagUnknownSince)}`;
   return (
     <>
       <Card title={`Compared with the primary${asOf}`}>
-        <Rows
-          rows={[
-            { term: 'Merkle roots', value: <Tag tone={agreement.tone}>{agreement.text}</Tag> },
-            {
-              term: 'Merkle root here',
-              value: dr.merkleRoot === '' ? 'unknown' : <code>{dr.merkleRoot}</code>,
-            },
-            {
-              term: 'Merkle root of the primary',
-              value: dr.primaryMerkleRoot === '' ? 'unknown' : <code>{dr.primaryMerkleRoot}</code>,
-            },
-            { term: 'Last WAL entry here', value: numberText(dr.lastWal) },
-            {
-              term: 'Last durable WAL entry',
-              value: numberText(dr.lastDurableWal),
-              help: 'On disk here, and safe in a failover. A backlog is stored first and applied afterwards.',
-            },
-            { term: 'Last WAL entry of the primary', value: numberText(dr.announcedIndex) },
-            {
-              term: 'Last Remote WAL entry',
-              value: numberText(dr.lastRemoteWal),
-              help: 'The last entry that was streamed and applied.',
-            },
-          ]}
-        />
+        <Rows rows={comparedRows(dr)} />
       </Card>
       <Card title={`Primary cluster${asOf}`}>
         <Rows rows={primaryRows(dr)} />
@@ -167,14 +142,43 @@ function PrimaryCards({ dr }: { readonly dr: DrStatus }) {
   );
 }
 
+/** A second Merkle root or WAL index has a row only while it differs from this cluster's. */
+function comparedRows(dr: DrStatus): readonly Row[] {
+  const agreement = secondaryAgreement(dr);
+  const root = (text: string) => (text === '' ? 'unknown' : <code>{text}</code>);
+  return [
+    { term: 'Checksums', value: <Tag tone={agreement.tone}>{agreement.text}</Tag> },
+    { term: 'Merkle root', value: root(dr.merkleRoot), help: 'A checksum of all stored data.' },
+    dr.primaryMerkleRoot !== dr.merkleRoot && {
+      term: 'Merkle root of the primary',
+      value: root(dr.primaryMerkleRoot),
+    },
+    { term: 'Last WAL entry', value: numberText(dr.lastWal) },
+    dr.lastDurableWal !== dr.lastWal && {
+      term: 'Last durable WAL entry',
+      value: numberText(dr.lastDurableWal),
+      help: 'On disk here, and safe in a failover. A backlog is stored first and applied afterwards.',
+    },
+    dr.announcedIndex !== dr.lastWal && {
+      term: 'Last WAL entry of the primary',
+      value: numberText(dr.announcedIndex) || 'unknown',
+    },
+  ].filter((row) => row !== false);
+}
+
 function primaryRows(dr: DrStatus): readonly Row[] {
   const primary = dr.primaries[0];
+  const others = dr.knownPrimaryAddresses.filter((address) => address !== dr.primaryClusterAddr);
   const api = primary?.apiAddress ?? '';
   return [
     { term: 'Primary cluster address', value: dr.primaryClusterAddr },
-    { term: 'Known addresses', value: dr.knownPrimaryAddresses.join(', ') },
+    ...(others.length > 0 ? [{ term: 'Other known addresses', value: others.join(', ') }] : []),
     { term: 'View primary cluster', value: api === '' ? 'URL unavailable' : <UiLink address={api} /> },
-    { term: 'Build', value: dr.primaryBuild },
+    {
+      term: 'Build',
+      value:
+        dr.primaryBuild !== '' && dr.primaryBuild === dr.build ? 'Same as this cluster' : dr.primaryBuild,
+    },
     { term: 'Round trip', value: primary?.connected ? `${primary.roundTripMs} ms` : 'unknown' },
     { term: 'Clock skew', value: primary?.connected ? `${primary.clockSkewMs} ms` : 'unknown' },
     ...(dr.primarySealed

@@ -6,7 +6,16 @@ import { Notice, Progress, type Row, Rows } from '../../components/page.tsx';
 import { bytesText, durationText, numberText } from '../../components/time.ts';
 import { promotionText } from './last-promotion.ts';
 
-export function StatusRows({ dr, more = [] }: { readonly dr: DrStatus; readonly more?: readonly Row[] }) {
+export function StatusRows({
+  dr,
+  more = [],
+  isCompared = false,
+}: {
+  readonly dr: DrStatus;
+  readonly more?: readonly Row[];
+  /** The page shows the Merkle root beside that of the primary. */
+  readonly isCompared?: boolean;
+}) {
   return (
     <Rows
       rows={[
@@ -18,11 +27,15 @@ export function StatusRows({ dr, more = [] }: { readonly dr: DrStatus; readonly 
           help: 'The same on all clusters of the set.',
         },
         ...more,
-        {
-          term: 'Merkle root index',
-          value: dr.merkleRoot === '' ? 'unknown' : <code>{dr.merkleRoot}</code>,
-          help: 'A checksum of all stored data. Clusters with the same data have the same one.',
-        },
+        ...(isCompared
+          ? []
+          : [
+              {
+                term: 'Merkle root index',
+                value: dr.merkleRoot === '' ? 'unknown' : <code>{dr.merkleRoot}</code>,
+                help: 'A checksum of all stored data. Clusters with the same data have the same one.',
+              },
+            ]),
         {
           term: 'Epoch',
           value: numberText(dr.epoch),
