@@ -150,7 +150,7 @@ const LISBON: readonly Screen[] = [
   ),
   {
     name: 'login-returned',
-    route: '/vault/auth/*',
+    route: '/vault/auth/*/callback',
     at: 'lisbon',
     path: '/vault/auth/oidc/oidc/callback?state=nobody&code=none',
     act: (visitor) => visitor.see('The page that started this login was closed.'),
@@ -423,6 +423,14 @@ const FRANKFURT: readonly Screen[] = [
     route: '/secrets/kv/:mount/edit/*',
     at: 'frankfurt',
     path: `${DATABASE}/edit/payments/database`,
+    act: (visitor) => visitor.press('JSON'),
+  },
+  { name: 'bookmark-without-page', route: '/vault/*?', at: 'frankfurt', path: '/vault/license' },
+  {
+    name: 'bookmark-without-engine',
+    route: '/secrets/open/:mount/*?',
+    at: 'frankfurt',
+    path: '/secrets/open/gone/list',
   },
   {
     name: 'secret-versions',

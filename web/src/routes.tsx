@@ -58,12 +58,23 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/unseal', screen: 'sealed', page: fetched(() => import('./pages/start/unseal.tsx')) },
   { path: '/login', screen: 'login', page: fetched(() => import('./pages/start/login.tsx')) },
   // The same address as in Vault's interface: issuers know it.
-  { path: '/vault/auth/*', screen: 'login', page: fetched(() => import('./pages/start/oidc-callback.tsx')) },
+  {
+    path: '/vault/auth/*/callback',
+    screen: 'login',
+    page: fetched(() => import('./pages/start/oidc-callback.tsx')),
+  },
   // Vault's address too. The page shows the login form itself, so it outlives a login.
   {
     path: '/vault/identity/oidc/provider/:name/authorize',
     screen: 'unsealed',
     page: fetched(() => import('./pages/oidc/authorize.tsx')),
+  },
+  // All other addresses of Vault's and OpenBao's interface.
+  { path: '/vault/*?', screen: 'unsealed', page: fetched(() => import('./pages/bookmarks/bookmark.tsx')) },
+  {
+    path: '/secrets/open/:mount/*?',
+    screen: 'app',
+    page: fetched(() => import('./pages/bookmarks/engine.tsx')),
   },
 
   // A DR secondary: no login.

@@ -69,7 +69,7 @@ export function redirectFor(
 
 /** Only a path of our own, with its query: no other host can be named in a link. */
 export function safeNext(next: string | undefined): string | undefined {
-  return next !== undefined && /^\/(?![/\\])[\w./%~@:+-]*(?:\?[\w./%~@:+=&-]*)?$/.test(next)
+  return next !== undefined && /^\/(?![/\\])[\w./%~@:+\u0080-\uffff-]*(?:\?[\w./%~@:+=&-]*)?$/.test(next)
     ? next
     : undefined;
 }

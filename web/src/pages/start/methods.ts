@@ -50,8 +50,13 @@ export function chosenMethod(
   last?: LastLogin,
 ): LoginMethod {
   if (key === null) return last === undefined ? TOKEN : methodOf(methods, last);
+  // Vault's links name a mount or a type, with or without a slash.
+  const name = key.replace(/\/$/, '');
   return (
-    methods.find((method) => method.key === key) ?? methods.find((method) => method.type === key) ?? TOKEN
+    methods.find((method) => method.key === key) ??
+    methods.find((method) => method.key === `${name}/`) ??
+    methods.find((method) => method.type === name) ??
+    TOKEN
   );
 }
 

@@ -1,0 +1,29 @@
+/** An address of Vault's or OpenBao's UI. It is translated before the login, which then leads to a place of ours. */
+import { useState } from 'react';
+import { Redirect } from 'wouter';
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { Empty, PageHeader } from '../../components/page.tsx';
+import { vaultPlace } from './vault-places.ts';
+
+export default function Bookmark() {
+  const { screen } = useCluster();
+  // The router has decoded the address in part, and cannot tell %2F from %252F any more.
+  const [{ pathname, search, searchParams }] = useState(() => new URL(location.href));
+  const place = vaultPlace(pathname + search);
+  const method = searchParams.get('with');
+  if (screen === 'login' && (method !== null || place === undefined)) {
+    const query = new URLSearchParams({ next: place ?? '/', ...(method !== null && { with: method }) });
+    return <Redirect replace to={`/login?${query}`} />;
+  }
+  if (place !== undefined) return <Redirect replace to={place} />;
+  return (
+    <>
+      <PageHeader title="No matching page" />
+      <Empty
+        title="Holdfast does not have this page of Vault."
+        action={<ButtonLink to="/">Go to the overview</ButtonLink>}
+      />
+    </>
+  );
+}

@@ -1,0 +1,21 @@
+/** A bookmark into a secrets engine, whose type decides the page. */
+import { Redirect, useParams, useSearchParams } from 'wouter';
+import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { usePlace } from '../../use-place.ts';
+import { useMount } from '../secrets/use-mount.ts';
+import { enginePlace } from './engine-places.ts';
+
+export default function EngineBookmark() {
+  const place = usePlace();
+  const { '*': rest = '' } = useParams<{ readonly '*'?: string }>();
+  const [query] = useSearchParams();
+  const { mount, error } = useMount(place.mount);
+  if (mount !== undefined) return <Redirect replace to={enginePlace(mount, rest, query)} />;
+  if (error === undefined) return <Loading what="Loading the engine" />;
+  return (
+    <>
+      <PageHeader title={place.mount} crumbs={[{ to: '/secrets', label: 'Secrets' }]} />
+      <ErrorNotice error={error} title="This engine cannot be shown" />
+    </>
+  );
+}

@@ -1,0 +1,118 @@
+/** From an address of Vault's or OpenBao's UI to the matching page here, or else the nearest one above it. Pure. */
+import { segmentInUrl } from '../../places.ts';
+import { inNamespace, parseNamespace } from '../../session/namespace.ts';
+
+/** A pattern for the start of a path, and the place, in which `$1` is its first group. The first match wins. */
+export type Rules = readonly (readonly [pattern: string, place: string])[];
+
+const RULES: Rules = [
+  ['$|dashboard|auth|logout|redirect|init|unseal', '/'],
+  ['secrets(?:-engines)?$', '/secrets'],
+  ['secrets-engines/enable|secrets/mounts$|settings/mount-secret-backend', '/secrets/enable'],
+  // The rest depends on the type of the engine, which is known after the login.
+  ['secrets(?:-engines)?/(.+)', '/secrets/open/$1'],
+  ['recovery', '/secrets/recover'],
+  ['policies/acl/create', '/policies/create'],
+  ['policy/acl/NAME/edit', '/policies/edit/$1'],
+  ['policy/acl/NAME', '/policies/show/$1'],
+  ['policies|policy', '/policies'],
+  ['access/leases/((?:list|show)/.+)', '/leases/$1'],
+  ['access/leases', '/leases'],
+  ['access/namespaces(/create)?', '/namespaces$1'],
+  ['access/identity/(?:entities|groups)/aliases', '/identity/aliases'],
+  ['access/identity/(entities|groups)/create', '/identity/$1/create'],
+  ['access/identity/(entities|groups)/(?:edit/)?(?!merge)NAME', '/identity/$1/show/$2'],
+  ['access/identity(/groups)?', '/identity$1'],
+  ['access/mfa/(methods|enforcements)/create', '/mfa/$1/create'],
+  ['access/mfa/(methods|enforcements)/NAME', '/mfa/$1/edit/$2'],
+  ['access/mfa', '/mfa'],
+  ['mfa-setup', '/mfa-setup'],
+  ['access/oidc/(clients|keys|assignments|providers|scopes)(/create)?$', '/oidc/$1$2'],
+  ['access/oidc/(clients|keys|assignments|providers|scopes)/NAME', '/oidc/$1/show/$2'],
+  ['access/oidc$', '/oidc'],
+  ['access/token', '/tokens'],
+  ['access/(?:reset-password|control-groups)', '/'],
+  ['access/NAME/item/(user|group|cert)/(?:show|edit)/NAME', '/auth/mount/$1/$2s/edit/$3'],
+  ['access/NAME/item/(user|group|cert)(/create)?', '/auth/mount/$1/$2s$3'],
+  ['access/NAME/item/role/(?:show|edit)/NAME', '/auth/mount/$1/role/edit/$2'],
+  ['access/NAME/item/role(/create)?', '/auth/mount/$1/role$2'],
+  ['access/NAME/configuration', '/auth/mount/$1/settings'],
+  ['settings/auth/configure/NAME/options', '/auth/mount/$1/settings'],
+  ['settings/auth/configure/NAME/(?:configuration|client)', '/auth/mount/$1/config'],
+  ['(?:access|settings/auth/configure)/NAME', '/auth/mount/$1'],
+  ['settings/auth/enable', '/auth/enable'],
+  ['access|settings/auth', '/auth'],
+  ['settings', '/seal'],
+  ['storage/raft(/restore)?', '/storage/raft$1'],
+  ['tools/(wrap|unwrap|lookup|rewrap)', '/tools/$1'],
+  ['tools$', '/tools/wrap'],
+  ['tools|api-explorer', '/console'],
+  [
+    'replication/performance/secondaries/config/(?:show|edit|create)/NAME',
+    '/replication/performance/secondaries/filter/$1',
+  ],
+  ['replication/(dr|performance)(/manage|/secondaries/add|/secondaries)?', '/replication/$1$2'],
+  ['replication', '/replication'],
+  ['replication-dr-promote/details', '/dr-secondary'],
+  ['replication-dr-promote', '/dr-secondary/promote'],
+];
+
+/** The parameters that `enginePlace` reads. */
+const KEPT = ['version', 'tab', 'type', 'roleType', 'action'];
+
+/**
+ * Undefined for a feature that has no page here. The result is always a place of ours, and takes only known
+ * parameters, so a link can neither lead to another host nor carry a token along.
+ *
+ * @param address path and query, still encoded: `%2F` is a slash within a name.
+ */
+export function vaultPlace(address: string): string | undefined {
+  const outer = partsOf(address);
+  const [, providerNamespace, provider] =
+    /^(.+)\/(identity\/oidc\/provider\/[^/]+\/authorize)$/.exec(outer.path) ?? [];
+  // The exception: this query is the request of an application.
+  if (providerNamespace) return inNamespace(`/vault/${provider}?${outer.query}`, providerNamespace);
+  const redirect = outer.query.get('redirect_to');
+  const { path, query } = redirect && /^(?:\/ui)?\/vault\//.test(redirect) ? partsOf(redirect) : outer;
+  const place = placeBy(RULES, path);
+  if (place === undefined) return undefined;
+  const kept = [...query].filter(([name, value]) => KEPT.includes(name) && /^\w+$/.test(value));
+  const folder =
+    /\/create$/.test(path) &&
+    place.startsWith('/secrets/open/') &&
+    query.get('initialKey')?.replace(/[^/]*$/, '');
+  const whole =
+    place +
+    (folder ? `/${segmentInUrl(folder)}` : '') +
+    (kept.length > 0 ? `?${new URLSearchParams(kept)}` : '');
+  const namespace = query.get('namespace') ?? outer.query.get('namespace');
+  return namespace ? inNamespace(whole, parseNamespace(namespace)) : whole;
+}
+
+/** In a pattern, NAME is a group of one segment. */
+export function placeBy(rules: Rules, path: string): string | undefined {
+  for (const [pattern, place] of rules) {
+    const found = new RegExp(`^(?:${pattern.replaceAll('NAME', '([^/]+)')})(?:/|$)`, 's').exec(path);
+    if (found) return place.replace(/\$(\d)/g, (_, group: string) => found[Number(group)] ?? '');
+  }
+  return undefined;
+}
+
+/** The path is below /ui/vault, with each segment written as in `places.ts`. */
+function partsOf(address: string): { readonly path: string; readonly query: URLSearchParams } {
+  const [, path = '', query] = /^(?:\/ui)?\/vault([^?#]*)([^#]*)/i.exec(address) ?? [];
+  const segments = path.split('/').filter((segment) => segment !== '');
+  return {
+    path: segments.map((segment) => segmentInUrl(decoded(segment))).join('/'),
+    query: new URLSearchParams(query),
+  };
+}
+
+function decoded(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    // A percent sign that somebody typed.
+    return segment;
+  }
+}
