@@ -109,13 +109,10 @@ describe('daily work', () => {
     await visitor.fill('Secret as JSON', '{\n  "user": "shop",\n  "port": 5432,,\n}');
     await visitor.press('Save');
     await visitor.see('This is not valid JSON: check line 3.');
-    await visitor.fill('Secret as JSON', '{"id": 12345678901234567890}');
-    await visitor.press('Save');
-    await visitor.see('The number at line 1 would lose precision in a browser.');
     await accessible();
     await visitor.fill('Secret as JSON', '{"user": "shop2", "port": 5432, "tls": {"verify": true}}');
     await visitor.press('Rows');
-    await visitor.see('Rows support only strings');
+    assert.equal(await visitor.page.getByLabel('Type 2').inputValue(), 'json');
     await visitor.press('Save');
     await visitor.see('Version 2');
     assert.deepEqual((await read('secret/data/app/db'))['data'], {
@@ -125,15 +122,138 @@ describe('daily work', () => {
     });
   });
 
-  test('a number that a browser would round cannot be saved by accident', async () => {
-    await fetch(`${server.address}/v1/secret/data/big`, {
-      method: 'POST',
+  /** Without `JSON.parse`, which would round. */
+  async function rawSecret(path: string, data?: string): Promise<string> {
+    const answer = await fetch(`${server.address}/v1/secret/data/${path}`, {
       headers: { 'x-vault-token': server.rootToken },
-      body: '{"data":{"id":12345678901234567890}}',
+      ...(data && { method: 'POST', body: `{"data":${data}}` }),
     });
-    await visitor.go('/secrets/kv/secret/edit/big');
-    await visitor.see('The number at id has more digits than a browser can hold');
-    assert.equal(await visitor.button('Save').getAttribute('aria-disabled'), 'true');
+    return /"data":\{"data":(.*),"metadata"/.exec(await answer.text())?.[1] ?? '';
+  }
+
+  async function paste(label: string, text: string): Promise<void> {
+    await visitor.page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
+    await visitor.page.getByLabel(label, { exact: true }).press('Control+V');
+  }
+
+  test('copying, editing, restoring and wrapping change no value', async () => {
+    const stored = String.raw`{" k":"a\r\nb\rc\u0000 ","__proto__":"x","id":12345678901234567890,"o":{"a":[1.0,1e3,-0,null]},"s":"1"}`;
+    await rawSecret('big', stored);
+    await visitor.go('/secrets/kv/secret/show/big');
+    assert.equal(await visitor.copy('Copy id'), '12345678901234567890');
+    assert.equal(await visitor.copy('Copy k'), 'a\r\nb\rc\0 ');
+    const json = await visitor.copy('Copy as JSON');
+    await visitor.follow('Create new version');
+    for (const key of [
+      'Control+Home',
+      'Delete',
+      'Delete',
+      'Control+Z',
+      'Control+Z',
+      'Control+Home',
+      'X',
+      'Y',
+    ])
+      await visitor.page.getByLabel('Value 1', { exact: true }).press(key);
+    await paste('Value 1', '1\n2\r\n');
+    await visitor.page.keyboard.type('Z');
+    await visitor.press('JSON');
+    await visitor.press('Rows');
+    await visitor.press('Save');
+    await visitor.see('Version 2');
+    assert.equal(await rawSecret('big'), stored.replace('"a', String.raw`"XY1\n2\r\nZa`));
+    await visitor.walk('/secrets/kv/secret/edit/big?version=1');
+    await visitor.press('Save');
+    await visitor.see('Version 3');
+    assert.equal(await rawSecret('big'), stored);
+
+    await visitor.follow('Wrapping');
+    await paste('Key 1', json);
+    await visitor.press('Wrap');
+    const token = await visitor.copy('Copy token');
+    await visitor.follow('Unwrap');
+    await visitor.fill('Wrapping token', token);
+    await visitor.press('Unwrap');
+    assert.equal(await visitor.copy('Copy as JSON'), json);
+  });
+
+  test('a pasted .env file becomes rows, and what is ambiguous is named', async () => {
+    await rawSecret('env', '{"A":"old","KEPT":1.0}');
+    await visitor.walk('/secrets/kv/secret/edit/env');
+    await paste('Key 1', 'A=1\r\nA=2');
+    await visitor.see('Lines 1 and 2 give A different values.');
+    await accessible();
+    await visitor.page.keyboard.press('Control+A');
+    await paste('Text of a .env or JSON file', '\ufeff# app\r\nexport A=007\r\nB="x\r\ny"\r\nC=p #q\r\n');
+    await visitor.press('Add keys');
+    await visitor.see('Replaced: A.');
+    await visitor.press('Keep C as written');
+    await visitor.press('Save');
+    await visitor.see('Version 2');
+    assert.deepEqual(JSON.parse(await rawSecret('env')), { A: '007', B: 'x\r\ny', C: 'p #q', KEPT: 1 });
+  });
+
+  test('the header stays in view, and covers neither the focus nor the menu', async () => {
+    const { page } = visitor;
+    await visitor.walk('/secrets/kv/secret/edit/big');
+    for (const width of [1280, 360]) {
+      await page.setViewportSize({ width, height: 400 });
+      const key = page.getByLabel('Key 1');
+      await visitor.button('Save').focus();
+      await page.evaluate(`scrollBy(0, ${(await key.boundingBox())?.y} - 5)`);
+      await key.focus();
+      const header = await page.getByRole('banner').boundingBox();
+      assert.equal(header?.y, 0);
+      assert.ok(Number((await key.boundingBox())?.y) >= header.height);
+    }
+    await visitor.press('Menu');
+    assert.ok(Number((await page.locator('#navigation').boundingBox())?.y) > 0);
+    await visitor.press('Menu');
+    await page.setViewportSize({ width: 1280, height: 900 });
+  });
+
+  test("Vault's bookmark leads through the login to a secret, which each narrow policy can change", async () => {
+    const cases = [
+      ['read-update', '{"a":"new","n":1.0,"z":null}'],
+      ['read-patch', '{"a":"new","n":1.0,"z":null}'],
+      ['patch', '{"a":"new","n":1.0,"z":null}'],
+      ['update', '{"a":"new"}'],
+    ] as const;
+    const rules = cases.map(
+      ([name]) => `path "secret/data/é %/${name}" { capabilities = ${JSON.stringify(name.split('-'))} }`,
+    );
+    await server.call('PUT', 'sys/policies/acl/narrow', { policy: rules.join('\n') });
+    const { auth } = await server.call('POST', 'auth/token/create', { policies: ['narrow'] });
+    const folder = encodeURIComponent('é %');
+    const bookmark = (name: string) => `/vault/secrets/secret/kv/${folder}%2F${name}/details`;
+    const user = await Visitor.open(
+      browser,
+      server.address,
+      `/vault/auth?with=userpass%2F&redirect_to=${encodeURIComponent(bookmark('patch'))}`,
+    );
+    await user.page.getByLabel('Password', { exact: true }).waitFor();
+    await logIn(user, Object(auth).client_token);
+    await user.see('The values are hidden from you');
+    for (const [name, wanted] of cases) {
+      await rawSecret(`${folder}/${name}`, '{"a":"old","n":1.0,"z":null}');
+      await server.call('POST', `secret/metadata/${folder}/${name}`, { cas_required: name !== 'patch' });
+      await user.walk(bookmark(name));
+      await user.heading(name);
+      await user.follow('Create new version');
+      await user.fill('Key 1', 'a');
+      await user.fill('Value 1', 'new');
+      await user.press('Save');
+      if (name === 'update') {
+        await user.see('Saving replaces the whole secret.');
+        await user.fill('Current version', '1');
+        await user.press('Save');
+      }
+      await user.see(/^(?:Saved|Version 2)$/);
+      assert.equal(await rawSecret(`${folder}/${name}`), wanted, name);
+    }
+    assert.deepEqual(user.complaints, []);
+    await user.close();
+    await server.call('POST', 'auth/token/revoke', { token: Object(auth).client_token });
   });
 
   test('somebody else was faster: the older edit is refused', async () => {
@@ -415,7 +535,10 @@ describe('daily work', () => {
     await bob.heading('Overview');
     await bob.go('/secrets/kv/secret/show/shared');
     await bob.see('Keys and values');
-    await bob.see('Your token lacks the capability "delete" on secret/data/shared.');
+    assert.equal(
+      await bob.page.getByText(/^(?:Delete this version|Create new version|Versions)$/).count(),
+      0,
+    );
     await bob.go('/secrets/kv/secret/edit/shared');
     await bob.see('Your token lacks the capability "update" on secret/data/shared.');
     await bob.go('/policies');

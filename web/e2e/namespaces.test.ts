@@ -156,7 +156,8 @@ test("a user logs in to a namespace, and works in its child with the parent's to
   await ann.fill('Password', 'of-ann');
   await ann.press('Log in');
   await ann.see('key of shop/pay.');
-  await ann.see(/Your token lacks the capability "delete"/);
+  await ann.see('Keys and values');
+  assert.equal(await ann.button(/^Delete/).count(), 0);
   await ann.page.getByRole('link', { name: 'Policies', exact: true }).waitFor({ state: 'detached' });
   await ann.press(/^Namespace /);
   assert.deepEqual(await ann.dialog.getByRole('link').allInnerTexts(), ['shop', 'shop/pay']);

@@ -30,7 +30,7 @@ export type CallOptions = {
   /** Duration after which a wrapped answer expires (`X-Vault-Wrap-TTL`). */
   readonly wrapTtl?: string;
   /** The whole body, for endpoints that store a document of the client's own; see `endpointRequest`. */
-  readonly document?: Json;
+  readonly document?: Json | string;
   readonly signal?: AbortSignal;
   /** For work that grows with the data: waits for as long as the server does. */
   readonly patient?: true;

@@ -51,14 +51,14 @@ export function encodePath(path: string): string {
  * Undefined is left out everywhere; an empty text is left out of queries only: in a body it means "none".
  *
  * @param document the whole body, for endpoints that store a document of the client's own (`freeForm`): its members
- *   may be called like fields.
+ *   may be called like fields. A string is JSON already.
  */
 export function endpointRequest(
   endpoint: Endpoint,
   operation: OperationName,
   values: FieldValues,
   mount?: string,
-  document?: Readonly<Record<string, unknown>>,
+  document?: FieldValues | string,
 ): HttpRequest {
   const query = new Map<string, string>();
   const body: Record<string, unknown> = {};
@@ -75,7 +75,7 @@ export function endpointRequest(
   return {
     method: METHOD[operation],
     path,
-    body: bodiless ? undefined : JSON.stringify(document ?? body),
+    body: bodiless ? undefined : typeof document === 'string' ? document : JSON.stringify(document ?? body),
     contentType: operation === 'patch' ? 'application/merge-patch+json' : 'application/json',
   };
 }

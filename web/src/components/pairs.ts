@@ -5,6 +5,8 @@ export type Pair = {
   readonly id: number;
   readonly key: string;
   readonly value: string;
+  /** The value is written as JSON, as all but strings are. */
+  readonly isJson?: boolean;
 };
 
 export type PairErrors = Readonly<Record<number, string>>;
@@ -48,5 +50,5 @@ export function samePairs(a: readonly Pair[], b: readonly Pair[]): boolean {
 
 function said(pairs: readonly Pair[]): string {
   const filled = pairs.filter(({ key, value }) => key !== '' || value !== '');
-  return JSON.stringify(filled.map(({ key, value }) => [key, value]));
+  return JSON.stringify(filled.map(({ key, value, isJson = false }) => [key, value, isJson]));
 }

@@ -1,6 +1,9 @@
 import './daily.css';
-import { useId, useState } from 'react';
+import { Eye, EyeOff } from 'lucide-react';
+import { type ClipboardEventHandler, useId, useState } from 'react';
 import { useEdgeNote } from './edge-note.tsx';
+import { withLf } from './line-ends.ts';
+import { useExactArea } from './use-exact-area.ts';
 
 /** A text of any number of lines that is masked until it is asked for. A password input would lose the lines. */
 export function SecretArea({
@@ -11,6 +14,9 @@ export function SecretArea({
   help,
   error,
   labelHidden = false,
+  startShown = false,
+  isDocument = false,
+  onPaste,
 }: {
   readonly label: string;
   readonly value: string;
@@ -19,10 +25,16 @@ export function SecretArea({
   readonly help?: string;
   readonly error?: string | undefined;
   readonly labelHidden?: boolean;
+  readonly startShown?: boolean;
+  /** The text is parsed, so its whitespace needs no note. */
+  readonly isDocument?: boolean;
+  /** May take the paste over, with `preventDefault`. */
+  readonly onPaste?: ClipboardEventHandler<HTMLTextAreaElement>;
 }) {
   const id = useId();
-  const [shown, setShown] = useState(false);
+  const [shown, setShown] = useState(startShown);
   const [change, edgeNote] = useEdgeNote(value, onChange);
+  const exact = useExactArea(value, change);
   const described = [help !== undefined && `${id}-help`, error !== undefined && `${id}-error`]
     .filter((name) => name !== false)
     .join(' ');
@@ -35,25 +47,35 @@ export function SecretArea({
         <textarea
           id={id}
           className={shown ? 'secret-area' : 'secret-area masked'}
-          rows={Math.max(rows, Math.min(12, value.split('\n').length))}
+          rows={Math.max(rows, Math.min(12, withLf(value).split('\n').length))}
           autoComplete="off"
           autoCapitalize="off"
           spellCheck={false}
-          value={value}
+          autoCorrect="off"
+          {...exact}
           aria-describedby={described === '' ? undefined : described}
           aria-invalid={error !== undefined || undefined}
-          onChange={(event) => change(event.target.value)}
+          onPasteCapture={onPaste}
         />
         <button
           type="button"
-          className="button quiet"
+          className="button quiet icon-button"
+          title={shown ? 'Hide' : 'Show'}
           aria-label={`${shown ? 'Hide' : 'Show'} ${label}`}
           onClick={() => setShown(!shown)}
         >
-          {shown ? 'Hide' : 'Show'}
+          {shown ? <EyeOff /> : <Eye />}
         </button>
       </span>
-      {edgeNote}
+      {!isDocument && edgeNote}
+      {!isDocument && value.includes('\r') && (
+        <p className="help">
+          {value.includes('\r\n') ? 'CRLF' : 'CR'} line endings are kept.{' '}
+          <button type="button" className="link" onClick={() => onChange(withLf(value))}>
+            Convert to LF
+          </button>
+        </p>
+      )}
       {error !== undefined && (
         <p id={`${id}-error`} className="field-error">
           {error}

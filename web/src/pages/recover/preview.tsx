@@ -1,9 +1,9 @@
 /** An item as a loaded snapshot has it, with masked values. */
 import { READ_SNAPSHOT_PARAMETER } from '@holdfast/api/loaded-snapshot';
-import { isObject } from '@holdfast/api/values';
 import { useEffect, useState } from 'react';
 import { callPath, type Json } from '../../api/call.ts';
 import { encodePath } from '../../api/endpoint-request.ts';
+import { exactData, isJsonObject } from '../../api/exact-json.ts';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Loading } from '../../components/page.tsx';
@@ -23,12 +23,12 @@ export function Preview({
   useEffect(() => {
     const target = `${encodePath(path)}?${READ_SNAPSHOT_PARAMETER}=${encodeURIComponent(id)}`;
     callPath({ method: 'GET', path: target, body: undefined, contentType: '' }).then(
-      setRead,
+      (answer) => setRead({ data: exactData(answer) }),
       (error: unknown) => setRead({ error }),
     );
   }, [id, path]);
   const { data, metadata } = read?.data ?? {};
-  const isVersioned = path.includes('/data/') && isObject(data) && isObject(metadata);
+  const isVersioned = path.includes('/data/') && isJsonObject(data) && isJsonObject(metadata);
   return (
     <Dialog open onClose={onClose} title={path}>
       <div className="stack">

@@ -3,7 +3,6 @@ import '../../components/daily.css';
 import { kvV2Data, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
-import type { Json } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { SelectField } from '../../components/field.tsx';
@@ -12,6 +11,7 @@ import { type Change, type Difference, diffDocuments, diffLines } from './diff.t
 import { type History, parseHistory, type VersionState, versionState } from './history.ts';
 import type { Mount } from './mounts.ts';
 import { SecretLayout } from './secret-layout.tsx';
+import { versionIn } from './use-secret.ts';
 
 const TONE: Readonly<Record<Change, Tone>> = {
   added: 'success',
@@ -115,8 +115,8 @@ function Both({
 }) {
   const before = useRead(kvV2Data, { path, version: from }, { mount: mount.path });
   const after = useRead(kvV2Data, { path, version: to }, { mount: mount.path });
-  const left = documentOf(before.answer?.data);
-  const right = documentOf(after.answer?.data);
+  const left = versionIn(before.answer, true).document;
+  const right = versionIn(after.answer, true).document;
   if (before.loading || after.loading) return <Loading what="Loading both versions" />;
   if (left === undefined || right === undefined) {
     return (
@@ -127,11 +127,6 @@ function Both({
     );
   }
   return <Differences found={diffDocuments(left, right)} from={from} to={to} />;
-}
-
-function documentOf(data: Json | undefined): Json | undefined {
-  const document = data?.['data'];
-  return typeof document === 'object' && document !== null ? { ...document } : undefined;
 }
 
 function Differences({

@@ -1,6 +1,5 @@
 /** Writing a secret to a path where none is. */
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
-import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
 import { call, type Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -11,11 +10,11 @@ import { useTyped } from '../../leaving/use-typed.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { kvCrumbs } from './crumbs.ts';
-import { unlessLate } from './late-write.ts';
 import type { Mount } from './mounts.ts';
 import { checkPath } from './path.ts';
 import { SecretForm } from './secret-form.tsx';
 import { useMount } from './use-mount.ts';
+import { writeSecret } from './write.ts';
 
 export default function CreateSecret() {
   const { mount: mountPath, path: folder } = usePlace();
@@ -59,18 +58,10 @@ export default function CreateSecret() {
 
 /** Refuses to replace what is there already. */
 async function create(mount: Mount, path: string, document: Json): Promise<void> {
-  if (mount.version === 2) {
-    // cas 0: only when there is no version yet.
-    await unlessLate(
-      call(kvV2Data, 'update', { path, data: document, options: { cas: 0 } }, { mount: mount.path }),
-      'A secret exists or existed at this path. Open it to write a new version.',
-    );
-    return;
-  }
-  if (await isThere(mount, path)) {
+  if (mount.version === 1 && (await isThere(mount, path))) {
     throw new Error('A secret already exists at this path. Open it to edit it.');
   }
-  await call(kvV1Secret, 'update', { path }, { mount: mount.path, document });
+  await writeSecret(mount, path, document, 0);
 }
 
 async function isThere(mount: Mount, path: string): Promise<boolean> {

@@ -60,3 +60,11 @@ test('huge texts are not compared line by line', () => {
   const lines = diffLines(many, many);
   assert.equal(lines.length, 2_002);
 });
+
+test('values that look alike are compared as JSON', () => {
+  const found = diffDocuments({ a: 1, b: 'x\r\n' }, { a: '1', b: 'x\n' });
+  assert.deepEqual(
+    found.flatMap(({ before, after }) => [before, after]),
+    ['1', '"1"', '"x\\r\\n"', '"x\\n"'],
+  );
+});

@@ -1,5 +1,6 @@
 /** What differs between two versions of a secret. Pure. */
 import type { Json } from '../../api/call.ts';
+import { jsonText, sameJson } from '../../api/exact-json.ts';
 import { shownText } from './document.ts';
 
 export type Change = 'added' | 'removed' | 'changed' | 'same';
@@ -16,9 +17,16 @@ export type Difference = {
 export function diffDocuments(before: Json, after: Json): readonly Difference[] {
   const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
   const found = keys.map((key): Difference => {
-    const left = Object.hasOwn(before, key) ? shownText(before[key]) : undefined;
-    const right = Object.hasOwn(after, key) ? shownText(after[key]) : undefined;
-    return { key, change: changeOf(before[key], after[key], left, right), before: left, after: right };
+    const [left, right] = [before, after].map((side) => (Object.hasOwn(side, key) ? side[key] : undefined));
+    const change = changeOf(left, right);
+    // JSON shows what differs between 1 and "1", or between two line endings.
+    const text = change === 'changed' && visible(left) === visible(right) ? jsonText : shownText;
+    return {
+      key,
+      change,
+      before: left === undefined ? undefined : text(left),
+      after: right === undefined ? undefined : text(right),
+    };
   });
   return [
     ...found.filter(({ change }) => change !== 'same'),
@@ -26,27 +34,14 @@ export function diffDocuments(before: Json, after: Json): readonly Difference[] 
   ];
 }
 
-function changeOf(
-  before: unknown,
-  after: unknown,
-  left: string | undefined,
-  right: string | undefined,
-): Change {
-  if (left === undefined) return 'added';
-  if (right === undefined) return 'removed';
-  return equal(before, after) ? 'same' : 'changed';
+function changeOf(before: unknown, after: unknown): Change {
+  if (before === undefined) return 'added';
+  if (after === undefined) return 'removed';
+  return sameJson(before, after) ? 'same' : 'changed';
 }
 
-/** The same JSON, whatever the order of its members. */
-function equal(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  if (Array.isArray(a) !== Array.isArray(b)) return false;
-  const left = Object.entries(a);
-  const right = new Map<string, unknown>(Object.entries(b));
-  return (
-    left.length === right.size && left.every(([key, value]) => right.has(key) && equal(value, right.get(key)))
-  );
+function visible(value: unknown): string {
+  return shownText(value).replace(/[\s\p{Cc}]/gu, '');
 }
 
 export type LineDifference = { readonly line: string; readonly kind: 'gone' | 'come' | 'kept' };

@@ -1,19 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inexactNumber, jsonText, parseDocument, shownText, textMembers } from './document.ts';
+import { jsonBody, jsonText } from '../../api/exact-json.ts';
+import { parseDocument, patchBetween, readRows, rowsOf, shownText } from './document.ts';
 
-test('only a document of texts fits into rows', () => {
-  assert.deepEqual(textMembers({ a: '1', b: '' }), { a: '1', b: '' });
-  assert.equal(textMembers({ a: '1', b: 2 }), undefined);
-  assert.equal(textMembers({ a: null }), undefined);
-  assert.deepEqual(textMembers({}), {});
+test('every value comes back from its row unchanged', () => {
+  const text = String.raw`{"__proto__":"x"," k ":" a\r\n\u0000 ","n":1.0,"s":"1.0","z":null,"o":{"__proto__":[-0]},"e":""}`;
+  assert.equal(jsonBody(readRows(rowsOf(parseDocument(text)) ?? []).document), text);
 });
 
-test('a key named __proto__ is a key like others', () => {
-  const document = parseDocument('{"__proto__": "x", "constructor": "y"}');
-  assert.deepEqual(Object.keys(document), ['__proto__', 'constructor']);
-  assert.deepEqual(Object.keys(textMembers(document) ?? {}), ['__proto__', 'constructor']);
-  assert.equal(JSON.stringify(textMembers(document)), '{"__proto__":"x","constructor":"y"}');
+test('keys that an input would lose do not fit into rows', () => {
+  for (const key of ['', 'a\nb', 'a\r', '\0']) assert.equal(rowsOf({ [key]: '' }), undefined);
+});
+
+test('a row of type JSON does not fall back to a string', () => {
+  assert.match(
+    readRows([{ id: 4, key: 'pin', value: '007', isJson: true }]).errors[4] ?? '',
+    /not valid JSON/,
+  );
 });
 
 test('texts are shown as they are, other values as JSON', () => {
@@ -30,13 +33,11 @@ test('what is no JSON object is refused with the line, and without the secret', 
   for (const text of ['[1]', '"x"', 'null', '3']) assert.throws(() => parseDocument(text), /JSON object/);
 });
 
-test('numbers that would be rounded are found in what is typed and in what was read', () => {
-  assert.throws(() => parseDocument('{"a": 12345678901234567890}'), /number at line 1 would lose precision/);
-  assert.deepEqual(parseDocument('{"a": "12345678901234567890", "b": 1.5, "c": -3}'), {
-    a: '12345678901234567890',
-    b: 1.5,
-    c: -3,
-  });
-  assert.equal(inexactNumber(JSON.parse('{"a": {"b": [1, 12345678901234567890]}}')), 'a.b.1');
-  assert.equal(inexactNumber({ a: 1, b: '12345678901234567890', c: 0.1 }), undefined);
+test('a patch holds only what changed, and refuses a new null', () => {
+  const patch = (a: string, b: string) => jsonBody(patchBetween(parseDocument(a), parseDocument(b)));
+  assert.equal(
+    patch('{"z":null,"gone":1,"n":1,"o":{"a":1,"b":2}}', '{"z":null,"n":1.0,"o":{"a":1},"__proto__":{}}'),
+    '{"gone":null,"n":1.0,"o":{"b":null},"__proto__":{}}',
+  );
+  assert.throws(() => patch('{}', '{"o":{"a":null}}'), /cannot store null/);
 });

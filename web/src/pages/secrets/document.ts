@@ -1,64 +1,56 @@
-/** The document of a secret: as rows, as JSON text, and back. Pure. */
-
-import { isObject } from '@holdfast/api/values';
+/** The document of a secret: as rows, as JSON text, and back, with every value unchanged. Pure. */
+import { messageOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
-import { jsonFaultLine } from './json-fault.ts';
-
-/** The members as texts, or undefined when one of them is something else: then only JSON can show it. */
-export function textMembers(document: Json): Readonly<Record<string, string>> | undefined {
-  const members = Object.entries(document);
-  const texts = members.filter((member): member is [string, string] => typeof member[1] === 'string');
-  return texts.length === members.length ? Object.fromEntries(texts) : undefined;
-}
+import { isJsonObject, jsonText, parseJson, sameJson } from '../../api/exact-json.ts';
+import { type Pair, type PairErrors, pairsOf } from '../../components/pairs.ts';
 
 /** How a value is shown: texts as they are, the rest as JSON. */
 export function shownText(value: unknown): string {
   return typeof value === 'string' ? value : jsonText(value);
 }
 
-export function jsonText(value: unknown): string {
-  return JSON.stringify(value, null, 2);
-}
-
 /** Throws Error with what is wrong and at which line; its text never repeats the document. */
 export function parseDocument(text: string): Json {
-  const line = jsonFaultLine(text);
-  if (line !== undefined) throw new Error(`This is not valid JSON: check line ${line}.`);
-  const value: unknown = JSON.parse(text);
-  if (!isObject(value)) {
-    throw new Error('Enter a JSON object, such as {"name": "value"}.');
-  }
-  const rounded = roundedNumber(text);
-  if (rounded !== undefined) {
-    throw new Error(
-      `The number at line ${rounded} would lose precision in a browser. Write it as a string, in quotes.`,
-    );
-  }
-  return { ...value };
+  const value = parseJson(text.replace(/^\ufeff/, ''));
+  if (!isJsonObject(value)) throw new Error('Enter a JSON object, such as {"name": "value"}.');
+  return value;
 }
 
-const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
-
-/** The line of a number that comes out as another one, as browsers keep 53 bits only. */
-function roundedNumber(text: string): number | undefined {
-  for (const found of text.matchAll(STRING_OR_NUMBER)) {
-    if (!/^-?\d+$/.test(found[0]) || Number.isSafeInteger(Number(found[0]))) continue;
-    return text.slice(0, found.index).split('\n').length;
-  }
-  return undefined;
+/** Undefined when a key is empty or has a control character, which an input of one line would lose. */
+export function rowsOf(document: Json): readonly Pair[] | undefined {
+  const fields = Object.entries(document);
+  if (fields.length === 0) return pairsOf({});
+  if (fields.some(([key]) => /^$|\p{Cc}/u.test(key))) return undefined;
+  return fields.map(([key, value], id) => ({
+    id,
+    key,
+    value: shownText(value),
+    isJson: typeof value !== 'string',
+  }));
 }
 
-/**
- * The path to a number that a browser may have changed while it read the answer, so that saving the document would
- * store a wrong one.
- */
-export function inexactNumber(value: unknown, at = ''): string | undefined {
-  if (typeof value === 'number')
-    return Number.isInteger(value) && !Number.isSafeInteger(value) ? at : undefined;
-  if (typeof value !== 'object' || value === null) return undefined;
-  for (const [key, member] of Object.entries(value)) {
-    const found = inexactNumber(member, at === '' ? key : `${at}.${key}`);
-    if (found !== undefined) return found;
+/** The document lacks the rows that have an error. Keys are checked by `checkPairs`. */
+export function readRows(pairs: readonly Pair[]): { readonly document: Json; readonly errors: PairErrors } {
+  const fields: (readonly [string, unknown])[] = [];
+  const errors: Record<number, string> = {};
+  for (const { id, key, value, isJson } of pairs) {
+    try {
+      if (key !== '') fields.push([key, isJson ? parseJson(value) : value]);
+    } catch (error) {
+      errors[id] = `${messageOf(error)} For a string, choose the type Text.`;
+    }
   }
-  return undefined;
+  return { document: Object.fromEntries(fields), errors };
+}
+
+/** The merge patch (RFC 7386) that turns `before` into `after`. Throws Error where none does. */
+export function patchBetween(before: Json, after: Json): Json {
+  const patch = new Map<string, unknown>(Object.keys(before).map((key) => [key, null]));
+  for (const [key, value] of Object.entries(after)) {
+    const old = Object.hasOwn(before, key) ? before[key] : undefined;
+    if (sameJson(old, value)) patch.delete(key);
+    else if (value === null) throw new Error(`A patch cannot store null: it would remove the key "${key}".`);
+    else patch.set(key, isJsonObject(value) ? patchBetween(isJsonObject(old) ? old : {}, value) : value);
+  }
+  return Object.fromEntries(patch);
 }

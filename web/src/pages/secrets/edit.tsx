@@ -1,83 +1,122 @@
-/** Changing a secret; with versions, the result is a new one. */
-import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
-import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
+/** Changing a secret; with versions, the result is a new one. A token that may not replace it, or cannot see it, patches it. */
+import { messageOf } from '@holdfast/api/values';
+import { useState } from 'react';
 import { useSearchParams } from 'wouter';
-import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import type { Json } from '../../api/call.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
+import { CheckboxField, TextField } from '../../components/field.tsx';
+import { Card, Empty, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { secretPlace } from '../../places.ts';
-import { inexactNumber } from './document.ts';
-import { unlessLate } from './late-write.ts';
+import { patchBetween } from './document.ts';
 import type { Mount } from './mounts.ts';
 import { SecretForm } from './secret-form.tsx';
 import { SecretLayout } from './secret-layout.tsx';
+import type { May } from './use-rights.ts';
 import { useSecret } from './use-secret.ts';
+import { writeSecret } from './write.ts';
+
+type Props = { readonly mount: Mount; readonly path: string; readonly version: number; readonly may: May };
 
 export default function EditSecret() {
   const [search] = useSearchParams();
   const version = Number(search.get('version') ?? 0) || 0;
-  return <SecretLayout>{(mount, path) => <Edit mount={mount} path={path} version={version} />}</SecretLayout>;
+  return (
+    <SecretLayout>
+      {(mount, path, may) => <Edit mount={mount} path={path} version={version} may={may} />}
+    </SecretLayout>
+  );
 }
 
-function Edit({
-  mount,
-  path,
-  version,
-}: {
-  readonly mount: Mount;
-  readonly path: string;
-  readonly version: number;
-}) {
+function Edit({ mount, path, version, may }: Props) {
   const go = useGo();
-  const secret = useSecret(mount, path, version);
-  const two = mount.version === 2;
-  const request = two ? `${mount.path}data/${path}` : `${mount.path}${path}`;
-  const whyNot = useWhyNotMay([request]);
+  const secret = useSecret(mount, path, version, may);
+  const [keepsOthers, setKeepsOthers] = useState(true);
+  /** Asked for only when the server requires check-and-set and the token cannot find the version out. */
+  const [typedBase, setTypedBase] = useState<string>();
+  const isBlind = !may('data', 'read');
   if (secret.loading) return <Loading what="Loading the secret" />;
-  if (secret.error !== undefined)
+  if (secret.error !== undefined && !isBlind)
     return <ErrorNotice error={secret.error} title="This secret cannot be read" />;
-  const document = secret.document ?? {};
-  const inexact = inexactNumber(document);
-  // What is replaced is what was read: the history is another answer, which may tell of a newer version.
-  const base = (version === 0 ? secret.version : undefined) ?? secret.history?.current;
-  const save = async (changed: Json, base: number | undefined): Promise<void> => {
-    const place = { mount: mount.path };
-    if (two) {
-      const options = base === undefined ? {} : { options: { cas: base } };
-      await unlessLate(
-        call(kvV2Data, 'update', { path, data: changed, ...options }, place),
-        'Another version was written meanwhile. Copy your text, then edit the new version.',
+
+  const { current } = secret;
+  const two = mount.version === 2;
+  const back = secretPlace(mount.path, path);
+  const exists = secret.document !== undefined || secret.history !== undefined;
+  const mayReplace = may('data', 'update') || (!exists && may('data', 'create'));
+  const mayPatch = may('data', 'patch') && (isBlind ? current.number !== 0 : current.document !== undefined);
+  if (!mayReplace && !mayPatch) {
+    return (
+      <Empty
+        title="You cannot change this secret"
+        action={!isBlind && <ButtonLink to={back}>Show the secret</ButtonLink>}
+      >
+        Your token lacks the capability "update" on {`${mount.path}${two ? 'data/' : ''}${path}`}.
+      </Empty>
+    );
+  }
+  const isPatch = mayPatch && (!mayReplace || (isBlind && keepsOthers));
+  const save = async (document: Json, base: number | undefined): Promise<void> => {
+    if (isBlind && Object.keys(document).length === 0) throw new Error('Enter at least one key.');
+    const data = isPatch ? patchBetween(current.document ?? {}, document) : document;
+    try {
+      await writeSecret(
+        mount,
+        path,
+        data,
+        typedBase ? Number(typedBase) : base,
+        isPatch ? 'patch' : 'update',
       );
-    } else await call(kvV1Secret, 'update', { path }, { ...place, document: changed });
-    go(secretPlace(mount.path, path));
+    } catch (error) {
+      if (messageOf(error).includes('check-and-set parameter required')) setTypedBase('');
+      throw error;
+    }
+    go(back);
   };
   return (
     <>
+      {isBlind && (
+        <Notice tone={isPatch ? 'info' : 'warning'} title="Your token cannot read the current values">
+          {isPatch
+            ? 'The keys that you enter are merged into the secret. Its other keys stay as they are.'
+            : 'Saving replaces the whole secret. Keys that you do not enter are removed.'}
+        </Notice>
+      )}
       {secret.missing && (
         <Notice tone="info" title="There is no data to edit">
           The version is deleted or was never written. The version that you save becomes the current one.
         </Notice>
       )}
-      {version > 0 && secret.document !== undefined && (
+      {two && version > 0 && secret.document !== undefined && (
         <Notice tone="info" title={`These are the values of version ${version}`}>
           Saving makes them the newest version.
         </Notice>
       )}
-      <Card title={two ? 'New version' : 'Edit'}>
+      <Card
+        title={two ? 'New version' : 'Edit'}
+        actions={Boolean(current.number) && <Tag>Current version: {current.number}</Tag>}
+      >
         <SecretForm
-          initial={document}
-          base={base}
+          initial={secret.document ?? {}}
+          base={current.number}
           submit="Save"
-          why={
-            inexact === undefined
-              ? whyNot(request, 'update')
-              : `The number at ${inexact} has more digits than a browser can hold and would be changed. Use the CLI.`
-          }
-          cancel={<ButtonLink to={secretPlace(mount.path, path)}>Cancel</ButtonLink>}
+          why={/^\d+$/.test(typedBase ?? '0') ? undefined : 'Enter the number of the current version.'}
+          cancel={<ButtonLink to={back}>Cancel</ButtonLink>}
           act={save}
-        />
+        >
+          {isBlind && mayPatch && mayReplace && (
+            <CheckboxField label="Keep the other keys" checked={keepsOthers} onChange={setKeepsOthers} />
+          )}
+          {typedBase !== undefined && (
+            <TextField
+              label="Current version"
+              inputMode="numeric"
+              help="This secret requires check-and-set. Enter 0 if it does not exist yet."
+              value={typedBase}
+              onChange={setTypedBase}
+            />
+          )}
+        </SecretForm>
       </Card>
     </>
   );

@@ -46,14 +46,17 @@ function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }
       {saved !== undefined && <Notice tone="success" live title="Saved" />}
       <Warnings lines={saved?.warnings ?? []} />
       <Card title="Custom metadata">
-        <Custom
-          key={JSON.stringify(data['custom_metadata'])}
-          initial={parseHistory(data).custom}
-          why={why}
-          save={async (custom_metadata) =>
-            done(await call(kvV2Metadata, 'update', { path, custom_metadata }, { mount: mount.path }))
-          }
-        />
+        {why !== undefined ? (
+          <CustomRows custom={parseHistory(data).custom} />
+        ) : (
+          <Custom
+            key={JSON.stringify(data['custom_metadata'])}
+            initial={parseHistory(data).custom}
+            save={async (custom_metadata) =>
+              done(await call(kvV2Metadata, 'update', { path, custom_metadata }, { mount: mount.path }))
+            }
+          />
+        )}
       </Card>
       <SummaryCard
         endpoint={kvV2Metadata}
@@ -89,13 +92,16 @@ function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }
   );
 }
 
+function CustomRows({ custom }: { readonly custom: Readonly<Record<string, string>> }) {
+  const rows = Object.entries(custom).map(([term, value]) => ({ term, value }));
+  return rows.length === 0 ? <p className="muted">This secret has none.</p> : <Rows rows={rows} />;
+}
+
 function Custom({
   initial,
-  why,
   save,
 }: {
   readonly initial: Readonly<Record<string, string>>;
-  readonly why: string | undefined;
   readonly save: (members: Readonly<Record<string, string>>) => Promise<void>;
 }) {
   const typed = useTyped('pairs', () => pairsOf(initial), samePairs);
@@ -108,7 +114,7 @@ function Custom({
     typed.saved();
   };
   return (
-    <Form secondary submit="Save custom metadata" why={why} act={send} failed="It was not saved">
+    <Form secondary submit="Save custom metadata" act={send} failed="It was not saved">
       <p className="help">
         Describes the secret. Custom metadata is not secret: anyone who can list it can see it.
       </p>

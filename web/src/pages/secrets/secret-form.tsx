@@ -1,30 +1,18 @@
 /** Keys and values of a secret, as rows or as JSON. */
 
-import '../../components/daily.css';
-import { messageOf } from '@holdfast/api/values';
-import { type ReactNode, useState } from 'react';
+import './value-table.css';
+import { ClipboardPaste } from 'lucide-react';
+import { type ClipboardEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import type { Json } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { Form } from '../../components/form.tsx';
+import { Notice } from '../../components/page.tsx';
 import { PairRows } from '../../components/pair-rows.tsx';
-import {
-  checkPairs,
-  membersOf,
-  type Pair,
-  type PairErrors,
-  pairsOf,
-  samePairs,
-} from '../../components/pairs.ts';
 import { SecretArea } from '../../components/secret-area.tsx';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { jsonText, parseDocument, textMembers } from './document.ts';
-
-type Typing = {
-  readonly json: boolean;
-  readonly pairs: readonly Pair[];
-  readonly text: string;
-  readonly base: number | undefined;
-};
+import { countedText } from '../../components/time.ts';
+import { holdsKeys, type Remark } from './pasted-keys.ts';
+import { type PasteReport, useEditor } from './use-editor.ts';
+import { ValueTools } from './value-tools.tsx';
 
 export function SecretForm({
   initial,
@@ -44,101 +32,132 @@ export function SecretForm({
   /** Fields above the values. */
   readonly children?: ReactNode;
   readonly cancel: ReactNode;
-  /** Stores it; what it throws is shown. */
+  /** Stores it, written by `jsonBody`; what it throws is shown. */
   readonly act: (document: Json, base: number | undefined) => Promise<void>;
 }) {
-  const typed = useTyped<Typing>(
-    'secret',
-    () => {
-      const members = textMembers(initial);
-      return { json: members === undefined, pairs: pairsOf(members ?? {}), text: jsonText(initial), base };
-    },
-    sameDocument,
-  );
-  const { json, pairs, text } = typed.value;
-  const set = (change: Partial<Typing>): void => typed.set((before) => ({ ...before, ...change }));
-  const [errors, setErrors] = useState<PairErrors>({});
-  const [jsonError, setJsonError] = useState<string | undefined>();
+  const editor = useEditor(initial, base);
+  const { errors, pasted, set } = editor;
+  const [shown, setShown] = useState(false);
+  const frame = useRef<HTMLDivElement>(null);
+  const isPasting = pasted !== undefined;
+  useEffect(() => {
+    if (isPasting) frame.current?.querySelector('textarea')?.focus();
+  }, [isPasting]);
+  // In a long secret the wrong row is out of sight.
+  useEffect(() => {
+    if (Object.keys(errors).length > 0) frame.current?.querySelector<HTMLElement>('[aria-invalid]')?.focus();
+  }, [errors]);
 
-  /** The document as it stands, or undefined after it was said what is wrong. */
-  const read = (): Json | undefined => {
-    if (!json) {
-      const wrong = checkPairs(pairs);
-      setErrors(wrong);
-      return Object.keys(wrong).length > 0 ? undefined : membersOf(pairs);
-    }
-    try {
-      setJsonError(undefined);
-      return parseDocument(text);
-    } catch (error) {
-      setJsonError(messageOf(error));
-      return undefined;
-    }
+  const pasteAsKey = (event: ClipboardEvent): void => {
+    const text = event.clipboardData.getData('text/plain');
+    if (!holdsKeys(text)) return;
+    event.preventDefault();
+    editor.paste(text);
   };
-  const toJson = (): void => {
-    const document = read();
-    if (document === undefined) return;
-    set({ text: jsonText(document), json: true });
-  };
-  const toRows = (): void => {
-    const document = read();
-    if (document === undefined) return;
-    const members = textMembers(document);
-    if (members === undefined) {
-      setJsonError('Rows support only strings, and this secret has a value of another type.');
-      return;
-    }
-    set({ pairs: pairsOf(members), json: false });
-    setErrors({});
+  const pasteAsJson = (event: ClipboardEvent<HTMLTextAreaElement>): void => {
+    const text = event.clipboardData.getData('text/plain');
+    const { value, selectionStart, selectionEnd } = event.currentTarget;
+    const kept = value.slice(0, selectionStart) + value.slice(selectionEnd);
+    // A fragment such as "a": 1 belongs between the braces.
+    if (!holdsKeys(text) || /^\s*"/.test(text) || !['', '{}'].includes(kept.trim())) return;
+    event.preventDefault();
+    editor.paste(text, {});
   };
   return (
     <Form
       submit={submit}
-      why={why}
+      why={why ?? (pasted ? 'Add or discard the pasted text first.' : undefined)}
       failed="It was not saved"
       cancel={cancel}
       act={async () => {
-        const document = read();
-        if (document !== undefined) await act(document, typed.value.base);
+        const document = editor.read();
+        if (document !== undefined) await act(document, editor.base);
       }}
     >
       {children}
-      <div className="view-bar">
-        <Button aria-pressed={!json} onClick={() => json && toRows()}>
-          Rows
-        </Button>
-        <Button aria-pressed={json} onClick={() => !json && toJson()}>
-          JSON
-        </Button>
+      <div className="stack" ref={frame}>
+        <ValueTools view={editor.view} onView={editor.switchTo} shown={shown} onShown={setShown}>
+          <Button
+            kind="quiet"
+            aria-expanded={isPasting}
+            onClick={() => set({ pasted: pasted === '' ? undefined : (pasted ?? '') })}
+          >
+            <ClipboardPaste />
+            Paste .env or JSON
+          </Button>
+        </ValueTools>
+        {isPasting && (
+          <div className="stack paste-box">
+            <SecretArea
+              key={String(shown)}
+              label="Text of a .env or JSON file"
+              help="Keys of the same name get the new value; the others stay. You can also paste into any key field."
+              rows={5}
+              isDocument
+              startShown={shown}
+              value={pasted}
+              onChange={(text) => set({ pasted: text })}
+              error={errors.pasted}
+            />
+            <div className="form-actions">
+              <Button onClick={() => editor.paste(pasted)}>Add keys</Button>
+              <Button kind="quiet" onClick={() => set({ pasted: undefined })}>
+                Discard
+              </Button>
+            </div>
+          </div>
+        )}
+        {editor.report && <Pasted {...editor.report} onKeep={editor.keepLiteral} />}
+        {editor.view === 'JSON' ? (
+          <SecretArea
+            key={String(shown)}
+            label="Secret as JSON"
+            labelHidden
+            rows={10}
+            isDocument
+            startShown={shown}
+            value={editor.text}
+            onChange={(text) => set({ text })}
+            onPaste={pasteAsJson}
+            error={errors.text}
+          />
+        ) : (
+          <PairRows
+            label="Keys and values"
+            pairs={editor.pairs}
+            onChange={(pairs) => set({ pairs })}
+            errors={errors.keys ?? {}}
+            secret={{ shown, valueErrors: errors.values ?? {}, onKeyPaste: pasteAsKey }}
+          />
+        )}
       </div>
-      {json ? (
-        <SecretArea
-          label="Secret as JSON"
-          rows={10}
-          value={text}
-          onChange={(value) => {
-            set({ text: value });
-            setJsonError(undefined);
-          }}
-          error={jsonError}
-        />
-      ) : (
-        <PairRows
-          label="Keys and values"
-          pairs={pairs}
-          onChange={(next) => {
-            set({ pairs: next });
-            setErrors({});
-          }}
-          errors={errors}
-          secret
-        />
-      )}
     </Form>
   );
 }
 
-/** Empty rows are as good as none. */
-function sameDocument(now: Typing, before: Typing): boolean {
-  return now.json ? now.text === before.text : samePairs(now.pairs, before.pairs);
+function Pasted({
+  count,
+  replaced,
+  remarks,
+  onKeep,
+}: PasteReport & { readonly onKeep: (remark: Remark) => void }) {
+  return (
+    <Notice
+      live
+      tone={remarks.length > 0 ? 'warning' : 'info'}
+      title={`Pasted ${countedText(count, 'key')}.`}
+    >
+      {replaced.length > 0 && <p>Replaced: {replaced.join(', ')}.</p>}
+      {remarks.map((remark) => (
+        <p key={remark.text}>
+          {remark.text}{' '}
+          {remark.literal !== undefined && (
+            <button type="button" className="link" onClick={() => onKeep(remark)}>
+              Keep {remark.key} as written
+            </button>
+          )}
+        </p>
+      ))}
+    </Notice>
+  );
 }

@@ -8,23 +8,24 @@ import { kvCrumbs } from './crumbs.ts';
 import type { Mount } from './mounts.ts';
 import { leafOf } from './path.ts';
 import { useMount } from './use-mount.ts';
+import { type May, useRights } from './use-rights.ts';
 
-/** `children` gets the mount, once it is known, and the path. */
+/** `children` gets the mount, the path and the token's capabilities, once they are known. */
 export function SecretLayout({
   actions,
   children,
 }: {
-  readonly actions?: (mount: Mount, path: string) => ReactNode;
-  readonly children: (mount: Mount, path: string) => ReactNode;
+  readonly actions?: (mount: Mount, path: string, may: May) => ReactNode;
+  readonly children: (mount: Mount, path: string, may: May) => ReactNode;
 }) {
   const { mount: mountPath, path } = usePlace();
   const { mount, error } = useMount(mountPath);
-  const needs = [{ path: `${mountPath}metadata/${path}` }];
+  const may = useRights(mountPath, path, mount?.version);
   const tabs = [
     { to: secretPlace(mountPath, path), label: 'Secret' },
-    { to: secretPlace(mountPath, path, 'versions'), label: 'Versions', needs },
-    { to: secretPlace(mountPath, path, 'diff'), label: 'Compare', needs },
-    { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata', needs },
+    { to: secretPlace(mountPath, path, 'versions'), label: 'Versions' },
+    { to: secretPlace(mountPath, path, 'diff'), label: 'Compare' },
+    { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata' },
   ];
   const part = useOpenTab(tabs);
   return (
@@ -33,14 +34,19 @@ export function SecretLayout({
         title={leafOf(path)}
         part={part === 'Secret' ? undefined : part}
         crumbs={kvCrumbs(mountPath, path)}
-        actions={mount === undefined ? undefined : actions?.(mount, path)}
+        actions={mount && may && actions?.(mount, path, may)}
       />
-      {mount?.version === 2 && <Tabs label={leafOf(path)} tabs={tabs} />}
+      {may?.('metadata', 'read') && (
+        <Tabs
+          label={leafOf(path)}
+          tabs={tabs.filter(({ label }) => label !== 'Compare' || may('data', 'read'))}
+        />
+      )}
       <ErrorNotice error={error} title="This engine cannot be shown" />
-      {mount === undefined && error === undefined && <Loading what="Loading the engine" />}
-      {mount !== undefined && (
+      {may === undefined && error === undefined && <Loading what="Loading the engine" />}
+      {mount && may && (
         <div key={`${mountPath} ${path}`} className="stack">
-          {children(mount, path)}
+          {children(mount, path, may)}
         </div>
       )}
     </>

@@ -4,30 +4,31 @@ import './value-table.css';
 import '../../components/daily.css';
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
-import { Braces, Eye, EyeOff } from 'lucide-react';
-import { type ReactNode, useState } from 'react';
+import { Braces } from 'lucide-react';
+import { type ReactNode, useEffect, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
-import { Button, ButtonLink } from '../../components/button.tsx';
+import { jsonText } from '../../api/exact-json.ts';
+import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { CopyButton } from '../../components/copy.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, Rows, Tag } from '../../components/page.tsx';
-import { Segments } from '../../components/segments.tsx';
 import { agoText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { createSecretPlace, folderPlace, secretPlace } from '../../places.ts';
+import { folderPlace, secretPlace } from '../../places.ts';
 import type { SecretAddress } from './calls.ts';
 import { CopyAsCall } from './copy-as-call.tsx';
-import { jsonText } from './document.ts';
 import { versionState } from './history.ts';
-import { type Mount, writingArea } from './mounts.ts';
+import type { Mount } from './mounts.ts';
 import { parentOf } from './path.ts';
 import { SecretLayout } from './secret-layout.tsx';
+import type { May } from './use-rights.ts';
 import { type Secret, useSecret } from './use-secret.ts';
 import { ValueTable } from './value-table.tsx';
+import { ValueTools } from './value-tools.tsx';
+import { savedStore } from './write.ts';
 
 export default function ShowSecret() {
   const [search] = useSearchParams();
@@ -35,19 +36,18 @@ export default function ShowSecret() {
   return (
     <SecretLayout
       // Whether a version chosen by its number has data to begin with is known only once it is read.
-      actions={(mount, path) =>
-        version === 0 && (
-          <ButtonLink
-            to={secretPlace(mount.path, path, 'edit')}
-            kind="primary"
-            needs={writingArea(mount, path)}
-          >
+      actions={(mount, path, may) =>
+        version === 0 &&
+        may('data', 'update', 'patch') && (
+          <ButtonLink to={secretPlace(mount.path, path, 'edit')} kind="primary">
             {mount.version === 2 ? 'Create new version' : 'Edit'}
           </ButtonLink>
         )
       }
     >
-      {(mount, path) => <Shown mount={mount} path={path} version={version} />}
+      {(mount, path, may) => (
+        <Shown mount={mount} path={path} version={mount.version === 2 ? version : 0} may={may} />
+      )}
     </SecretLayout>
   );
 }
@@ -56,17 +56,37 @@ function Shown({
   mount,
   path,
   version,
+  may,
 }: {
+  readonly may: May;
   readonly mount: Mount;
   readonly path: string;
   readonly version: number;
 }) {
-  const secret = useSecret(mount, path, version);
+  const secret = useSecret(mount, path, version, may);
   const now = useNow();
+  useEffect(() => () => savedStore.set(''), []);
   if (secret.loading) return <Loading what="Loading the secret" />;
-  const { history } = secret;
-  const number = secret.version ?? (version > 0 ? version : history?.current);
-  const current = history === undefined || number === history.current;
+  if (!may('data', 'read') && may('data', 'create', 'update', 'patch')) {
+    const isSaved = savedStore.get() === mount.path + path;
+    const isNew = !isSaved && secret.history === undefined && !may('data', 'update', 'patch');
+    return (
+      <>
+        {isSaved && <Notice tone="success" live title="Saved" />}
+        <Empty
+          title="The values are hidden from you"
+          action={
+            isNew && <ButtonLink to={secretPlace(mount.path, path, 'edit')}>Create a secret</ButtonLink>
+          }
+        >
+          Your token can write to this path, but cannot read it.
+        </Empty>
+      </>
+    );
+  }
+  const latest = secret.current.number;
+  const number = secret.version ?? (version > 0 ? version : latest);
+  const current = version === 0 || number === latest;
   return (
     <>
       <ErrorNotice error={secret.error} title="This secret cannot be read" />
@@ -74,18 +94,14 @@ function Shown({
         <Notice
           tone="info"
           title={
-            current
+            current || !latest
               ? `This is version ${version}.`
-              : `This is version ${version}. The current one is ${history.current}.`
+              : `This is version ${version}. The current one is ${latest}.`
           }
         >
           <span className="row-actions">
-            {secret.document !== undefined && (
-              <ButtonLink
-                to={secretPlace(mount.path, path, 'edit', { version })}
-                kind="primary"
-                needs={writingArea(mount, path)}
-              >
+            {secret.document !== undefined && may('data', 'update', 'patch') && (
+              <ButtonLink to={secretPlace(mount.path, path, 'edit', { version })} kind="primary">
                 Edit from this version
               </ButtonLink>
             )}
@@ -93,7 +109,7 @@ function Shown({
           </span>
         </Notice>
       )}
-      {secret.missing && <Missing mount={mount} path={path} secret={secret} number={number} />}
+      {secret.missing && <Missing mount={mount} path={path} secret={secret} number={number} may={may} />}
       {secret.document !== undefined && (
         <Document
           document={secret.document}
@@ -111,12 +127,12 @@ function Shown({
           )}
         </Document>
       )}
-      {history !== undefined && Object.keys(history.custom).length > 0 && (
+      {Object.keys(secret.custom).length > 0 && (
         <Card title="Custom metadata">
-          <Rows rows={Object.entries(history.custom).map(([term, value]) => ({ term, value }))} />
+          <Rows rows={Object.entries(secret.custom).map(([term, value]) => ({ term, value }))} />
         </Card>
       )}
-      {secret.document !== undefined && current && (
+      {secret.document !== undefined && current && may('data', 'delete') && (
         <DeleteSecret mount={mount} path={path} onDone={secret.again} />
       )}
     </>
@@ -128,27 +144,24 @@ function Missing({
   path,
   secret,
   number,
+  may,
 }: {
+  readonly may: May;
   readonly mount: Mount;
   readonly path: string;
   readonly secret: Secret;
   readonly number: number | undefined;
 }) {
   const now = useNow();
-  const request = `${mount.path}undelete/${path}`;
-  const whyNot = useWhyNotMay(mount.version === 2 ? [request] : []);
   const version = secret.history?.versions.find((entry) => entry.number === number);
   if (secret.history === undefined || version === undefined) {
     return (
       <Empty
         title="There is nothing at this path"
         action={
-          <ButtonLink
-            to={createSecretPlace(mount.path, parentOf(path))}
-            needs={writingArea(mount, parentOf(path))}
-          >
-            Create a secret
-          </ButtonLink>
+          may('data', 'create') && (
+            <ButtonLink to={secretPlace(mount.path, path, 'edit')}>Create a secret</ButtonLink>
+          )
         }
       >
         It was never written, or is deleted and your token may not see its history.
@@ -166,19 +179,20 @@ function Missing({
     <Empty
       title={`Version ${version.number} is deleted`}
       action={
-        <ActionButton
-          label="Undelete"
-          kind="primary"
-          why={whyNot(request, 'update')}
-          title={`Undelete version ${version.number}?`}
-          confirm="Undelete"
-          act={async () => {
-            await call(kvV2Undelete, 'update', { path, versions: [version.number] }, { mount: mount.path });
-            secret.again();
-          }}
-        >
-          <p>Reads return it again.</p>
-        </ActionButton>
+        may('undelete', 'update') && (
+          <ActionButton
+            label="Undelete"
+            kind="primary"
+            title={`Undelete version ${version.number}?`}
+            confirm="Undelete"
+            act={async () => {
+              await call(kvV2Undelete, 'update', { path, versions: [version.number] }, { mount: mount.path });
+              secret.again();
+            }}
+          >
+            <p>Reads return it again.</p>
+          </ActionButton>
+        )
       }
     >
       Its data is still kept and can be undeleted.
@@ -211,19 +225,7 @@ function Document({
     );
   return (
     <Card title="Keys and values" actions={<span className="view-bar">{children}</span>}>
-      {json ? (
-        <pre className="json-text">{shown ? jsonText(document) : jsonText(masked(document))}</pre>
-      ) : Object.keys(document).length === 0 ? (
-        <Empty title="This secret has no keys" />
-      ) : (
-        <ValueTable document={document} shown={shown} />
-      )}
-      <div className="value-tools">
-        <Segments value={json ? 'JSON' : 'Rows'} options={['Rows', 'JSON']} onChange={view} />
-        <Button kind="quiet" onClick={() => setShown(!shown)}>
-          {shown ? <EyeOff /> : <Eye />}
-          {shown ? 'Hide all values' : 'Show all values'}
-        </Button>
+      <ValueTools view={json ? 'JSON' : 'Rows'} onView={view} shown={shown} onShown={setShown}>
         <CopyButton
           text={jsonText(document)}
           kind="quiet"
@@ -242,7 +244,14 @@ function Document({
           json={jsonText(document)}
           masked={jsonText(masked(document))}
         />
-      </div>
+      </ValueTools>
+      {json ? (
+        <pre className="json-text">{shown ? jsonText(document) : jsonText(masked(document))}</pre>
+      ) : Object.keys(document).length === 0 ? (
+        <Empty title="This secret has no keys" />
+      ) : (
+        <ValueTable document={document} shown={shown} />
+      )}
     </Card>
   );
 }
@@ -262,15 +271,12 @@ function DeleteSecret({
 }) {
   const go = useGo();
   const two = mount.version === 2;
-  const request = two ? `${mount.path}data/${path}` : `${mount.path}${path}`;
-  const whyNot = useWhyNotMay([request]);
   return (
     <div className="form-actions">
       <ActionButton
         label={two ? 'Delete this version' : 'Delete secret'}
         kind="danger"
         danger
-        why={whyNot(request, 'delete')}
         title={two ? 'Delete the current version?' : `Delete ${path}?`}
         confirm="Delete"
         {...(!two && { typed: confirmWord(path) })}

@@ -1,11 +1,14 @@
 /** A secret and what is known of its versions. */
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
-import type { Json } from '../../api/call.ts';
+import { useMemo } from 'react';
+import type { Answer, Json } from '../../api/call.ts';
+import { exactData } from '../../api/exact-json.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { type History, parseHistory } from './history.ts';
 import type { Mount } from './mounts.ts';
+import type { May } from './use-rights.ts';
 
 export type Secret = {
   /** Undefined while it is read, and when there is none (deleted, destroyed, never there). */
@@ -15,6 +18,9 @@ export type Secret = {
   readonly created: string | undefined;
   /** Undefined while it is read, for KV version 1, and when the token may not see it. */
   readonly history: History | undefined;
+  /** The current version, whichever is shown. Its number is 0 when the secret was never written. */
+  readonly current: { readonly number: number | undefined; readonly document: Json | undefined };
+  readonly custom: History['custom'];
   readonly loading: boolean;
   /** Why there is no document, unless nothing is there. */
   readonly error: unknown;
@@ -23,30 +29,62 @@ export type Secret = {
 };
 
 /** @param version 0 for the current one. */
-export function useSecret(mount: Mount, path: string, version = 0): Secret {
+export function useSecret(mount: Mount, path: string, version: number, may: May): Secret {
   const two = mount.version === 2;
+  const isPinned = two && version > 0;
   const data = useRead(
     two ? kvV2Data : kvV1Secret,
-    { path, ...(two && version > 0 && { version }) },
+    { path, ...(isPinned && { version }) },
     { mount: mount.path },
   );
-  const metadata = useRead(kvV2Metadata, { path }, { mount: mount.path, when: two });
-  const missing = data.error instanceof ServerError && data.error.status === 404;
+  const metadata = useRead(kvV2Metadata, { path }, { mount: mount.path, when: may('metadata', 'read') });
+  // It stands in for the history, and a patch is made against it.
+  const needsLatest = !may('metadata', 'read') || (may('data', 'patch') && !may('data', 'update'));
+  const latest = useRead(kvV2Data, { path }, { mount: mount.path, when: isPinned && needsLatest });
   const answer = data.error === undefined ? data.answer : undefined;
-  const about = objectOf(two ? answer?.data['metadata'] : undefined);
+  const shown = useMemo(() => versionIn(answer, two), [answer, two]);
+  const current = useMemo(
+    () => (isPinned ? versionIn(latest.answer, true) : shown),
+    [isPinned, latest.answer, shown],
+  );
+  const history = metadata.answer && parseHistory(metadata.answer.data);
   return {
-    document: answer === undefined ? undefined : two ? objectOf(answer.data['data']) : answer.data,
-    version: typeof about['version'] === 'number' ? about['version'] : undefined,
-    created: typeof about['created_time'] === 'string' ? about['created_time'] : undefined,
-    history: metadata.answer === undefined ? undefined : parseHistory(metadata.answer.data),
-    loading: data.loading || (metadata.loading && two),
-    error: missing ? undefined : data.error,
-    missing,
+    ...shown,
+    history,
+    // What is replaced is what was read: the history is another answer, which may tell of a newer version.
+    current: {
+      number: current.version ?? (isMissing(metadata.error) ? 0 : history?.current),
+      document: current.document,
+    },
+    custom: history?.custom ?? shown.custom,
+    loading: data.loading || metadata.loading || latest.loading,
+    error: isMissing(data.error) ? undefined : data.error,
+    missing: isMissing(data.error),
     again: () => {
       data.again();
       metadata.again();
+      latest.again();
     },
   };
+}
+
+/** What a read of the secret's data holds. */
+export function versionIn(
+  answer: Answer | undefined,
+  isVersioned: boolean,
+): Pick<Secret, 'document' | 'version' | 'created' | 'custom'> {
+  const data = answer && exactData(answer);
+  const about = objectOf(isVersioned ? data?.['metadata'] : undefined);
+  return {
+    document: data && isVersioned ? objectOf(data['data']) : data,
+    version: typeof about['version'] === 'number' ? about['version'] : undefined,
+    created: typeof about['created_time'] === 'string' ? about['created_time'] : undefined,
+    custom: parseHistory(about).custom,
+  };
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof ServerError && error.status === 404;
 }
 
 function objectOf(value: unknown): Json {

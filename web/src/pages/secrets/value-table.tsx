@@ -50,7 +50,11 @@ function ValueRow({
       <td className="secret-key">{name}</td>
       <td>
         {shown ? (
-          <code className="secret-text">{value}</code>
+          value === '' ? (
+            <span className="muted">Empty</span>
+          ) : (
+            <code className="secret-text">{value}</code>
+          )
         ) : (
           <span className="secret-text masked">
             <span aria-hidden="true">••••••••</span>

@@ -3,7 +3,6 @@ import '../../components/daily.css';
 import { kvV2Delete, kvV2Destroy, kvV2Metadata, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
@@ -18,6 +17,7 @@ import { type History, parseHistory, type Version, type VersionState, versionSta
 import type { Mount } from './mounts.ts';
 import { parentOf } from './path.ts';
 import { SecretLayout } from './secret-layout.tsx';
+import type { May } from './use-rights.ts';
 
 const TONE: Readonly<Record<VersionState, Tone>> = {
   current: 'success',
@@ -33,14 +33,11 @@ const WORD: Readonly<Record<VersionState, string>> = {
   destroyed: 'Destroyed',
 };
 
-/** What can be done with a version, as the paths name it. */
-const VERBS = ['delete', 'undelete', 'destroy'] as const;
-
 export default function Versions() {
-  return <SecretLayout>{(mount, path) => <List mount={mount} path={path} />}</SecretLayout>;
+  return <SecretLayout>{(mount, path, may) => <List may={may} mount={mount} path={path} />}</SecretLayout>;
 }
 
-function List({ mount, path }: { readonly mount: Mount; readonly path: string }) {
+function List({ mount, path, may }: { readonly mount: Mount; readonly path: string; readonly may: May }) {
   const { answer, error, loading, again } = useRead(kvV2Metadata, { path }, { mount: mount.path });
   const history = answer === undefined ? undefined : parseHistory(answer.data);
   return (
@@ -51,9 +48,9 @@ function List({ mount, path }: { readonly mount: Mount; readonly path: string })
         <Empty title="There is no version yet">Only metadata was written so far.</Empty>
       )}
       {history !== undefined && history.versions.length > 0 && (
-        <VersionTable mount={mount} path={path} history={history} onDone={again} />
+        <VersionTable mount={mount} path={path} history={history} may={may} onDone={again} />
       )}
-      {history !== undefined && <DeleteAll mount={mount} path={path} />}
+      {history !== undefined && may('metadata', 'delete') && <DeleteAll mount={mount} path={path} />}
     </>
   );
 }
@@ -62,15 +59,16 @@ function VersionTable({
   mount,
   path,
   history,
+  may,
   onDone,
 }: {
   readonly mount: Mount;
   readonly path: string;
   readonly history: History;
+  readonly may: May;
   readonly onDone: () => void;
 }) {
   const now = useNow();
-  const whyNot = useWhyNotMay(VERBS.map((verb) => `${mount.path}${verb}/${path}`));
   return (
     <Filtered label="Versions" items={history.versions} text={({ number }) => `Version ${number}`}>
       {(page) => (
@@ -82,12 +80,17 @@ function VersionTable({
             const before = readable(version)
               ? history.versions.find((other) => other.number < version.number && readable(other))?.number
               : undefined;
+            const name = <strong className="steady">Version {version.number}</strong>;
             return (
               <tr key={version.number}>
                 <td>
-                  <Link href={secretPlace(mount.path, path, 'show', { version: version.number })}>
-                    <strong className="steady">Version {version.number}</strong>
-                  </Link>
+                  {may('data', 'read') ? (
+                    <Link href={secretPlace(mount.path, path, 'show', { version: version.number })}>
+                      {name}
+                    </Link>
+                  ) : (
+                    name
+                  )}
                 </td>
                 <td>
                   <Tag tone={TONE[state]}>{WORD[state]}</Tag>
@@ -104,10 +107,10 @@ function VersionTable({
                       path={path}
                       version={version}
                       state={state}
-                      whyNot={whyNot}
+                      may={may}
                       onDone={onDone}
                     />
-                    {before !== undefined && (
+                    {before !== undefined && may('data', 'read') && (
                       <Link
                         className="button quiet"
                         href={secretPlace(mount.path, path, 'diff', { from: before, to: version.number })}
@@ -131,72 +134,70 @@ function VersionActions({
   path,
   version,
   state,
-  whyNot,
+  may,
   onDone,
 }: {
   readonly mount: Mount;
   readonly path: string;
   readonly version: Version;
   readonly state: VersionState;
-  readonly whyNot: ReturnType<typeof useWhyNotMay>;
+  readonly may: May;
   readonly onDone: () => void;
 }) {
-  const request = (verb: (typeof VERBS)[number]): string => `${mount.path}${verb}/${path}`;
   if (state === 'destroyed') return <span className="muted">Its data was destroyed</span>;
   const values = { path, versions: [version.number] };
   const name = `version ${version.number}`;
   return (
     <>
-      {state === 'deleted' ? (
+      {state === 'deleted'
+        ? may('undelete', 'update') && (
+            <ActionButton
+              label="Undelete"
+              title={`Undelete ${name}?`}
+              confirm="Undelete"
+              act={async () => {
+                await call(kvV2Undelete, 'update', values, { mount: mount.path });
+                onDone();
+              }}
+            >
+              <p>Reads return it again.</p>
+            </ActionButton>
+          )
+        : may('delete', 'update') && (
+            <ActionButton
+              label="Delete"
+              title={`Delete ${name}?`}
+              confirm="Delete"
+              act={async () => {
+                await call(kvV2Delete, 'update', values, { mount: mount.path });
+                onDone();
+              }}
+            >
+              <p>Reads no longer return it. It can be undeleted until it is destroyed.</p>
+            </ActionButton>
+          )}
+      {may('destroy', 'update') && (
         <ActionButton
-          label="Undelete"
-          why={whyNot(request('undelete'), 'update')}
-          title={`Undelete ${name}?`}
-          confirm="Undelete"
+          label="Destroy"
+          kind="danger"
+          danger
+          title={`Destroy ${name}?`}
+          confirm="Destroy"
+          typed={`destroy ${version.number}`}
           act={async () => {
-            await call(kvV2Undelete, 'update', values, { mount: mount.path });
+            await call(kvV2Destroy, 'update', values, { mount: mount.path });
             onDone();
           }}
         >
-          <p>Reads return it again.</p>
-        </ActionButton>
-      ) : (
-        <ActionButton
-          label="Delete"
-          why={whyNot(request('delete'), 'update')}
-          title={`Delete ${name}?`}
-          confirm="Delete"
-          act={async () => {
-            await call(kvV2Delete, 'update', values, { mount: mount.path });
-            onDone();
-          }}
-        >
-          <p>Reads no longer return it. It can be undeleted until it is destroyed.</p>
+          <p>The data of {name} is permanently removed. Only its metadata is kept.</p>
         </ActionButton>
       )}
-      <ActionButton
-        label="Destroy"
-        kind="danger"
-        danger
-        why={whyNot(request('destroy'), 'update')}
-        title={`Destroy ${name}?`}
-        confirm="Destroy"
-        typed={`destroy ${version.number}`}
-        act={async () => {
-          await call(kvV2Destroy, 'update', values, { mount: mount.path });
-          onDone();
-        }}
-      >
-        <p>The data of {name} is permanently removed. Only its metadata is kept.</p>
-      </ActionButton>
     </>
   );
 }
 
 function DeleteAll({ mount, path }: { readonly mount: Mount; readonly path: string }) {
   const go = useGo();
-  const request = `${mount.path}metadata/${path}`;
-  const whyNot = useWhyNotMay([request]);
   return (
     <Card title="Secret actions">
       <div className="actions-list">
@@ -208,7 +209,6 @@ function DeleteAll({ mount, path }: { readonly mount: Mount; readonly path: stri
             label="Delete all versions"
             kind="danger"
             danger
-            why={whyNot(request, 'delete')}
             title={`Delete ${path} with all versions?`}
             confirm="Delete everything"
             typed={confirmWord(path)}

@@ -1,8 +1,9 @@
-/** A response as the CLI prints it. Numbers keep their digits where the browser has `JSON.rawJSON`. Pure. */
-import { isObject } from '@holdfast/api/values';
+/** A response as the CLI prints it. Numbers keep their digits. Pure. */
+
 import type { Json } from '../../api/call.ts';
+import { isJsonObject, jsonText, parseJson } from '../../api/exact-json.ts';
 import { list, object } from '../../cluster/members.ts';
-import { jsonText, shownText } from '../secrets/document.ts';
+import { shownText } from '../secrets/document.ts';
 import type { ApiCommand } from './command.ts';
 
 export type Field = readonly [name: string, value: string];
@@ -114,14 +115,9 @@ function tokenValues(auth: Json | undefined): Json {
 }
 
 function parse(body: string): Json | undefined {
-  const raw: unknown = Reflect.get(JSON, 'rawJSON');
-  const exact = (_: string, value: unknown, context?: { readonly source?: string }): unknown =>
-    typeof value === 'number' && !Number.isSafeInteger(value) && typeof raw === 'function'
-      ? raw(context?.source)
-      : value;
   try {
-    const value: unknown = JSON.parse(body, exact);
-    return isObject(value) ? { ...value } : undefined;
+    const value = parseJson(body);
+    return isJsonObject(value) ? value : undefined;
   } catch {
     return undefined;
   }

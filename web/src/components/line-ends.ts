@@ -1,0 +1,31 @@
+/** A text area turns CRLF and CR into LF. These apply its edits to the real value, which keeps them. Pure. */
+
+/** What a text area makes of `value`. */
+export function withLf(value: string): string {
+  return value.replace(/\r\n?/g, '\n');
+}
+
+/** Replaces a range, whose positions are those of the text area. */
+export function spliced(value: string, start: number, end: number, text: string): string {
+  return value.slice(0, offsetIn(value, start)) + text + value.slice(offsetIn(value, end));
+}
+
+/** The value after an edit that left `shown` in the text area. The edit ends at `caret`, which tells equal lines apart. */
+export function edited(value: string, shown: string, caret: number): string {
+  if (!value.includes('\r')) return shown;
+  const before = withLf(value);
+  let tail = 0;
+  while (tail < shown.length - caret && before.at(-1 - tail) === shown.at(-1 - tail)) tail++;
+  let head = 0;
+  while (head < Math.min(before.length, shown.length) - tail && before[head] === shown[head]) head++;
+  const text = shown.slice(head, shown.length - tail);
+  // Enter continues with the line ending that the value has.
+  const ending = /\r\n?|\n/.exec(value)?.[0] ?? '\n';
+  return spliced(value, head, before.length - tail, text === '\n' ? ending : text);
+}
+
+function offsetIn(value: string, position: number): number {
+  let offset = 0;
+  for (let at = 0; at < position; at++) offset += value.startsWith('\r\n', offset) ? 2 : 1;
+  return offset;
+}

@@ -1,0 +1,30 @@
+import { type TextareaHTMLAttributes, useRef } from 'react';
+import { edited, spliced, withLf } from './line-ends.ts';
+
+/** Earlier values that are remembered, because the browser's undo restores text without its CRs. */
+const UNDO_STEPS_MAX = 200;
+
+/** The properties of a text area that changes no character which the user did not edit. */
+export function useExactArea(
+  value: string,
+  onChange: (value: string) => void,
+): Pick<TextareaHTMLAttributes<HTMLTextAreaElement>, 'value' | 'onChange' | 'onPaste'> {
+  const earlier = useRef<readonly string[]>([]);
+  return {
+    value: withLf(value),
+    onChange: ({ target, nativeEvent }) => {
+      const isUndo = nativeEvent instanceof InputEvent && nativeEvent.inputType.startsWith('history');
+      const restored = isUndo ? earlier.current.findLast((old) => withLf(old) === target.value) : undefined;
+      if (value.includes('\r')) earlier.current = [...earlier.current, value].slice(-UNDO_STEPS_MAX);
+      onChange(restored ?? edited(value, target.value, target.selectionEnd));
+    },
+    onPaste: (event) => {
+      const text = event.clipboardData.getData('text/plain');
+      if (event.isDefaultPrevented() || text === '' || !/[\r\0]/.test(value + text)) return;
+      event.preventDefault();
+      const { selectionStart: start, selectionEnd: end } = event.currentTarget;
+      event.currentTarget.setRangeText(withLf(text), start, end, 'end');
+      onChange(spliced(value, start, end, text));
+    },
+  };
+}

@@ -1,0 +1,124 @@
+/**
+ * Keys and values from a pasted .env file or JSON object. The .env format has no standard: where shells, Docker and the
+ * dotenv libraries differ, the line is named in a remark or refused. No message quotes a value. Pure.
+ */
+import type { Json } from '../../api/call.ts';
+import { parseDocument } from './document.ts';
+
+export type Remark = {
+  readonly key: string;
+  readonly text: string;
+  /** The value as it was written, when it was read differently. */
+  readonly literal?: string;
+};
+
+export type PastedKeys = { readonly document: Json; readonly remarks: readonly Remark[] };
+
+type Value = { readonly value: string; readonly remarks: readonly Omit<Remark, 'key'>[] };
+
+/** Whether text that is pasted as a key is rather a whole file, or a line of one. */
+export function holdsKeys(text: string): boolean {
+  return /^\{\s*"|^(?:export\s+)?[\w.-]+\s*=|[\r\n]/.test(text.trim());
+}
+
+/** Throws Error that names the line and the remedy. */
+export function parsePasted(text: string): PastedKeys {
+  const pasted = /^\s*[{[]/.test(text) ? { document: parseDocument(text), remarks: [] } : parseEnv(text);
+  if (Object.keys(pasted.document).length === 0) throw new Error('The text has no keys.');
+  return pasted;
+}
+
+const SKIPPED = /(?:\s+|#[^\r\n]*)*/y;
+const NAME = /(?:export[ \t]+)?([\p{L}\p{N}_][\p{L}\p{N}_.:/-]*)(?:=|[ \t]+=[ \t]*)/uy;
+const QUOTED = /[ \t]*("[^"\\]*(?:\\.[^"\\]*)*"|'[^']*')/sy;
+const REST = /[^\r\n]*/y;
+const ESCAPES: Readonly<Record<string, string>> = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '"': '"',
+  '\\': '\\',
+  $: '$',
+  '`': '`',
+};
+
+function parseEnv(text: string): PastedKeys {
+  const found = new Map<string, { readonly value: string; readonly line: number }>();
+  const remarks: Remark[] = [];
+  let at = 0;
+  let reached = 1;
+  const take = (pattern: RegExp): readonly string[] => {
+    pattern.lastIndex = at;
+    const match = pattern.exec(text);
+    at += match?.[0].length ?? 0;
+    reached += match?.[0].match(/\r\n?|\n/g)?.length ?? 0;
+    return match ?? [];
+  };
+  for (take(SKIPPED); at < text.length; take(SKIPPED)) {
+    const line = reached;
+    const [, key] = take(NAME);
+    if (key === undefined)
+      throw new Error(
+        `Line ${line} is not KEY=value. Put a value of several lines in quotes, and # before a comment.`,
+      );
+    const [, quoted] = take(QUOTED);
+    const [rest = ''] = take(REST);
+    const read = quoted === undefined ? unquotedValue(rest, line) : quotedValue(quoted, rest, line);
+    const first = found.get(key);
+    if (first !== undefined && first.value !== read.value)
+      throw new Error(`Lines ${first.line} and ${line} give ${key} different values. Remove one of them.`);
+    found.set(key, { value: read.value, line });
+    remarks.push(
+      ...read.remarks.map((remark) => ({ ...remark, key, text: `Line ${line}, ${key}: ${remark.text}` })),
+    );
+  }
+  return { document: Object.fromEntries([...found].map(([key, { value }]) => [key, value])), remarks };
+}
+
+function unquotedValue(literal: string, line: number): Value {
+  if (/^[ \t]*["']/.test(literal)) throw new Error(`The quote on line ${line} is not closed.`);
+  const [beforeComment = ''] = literal.split(/[ \t]#/, 1);
+  const value = beforeComment.trim();
+  const dropped =
+    beforeComment === literal
+      ? 'the spaces around the value were left out.'
+      : 'the text after # was read as a comment.';
+  return {
+    value,
+    remarks: [
+      ...(value === literal ? [] : [{ text: dropped, literal }]),
+      ...(value.includes('#') ? [{ text: 'the # is part of the value, and starts no comment.' }] : []),
+      ...(/^[`“„‘]/.test(value) ? [{ text: 'backticks and typographic quotes are part of the value.' }] : []),
+      ...(value.includes('\\') ? [{ text: 'backslashes are part of the value.' }] : []),
+      ...variables(value),
+    ],
+  };
+}
+
+function quotedValue(quoted: string, rest: string, line: number): Value {
+  if (!/^\s*$|^\s+#/.test(rest))
+    throw new Error(`The value on line ${line} continues after its closing quote. Check its quotes.`);
+  const literal = quoted.slice(1, -1);
+  if (quoted.startsWith("'")) return { value: literal, remarks: [] };
+  const meanings = [...literal.matchAll(/\\(.)/gs)].map(([, sign = '']) => ESCAPES[sign]);
+  if (meanings.every((meaning) => meaning === undefined))
+    return { value: literal, remarks: variables(literal) };
+  // Such as "C:\new\folder".
+  if (meanings.includes(undefined))
+    throw new Error(
+      `Only some backslashes on line ${line} are escapes. Use single quotes to keep them all, or double those to keep.`,
+    );
+  return {
+    value: literal.replace(/\\(.)/g, (_, sign: string) => ESCAPES[sign] ?? sign),
+    remarks: [
+      { text: 'backslashes were read as escapes, such as \\n for a line break.', literal },
+      ...variables(literal),
+    ],
+  };
+}
+
+function variables(written: string): Value['remarks'] {
+  return /(?<!\\)\$[\w{($]/.test(written)
+    ? [{ text: 'the $ is part of the value. Variables are not expanded.' }]
+    : [];
+}

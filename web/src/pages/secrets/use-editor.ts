@@ -1,0 +1,107 @@
+/** What the secret editor holds, and what can be done with it. */
+import { messageOf } from '@holdfast/api/values';
+import { useState } from 'react';
+import type { Json } from '../../api/call.ts';
+import { jsonText, sameJson } from '../../api/exact-json.ts';
+import { checkPairs, type Pair, type PairErrors, samePairs } from '../../components/pairs.ts';
+import { useTyped } from '../../leaving/use-typed.ts';
+import { parseDocument, readRows, rowsOf } from './document.ts';
+import { parsePasted, type Remark } from './pasted-keys.ts';
+import type { View } from './value-tools.tsx';
+
+type Typing = {
+  readonly view: View;
+  readonly pairs: readonly Pair[];
+  readonly text: string;
+  /** The text of the paste box, while that is open. */
+  readonly pasted: string | undefined;
+  /** Kept with a draft, which must not replace a version that came while the user was logged out. */
+  readonly base: number | undefined;
+};
+
+type Errors = {
+  readonly keys?: PairErrors;
+  readonly values?: PairErrors;
+  readonly text?: string;
+  readonly pasted?: string;
+};
+
+/** What the last paste did. */
+export type PasteReport = {
+  readonly count: number;
+  readonly replaced: readonly string[];
+  readonly remarks: readonly Remark[];
+};
+
+export function useEditor(initial: Json, base: number | undefined) {
+  const typed = useTyped<Typing>(
+    'secret',
+    () => ({ ...showing(initial, 'Rows'), pasted: undefined, base }),
+    same,
+  );
+  const { view, pairs, text } = typed.value;
+  const [errors, setErrors] = useState<Errors>({});
+  const [report, setReport] = useState<PasteReport>();
+
+  const set = (change: Partial<Typing>): void => {
+    typed.set((before) => ({ ...before, ...change }));
+    setErrors({});
+  };
+  /** The document as it stands, or undefined after it was said what is wrong. */
+  const read = (): Json | undefined => {
+    if (view === 'Rows') {
+      const keys = checkPairs(pairs);
+      const { document, errors: values } = readRows(pairs);
+      setErrors({ keys, values });
+      return Object.keys({ ...keys, ...values }).length > 0 ? undefined : document;
+    }
+    try {
+      return parseDocument(text);
+    } catch (error) {
+      setErrors({ text: messageOf(error) });
+      return undefined;
+    }
+  };
+  const switchTo = (wanted: View): void => {
+    const document = wanted === view ? undefined : read();
+    if (document === undefined) return;
+    const next = showing(document, wanted);
+    if (next.view === wanted) set(next);
+    else setErrors({ text: 'Rows cannot show a key that is empty or has a control character.' });
+  };
+  /** Text that cannot be taken stays in the paste box, where it can be corrected. */
+  const paste = (pasted: string, into?: Json): void => {
+    set({ pasted });
+    setReport(undefined);
+    const before = into ?? read();
+    if (before === undefined) return;
+    try {
+      const { document, remarks } = parsePasted(pasted);
+      const keys = Object.keys(document);
+      const replaced = keys.filter(
+        (key) => Object.hasOwn(before, key) && !sameJson(before[key], document[key]),
+      );
+      set({ ...showing({ ...before, ...document }, view), pasted: undefined });
+      setReport({ count: keys.length, replaced, remarks });
+    } catch (error) {
+      setErrors({ pasted: messageOf(error) });
+    }
+  };
+  const keepLiteral = (remark: Remark): void => {
+    const document = read();
+    if (document === undefined) return;
+    set(showing({ ...document, [remark.key]: remark.literal }, view));
+    setReport(report && { ...report, remarks: report.remarks.filter((other) => other !== remark) });
+  };
+  return { ...typed.value, errors, report, set, read, switchTo, paste, keepLiteral };
+}
+
+function showing(document: Json, wanted: View): Pick<Typing, 'view' | 'pairs' | 'text'> {
+  const pairs = rowsOf(document);
+  return { view: pairs === undefined ? 'JSON' : wanted, pairs: pairs ?? [], text: jsonText(document) };
+}
+
+/** Empty rows are as good as none. */
+function same(now: Typing, before: Typing): boolean {
+  return !now.pasted && (now.view === 'JSON' ? now.text === before.text : samePairs(now.pairs, before.pairs));
+}

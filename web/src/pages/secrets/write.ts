@@ -1,0 +1,37 @@
+/** Writing a secret, with every value as it was entered. */
+import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
+import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
+import { call, type Json } from '../../api/call.ts';
+import { jsonBody } from '../../api/exact-json.ts';
+import { ServerError } from '../../api/server-error.ts';
+import { createStore, type Store } from '../../session/store.ts';
+import type { Mount } from './mounts.ts';
+
+/** The mount and path of the last write, until its page is left: a token that cannot read has no other confirmation. */
+export const savedStore: Store<string> = createStore('');
+
+/** @param cas the version that it replaces, 0 for none. KV version 1 ignores it. */
+export async function writeSecret(
+  mount: Mount,
+  path: string,
+  data: Json,
+  cas: number | undefined,
+  operation: 'update' | 'patch' = 'update',
+): Promise<void> {
+  const two = mount.version === 2;
+  const document = jsonBody(two ? { data, ...(cas !== undefined && { options: { cas } }) } : data);
+  try {
+    await call(two ? kvV2Data : kvV1Secret, operation, { path }, { mount: mount.path, document });
+  } catch (error) {
+    if (!(error instanceof ServerError)) throw error;
+    if (operation === 'patch' && error.status === 404)
+      throw new ServerError(404, ['There is no current version to add the keys to.']);
+    if (!error.message.includes('parameter did not match')) throw error;
+    const cause =
+      cas === 0
+        ? 'A secret exists or existed at this path. Open it to write a new version.'
+        : 'Another version was written meanwhile. Copy your text, then edit the new version.';
+    throw new ServerError(error.status, [cause, ...error.errors]);
+  }
+  savedStore.set(mount.path + path);
+}
