@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
+import { subscriberAt } from '../../../server/src/http/testing/events.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { get, put } from '../site.ts';
@@ -156,8 +157,30 @@ test('large bodies, snapshots and the web interface pass through a worker', asyn
   assert.equal((await site.call('GET', '/ui/')).status, 200);
 });
 
-test('a shutdown lets a request finish, ends a log stream and closes idle connections', async (t) => {
+const subscribe = (token = site.rootToken) =>
+  subscriberAt(`${node.address}/v1/sys/events/subscribe/kv*?json=true`, {
+    ca,
+    headers: { 'x-vault-token': token },
+  });
+
+test('subscribers on the workers get every write in order', async () => {
+  await assert.rejects(subscribe('wrong'), /403/);
+  const subscribers = await Promise.all([subscribe(), subscribe(), subscribe()]);
+  const names = ['one', 'two', 'three'];
+  for (const name of names) await put(site, name, 1);
+  for (const { socket, messages } of subscribers) {
+    while (messages.length < names.length) await once(socket, 'message');
+    assert.deepEqual(
+      messages.map((message) => JSON.parse(message).data.event.metadata.path),
+      names.map((name) => `secret/data/${name}`),
+    );
+    socket.close();
+  }
+});
+
+test('a shutdown lets a request finish, ends streams and closes idle connections', async (t) => {
   await connectClients(t, site);
+  const { closed } = await subscribe();
   const monitor = text(await streamed('GET', 'sys/monitor'));
   const body = JSON.stringify({ data: { value: 'last' } });
   const slow = request(`${node.address}/v1/secret/data/last`, {
@@ -169,6 +192,7 @@ test('a shutdown lets a request finish, ends a log stream and closes idle connec
   await once(slow, 'continue');
   const stopped = node.stop();
   await monitor;
+  assert.equal(await closed, '1001 the server is shutting down');
   const [answer] = await once(slow.end(body), 'response');
   assert.equal(answer.resume().statusCode, 200);
   assert.equal(await stopped, 0);
