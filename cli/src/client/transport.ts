@@ -2,12 +2,12 @@
  * One HTTP exchange over TCP, TLS or a unix socket. Knows nothing of Vault but what its own client does about
  * retries: server errors (not 501), 408, 429 and 412, when the caller asked for retries at all.
  */
-import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
+import type { Agent, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isPassingStatus, jittered } from '@holdfast/api/retry';
 import { DialError } from '@holdfast/server/outside/dial';
 import { parseProxy, proxyFor, type Variables } from '@holdfast/server/outside/proxy';
-import { connectionPool, openRequest, requestOptions } from '@holdfast/server/outside/request';
+import { connectionPool, openRequest, openWebSocket } from '@holdfast/server/outside/request';
 import type { Trust } from '@holdfast/server/outside/trust';
 import type { WebSocket } from 'ws';
 import { TransportError, transportCause } from './errors.ts';
@@ -94,26 +94,15 @@ export function transfer(
 
 /** An open WebSocket, which is paused until its caller listens, or the answer that refuses it. Throws TransportError. */
 export async function upgrade(settings: TransportSettings, request: Exchange): Promise<WebSocket | Answer> {
-  const { WebSocket } = await import('ws');
   const url = new URL(request.url);
   const proxy = proxyOf(settings, request, url);
   const route = { url, proxy, tls: wayOf(url, proxy, settings).tls, socketPath: request.socketPath };
   // The time limit is that of the handshake alone.
   const late = new AbortController();
-  const options = requestOptions(route, {
-    method: 'GET',
-    headers: headerObject(request),
-    signal: late.signal,
-  });
   const timer = setTimeout(() => late.abort(), settings.timeoutMs);
-  const finishRequest = (sent: ClientRequest): void => {
-    // The library sets its own path, and a proxy needs the whole URL.
-    sent.path = options.path ?? sent.path;
-    sent.end();
-  };
   try {
+    const socket = await openWebSocket(route, { headers: headerObject(request), signal: late.signal });
     return await new Promise((resolve, reject) => {
-      const socket = new WebSocket(url, { ...options, perMessageDeflate: false, finishRequest });
       socket.on('error', reject).on('open', () => {
         socket.pause();
         resolve(socket);

@@ -1,6 +1,7 @@
 /** Opens an HTTP request of the server or the command line: directly or through a proxy, with or without TLS. */
 import type { Agent, ClientRequest, ClientRequestArgs, OutgoingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
+import type { WebSocket } from 'ws';
 import { dial, dialTls, type Resolve, startTls } from './dial.ts';
 import { dialThrough, forwarded, placeOf } from './proxy.ts';
 import { type Trust, tlsOptions } from './trust.ts';
@@ -32,8 +33,22 @@ export function openRequest(route: Route, asking: Asking): ClientRequest {
   return http().request(requestOptions(route, asking));
 }
 
-/** For a library that opens the request itself. */
-export function requestOptions(route: Route, asking: Asking): ClientRequestArgs {
+/** The handshake is under way. A failure to connect is the socket's `error`. */
+export async function openWebSocket(
+  route: Route,
+  asking: Pick<Asking, 'headers' | 'signal'>,
+): Promise<WebSocket> {
+  const { WebSocket } = await import('ws');
+  const options = requestOptions(route, { ...asking, method: 'GET' });
+  const finishRequest = (sent: ClientRequest): void => {
+    // The library sets its own path, and a proxy needs the whole URL.
+    sent.path = options.path ?? sent.path;
+    sent.end();
+  };
+  return new WebSocket(route.url, { ...options, perMessageDeflate: false, finishRequest });
+}
+
+function requestOptions(route: Route, asking: Asking): ClientRequestArgs {
   const { url, proxy } = route;
   return {
     ...asking,

@@ -17,7 +17,8 @@ const HEAD_BYTES = 5;
 const REASON_BYTES_MAX = 123;
 
 export function frameOf(kind: number, payload: Uint8Array): Buffer {
-  const frame = Buffer.allocUnsafe(HEAD_BYTES + payload.length);
+  // A frame from Node's pool would keep a whole slab alive while it waits for a slow subscriber.
+  const frame = Buffer.allocUnsafeSlow(HEAD_BYTES + payload.length);
   frame.writeUInt8(kind);
   frame.writeUInt32BE(payload.length, 1);
   frame.set(payload, HEAD_BYTES);
