@@ -1,9 +1,11 @@
 /** Entities and groups as members of groups in other namespaces. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { text } from '../../base/bytes.ts';
 import { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../../testing/sites.ts';
 import { entriesOf, Team } from '../../testing/teams.ts';
+import { testRequest } from '../logical/testing/request.ts';
 
 const READER = 'path "kv/data/*" { capabilities = ["read"] }';
 
@@ -64,8 +66,15 @@ test("a group's policies reach a member of an ancestor in the group's namespace 
   const may = async (path: string) =>
     (await ann.write('sys/capabilities-self', { path })).at('data.capabilities');
   assert.deepEqual([await may('red/app/kv/data/a'), await may('blue/kv/data/a')], [['read'], ['deny']]);
-  const rulesIn = async (namespace: string) =>
-    (await ann.send('read', 'sys/internal/ui/resultant-acl', { namespace })).at('data.glob_paths');
+  const rulesIn = async (namespace: string) => {
+    const request = testRequest({
+      operation: 'read',
+      path: 'sys/internal/ui/resultant-acl',
+      query: { namespace: [namespace] },
+      token: ann.token,
+    });
+    return JSON.parse(text((await site.vault.handle(request)).body)).data.glob_paths;
+  };
   assert.deepEqual(
     [await rulesIn('red'), await rulesIn('blue'), await rulesIn('none')],
     [{ 'kv/data/': { capabilities: ['read'] } }, {}, {}],
