@@ -86,7 +86,6 @@ export const ABSENT_PATHS: readonly Absent[] = [
   { name: 'sys/config/reload', instead: 'send SIGHUP to the server' },
   { name: 'sys/config/ui/custom-messages', instead: 'notify the users by mail or chat' },
   { name: 'sys/control-group', instead: 'do not grant the policy to any single person' },
-  { name: 'sys/events', instead: 'an audit device logs every request as it arrives' },
   { name: 'sys/experiments', instead: 'there are no experiments to turn on' },
   { name: 'sys/internal/counters', instead: COUNTS },
   { name: 'sys/internal/inspect', instead: 'sys/mounts and sys/auth show where each path leads' },

@@ -7,6 +7,8 @@ import type { Clock, Timers } from './env.ts';
 /** Longest time that a piece of work goes on while others wait, ms. The last turn of one piece runs into the first of the next. */
 const TURN_MS_MAX = 2;
 
+const KEEPING_UP_MS_MAX = 15;
+
 /** Hashing, encrypting or parsing so many bytes is a step of its own. */
 export const LARGE_BYTES: number = 128 * 1024;
 
@@ -32,6 +34,18 @@ export function paceOf(
     if (clock.monotonic() - begun < TURN_MS_MAX) return;
     await timers?.sleep?.(0);
     begun = clock.monotonic();
+  };
+}
+
+/** For work that the others cause. Its turns grow with theirs, or it would fall ever further behind on a busy thread. */
+export function keepingUp({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }): Pace {
+  let end = clock.monotonic() + TURN_MS_MAX;
+  return async () => {
+    const left = clock.monotonic();
+    if (left < end) return;
+    await timers.sleep(0);
+    const back = clock.monotonic();
+    end = back + Math.min(KEEPING_UP_MS_MAX, Math.max(TURN_MS_MAX, (back - left) / 2));
   };
 }
 

@@ -196,6 +196,24 @@ describe('who gets an event', () => {
     await assert.rejects(listen('kv*', { query: { namespaces: ['x'.repeat(2000)] } }), /400/);
   });
 
+  test('a subscription is audited', async () => {
+    const { world, a, listen } = await setUp();
+    const lines: string[] = [];
+    const nothing = async () => undefined;
+    world.openAuditDevice = async () => ({
+      write: async (line) => void lines.push(line),
+      reopen: nothing,
+      close: nothing,
+    });
+    await a.write('sys/audit/log', { type: 'file', options: { file_path: 'log' } });
+    await listen();
+    const own = lines.filter((line) => line.includes('sys/events/subscribe/kv*'));
+    assert.deepEqual(
+      own.map((line) => JSON.parse(line).type),
+      ['request', 'response'],
+    );
+  });
+
   test('type, filter and policy each select', async () => {
     const { a, listen, put, tokenWith } = await setUp();
     const under = async (name: string, policy: string) =>
@@ -392,6 +410,27 @@ describe('no cache stays stale', () => {
     await a.send('delete', `${PERFORMANCE}/primary/paths-filter/b`);
     await clock.advance(3000);
     assert.equal((await during.news()).at(-1), 'end resync');
+  });
+
+  test('a fenced primary says so, ends its subscriptions and takes no new one', async () => {
+    const { sites, a, b } = await Sites.pair();
+    const { listen } = at(sites, a);
+    const all = await listen('*/fenced');
+    await sites.settle(b.operate('promote', { force: true }));
+    await sites.until('it ends', async () => all.ending !== undefined);
+    assert.deepEqual(await all.news(), [`replication/dr/fenced ${DR}/status`, 'end resync']);
+    await assert.rejects(listen(), /fenced/);
+  });
+
+  test('a full queue ends the subscriptions, and new ones work', async () => {
+    const { a, listen, put } = await setUp();
+    const first = await listen();
+    const event = { type: 'kv-v1/write', path: 'x', modified: true };
+    for (let n = 0; n < 600_000; n++) a.vault.core.events.notify('shared/logical/none/', event);
+    assert.deepEqual(await first.news(), ['end resync']);
+    const second = await listen();
+    await put('old/x');
+    assert.deepEqual(await second.news(), ['kv-v1/write old/x']);
   });
 
   test('a Merkle sync ends the subscriptions of a performance secondary', async () => {

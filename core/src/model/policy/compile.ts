@@ -6,7 +6,13 @@
  * up, a denial winning. What no rule names is denied. Where a handler ignores the letter case of a name, so do the rules.
  */
 
-import { matchesPath, moreSpecific, type Pattern, parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
+import {
+  matchesPath,
+  moreSpecific,
+  type Pattern,
+  parsePattern,
+  reachesBelow,
+} from '@holdfast/api/policy-pattern';
 import { matchesAny } from '../../base/glob.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { atOnce, type Steps } from '../../base/pace.ts';

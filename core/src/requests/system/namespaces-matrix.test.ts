@@ -77,7 +77,8 @@ async function company() {
 test('only these endpoints below sys/ answer in a namespace', async () => {
   const open = CELLS.filter(({ endpoint }) => endpoint.inNamespaces).map(({ endpoint }) => endpoint.path);
   assert.deepEqual([...new Set(open.map((path) => path.split('/')[0]))].sort(), [
-    ...['auth', 'capabilities', 'capabilities-accessor', 'capabilities-self', 'health', 'import', 'internal'],
+    ...['auth', 'capabilities', 'capabilities-accessor', 'capabilities-self', 'events', 'health'],
+    ...['import', 'internal'],
     ...['leader', 'leases', 'locked-users', 'mfa', 'mounts', 'namespaces', 'plugins', 'policies', 'policy'],
     ...[
       'quotas',

@@ -6,6 +6,8 @@
  *       expired rights are loaded again before the next event.
  *   -   The indexes only find candidates. The Acl decides each event.
  */
+
+import { parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
 import { matchesAny } from '../../../base/glob.ts';
 import {
   isWithin,
@@ -19,7 +21,6 @@ import { Refusal } from '../../../base/refusal.ts';
 import { type Owner, Shares } from '../../../base/shares.ts';
 import type { Ending, Event, EventSink } from '../../../model/events/event.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
-import { parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import { PathIndex } from './path-index.ts';
@@ -89,6 +90,10 @@ export class Audience {
 
   get wantsEngines(): boolean {
     return this.#ofEngines.size > 0;
+  }
+
+  publishSize(): void {
+    this.#core.env.metrics.gauge('vault.events.subscriptions', this.size);
   }
 
   hasRoom(owner: Owner): boolean {
@@ -268,7 +273,7 @@ export class Audience {
 
   #count({ owner }: Subscriber, change: number): void {
     this.#shares.change(owner, change);
-    this.#core.env.metrics.gauge('vault.events.subscriptions', this.size);
+    this.publishSize();
   }
 }
 

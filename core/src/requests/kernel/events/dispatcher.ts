@@ -7,7 +7,7 @@
  */
 import { uuid } from '../../../base/ids.ts';
 import { namespacePath } from '../../../base/namespace.ts';
-import { type Pace, paceOf } from '../../../base/pace.ts';
+import { keepingUp, type Pace } from '../../../base/pace.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Owner } from '../../../base/shares.ts';
@@ -166,6 +166,8 @@ export class Dispatcher {
     const backlogMs = now - (this.#current?.queued ?? now);
     if (backlogMs > BACKLOG_MS_MAX || this.#bytes > QUEUE_BYTES_MAX / 4) this.#audience.shed();
     else this.#audience.forgetWork();
+    // The dispatcher before this one may have set it last.
+    this.#audience.publishSize();
     this.#audience.invalidateExpired();
     if (this.#audience.hasStale) this.#wake();
   }
@@ -182,7 +184,7 @@ export class Dispatcher {
     while (this.#queue.length > 0 || (this.isOpen && this.#audience.hasStale)) {
       // The writers get their answers first, and the barrier loads a key that the commit has brought.
       await env.timers.sleep(0, signal);
-      const round: Round = { pace: paceOf(env) };
+      const round: Round = { pace: keepingUp(env) };
       const taken = this.#queue.splice(0).reverse();
       await this.#audience.refresh(round.pace);
       for (this.#current = taken.pop(); this.#current && !signal.aborted; this.#current = taken.pop()) {
@@ -214,12 +216,13 @@ export class Dispatcher {
     for (const { bytes } of item.records) {
       const { ops, time } = decodeRecord(bytes);
       for (const write of committedWrites(barrier, ops, item.replicated)) {
+        await round.pace();
         const mount = await this.#mounts.find(write.prefix);
         if (mount === undefined) continue;
         for (const event of backendAt(backends, mount)?.events?.eventsOf(write, mount) ?? [])
           await this.#deliver(mount, event, time, sequence, round);
-        await round.pace();
       }
+      await round.pace();
     }
   }
 
