@@ -16,6 +16,7 @@ import { grantedItems } from '../pages/overview/granted-items.ts';
 import { mayOpen } from '../pages/replication/area-pages.ts';
 import { usePagesOf } from '../pages/replication/use-pages-of.ts';
 import { entranceOf } from '../pages/secrets/collections.ts';
+import { mayOpenMatch } from '../pages/secrets/granted-paths.ts';
 import { isBuiltIn, mayOpenMethod, parseMounts, typeWords } from '../pages/secrets/mounts.ts';
 import { TASKS } from '../pages/tasks/catalog.ts';
 import { authMountPlace, mountPlace, policyPlace, secretPlace } from '../places.ts';
@@ -39,6 +40,7 @@ export function useResults(typed: string): {
   readonly secrets: Searching;
 } {
   const isLoggedIn = useCluster().screen === 'app';
+  const acl = useAcl();
   const query = typed.trim();
   const [asked, setAsked] = useState('');
   useEffect(() => {
@@ -49,12 +51,14 @@ export function useResults(typed: string): {
   const secrets: Searching = asked === query || !isLoggedIn ? answered : { matches: [], state: 'searching' };
   const known = ranked([...usePages(), ...useMounts(isLoggedIn), ...usePolicies(isLoggedIn)], query);
   // Secrets come last, so that their arrival does not move what Enter would open.
-  const found = secrets.matches.map(({ mount, path }) => ({
-    to: secretPlace(mount, path),
-    label: mount + path,
-    icon: FileKey,
-    kind: 'Secret',
-  }));
+  const found = secrets.matches
+    .filter((match) => mayOpenMatch(acl, match))
+    .map(({ mount, path }) => ({
+      to: secretPlace(mount, path),
+      label: mount + path,
+      icon: FileKey,
+      kind: 'Secret',
+    }));
   const all = {
     to: `/secrets/search?${new URLSearchParams({ q: query })}`,
     label: `All secrets that match "${query}"`,

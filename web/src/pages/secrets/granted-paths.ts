@@ -2,6 +2,7 @@
 import type { Json } from '../../api/call.ts';
 import { isPattern } from '../../api/granted-names.ts';
 import { ANY_REST, ANY_SEGMENT, CHANGING, capabilitiesOn, grantsBelow, reaches } from '../../api/reach.ts';
+import type { Match } from '../../api/use-search.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
 import type { Mount } from './mounts.ts';
 import { leafOf, parentOf } from './path.ts';
@@ -50,6 +51,11 @@ export function mayOpen(acl: Json, mount: Kv, path: string): boolean {
     ? reaches(acl, { path: metadata + path, can: 'list' }) || grantedPaths(acl, mount, path).length > 0
     : accessOf(capabilitiesOn(acl, data + path)) !== undefined ||
         reaches(acl, { path: metadata + path, can: 'read' });
+}
+
+/** For a result of the search, which does not tell the version of its engine. */
+export function mayOpenMatch(acl: Json, { mount, path }: Match): boolean {
+  return ([1, 2] as const).some((version) => mayOpen(acl, { path: mount, version }, path));
 }
 
 /** The topmost folder at or below `folder` in which the token can create a secret. */

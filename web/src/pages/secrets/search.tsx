@@ -11,11 +11,11 @@ import { type Match, type Searching, useSearch } from '../../api/use-search.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { matcher, pageRange } from '../../components/filter.ts';
-import { Card, Empty, ErrorNotice, PageHeader, Table } from '../../components/page.tsx';
+import { Card, Empty, ErrorNotice, PageHeader, Table, Tag } from '../../components/page.tsx';
 import { Pager } from '../../components/pager.tsx';
 import { countedText } from '../../components/time.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
-import { grantedPaths, isFolder, kvPrefixes } from './granted-paths.ts';
+import { grantedPaths, isFolder, kvPrefixes, mayOpenMatch } from './granted-paths.ts';
 import { parseMounts } from './mounts.ts';
 import { joinPath, leafOf, parentOf } from './path.ts';
 
@@ -102,6 +102,7 @@ function progressText({ state, matches }: Searching): string {
 
 function Matches({ matches }: { readonly matches: readonly Match[] }) {
   const [page, setPage] = useState(1);
+  const acl = useAcl();
   const range = pageRange(page, matches.length);
   return (
     <>
@@ -109,9 +110,15 @@ function Matches({ matches }: { readonly matches: readonly Match[] }) {
         {matches.slice(range.start, range.end).map(({ mount, path }) => (
           <tr key={mount + path}>
             <td>
-              <Link href={secretPlace(mount, path)} className="wide-name">
-                <strong>{leafOf(path)}</strong>
-              </Link>
+              {mayOpenMatch(acl, { mount, path }) ? (
+                <Link href={secretPlace(mount, path)} className="wide-name">
+                  <strong>{leafOf(path)}</strong>
+                </Link>
+              ) : (
+                <span className="wide-name">
+                  {leafOf(path)} <Tag>No access</Tag>
+                </span>
+              )}
             </td>
             <td>
               <Link href={folderPlace(mount, parentOf(path))} className="wide-name">

@@ -21,11 +21,13 @@ export function SecretLayout({
   const { mount: mountPath, path } = usePlace();
   const { mount, error } = useMount(mountPath);
   const may = useRights(mountPath, path, mount?.version);
+  // For a token that may not ask for its capabilities, which `may` takes to have them all.
+  const needs = [{ path: `${mountPath}metadata/${path}`, can: 'read' }] as const;
   const tabs = [
-    { to: secretPlace(mountPath, path), label: 'Secret' },
-    { to: secretPlace(mountPath, path, 'versions'), label: 'Versions' },
-    { to: secretPlace(mountPath, path, 'diff'), label: 'Compare' },
-    { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata' },
+    { to: secretPlace(mountPath, path), label: 'Secret', needs: [{ path: `${mountPath}data/${path}` }] },
+    { to: secretPlace(mountPath, path, 'versions'), label: 'Versions', needs },
+    { to: secretPlace(mountPath, path, 'diff'), label: 'Compare', needs },
+    { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata', needs },
   ];
   const part = useOpenTab(tabs);
   return (
