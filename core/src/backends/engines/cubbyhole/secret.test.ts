@@ -36,6 +36,8 @@ function callerWith(id: string, type: TokenEntry['type'] = 'service'): Caller {
     rulePath: () => '*',
     capabilities: () => [],
     reaches: () => true,
+    allowsEvent: () => true,
+    subscribable: () => [],
     resultant: () => ({ root: false, exact_paths: {}, glob_paths: {} }),
   };
   return { token, tokenText: 'text', policies: ['default'], acl };
