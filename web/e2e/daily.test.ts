@@ -156,7 +156,8 @@ describe('daily work', () => {
     ])
       await visitor.page.getByLabel('Value 1', { exact: true }).press(key);
     await paste('Value 1', '1\n2\r\n');
-    await visitor.page.keyboard.type('Z');
+    for (const key of ['Z', 'Control+A', 'Control+X', 'Control+End', 'Control+V'])
+      await visitor.page.keyboard.press(key);
     await visitor.press('JSON');
     await visitor.press('Rows');
     await visitor.press('Save');

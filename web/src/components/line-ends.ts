@@ -10,6 +10,10 @@ export function spliced(value: string, start: number, end: number, text: string)
   return value.slice(0, offsetIn(value, start)) + text + value.slice(offsetIn(value, end));
 }
 
+export function selected(value: string, start: number, end: number): string {
+  return value.slice(offsetIn(value, start), offsetIn(value, end));
+}
+
 /** The value after an edit that left `shown` in the text area. The edit ends at `caret`, which tells equal lines apart. */
 export function edited(value: string, shown: string, caret: number): string {
   if (!value.includes('\r')) return shown;

@@ -1,5 +1,5 @@
-import { type TextareaHTMLAttributes, useRef } from 'react';
-import { edited, spliced, withLf } from './line-ends.ts';
+import { type ClipboardEvent, type TextareaHTMLAttributes, useRef } from 'react';
+import { edited, selected, spliced, withLf } from './line-ends.ts';
 
 /** Earlier values that are remembered, because the browser's undo restores text without its CRs. */
 const UNDO_STEPS_MAX = 200;
@@ -8,9 +8,20 @@ const UNDO_STEPS_MAX = 200;
 export function useExactArea(
   value: string,
   onChange: (value: string) => void,
-): Pick<TextareaHTMLAttributes<HTMLTextAreaElement>, 'value' | 'onChange' | 'onPaste'> {
+): Pick<TextareaHTMLAttributes<HTMLTextAreaElement>, 'value' | 'onChange' | 'onPaste' | 'onCopy' | 'onCut'> {
   const earlier = useRef<readonly string[]>([]);
+  // The browser would copy the dots of a masked value.
+  const copy = (event: ClipboardEvent<HTMLTextAreaElement>): void => {
+    const { selectionStart: start, selectionEnd: end } = event.currentTarget;
+    if (start === end) return;
+    event.preventDefault();
+    event.clipboardData.setData('text/plain', selected(value, start, end));
+    // Unlike a change of the value, this can be undone.
+    if (event.type === 'cut') document.execCommand('delete');
+  };
   return {
+    onCopy: copy,
+    onCut: copy,
     value: withLf(value),
     onChange: ({ target, nativeEvent }) => {
       const isUndo = nativeEvent instanceof InputEvent && nativeEvent.inputType.startsWith('history');

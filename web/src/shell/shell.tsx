@@ -127,7 +127,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
       <p className="visually-hidden" aria-live="polite">
         {title}
       </p>
-      <main id="main" tabIndex={-1} ref={main}>
+      <main id="main" tabIndex={-1} ref={main} onFocus={() => setOpen(false)}>
         <Banners />
         {children}
         <UnderWay />

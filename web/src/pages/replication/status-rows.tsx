@@ -19,7 +19,6 @@ export function StatusRows({
   return (
     <Rows
       rows={[
-        { term: 'Mode', value: dr.mode },
         { term: 'Build', value: dr.build },
         {
           term: 'Replication set',

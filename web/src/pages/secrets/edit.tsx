@@ -34,7 +34,7 @@ function Edit({ mount, path, version, may }: Props) {
   const [keepsOthers, setKeepsOthers] = useState(true);
   /** Asked for only when the server requires check-and-set and the token cannot find the version out. */
   const [typedBase, setTypedBase] = useState<string>();
-  const isBlind = !may('data', 'read');
+  const isBlind = secret.denied;
   if (secret.loading) return <Loading what="Loading the secret" />;
   if (secret.error !== undefined && !isBlind)
     return <ErrorNotice error={secret.error} title="This secret cannot be read" />;

@@ -47,6 +47,9 @@ export function SecretForm({
   useEffect(() => {
     if (Object.keys(errors).length > 0) frame.current?.querySelector<HTMLElement>('[aria-invalid]')?.focus();
   }, [errors]);
+  useEffect(() => {
+    if (editor.report) frame.current?.querySelector('.notice')?.scrollIntoView({ block: 'nearest' });
+  }, [editor.report]);
 
   const pasteAsKey = (event: ClipboardEvent): void => {
     const text = event.clipboardData.getData('text/plain');

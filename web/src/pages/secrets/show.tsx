@@ -67,8 +67,8 @@ function Shown({
   const now = useNow();
   useEffect(() => () => savedStore.set(''), []);
   if (secret.loading) return <Loading what="Loading the secret" />;
-  if (!may('data', 'read') && may('data', 'create', 'update', 'patch')) {
-    const isSaved = savedStore.get() === mount.path + path;
+  const isSaved = savedStore.get() === mount.path + path;
+  if (secret.denied && (isSaved || (!may('data', 'read') && may('data', 'create', 'update', 'patch')))) {
     const isNew = !isSaved && secret.history === undefined && !may('data', 'update', 'patch');
     return (
       <>

@@ -25,6 +25,8 @@ export type Secret = {
   /** Why there is no document, unless nothing is there. */
   readonly error: unknown;
   readonly missing: boolean;
+  /** The token may not read it. */
+  readonly denied: boolean;
   readonly again: () => void;
 };
 
@@ -60,6 +62,7 @@ export function useSecret(mount: Mount, path: string, version: number, may: May)
     loading: data.loading || metadata.loading || latest.loading,
     error: isMissing(data.error) ? undefined : data.error,
     missing: isMissing(data.error),
+    denied: data.error instanceof ServerError && data.error.status === 403,
     again: () => {
       data.again();
       metadata.again();
