@@ -44,6 +44,8 @@ async function judged(visitor: Visitor, views: readonly View[]): Promise<readonl
   for (const view of views) {
     await page.setViewportSize(view.size);
     await page.emulateMedia({ colorScheme: view.scheme, reducedMotion: 'reduce' });
+    // A control that has scrolled partly under the header would count as too small.
+    await page.evaluate('scrollTo(0, 0)');
     found.push(...(await run(visitor, view)));
     const width = await page.evaluate('document.documentElement.scrollWidth - innerWidth');
     if (width !== 0) found.push(`${visitor.path}: ${String(width)} px wider than ${view.size.width}`);
