@@ -8,7 +8,7 @@ import { useOffered } from './use-offered.ts';
 
 const PAGE = '/replication/performance';
 
-export function PerformanceBanner() {
+export default function PerformanceBanner() {
   const { performance, reachable, screen } = useCluster();
   const [path] = useLocation();
   const isOperator = useOffered()(REPLICATION);

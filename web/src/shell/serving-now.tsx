@@ -7,14 +7,7 @@ import { SIGHTING } from '../cluster/words.ts';
 import { Notice } from '../components/page.tsx';
 import { UiLink } from '../components/ui-link.tsx';
 
-export function ServingNow() {
-  const { screen, dr } = useCluster();
-  const isOut =
-    screen === 'sealed' || dr?.role === 'fenced' || dr?.role === 'replaced' || dr?.role === 'idle';
-  return isOut ? <Banner /> : null;
-}
-
-function Banner() {
+export default function ServingNow() {
   const { dr, reachable } = useCluster();
   const [path] = useLocation();
   const { data } = useWhoServes();

@@ -20,10 +20,8 @@ import { logOut } from '../session/login.ts';
 import { useNamespace, useStore } from '../session/use-store.ts';
 import { Menu } from './menu.tsx';
 import { Navigation } from './navigation.tsx';
-import { PerformanceBanner } from './performance-banner.tsx';
 import { RoleTag } from './role-tag.tsx';
 import { SearchButton } from './search-button.tsx';
-import { ServingNow } from './serving-now.tsx';
 import { Silent } from './silent.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
 import { useArrival } from './use-arrival.ts';
@@ -48,6 +46,14 @@ const AutoFailoverBanner = lazy<ComponentType>(() =>
 
 const LostWritesBanner = lazy<ComponentType>(() =>
   patiently(() => import('./lost-writes-banner.tsx')).catch(() => ({ default: () => null })),
+);
+
+const PerformanceBanner = lazy<ComponentType>(() =>
+  patiently(() => import('./performance-banner.tsx')).catch(() => ({ default: () => null })),
+);
+
+const ServingNow = lazy<ComponentType>(() =>
+  patiently(() => import('./serving-now.tsx')).catch(() => ({ default: () => null })),
 );
 
 export function Shell({ children }: { readonly children: ReactNode }) {
@@ -147,7 +153,9 @@ function publishHeight(header: HTMLElement): () => void {
 
 function Banners() {
   const [path] = useLocation();
-  const { screen, seal, dr, reachable } = useCluster();
+  const { screen, seal, dr, performance, reachable } = useCluster();
+  const isOut =
+    screen === 'sealed' || dr?.role === 'fenced' || dr?.role === 'replaced' || dr?.role === 'idle';
   const since = useUnknownSince();
   const isOperator = useOffered()(REPLICATION);
   const isReturned = useStore(returnedStore) === currentPath();
@@ -175,8 +183,10 @@ function Banners() {
           <Link href="/dr/source">Show the progress, or enter a key share</Link>
         </Notice>
       )}
-      <ServingNow />
-      <PerformanceBanner />
+      <Suspense>
+        {isOut && <ServingNow />}
+        {performance?.mode === 'secondary' && <PerformanceBanner />}
+      </Suspense>
       {isOperator && dr?.autoFailover?.last_failover && (
         <Suspense>
           <AutoFailoverBanner />
