@@ -22,6 +22,11 @@ export type ReplicationPage = {
   readonly warmStandby?: boolean;
 };
 
+/** As in API paths, in URLs, and among the fields of `Cluster`. */
+export const REPLICATION_TYPES = ['dr', 'performance'] as const;
+
+export const TYPE_TITLES = { dr: 'Disaster Recovery', performance: 'Performance' } as const;
+
 /** Every role and both types have the same groups, in the same order, without the entries that do not apply. */
 export const ENTRY_GROUPS = [
   { label: 'Monitor', entries: ['Details', 'Readiness', 'History'] },

@@ -3,10 +3,10 @@ import './frame.css';
 import { useEffect, useId, useRef } from 'react';
 import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
-import type { ReplicationPage } from '../../replication-pages.ts';
+import { REPLICATION_TYPES, type ReplicationPage, TYPE_TITLES } from '../../replication-pages.ts';
 import { useStore } from '../../session/use-store.ts';
 import { entryGroups, mayOpen } from './area-pages.ts';
-import { REPLICATION_TYPES, type ReplicationType, TYPES } from './types.ts';
+import type { ReplicationType } from './types.ts';
 import { usePagesOf } from './use-pages-of.ts';
 
 type Props = { readonly type: ReplicationType; readonly page: ReplicationPage | undefined };
@@ -55,7 +55,7 @@ export function TypeSwitch({ type, page }: Props) {
           href={(open && pages(other).find(({ entry }) => entry === open)?.to) ?? `/replication/${other}`}
           aria-current={other === type || undefined}
         >
-          {TYPES[other].title}
+          {TYPE_TITLES[other]}
         </Link>
       ))}
     </nav>

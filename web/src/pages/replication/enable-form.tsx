@@ -14,12 +14,13 @@ import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
+import { REPLICATION_TYPES } from '../../replication-pages.ts';
 import { CheckConnection } from '../dr/diagnosis.tsx';
 import { EnableWarmStandby } from '../source/enable.tsx';
 import { ExpiredToken } from './expired-token.tsx';
 import { PublicKey } from './public-key.tsx';
 import { WhichCluster } from './role-button.tsx';
-import { isEnabled, REPLICATION_TYPES, type ReplicationType, TYPES } from './types.ts';
+import { isEnabled, type ReplicationType, TYPES } from './types.ts';
 
 type RoleProps = { readonly type: ReplicationType };
 

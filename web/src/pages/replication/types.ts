@@ -6,9 +6,8 @@ import * as performance from '@holdfast/api/endpoints/sys-replication-performanc
 import * as operations from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import * as drSafety from '@holdfast/api/endpoints/sys-replication-safety';
 import type { Cluster } from '../../cluster/watch.ts';
+import { type REPLICATION_TYPES, TYPE_TITLES } from '../../replication-pages.ts';
 
-/** As in API paths, in URLs, and among the fields of `Cluster`. */
-export const REPLICATION_TYPES = ['dr', 'performance'] as const;
 export type ReplicationType = (typeof REPLICATION_TYPES)[number];
 
 type Operation =
@@ -38,7 +37,7 @@ type Description = Readonly<Record<Operation, Endpoint>> & {
 
 export const TYPES: Readonly<Record<ReplicationType, Description>> = {
   dr: {
-    title: 'Disaster Recovery',
+    title: TYPE_TITLES.dr,
     choice: {
       label: 'Disaster Recovery (DR)',
       text: 'Protects against the loss of a whole cluster. Secondaries serve no clients until they are promoted.',
@@ -62,7 +61,7 @@ export const TYPES: Readonly<Record<ReplicationType, Description>> = {
     revokeRevived: drSafety.sysReplicationDrRevivedRevoke,
   },
   performance: {
-    title: 'Performance',
+    title: TYPE_TITLES.performance,
     choice: { label: 'Performance', text: 'Secondaries serve reads and logins, and forward shared writes.' },
     hasJoined: ({ performance: status }) => status?.mode === 'secondary',
     enablePrimary: performance.sysReplicationPerformancePrimaryEnable[0],
