@@ -13,7 +13,7 @@ import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import { forwardedAnswer } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { withNamespaceWarning } from '../namespaces/ignored.ts';
-import { ForSuccessor } from '../routing/admission.ts';
+import { FencedRefusal, ForSuccessor } from '../routing/admission.ts';
 
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
 const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
@@ -68,10 +68,14 @@ export function errorAnswer(refusal: Refusal): HttpAnswer {
     ...(refusal instanceof NotActive && { misdirected: true }),
     ...(refusal instanceof ForSuccessor && { successor: refusal.successor }),
     status: refusal.status,
-    headers:
-      refusal instanceof OverShare && refusal.resource !== 'mount_table' ? RETRY_HEADERS : JSON_HEADERS,
+    headers: errorHeaders(refusal),
     body: jsonBody({ errors: refusal.errors, ...refusal.body }),
   };
+}
+
+function errorHeaders(refusal: Refusal): HttpAnswer['headers'] {
+  if (refusal instanceof FencedRefusal) return { ...JSON_HEADERS, connection: 'close' };
+  return refusal instanceof OverShare && refusal.resource !== 'mount_table' ? RETRY_HEADERS : JSON_HEADERS;
 }
 
 /** Empties the fields that the listener's `redact_*` settings name. */

@@ -31,6 +31,9 @@ export class ForSuccessor extends Refusal {
   }
 }
 
+/** Its response closes the connection, so that a client's retry can reach the new primary through a load balancer or DNS. */
+export class FencedRefusal extends Refusal {}
+
 export function routingFacts(core: Core, isWorker = false, servesReads = false): RoutingFacts {
   const node = core.nodeState();
   const isRestoring = node === 'sealed' && !isWorker && core.conversions?.isPending() === true;
@@ -93,7 +96,7 @@ function refusalFor(core: Core, reason: RefusalReason): Refusal {
     case 'dr-secondary':
       return new Refusal(400, 'path disabled in replication DR secondary mode');
     case 'fenced':
-      return new Refusal(503, core.replication.fencedText());
+      return new FencedRefusal(503, core.replication.fencedText());
     case 'active':
       return new Refusal(400, 'this path is not available on an active cluster');
     case 'lease-lapsed':
