@@ -7,6 +7,7 @@ import { catchUp } from './measurements/catch-up.ts';
 import { certificates } from './measurements/certificates.ts';
 import { drStalls } from './measurements/dr-stalls.ts';
 import { etcd } from './measurements/etcd.ts';
+import { events } from './measurements/events.ts';
 import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
 import { firstPaint } from './measurements/first-paint.ts';
@@ -58,6 +59,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'one-node': oneNode,
     'idle-raft': idleRaft,
     standby,
+    events,
     regions,
     'region-sync': regionSync,
     'filter-change': filterChange,

@@ -17,6 +17,7 @@ export const SIZES = {
   certificates: { means: 'stored certificates', tiny: 100 },
   policies: { means: 'policies, each with a token', tiny: 30 },
   secondaries: { means: 'live and dead secondaries', tiny: 2 },
+  subscribers: { means: 'event subscribers, each with its own secret', tiny: 20 },
   keys: { means: 'secrets in one LIST', tiny: 100 },
   entities: { means: 'entities in one LIST', tiny: 50 },
 } as const;
