@@ -60,6 +60,13 @@ export class Clients {
     return `${BULK}${random.between(0, this.#bulk - 1)}`;
   }
 
+  /** The present paths of the secrets that `work` has written, and may change. */
+  changingPaths(): readonly string[] {
+    return this.model
+      .all()
+      .flatMap((one) => (one.kind === 'secret' && one.name.startsWith('app-') ? this.#pathOf(one) : []));
+  }
+
   newName(prefix: string): string {
     return `${prefix}-${++this.#names}`;
   }

@@ -10,6 +10,7 @@ import { World } from '../chaos/world.ts';
 import { checkArmed } from './auto-failover.ts';
 import { checkChroot } from './chroot.ts';
 import type { Deployment } from './deployment.ts';
+import { eventCachesOf } from './event-caches.ts';
 import { finalCheck, remainingSteps } from './final-check.ts';
 import { runUnderLoad } from './load.ts';
 import { formatMoves } from './plan.ts';
@@ -68,18 +69,20 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
       assert.ok(errors.length === 0, errors.slice(0, ERRORS_SHOWN_MAX).join('\n'));
       progress(`${name} (${((performance.now() - start) / 1000).toFixed(1)} s)`);
     };
+    const checkCaches = eventCachesOf(deployment);
+    const check = (random: Random) => checkAndWork(deployment, random).then(checkCaches);
     const take = (move: Move) =>
       perform(move.step.name, move.step.explains?.(deployment) ?? [], async () => {
         await runUnderLoad(deployment, move);
-        await checkAndWork(deployment, new Random(move.seed));
+        await check(new Random(move.seed));
       });
-    await perform('setup', [], () => setUp(deployment).then(() => checkAndWork(deployment, world.random)));
+    await perform('setup', [], () => setUp(deployment).then(() => check(world.random)));
     for (const move of run.moves) {
       await take(move);
       completed += 1;
     }
     for (const step of remainingSteps(deployment)) await take({ step, seed: 1 });
-    await perform('final check', [], () => finalCheck(deployment));
+    await perform('final check', [], () => finalCheck(deployment).then(checkCaches));
   } catch (error) {
     // Without its `arm`, the replay would have another configuration.
     const last = Math.max(

@@ -13,6 +13,7 @@ import { addChrootListener, setUpChroot } from './chroot.ts';
 import { Clients } from './clients.ts';
 import { Cluster } from './cluster.ts';
 import { Deployment } from './deployment.ts';
+import { SUBSCRIBER_POLICY } from './event-caches.ts';
 import { followOverFlakyLink } from './flaky-link.ts';
 import { migrate } from './migration.ts';
 import { setUpRegionalLogin } from './regional-login.ts';
@@ -120,7 +121,8 @@ async function replicate(deployment: Deployment): Promise<void> {
   if (performance !== undefined) {
     const login = { password: 'life-cycle' };
     await server.must('POST', 'sys/auth/userpass', { type: 'userpass' });
-    await server.must('POST', 'auth/userpass/users/admin', { ...login, policies: 'admin' });
+    await server.must('PUT', 'sys/policies/acl/subscriber', { policy: SUBSCRIBER_POLICY });
+    await server.must('POST', 'auth/userpass/users/admin', { ...login, policies: 'admin,subscriber' });
     const door = await performance.active();
     await joinPerformanceSet(server, door);
     const { auth } = await door.must('POST', 'auth/userpass/login/admin', login, { token: '' });

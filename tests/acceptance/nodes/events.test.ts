@@ -1,0 +1,215 @@
+/** The consumers of events: the genuine Vault Proxy and Vault CLI, and the requests of the Vault Secrets Operator. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { describe, test } from 'node:test';
+import { subscriberAt } from '../../../server/src/http/testing/events.ts';
+import { activeOf, until } from '../../../tools/cluster/node.ts';
+import { needVault } from '../../../tools/need.ts';
+import { Random } from '../../chaos/random.ts';
+import { Relay } from '../../chaos/relay.ts';
+import { Daemon } from '../platforms/daemon.ts';
+import { inSync, promote, type Site, startPair, staticSeal } from '../site.ts';
+import { insist } from './cluster.ts';
+import { becomesUnsealed, startRaftCluster } from './raft-cluster.ts';
+import { documented, startProxy } from './vault-proxy.ts';
+
+const FOLDER = 'secret/data/team';
+const DB = `${FOLDER}/db`;
+const V1 = 'old/team/db';
+const LOADED = 'sys/storage/raft/snapshot-load';
+
+const write = (site: Site, path: string, value: string) =>
+  insist(site, path, path.includes('/data/') ? { data: { value } } : { value });
+
+/** It has the manual's policy for each folder. */
+async function tokenFor(site: Site, folders: readonly string[], namespace = ''): Promise<string> {
+  const policy = folders
+    .map((folder) => documented('subscribe_event_types').replace(FOLDER, folder))
+    .join('');
+  await insist(site, `${namespace}sys/policies/acl/team`, { policy });
+  return (await insist(site, `${namespace}auth/token/create`, { policies: ['team'] })).auth.client_token;
+}
+
+async function snapshot(site: Site, command: string, file: string): Promise<void> {
+  const { status, stderr } = await site.cli(['operator', 'raft', 'snapshot', command, file]);
+  assert.equal(status, 0, stderr);
+}
+
+// Both mostly wait for a proxy to reconnect.
+describe('consumers of events', { concurrency: true }, () => {
+  test('on the active node and a standby node of a Raft cluster', { concurrency: false }, async (t) => {
+    const extraConfig = `${staticSeal()}\ndisable_performance_standby = false`;
+    const raft = await startRaftCluster(t, 'events', 3, { node: () => ({ extraConfig }) });
+    const first = await raft.active();
+    const standby = raft.sites.find((site) => site !== first) ?? assert.fail();
+    const { address, folder, tls } = standby.node;
+    await insist(first, 'sys/mounts/old', { type: 'kv' });
+    await insist(first, 'sys/namespaces/shop', {});
+    await insist(first, 'shop/sys/mounts/secret', { type: 'kv-v2' });
+    const token = await tokenFor(first, [FOLDER, 'old/team', `shop/${FOLDER}`]);
+    const proxies = await Promise.all(
+      [first, standby].map(({ node }) => startProxy(t, node.address, tls.caFile, token)),
+    );
+    const served = (path: string, value?: string) =>
+      Promise.all(proxies.map((proxy) => proxy.serves(path, value)));
+    const cache = (path: string, value: string) => write(first, path, value).then(() => served(path, value));
+    const file = `${folder}/events.snap`;
+
+    await t.test('Vault Proxy follows KV 1', async () => {
+      await cache(V1, 'one');
+      await cache(V1, 'two');
+      await first.must('DELETE', V1);
+      await served(V1, undefined);
+    });
+
+    for (const mount of ['secret', 'shop/secret'])
+      await t.test(`Vault Proxy follows KV 2 at ${mount}`, async () => {
+        const path = `${mount}/data/team/db`;
+        await cache(path, 'one');
+        await cache(path, 'two');
+        const headers = { 'content-type': 'application/merge-patch+json' };
+        await first.must('PATCH', path, { data: { value: 'three' } }, { headers });
+        await served(path, 'three');
+        await served(`${path}?version=1`, 'one');
+        await first.must('PUT', `${mount}/destroy/team/db`, { versions: [1] });
+        await served(`${path}?version=1`, undefined);
+        for (const [method, operation, value] of [
+          ['DELETE', 'data', undefined],
+          ['PUT', 'undelete', 'three'],
+          ['PUT', 'delete', undefined],
+          ['PUT', 'undelete', 'three'],
+          ['PUT', 'destroy', undefined],
+        ] as const) {
+          await first.must(
+            method,
+            `${mount}/${operation}/team/db`,
+            method === 'PUT' ? { versions: [3] } : undefined,
+          );
+          await served(path, value);
+        }
+        await cache(path, 'four');
+        await first.must('DELETE', `${mount}/metadata/team/db`);
+        await served(path, undefined);
+      });
+
+    await t.test('"vault events subscribe" prints what both policy and filter allow', async (t) => {
+      writeFileSync(`${folder}/.vault-token`, token);
+      const cli = new Daemon(t, [
+        ...[
+          'env',
+          `HOME=${folder}`,
+          needVault(),
+          'events',
+          'subscribe',
+          `-address=${address}`,
+          `-ca-cert=${tls.caFile}`,
+        ],
+        ...['-namespaces=shop', '-filter=operation == "data-write"', 'kv*'],
+      ]);
+      const lines = () => cli.output.split('\n').slice(0, -1);
+      // Two lines enclose one write of each kind.
+      await cli.start(async () => {
+        for (const path of ['secret/data/private', V1, `shop/${DB}`]) await write(first, path, 'hunter2');
+        return lines().length >= 2;
+      });
+      assert.doesNotMatch(cli.output, /hunter2/);
+      for (const line of lines())
+        assert.partialDeepStrictEqual(JSON.parse(line).data, {
+          event_type: 'kv-v2/data-write',
+          namespace: 'shop/',
+          event: { metadata: { data_path: DB } },
+        });
+    });
+
+    // The request and the comparison are those of its vault/websocket.go and controllers/vaultstaticsecret_controller.go.
+    await t.test('the Vault Secrets Operator recognizes its secret', async () => {
+      for (const [namespace, path, own] of [
+        ['', DB, token],
+        ['', V1, token],
+        ['shop', DB, await tokenFor(first, [FOLDER], 'shop/')],
+      ] as const) {
+        const { socket, messages } = await subscriberAt(
+          `${address}/v1/sys/events/subscribe/kv%2A?json=true`,
+          {
+            ca: readFileSync(tls.caFile),
+            headers: { 'X-Vault-Request': 'true', 'X-Vault-Token': own, 'X-Vault-Namespace': namespace },
+          },
+        );
+        await write(first, namespace ? `${namespace}/${path}` : path, 'synced');
+        const { data } = JSON.parse(await until('an event arrives', async () => messages[0]));
+        socket.close(1000, 'closing event watcher');
+        assert.equal((data.namespace ?? '').replace(/^\/+|\/+$/g, ''), namespace);
+        assert.partialDeepStrictEqual(data.event.metadata, { path, modified: 'true' });
+      }
+    });
+
+    await t.test('Vault Proxy follows a recovery, and has needed no reconnect so far', async () => {
+      for (const path of [DB, V1]) await cache(path, 'saved');
+      await snapshot(first, 'save', file);
+      await snapshot(first, 'load', file);
+      const [id] = (await first.must('LIST', LOADED)).data.keys;
+      for (const path of [DB, V1]) {
+        await cache(path, 'a mistake');
+        await first.must('RECOVER', `${path}?recover_snapshot_id=${id}`);
+        await served(path, 'saved');
+      }
+      for (const proxy of proxies) assert.equal(proxy.subscriptions(), 1);
+    });
+
+    await t.test('Vault Proxy follows a snapshot restore', async () => {
+      for (const path of [DB, `${FOLDER}/new`]) await cache(path, 'after the snapshot');
+      await snapshot(first, 'restore', file);
+      await served(DB, 'saved');
+      await served(`${FOLDER}/new`, undefined);
+    });
+
+    await t.test('Vault Proxy follows a step-down', async () => {
+      await cache(DB, 'before');
+      const former = await raft.active();
+      await insist(former, 'sys/step-down', {});
+      await write(await activeOf(raft.sites.filter((site) => site !== former)), DB, 'meanwhile');
+      await served(DB, 'meanwhile');
+      await cache(DB, 'afterwards');
+    });
+  });
+
+  test('behind the load balancer of a DR pair', { concurrency: false }, async (t) => {
+    const { a, b } = await startPair(t, { seal: staticSeal() });
+    const balancer = await Relay.open(new Random(1));
+    t.after(() => balancer.close());
+    balancer.lead(a.node.apiPort);
+    const caFile = `${a.node.folder}/both.pem`;
+    writeFileSync(caFile, [a, b].map(({ node }) => readFileSync(node.tls.caFile)).join('\n'));
+    await insist(a, 'sys/mounts/old', { type: 'kv' });
+    const proxy = await startProxy(
+      t,
+      `https://${balancer.address}`,
+      caFile,
+      await tokenFor(a, [FOLDER, 'old/team']),
+    );
+    const cache = (site: Site, path: string, value: string) =>
+      write(site, path, value).then(() => proxy.serves(path, value));
+
+    await t.test('Vault Proxy drops the secrets of a disabled mount', async () => {
+      await cache(a, V1, 'one');
+      await a.must('DELETE', 'sys/mounts/old');
+      await proxy.serves(V1, undefined);
+    });
+
+    await t.test('Vault Proxy drops a write that a failover has lost', async () => {
+      await cache(a, DB, 'replicated');
+      await inSync(a, b);
+      await b.node.stop();
+      await cache(a, DB, 'lost');
+      // A paused primary keeps its sockets, so once it is fenced it has to close both the subscription and the connection for reads.
+      a.node.signal('SIGSTOP');
+      await b.node.start();
+      await becomesUnsealed(b);
+      await promote(b);
+      balancer.lead(b.node.apiPort);
+      a.node.signal('SIGCONT');
+      await proxy.serves(DB, 'replicated');
+      await cache(b, DB, 'afterwards');
+    });
+  });
+});

@@ -1,0 +1,116 @@
+/** Caches that work like Vault Proxy's: they read a secret again at its event, all secrets at a reconnect, and at no other time. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { messageOf } from '@holdfast/api/values';
+import { type Subscriber, subscriberAt } from '../../server/src/http/testing/events.ts';
+import type { Cluster } from './cluster.ts';
+import type { Deployment } from './deployment.ts';
+import { eventually, type Server } from './server.ts';
+
+export const SUBSCRIBER_POLICY =
+  'path "*" {\n  capabilities = ["list", "subscribe"]\n  subscribe_event_types = ["kv*"]\n}';
+
+const SUBSCRIBE = 'v1/sys/events/subscribe/kv*?json=true&namespaces=*';
+const RECONNECT_MS = 500;
+const RESPONSE_MS_MAX = 10_000;
+
+/** The result checks one cache for each node of the primary and the performance secondary, and fills it for the next step. */
+export function eventCachesOf(deployment: Deployment): () => Promise<void> {
+  const caches = new Map<string, EventCache>();
+  deployment.world.after(async () => {
+    for (const cache of caches.values()) cache.stop();
+  });
+  return async () => {
+    for (const role of ['primary', 'performance'] as const) {
+      const cluster = deployment[role];
+      // No release has events.
+      if (cluster === undefined || cluster.software.isReleased) continue;
+      const active = await cluster.active();
+      const current = new Map<string, string>();
+      for (const path of deployment.clients.changingPaths()) {
+        const { status, json } = await active.insist('GET', path);
+        if (status === 200) current.set(path, json.data.data.value);
+      }
+      for (const at of cluster.servers.keys()) {
+        const cache = caches.get(role + at) ?? new EventCache(() => deployment[role] ?? cluster, at);
+        caches.set(role + at, cache);
+        await eventually(() => cache.check(current));
+      }
+    }
+  };
+}
+
+class EventCache {
+  readonly #values = new Map<string, string>();
+  #connection: (Subscriber & { readonly server: Server }) | undefined;
+  #lastEnding = '';
+  #isStopped = false;
+  /** One read runs at a time, so that an old response never replaces a newer one. */
+  #reads: Promise<void> = Promise.resolve();
+
+  /** Each reconnect goes to the node at position `at` of the cluster that has the role by then. */
+  constructor(cluster: () => Cluster, at: number) {
+    void this.#run(cluster, at);
+  }
+
+  /** Reads only the secrets that it lacks, and then has to equal `current`. */
+  async check(current: ReadonlyMap<string, string>): Promise<void> {
+    const { server } = this.#connection ?? assert.fail(`a cache cannot subscribe: ${this.#lastEnding}`);
+    for (const path of current.keys()) this.#read(server, path, 'missing');
+    await this.#reads;
+    for (const path of new Set([...this.#values.keys(), ...current.keys()])) {
+      const [cached, value] = [this.#values.get(path), current.get(path)];
+      assert.ok(
+        cached === value,
+        `a subscriber of ${server.node.name} has ${path} as ${cached}, not ${value}`,
+      );
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#connection?.socket.terminate();
+  }
+
+  async #run(cluster: () => Cluster, at: number): Promise<void> {
+    while (!this.#isStopped) {
+      const { servers } = cluster();
+      const server = servers[at % servers.length];
+      if (server?.isReleased === false) this.#lastEnding = await this.#follow(server).catch(messageOf);
+      this.#connection = undefined;
+      await pause(RECONNECT_MS);
+    }
+  }
+
+  /** Returns why the subscription has closed. */
+  async #follow(server: Server): Promise<string> {
+    await this.#reads;
+    const subscriber = await subscriberAt(`${server.node.address}/${SUBSCRIBE}`, {
+      ca: readFileSync(server.node.tls.caFile),
+      headers: { 'x-vault-token': server.rootToken },
+      handshakeTimeout: RESPONSE_MS_MAX,
+    });
+    const { socket, closed } = subscriber;
+    socket.on('error', () => socket.terminate());
+    socket.on('message', (message) => {
+      const { namespace = '', event } = JSON.parse(String(message)).data;
+      if (event.metadata.modified === 'true') this.#read(server, namespace + event.metadata.path, 'cached');
+    });
+    for (const path of this.#values.keys()) this.#read(server, path, 'cached');
+    this.#connection = { ...subscriber, server };
+    return closed;
+  }
+
+  /** Any failure evicts the secret. */
+  #read(server: Server, path: string, onlyIf: 'cached' | 'missing'): void {
+    this.#reads = this.#reads.then(async () => {
+      if (this.#values.has(path) !== (onlyIf === 'cached')) return;
+      const answer = await server
+        .call('GET', path, undefined, { timeoutMs: RESPONSE_MS_MAX })
+        .catch(() => undefined);
+      if (answer?.status === 200) this.#values.set(path, answer.json.data.data.value);
+      else this.#values.delete(path);
+    });
+  }
+}
