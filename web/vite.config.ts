@@ -50,6 +50,8 @@ export default defineConfig({
     reportCompressedSize: false,
     manifest: 'manifest.json',
     rolldownOptions: {
+      // An endpoint that no page calls is left out, with its help text.
+      treeshake: { manualPureFunctions: ['declare'] },
       // All that every page needs compresses better as one file than as dozens.
       output: {
         // The first page lists every chunk, and hexadecimal hashes compress better.
