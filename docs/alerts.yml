@@ -90,7 +90,7 @@ groups:
         for: 2m
         labels: { severity: warn }
         annotations:
-          summary: "The DR secondary {{ $labels.instance }} gets no updates: see 'holdfast operator dr status', then run 'holdfast operator dr doctor'"
+          summary: "The DR secondary {{ $labels.instance }} gets no updates: see 'holdfast operator dr status', then run 'holdfast operator dr doctor -dr-token=-'"
       - alert: HoldfastStandbyBehind
         expr: vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds
         for: 2m

@@ -14,9 +14,9 @@ const OTHER_SERVER = 'keep a Vault or OpenBao server for it alongside this one';
 const FOR_PEOPLE = 'use oidc with your identity provider, or userpass';
 const FOR_MACHINES = 'use jwt with the identity token of the platform, or approle, kubernetes or cert';
 const BUILT_IN = 'engines are part of the server; "plugin list" shows them';
-const COUNTS = '"read sys/leases/count" and sys/metrics count tokens and leases';
+const COUNTS = 'sys/metrics counts tokens and leases';
 const MORE_NODES =
-  'nodes with storage "raft" form a cluster by retry_join; a second site joins with "write sys/replication/dr/secondary/enable"';
+  'nodes with storage "raft" form a cluster by retry_join; a second site joins with "write sys/replication/dr/secondary/enable token=TOKEN"';
 const NO_LICENSE = 'Holdfast needs no license';
 
 /** Commands that work on this machine fail with 1 as in Vault, those that ask a server with 2. */

@@ -96,7 +96,7 @@ test('a flag that cannot be obeyed is refused with its name', () => {
     ],
     [
       ['-dev', '-dev-three-node'],
-      '-dev-three-node is not in Holdfast: nodes with storage "raft" form a cluster by retry_join; a second site joins with "write sys/replication/dr/secondary/enable"',
+      '-dev-three-node is not in Holdfast: nodes with storage "raft" form a cluster by retry_join; a second site joins with "write sys/replication/dr/secondary/enable token=TOKEN"',
     ],
     [['-recovery'], '-recovery is not supported: stop the server and use a backup of its storage instead'],
   ] as const) {

@@ -32,7 +32,7 @@ export class Drills {
     }
     if (this.#running !== undefined) {
       throw badRequest(
-        `the drill ${this.#running.id} is running: wait, or cancel it with "operator dr drill -cancel"`,
+        `the drill ${this.#running.id} is running: wait, or cancel it with "operator dr drill -cancel -dr-token=-"`,
       );
     }
     const drill = new Drill(this.#deps, order);

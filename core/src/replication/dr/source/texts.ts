@@ -2,7 +2,7 @@
 
 export const SOURCE_TEXT = {
   oneWay:
-    'this cluster is the warm standby of a Vault or OpenBao cluster: it cannot fence that source, fail back to it or follow another primary. Change its settings with "holdfast operator dr source configure"',
+    'this cluster is the warm standby of a Vault or OpenBao cluster: it cannot fence that source, fail back to it or follow another primary. Change its settings with "holdfast operator dr source configure -dr-token=-"',
   noSource: 'this cluster is not the warm standby of a Vault or OpenBao cluster',
   isolated: 'this server is an isolated copy: it reaches no source',
   serves: (address: string) =>

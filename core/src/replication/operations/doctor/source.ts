@@ -10,7 +10,7 @@ export async function visitSource(dr: Dr, address: string): Promise<Findings> {
   if (reader === undefined) return {};
   const access = { source: { ...source, addresses: [address] }, credential };
   const { seen, problem } = await reader.probe(access, dr.state.signal());
-  const settings = 'Correct the settings with "holdfast operator dr source configure".';
+  const settings = 'Correct the settings with "holdfast operator dr source configure -dr-token=-".';
   if (seen.kind === 'unreachable')
     return {
       route: stop(`The health check fails: ${seen.reason}.`, 'Start that node, or repair the route to it.'),

@@ -30,12 +30,12 @@ export function sourceWords(source: SourceView): Words {
     case 'blocked':
       return stopped(
         `${counted(blockersOf(source), 'path')} of the source cannot be converted`,
-        `${command('status')} lists the paths. Remove them from the source, or accept their loss with ${command('configure -exclude=PATH')}.`,
+        `${command('status -dr-token=-')} lists the paths. Remove them from the source, or accept their loss with ${command('configure -dr-token=- -exclude=PATH')}.`,
       );
     case 'denied':
       return stopped(
         error,
-        `Give ${command('configure')} a credential that may read sys/storage/raft/snapshot.`,
+        `Give ${command('configure -dr-token=-')} a credential that may read sys/storage/raft/snapshot.`,
       );
     case 'unreachable':
       return stopped(
@@ -43,7 +43,7 @@ export function sourceWords(source: SourceView): Words {
         `Unseal the source, or repair the route to it.${applied ? ' If it is lost, run "holdfast operator dr failover".' : ''}`,
       );
     case 'other-cluster':
-      return stopped(error, `Correct the addresses with ${command('configure')}.`);
+      return stopped(error, `Correct the addresses with ${command('configure -dr-token=-')}.`);
     case 'failed':
       return stopped(error, 'It is retried. The server log has the details.');
   }
@@ -104,7 +104,7 @@ export function sourcePromotion({ requested, raftIndex, writtenAfter, summary }:
 function whyKeysAreNeeded({ keysNeeded, applied }: SourceView): string {
   const quorum = `${keysNeeded?.threshold} of its ${keysNeeded?.shares}`;
   if (keysNeeded?.namespace)
-    return `a sealed namespace of the source, which ${command('status')} names, needs ${quorum} key shares`;
+    return `a sealed namespace of the source, which ${command('status -dr-token=-')} names, needs ${quorum} key shares`;
   if (applied === undefined) return `the source's snapshot needs ${quorum} key shares`;
   return `the source was rekeyed, and its snapshots need ${quorum} new key shares. Until then the shares from before the rekey are valid here, so keep them`;
 }

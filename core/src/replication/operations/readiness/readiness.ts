@@ -138,7 +138,7 @@ function primaryChecks({ snapshot, stored }: ReadinessFacts): readonly Check[] {
   if (lost?.state !== 'stranded') return [link];
   // A lost key version or revocation stays lost until an operator acts.
   const remedy =
-    'Run "holdfast operator dr put-back" and "revived", then drop each set with "stranded -drop" on the cluster that keeps it.';
+    'Run "holdfast operator dr put-back" and "revived", then drop each set with "stranded -drop ID" (with -dr-token on a DR secondary) on the cluster that keeps it.';
   return [link, warn('lag', 'lost writes', lost.summary, remedy)];
 }
 
@@ -203,7 +203,7 @@ function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
 }
 
 function drillCheck(drill: LastDrill | undefined, now: number): Check {
-  const remedy = 'Run "holdfast operator dr drill" on this cluster.';
+  const remedy = 'Run "holdfast operator dr drill -dr-token=-" on this cluster.';
   if (drill === undefined) return warn('drill', '', 'No drill has run on this cluster.', remedy);
   const days = daysSince(drill.time, now);
   const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${daysAgo(days)}.`;

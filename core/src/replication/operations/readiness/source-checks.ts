@@ -30,7 +30,7 @@ function skippedCheck(count: number): Check {
     'link',
     'tokens',
     `Tokens and cubbyhole entries that cannot be converted are left out: ${count}. The descendants of such a token do not work here either.`,
-    '"holdfast operator dr source status" lists the paths. Remove them from the source, or exclude them.',
+    '"holdfast operator dr source status -dr-token=-" lists the paths. Remove them from the source, or exclude them.',
   );
 }
 
@@ -39,7 +39,7 @@ function lockedCheck(count: number): Check {
     'link',
     'namespaces',
     SOURCE_TEXT.locked(count),
-    '"holdfast operator dr source status" lists the paths. Unseal them on the source, or run "holdfast namespace unlock PATH" after the promotion.',
+    '"holdfast operator dr source status -dr-token=-" lists the paths. Unseal them on the source, or run "holdfast namespace unlock PATH" after the promotion.',
   );
 }
 
@@ -61,7 +61,7 @@ function credentialCheck(life: CredentialLife, now: number): Check {
       'link',
       'credential',
       reason,
-      'Give "holdfast operator dr source configure" a periodic token with the default policy, or an AppRole.',
+      'Give "holdfast operator dr source configure -dr-token=-" a periodic token with the default policy, or an AppRole.',
     );
   if (life.kind === 'approle') return passed('This cluster logs in to the source with AppRole.');
   if (life.kind === 'everlasting') return passed('The token for the source does not expire.');

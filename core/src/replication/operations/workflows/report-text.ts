@@ -215,7 +215,8 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
     ),
     lost && `Revoke the revived credentials with ${command('revived -revoke')} on ${nameOf(primary)}.`,
     lost && `Put the missing writes back with ${command('put-back')} on ${nameOf(primary)}.`,
-    lost && `Then drop each stranded set with ${command('stranded -drop')} on the cluster that keeps it.`,
+    lost &&
+      `Then drop each stranded set with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it.`,
     present.cooldownUntil &&
       `Automatic failover is not armed before ${utc(present.cooldownUntil)}. To end this cooldown, run ${command('auto-failover resume')} on ${nameOf(primary)}.`,
     run.workflow === 'follow' && `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,

@@ -12,7 +12,7 @@ export type Taker = (value: Bytes | undefined, index: number) => void;
 const KEEPER_IS_AWAY =
   'the former primary keeps stranded writes, which may hold revocations, and is not connected: reconnect it, or give it up with "holdfast write sys/replication/dr/primary/revoke-secondary id=ID"';
 const DROP =
-  'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop ID"';
+  'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop ID" (with -dr-token on a DR secondary)';
 
 /** False when there may be more than any cluster has reported. Refusal 503 when a known stranded set cannot be read. */
 export async function readStranded(

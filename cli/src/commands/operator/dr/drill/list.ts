@@ -19,7 +19,8 @@ Usage: {program} operator dr drill list [options] [ID]
   with the public key that verifies the records.
 
       $ {program} operator dr drill list -dr-token="$token"
-      $ {program} operator dr drill list -format=json 20260301T031208000Z
+      $ {program} operator dr drill list -dr-token="$token" \\
+          -format=json 20260301T031208000Z
 `,
   flags: operationTokenFlag,
   output: ['format'],

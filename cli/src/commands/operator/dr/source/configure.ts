@@ -73,6 +73,9 @@ async function exclusionsOf(
   const paths = new Set([...before.exclude, ...exclude]);
   for (const path of new Set(include))
     if (!paths.delete(path))
-      throw new Failure(1, `${path} is not among the exclusions, which "operator dr source status" lists.`);
+      throw new Failure(
+        1,
+        `${path} is not among the exclusions, which "operator dr source status -dr-token=-" lists.`,
+      );
   return [...paths];
 }
