@@ -39,6 +39,8 @@ const keyOf = (dn: string) =>
 
 export class MemoryDirectory implements Directories {
   readonly #entries = new Map<string, { readonly dn: string; readonly values: Values }>();
+  /** Only this entry may change others. */
+  admin: string = ADMIN;
   isAway = false;
   /** As Active Directory does for an hour. */
   acceptsPrevious = false;
@@ -111,7 +113,7 @@ export class MemoryDirectory implements Directories {
         throw new DirectoryFailure('refused', 'size limit exceeded', RESULT.sizeLimitExceeded);
       },
       change: async (change) => {
-        if (bound !== ADMIN) throw new DirectoryFailure('refused', 'insufficient access', 50);
+        if (bound !== this.admin) throw new DirectoryFailure('refused', 'insufficient access', 50);
         this.#once('beforeChange');
         this.#change(change);
         this.#once('afterChange');

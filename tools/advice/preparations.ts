@@ -1,0 +1,293 @@
+/** What each command presupposes. Patterns match a command line without the program's name. */
+import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/memory-witness';
+import { packSnapshot } from '@holdfast/server/snapshot/pack';
+import * as clusters from './clusters.ts';
+import { PERFORMANCE, prepareWith, primary } from './clusters.ts';
+import type { Site, World } from './world.ts';
+
+type Step = (world: World) => Promise<unknown>;
+
+export const PASSWORD = 'correct-horse';
+
+const engineering = commands('namespace create engineering');
+const payments = commands('namespace create -namespace=engineering payments');
+
+/** Every row that matches is applied, once in a world. */
+const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
+  [/-recovery-|-target=recovery|sealwrap/, clusters.autoSeal],
+  [/auto-failover/, async (world) => Object.assign(world.deps, { witness: new MemoryWitness() })],
+  [/autocomplete/, async (world) => world.writeFile('.bashrc', '')],
+  [
+    /primary_cluster_addr=/,
+    async ({ network }) => network.balance('vault.site-a.example.com:8201', 'frankfurt.test:8201'),
+  ],
+  [/dr\/primary\/secondary-token/, clusters.drPrimary],
+  [/dr hooks/, hook],
+  [/ doctor/, prober],
+  [/^kv |^events |^(?!secrets enable).*[ =]secret\b(?![-_])|^operator import/, clusters.withSecrets],
+  [
+    /^kv .*-(versions?|cas)=[23]/,
+    commands('kv put secret/foo a=2', 'kv put secret/foo a=3', 'kv put secret/app/db a=2'),
+  ],
+  [
+    /^(read|list) .*cubbyhole/,
+    commands('write cubbyhole/my-secret password=1', 'write cubbyhole/my-app/db a=1'),
+  ],
+  [
+    /^policy read/,
+    async (world) => (await world.once(primary)).write('sys/policies/acl/my-policy', { policy: '#' }),
+  ],
+  [
+    /^token create .*-role/,
+    commands('write -f auth/token/roles/failover-handler', 'write -f auth/token/roles/app'),
+  ],
+  [/^audit (list|disable)|audit-hash/, commands('audit enable file file_path=stdout')],
+  [/^namespace (?!create (\S+ )?engineering$)(list|.*engineering)/, engineering],
+  [/^namespace (delete|list|lookup|lock|unlock)/, payments],
+  [/^namespace unlock/, unlockKey],
+  [/-namespace=shop/, shop],
+  [
+    /identity\/group\/name/,
+    commands('write identity/group name=staff', 'write identity/group name=pay-leads'),
+  ],
+  [/identity\/entity\/name/, commands('write identity/entity name=ann')],
+  [/identity\/oidc\/key/, commands('write -f identity/oidc/key/app')],
+  [/userpass\/|[=/]userpass|locked-users/, userpass],
+  [/my-method/, mount('auth/my-method', 'userpass')],
+  [/[=/]approle/, approle],
+  [/auth\/oidc/, mount('auth/oidc', 'oidc')],
+  [/=github/, mount('auth/github', 'github', { config: { organization: 'acme' } })],
+  [/ldap/, directory],
+  [
+    /auth\/ldap|=ldap /,
+    mount('auth/ldap', 'ldap', {
+      config: { url: 'ldap://ldap.test', userdn: 'ou=people,dc=example,dc=org', userattr: 'uid' },
+    }),
+  ],
+  [/ aws\//, mount('aws', 'aws')],
+  [/aws\/static-roles/, async ({ aws }) => aws.addUser('backup')],
+  [/auth\/aws\/role/, awsRole],
+  [/ database\/|tune .* database/, database],
+  [/ transit\//, mount('transit', 'transit', { 'keys/app': {}, 'keys/autounseal': {} })],
+  [/ totp\//, mount('totp', 'totp')],
+  [/ ssh\//, mount('ssh', 'ssh')],
+  [
+    / pki\/|^pki /,
+    mount('pki', 'pki', {
+      'root/generate/internal': { common_name: 'Root', issuer_name: 'root', key_type: 'ec', ttl: '87600h' },
+      'roles/example': {},
+      'roles/web': { allowed_domains: 'example.com', allow_subdomains: true, key_type: 'ec', ttl: '1h' },
+    }),
+  ],
+  [/pki_int/, mount('pki_int', 'pki')],
+  [/pki_int\/issuer/, commands('pki issue pki/issuer/root pki_int common_name=Issuing key_type=ec ttl=24h')],
+  [
+    /^transit import-version/,
+    commands('transit import transit/keys/my-key @new-key.pem type=rsa-2048 allow_rotation=true'),
+  ],
+  [
+    /^operator dr (auto-failover|status|readiness|verdict|serving|topology|events|lag|safety)|dr\/primary\/(?!enable|secondary-token)|dr\/status|replication\/(merkle|reindex)/,
+    clusters.secondary,
+  ],
+  [/-durability/, clusters.secondary],
+  [/dr safety/, clusters.withSecrets],
+  [/dr safety/, userpass],
+  [
+    /dr safety/,
+    commands('secrets tune -durability=remote:1 secret/', 'auth tune -durability=remote:1 userpass/'),
+  ],
+  [/auto-failover (pause|resume)/, commands('operator dr auto-failover configure -mode=observe')],
+  [/^operator performance|performance\/primary\/(?!enable)/, clusters.performancePrimary],
+  [/performance filter|performance\/primary\/revoke/, filtered],
+  [/^recover|dr deleted|dr backup (?!configure -to)|snapshot load(?!.*\.snap)/, clusters.backedUp],
+  [/snapshot (inspect|restore|load) .*backup.snap/, commands('operator raft snapshot save backup.snap')],
+  [/snapshot-load/, loadedSnapshot],
+  [/snapshot restore .*vault.snap/, vaultSnapshot],
+  [/drill (list|verify)/, drill],
+];
+
+/** The first row that matches gives the site. Other commands go to the primary. */
+const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
+  [/^operator init/, clusters.uninitialized],
+  [/unseal.* -migrate/, clusters.migrating],
+  [/unseal.*( -recover|recover=true)/, clusters.keyServiceLost],
+  [/^operator raft join/, clusters.raftNewcomer],
+  [/^operator raft (?!snapshot)/, clusters.raftLeader],
+  [/^operator dr source enable/, clusters.besideVault],
+  [/^write -f \S+dr\/secondary\/disable$/, clusters.blockedStandby],
+  [/^operator dr source/, clusters.warmStandby],
+  [/^operator dr (failover|promote)|dr\/secondary\/promote/, clusters.primaryLost],
+  [/^operator dr follow|demote dr_operation_token/, clusters.fenced],
+  [/^operator dr (failback|stranded.* -dr-token)/, clusters.rejoined],
+  [/^operator dr stranded/, clusters.restored],
+  [/^operator dr (put-back|revived|report)/, clusters.newPrimary],
+  [/^operator dr grace/, clusters.promoted],
+  [/^operator dr lost-rekey/, clusters.secondary],
+  [/secondary\/enable| doctor (?!-dr-token)|^operator import/, clusters.spare],
+  [/performance\/secondary|performance doctor/, clusters.performanceSecondary],
+  [
+    /-dr-token|dr\/secondary|^operator dr (switchover|token|doctor|drill(?! list| verify))/,
+    clusters.secondary,
+  ],
+];
+
+/** Arranges what `command` needs, and gives the site that it is meant for. */
+export async function prepare(world: World, command: string, onSecondary: boolean): Promise<Site> {
+  for (const [pattern, step] of PREPARATIONS) if (pattern.test(command)) await world.once(step);
+  const secondary = /performance/.test(command) ? clusters.performanceSecondary : clusters.secondary;
+  // Where a sentence names a secondary, the command must work there, with or without the flag.
+  const meant = onSecondary ? command.replace(/^operator dr (stranded|doctor)/, '$& -dr-token') : command;
+  const site = await world.once(
+    SITES.find(([pattern]) => pattern.test(meant))?.[1] ?? (onSecondary ? secondary : primary),
+  );
+  const [, change, peer] = /^operator raft (remove-peer|promote|demote) (\S+)$/.exec(command) ?? [];
+  if (peer !== undefined) await addPeer(world, peer, change === 'promote');
+  const [, ceremony] =
+    /^(operator (?:rekey|generate-root)(?: -target=recovery| -dr-token)?)$/.exec(command) ?? [];
+  if (ceremony !== undefined) await prepareWith(world, site, `${ceremony} -init`);
+  return site;
+}
+
+/** Equal for the commands that need the same state. */
+export function stateOf(command: string): string {
+  return [...PREPARATIONS, ...SITES].map(([pattern]) => Number(pattern.test(command))).join('');
+}
+
+export function userpass(world: World): Promise<unknown> {
+  const users = ['ann', 'sally', 'my-username'].map((name) => [`users/${name}`, { password: PASSWORD }]);
+  return mount('auth/userpass', 'userpass', Object.fromEntries(users))(world);
+}
+
+export function approle(world: World): Promise<unknown> {
+  const role = {
+    'role/web': { role_id: 'role-id' },
+    'role/web/custom-secret-id': { secret_id: PASSWORD },
+    'role/shop': {},
+  };
+  return mount('auth/approle', 'approle', role)(world);
+}
+
+export function database(world: World): Promise<unknown> {
+  const role = { db_name: 'shop', creation_statements: 'CREATE ROLE "{{name}}"' };
+  const connection = {
+    plugin_name: 'postgresql-database-plugin',
+    connection_url: 'postgresql://{{username}}:{{password}}@db.test/shop',
+    ...{ username: 'holdfast', password: PASSWORD, allowed_roles: '*' },
+  };
+  return mount('database', 'database', {
+    'config/shop': connection,
+    'roles/readonly': role,
+    'roles/reader': role,
+  })(world);
+}
+
+export async function unlockKey(world: World): Promise<string> {
+  for (const step of [engineering, payments]) await world.once(step);
+  return (await (await world.once(primary)).write('sys/namespaces/api-lock/lock/engineering/payments'))
+    .unlock_key;
+}
+
+export async function loadedSnapshot(world: World): Promise<string> {
+  const load = 'operator raft snapshot load -field=snapshot_id -time=2026-03-01T03:12:00Z';
+  return prepareWith(world, await world.once(clusters.backedUp), load);
+}
+
+export async function drill(world: World) {
+  const site = await world.once(clusters.secondary);
+  const token = `-dr-token=${clusters.OPERATION_TOKEN}`;
+  await prepareWith(world, site, `operator dr drill ${token} -record=drill.json`);
+  return prepareWith(world, site, `operator dr drill list ${token} -format=json`);
+}
+
+/** A mount that the page has enabled is left as the page has it. */
+export function mount(path: string, type: string, writes: Readonly<Record<string, object>> = {}): Step {
+  return async (world) => {
+    const site = await world.once(primary);
+    const [table, name] = path.startsWith('auth/') ? ['sys/auth', path.slice(5)] : ['sys/mounts', path];
+    if ((await site.read(table))[`${name}/`]) return;
+    await site.write(`${table}/${name}`, { type, config: { max_lease_ttl: '87600h' } });
+    for (const [below, body] of Object.entries(writes)) await site.write(`${path}/${below}`, body);
+  };
+}
+
+function commands(...lines: readonly string[]): Step {
+  return async (world) => {
+    for (const line of lines) await prepareWith(world, await world.once(primary), line);
+  };
+}
+
+/** The primary is also the source of an import into the spare server. */
+async function shop(world: World): Promise<void> {
+  const site = await world.once(primary);
+  await site.read('sys/namespaces/shop').catch(() => site.write('sys/namespaces/shop'));
+  await site.write('shop/identity/entity', { name: 'checkout' });
+  for (const path of ['sys/namespaces/admin', 'admin/sys/namespaces/shop']) await site.write(path);
+  await (await world.once(clusters.spare)).write('sys/namespaces/shop');
+}
+
+async function hook({ deps }: World): Promise<void> {
+  deps.hookEdge = {
+    hooks: [
+      { name: 'dns', type: 'exec', events: ['dr.promote'], run: async () => ({ error: null, output: '' }) },
+    ],
+  };
+}
+
+/** No address leads anywhere. */
+async function prober({ deps }: World): Promise<void> {
+  const failure = { hop: 'route', cause: 'refused', reason: 'ECONNREFUSED' } as const;
+  const trace = async () => ({ addresses: ['192.0.2.1'], failure });
+  deps.prober = { traceApi: trace, traceCluster: trace, read: async () => failure };
+}
+
+async function directory({ directory }: World): Promise<void> {
+  directory.admin = 'cn=holdfast,dc=example,dc=org';
+  const people = ['ann', 'sally'].map((name) => `uid=${name},ou=people`);
+  const services = ['shop-app', 'ops1', 'ops2'].map((name) => `cn=${name},ou=services`);
+  for (const dn of ['cn=holdfast', 'ou=services', ...people, ...services]) {
+    const [attribute = '', name = ''] = dn.split(/[=,]/);
+    directory.put(`${dn},dc=example,dc=org`, { [attribute]: [name], userpassword: [PASSWORD] });
+  }
+}
+
+async function awsRole(world: World): Promise<void> {
+  const keys = world.aws.addUser('auth');
+  world.aws.roles.set('web', { RoleId: 'AROAWEB', Arn: 'arn:aws:iam::123456789012:role/web' });
+  await (await world.once(primary)).write('auth/aws/config/client', {
+    access_key: keys.accessKeyId,
+    secret_key: keys.secretAccessKey,
+  });
+}
+
+async function filtered(world: World): Promise<void> {
+  for (const path of ['eu-data', 'app']) await mount(path, 'kv')(world);
+  await world.once(clusters.performanceSecondary);
+  await (await world.once(primary)).write(`${PERFORMANCE}/primary/paths-filter/us`, {
+    mode: 'deny',
+    paths: ['eu-data/'],
+  });
+}
+
+async function vaultSnapshot(world: World): Promise<void> {
+  const { source } = world;
+  source.data.mount('nomad/', 'kv');
+  // A request makes the source store its mounts.
+  const tls = { ca: undefined, cert: undefined, key: undefined, serverName: undefined, skipVerify: false };
+  await source.stream({ tls, method: 'GET', url: 'https://one.test:8200/v1/sys/health' });
+  const packed = await packSnapshot(await source.vault.archive(), undefined, 'bolt-snapshot');
+  world.writeFile(
+    'vault.snap',
+    Buffer.concat(await Array.fromAsync(packed.bytes, (piece) => Buffer.from(piece))),
+  );
+  await packed.discard();
+  (await world.once(primary)).keys = source.vault.shares.map((share) =>
+    Buffer.from(share).toString('base64'),
+  );
+}
+
+async function addPeer(world: World, name: string, non_voter: boolean): Promise<void> {
+  const nodes = await world.once(clusters.raftNodes);
+  const [leader] = nodes.nodes;
+  if (leader && !nodes.nodes.some((node) => node.name === name))
+    await nodes.startJoined(name, leader, { non_voter });
+}

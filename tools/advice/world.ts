@@ -1,0 +1,204 @@
+/** Real servers in memory behind real listeners on loopback. Everything else that they could contact is a stand-in. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { selfSigned } from '@holdfast/cli/testing/self-signed';
+import { testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
+import { testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
+import { MemoryDirectory } from '@holdfast/core/backends/directory/testing/memory-directory';
+import type { BackupEdge } from '@holdfast/core/backup/deps';
+import { text, utf8 } from '@holdfast/core/base/bytes';
+import type { Outside } from '@holdfast/core/base/outside';
+import { FakeAws } from '@holdfast/core/base/testing/aws';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import { nobodyOutside } from '@holdfast/core/base/testing/outside';
+import { HANDLERS } from '@holdfast/core/node/handlers';
+import { createVault, type Vault, type VaultDeps } from '@holdfast/core/node/vault';
+import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
+import { MemoryDisk, memoryEngine } from '@holdfast/core/storage/engine/memory';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
+import { TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
+import { SourceCluster } from '@holdfast/core/testing/convert/source-cluster';
+import { configOf } from '@holdfast/core/testing/stage';
+import { backupEdge } from '@holdfast/server/backup/edge';
+import { UNAUTHENTICATED_GROUPS } from '@holdfast/server/config/settings';
+import { openEdge } from '@holdfast/server/http/testing/edge';
+import type { AnyJson } from '../cluster/api.ts';
+
+/** The examples recover to 03:12 of this day, and to an hour ago. */
+const START = Date.parse('2026-03-01T02:00:00Z');
+export const NOW = Date.parse('2026-03-01T03:30:00Z');
+
+const STEP_MS = 200;
+const STEPS_MAX = 2000;
+
+export type Site = {
+  readonly name: string;
+  readonly address: string;
+  readonly disk: MemoryDisk;
+  vault: Vault;
+  keys: readonly string[];
+  token: string;
+  /** Gives `data`, or the whole response where it has none. Rejects for an error. */
+  call(method: string, path: string, body?: object, token?: string): Promise<AnyJson>;
+  read(path: string): Promise<AnyJson>;
+  write(path: string, body?: object): Promise<AnyJson>;
+};
+
+export class World implements AsyncDisposable {
+  /** Of all listeners that are open. */
+  static readonly ports = new Set<number>();
+  readonly env = testEnv();
+  readonly folder = mkdtempSync(join(tmpdir(), 'holdfast-advice-'));
+  readonly network = new MemoryNetwork(this.env.timers);
+  readonly aws = new FakeAws(this.env.clock);
+  readonly directory = new MemoryDirectory();
+  readonly keyService = new TestKeyService(this.env);
+  readonly source = new SourceCluster(this.env);
+  readonly cleanup = new AsyncDisposableStack();
+  /** The bodies of the responses that went through a listener. */
+  readonly responses: string[] = [];
+  /** For the servers that start from now on. */
+  readonly deps: { -readonly [Name in keyof VaultDeps]?: VaultDeps[Name] } = {};
+  /** By a command under test. */
+  hasChangedRole = false;
+  readonly #done = new Map<unknown, Promise<unknown>>();
+  readonly #edge = backupEdge(this.env, { kind: 'memory', type: 'inmem' });
+
+  constructor() {
+    this.env.clock.setNow(START);
+    this.cleanup.defer(() => rmSync(this.folder, { recursive: true }));
+  }
+
+  /** The result of the first call with this `step`. */
+  once<T>(step: (world: World) => Promise<T>): Promise<T> {
+    if (!this.#done.has(step)) this.#done.set(step, step(this));
+    // The map has the result of each step under that step.
+    return this.#done.get(step) as Promise<T>;
+  }
+
+  /** The world's folder is both the root and the working directory. */
+  pathOf(file: string): string {
+    const path = join(this.folder, resolve('/', file.replace(this.folder, '')));
+    mkdirSync(dirname(path), { recursive: true });
+    return path;
+  }
+
+  writeFile(file: string, content: string | Uint8Array): void {
+    writeFileSync(this.pathOf(file), content, { mode: 0o700 });
+  }
+
+  /** Opens a listener for `vault`, or else for a new server that is not initialized. */
+  async listen(name: string, vault?: Vault): Promise<Site> {
+    const edge = await openEdge({
+      handle: async (request) => {
+        const answer = await site.vault.handle(request);
+        this.responses.push(Buffer.from(answer.body).toString());
+        return answer;
+      },
+    });
+    World.ports.add(edge.port);
+    this.cleanup.use(edge);
+    this.cleanup.defer(() => void World.ports.delete(edge.port));
+    const place = { name, address: `http://127.0.0.1:${edge.port}`, disk: new MemoryDisk() };
+    const site: Site = {
+      ...place,
+      vault: vault ?? (await this.start(place)),
+      keys: [],
+      token: '',
+      call: async (method, path, body = {}, token = site.token) => {
+        const headers = { 'x-vault-token': token };
+        const question = { method, target: `/v1/${path}`, headers, body: utf8(JSON.stringify(body)) };
+        const answer = await site.vault.handle(await this.#edge.readRequest(question, undefined));
+        const json = JSON.parse(text(answer.body) || '{}');
+        if (answer.status >= 400) throw new Error(`in the preparation, ${method} ${path}: ${json.errors}`);
+        return json.data ?? json;
+      },
+      read: (path) => site.call('GET', path),
+      write: (path, body) => site.call('POST', path, body),
+    };
+    this.cleanup.defer(() => site.vault.close());
+    return site;
+  }
+
+  async start({ name, address, disk }: Pick<Site, 'name' | 'address' | 'disk'>): Promise<Vault> {
+    const engine = memoryEngine('inmem', disk);
+    const nothing = async () => undefined;
+    return createVault({
+      handlers: HANDLERS,
+      env: this.env,
+      ledger: await openLedger(engine, await engine.acquire(), this.env),
+      config: {
+        ...configOf(name, name),
+        apiAddress: address,
+        version: '0.3.0',
+        rawStorageEndpoint: true,
+        haEnabled: true,
+        unauthenticatedAccess: UNAUTHENTICATED_GROUPS,
+      },
+      network: this.network.at(`${name}.test:8201`),
+      unwrapAtPrimary: async ({ apiAddress, token }) => {
+        const init = { method: 'POST', headers: { 'x-vault-token': token } };
+        const json: AnyJson = await (await fetch(`${apiAddress}/v1/sys/wrapping/unwrap`, init)).json();
+        return json.data;
+      },
+      outside: this.#outside(),
+      backupEdge: this.#backups(),
+      openAuditDevice: async () => ({ write: nothing, reopen: nothing, close: nothing }),
+      openLocalRecord: undefined,
+      metrics: () => ({ contentType: 'application/json', text: '{}' }),
+      hostInfo: async () => ({}),
+      ...this.deps,
+    });
+  }
+
+  /** Moves the clock whenever `work` waits. */
+  async settle<T>(work: Promise<T>): Promise<T> {
+    const ended = Promise.allSettled([work]);
+    for (let step = 0; !(await Promise.race([ended, pause(10)])); step++) {
+      assert.ok(step < STEPS_MAX, 'it does not end');
+      await this.env.clock.advance(STEP_MS);
+    }
+    return work;
+  }
+
+  /** Only within `settle`. */
+  async until(condition: () => Promise<unknown>): Promise<void> {
+    while (!(await condition())) await this.env.timers.sleep(STEP_MS);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.settle(this.cleanup.disposeAsync());
+  }
+
+  #outside(): Outside {
+    const github = testGitHub('https://api.github.com');
+    return {
+      ...nobodyOutside,
+      podFiles: async () => ({ caPem: selfSigned().cert, token: 'pod' }),
+      aws: this.aws,
+      directories: this.directory,
+      databases: { session: (_lane, _target, _signal, work) => work(async () => []) },
+      stream: this.source.stream,
+      http: async (question, signal) => {
+        const [issuer = '', rest] = question.url.split('/.well-known/');
+        if (rest !== undefined)
+          return (await testIssuer(this.env.crypto, issuer, this.env.clock.now)).answer(question);
+        return question.url.startsWith(github.url)
+          ? github.answer(question)
+          : nobodyOutside.http(question, signal);
+      },
+    };
+  }
+
+  /** Every directory and bucket is the same folder. */
+  #backups(): BackupEdge {
+    const local = { storage_type: 'local', path_prefix: this.pathOf('backups') } as const;
+    return {
+      ...this.#edge,
+      destination: (settings, signal) => this.#edge.destination({ ...settings, ...local }, signal),
+    };
+  }
+}
