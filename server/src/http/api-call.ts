@@ -96,7 +96,15 @@ export function createApiCalls(deps: {
       const origin = writeOrigin({ method, way, rules });
       // The other node may answer before it has all of the body, and this one releases a large body then.
       const sent = isHeld ? await body() : held && (await inTurns(joined([held]), pace));
-      return { request, response, origin, chroot: rules.chroot, body: sent, isCurrent };
+      return {
+        request,
+        response,
+        origin,
+        chroot: rules.chroot,
+        body: sent,
+        isCurrent,
+        subscribes: way.webSocket,
+      };
     };
     // Another node's `api_addr` may be a listener without this chroot, where the same path is another secret.
     const url = rules.chroot === undefined ? (request.url ?? '') : undefined;

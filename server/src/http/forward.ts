@@ -46,6 +46,8 @@ export type Outgoing = {
   readonly chroot?: string | undefined;
   /** Undefined for a body that is passed on as it comes. */
   readonly body: Uint8Array | undefined;
+  /** The handshake of an event subscription. */
+  readonly subscribes?: boolean | undefined;
   /** Whether `place` is still that of the active node. Asked only when an answer takes long. */
   readonly isCurrent: () => Promise<boolean>;
 };
@@ -67,6 +69,11 @@ export type Forwarder = {
  * active node limits those by tenant.
  */
 const CONNECTIONS_MAX = 512;
+/**
+ * Subscriptions that are being opened. Each needs a connection of its own, and after a takeover all come at once: their TLS
+ * handshakes would stall both nodes.
+ */
+const SUBSCRIBING_MAX = 2;
 /** Of a connection that carries no request, ms. */
 const IDLE_MS = 60_000;
 const CONNECT_MS_MAX = 2_000;
@@ -78,6 +85,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
   const connectMsMax = CONNECT_MS_MAX * multiplier;
   const reachability = new Reachability(log, () => performance.now() / multiplier);
   const queue = new FairQueue(CONNECTIONS_MAX);
+  const subscribing = new FairQueue(SUBSCRIBING_MAX);
 
   const agentFor = (place: Place): Agent => {
     if (
@@ -94,21 +102,32 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
     return known.agent;
   };
 
+  const send: Forwarder['send'] = (place, outgoing) => {
+    const agent = agentFor(place);
+    return queue.run(namedOwner(outgoing), (stepAside) =>
+      outgoing.response.destroyed
+        ? Promise.reject(new Refusal(503, 'the request was cancelled'))
+        : exchange(
+            { agent, connectMsMax },
+            place,
+            outgoing,
+            reachability.attempt(place.to.clusterAddress),
+            stepAside,
+          ),
+    );
+  };
+
   return {
     multiplier,
     send(place, outgoing) {
-      const agent = agentFor(place);
-      return queue.run(namedOwner(outgoing), (stepAside) =>
-        outgoing.response.destroyed
-          ? Promise.reject(new Refusal(503, 'the request was cancelled'))
-          : exchange(
-              { agent, connectMsMax },
-              place,
-              outgoing,
-              reachability.attempt(place.to.clusterAddress),
-              stepAside,
-            ),
-      );
+      if (!outgoing.subscribes) return send(place, outgoing);
+      return subscribing.run(namedOwner(outgoing), async (stepAside) => {
+        // One that the active node is slow to answer does not hold up the others.
+        setTimeout(stepAside, LOOK_MS).unref();
+        // Those that have waited for a node that is gone must not each wait for a connection to it.
+        const isGone = reachability.isCutOff(place.to.clusterAddress) || !(await outgoing.isCurrent());
+        return isGone ? undefined : send(place, outgoing);
+      });
     },
     isCutOff: ({ to }) => reachability.isCutOff(to.clusterAddress),
   };
