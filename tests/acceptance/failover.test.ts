@@ -72,7 +72,7 @@ test('a primary that has left the set and serves on stops a failover, also one w
   const token = await operationToken(b);
   await a.must('POST', 'sys/replication/dr/primary/disable');
   await until('b has lost its link', async () => (await b.drStatus()).lag_unknown_since !== null);
-  assert.match(await dr(b, 'status'), /Lag in Entries +unknown since [\d: -]+ UTC/);
+  assert.match(await dr(b, 'status'), /Lag in Records +unknown since [\d: -]+ UTC/);
   for (const foundsAnotherSet of [false, true]) {
     if (foundsAnotherSet) await a.must('POST', 'sys/replication/dr/primary/enable');
     assert.match(await dr(b, 'serving'), /^a \S+ serves now, outside this replication set/);

@@ -125,7 +125,7 @@ function warmStandbyText(data: ReportedStatus, source: Reported<SourceStatus>): 
   const rows: Rows = [
     ['Key', 'Value'],
     ...given('Cluster', data.cluster_name),
-    ...given('Readiness', data.verdict?.summary),
+    ...given('Verdict', data.verdict?.summary),
     ['Mode', `${data.mode} (warm standby)`],
     ...given('Build', data.build),
     ...sourceRows(source),
@@ -152,7 +152,7 @@ function summary(data: ReportedStatus): Rows {
   if (mode === 'disabled') return [['Mode', mode]];
   return [
     ...given('Cluster', data.cluster_name),
-    ...given('Readiness', data.verdict?.summary),
+    ...given('Verdict', data.verdict?.summary),
     ['Mode', mode],
     ...given('Build', data.build),
     ['State', textOf(data.state)],
@@ -309,10 +309,10 @@ function lagRows(data: ReportedStatus): Rows {
   const seconds = data.lag_seconds ?? null;
   if (since !== '')
     return [
-      ['Lag in Entries', unknownSince(since)],
+      ['Lag in Records', unknownSince(since)],
       ...given('Lag in Seconds', seconds === null ? null : `up to ${String(seconds)}`),
     ];
-  return [...given('Lag in Entries', data.lag_records), ...given('Lag in Seconds', data.lag_seconds)];
+  return [...given('Lag in Records', data.lag_records), ...given('Lag in Seconds', data.lag_seconds)];
 }
 
 function unknownSince(time: string): string {
@@ -352,7 +352,7 @@ function fenceRows(data: ReportedStatus): Rows {
   ];
 }
 
-const SECONDARY_HEADER = ['Secondary', 'Connection', 'Address', 'Lag in Entries', 'Last Heartbeat'];
+const SECONDARY_HEADER = ['Secondary', 'Connection', 'Address', 'Lag in Records', 'Last Heartbeat'];
 
 function secondaryRow(row: Reported<SecondaryLink>): readonly string[] {
   const lag = row.lag_records ?? null;
