@@ -13,7 +13,7 @@ import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import { forwardedAnswer } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { withNamespaceWarning } from '../namespaces/ignored.ts';
-import { FencedRefusal, ForSuccessor } from '../routing/admission.ts';
+import { ForSuccessor, NotPrimaryRefusal } from '../routing/admission.ts';
 
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
 const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
@@ -74,7 +74,7 @@ export function errorAnswer(refusal: Refusal): HttpAnswer {
 }
 
 function errorHeaders(refusal: Refusal): HttpAnswer['headers'] {
-  if (refusal instanceof FencedRefusal) return { ...JSON_HEADERS, connection: 'close' };
+  if (refusal instanceof NotPrimaryRefusal) return { ...JSON_HEADERS, connection: 'close' };
   return refusal instanceof OverShare && refusal.resource !== 'mount_table' ? RETRY_HEADERS : JSON_HEADERS;
 }
 

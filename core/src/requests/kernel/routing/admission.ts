@@ -32,7 +32,7 @@ export class ForSuccessor extends Refusal {
 }
 
 /** Its response closes the connection, so that a client's retry can reach the new primary through a load balancer or DNS. */
-export class FencedRefusal extends Refusal {}
+export class NotPrimaryRefusal extends Refusal {}
 
 export function routingFacts(core: Core, isWorker = false, servesReads = false): RoutingFacts {
   const node = core.nodeState();
@@ -94,9 +94,9 @@ function refusalFor(core: Core, reason: RefusalReason): Refusal {
     case 'sealed':
       return sealedRefusal();
     case 'dr-secondary':
-      return new Refusal(400, 'path disabled in replication DR secondary mode');
+      return new NotPrimaryRefusal(400, 'path disabled in replication DR secondary mode');
     case 'fenced':
-      return new FencedRefusal(503, core.replication.fencedText());
+      return new NotPrimaryRefusal(503, core.replication.fencedText());
     case 'active':
       return new Refusal(400, 'this path is not available on an active cluster');
     case 'lease-lapsed':
