@@ -29,6 +29,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   web: { kind: 'test', places: ['web/src'] },
   sim: { kind: 'proof', places: ['sim/src'] },
   fuzz: { kind: 'proof', places: ['tests/fuzz'] },
+  advice: { kind: 'proof', places: ['tools/advice'], realTime: true },
   soak: { kind: 'proof', places: ['tests/soak'] },
   bench: { kind: 'test', places: ['bench'] },
   smoke: {

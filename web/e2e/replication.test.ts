@@ -134,9 +134,9 @@ describe('replication', () => {
 
   test('the line of the lag goes on while one walks between the pages', async () => {
     const drawn = async (): Promise<number> => {
-      const lines = await a.page
-        .locator('figure.lag polyline')
-        .evaluateAll((found) => found.map((line) => line.getAttribute('points') ?? ''));
+      const lines = await a.page.evaluate<string[]>(
+        "[...document.querySelectorAll('figure.lag polyline')].map((line) => line.getAttribute('points'))",
+      );
       return lines.join(' ').split(' ').length;
     };
     await a.go('/replication/dr');
