@@ -33,7 +33,6 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     screens: ['database-create', 'aws-create', 'ldap-create'],
     valid: { Name: 'other' },
   },
-  'accounts/open-entry.tsx': { screens: ['aws-unlisted'], valid: { Name: 'other' }, sendsNothing: true },
   'aws/configuration.tsx': { screens: ['aws-configuration-edit'] },
   'aws/credentials.tsx': { screens: ['aws-role'] },
   'aws/role-form.tsx': { screens: ['aws-role-edit'] },
@@ -144,6 +143,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'secondary/promote.tsx': { screens: ['dr-promote'], buttons: ['Promote cluster'] },
   'secondary/stranded.tsx': { screens: ['dr-stranded'], sendsNothing: true },
   'secondary/update-primary.tsx': { screens: ['dr-update-primary'], buttons: ['Leave the primary'] },
+  'secrets/collection-list.tsx': { screens: ['aws-unlisted'], valid: { Name: 'other' }, sendsNothing: true },
   'secrets/create.tsx': { screens: ['secret-create'], valid: { Path: 'other' } },
   'secrets/edit.tsx': {
     screens: ['secret-edit', 'secret-edit-json'],
@@ -217,7 +217,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
 
 /** What a person can type into, and the parts of pages that consist of it. */
 const FIELDS =
-  /<(?:TextField|SecretField|TextArea|PairRows|PgpKeyField|FormFields|EndpointForm|CheckedForm|SecretArea|CodeEditor|SecretForm|SettingsCard|PolicyForm|OperationTokenField|TokenField|input|textarea)\b/;
+  /<(?:TextField|SecretField|TextArea|PairRows|OpenByName|PgpKeyField|FormFields|EndpointForm|CheckedForm|SecretArea|CodeEditor|SecretForm|SettingsCard|PolicyForm|OperationTokenField|TokenField|input|textarea)\b/;
 
 /** Files below `src/pages` that hold fields. */
 export function filesWithFields(): readonly string[] {

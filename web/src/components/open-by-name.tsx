@@ -3,6 +3,7 @@ import { type FormEvent, useState } from 'react';
 import { useGo } from '../leaving/use-go.ts';
 import { Button } from './button.tsx';
 import { TextField } from './field.tsx';
+import { useSending } from './use-sending.ts';
 
 export function OpenByName({
   title,
@@ -20,20 +21,23 @@ export function OpenByName({
   readonly placeOf: (name: string) => Promise<string | undefined>;
 }) {
   const go = useGo();
+  const { busy, send } = useSending();
   const [typed, setTyped] = useState('');
   const [closed, setClosed] = useState<string>();
   const name = typed.trim();
   const wrong = name === '' ? `Enter a ${label.toLowerCase()}.` : check(name);
-  const open = async (event: FormEvent): Promise<void> => {
+  const open = (event: FormEvent): void => {
     event.preventDefault();
     if (wrong !== undefined) return;
-    const place = await placeOf(name);
-    if (place === undefined) setClosed(name);
-    else go(place);
+    void send(async () => {
+      const place = await placeOf(name);
+      if (place === undefined) setClosed(name);
+      else go(place);
+    });
   };
   const error = closed === name ? `Your policies do not include ${name}.` : wrong;
   return (
-    <form className="stack" onSubmit={(event) => void open(event)}>
+    <form className="stack" onSubmit={open}>
       <p>{title}.</p>
       <TextField
         label={label}
@@ -43,7 +47,7 @@ export function OpenByName({
         help={help}
       />
       <div className="form-actions">
-        <Button type="submit" why={wrong} whyHidden>
+        <Button type="submit" busy={busy} why={wrong} whyHidden>
           Open
         </Button>
       </div>
