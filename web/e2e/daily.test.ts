@@ -442,9 +442,32 @@ describe('daily work', () => {
     await visitor.see('A secret already exists at this path.');
     await visitor.go('/secrets/kv/team~2Fold/edit/thing');
     await visitor.fill('Value 1', '4');
+    await server.call('POST', 'team/old/thing', { limit: '5' });
+    await visitor.press('Save');
+    await visitor.see('The secret was changed meanwhile.');
+    assert.deepEqual(await read('team/old/thing'), { limit: '5' });
+    await server.call('POST', 'team/old/thing', { limit: '3' });
     await visitor.press('Save');
     await visitor.heading('thing');
     await until('it is saved', async () => (await read('team/old/thing'))['limit'] === '4');
+
+    const policy = 'path "team/old/*" { capabilities = ["create", "update"] }';
+    await server.call('PUT', 'sys/policies/acl/writer', { policy });
+    const { auth } = await server.call('POST', 'auth/token/create', { policies: ['writer'] });
+    const writer = await Visitor.open(browser, server.address, '/secrets/kv/team~2Fold/create');
+    await logIn(writer, Object(auth).client_token);
+    await writer.heading('Create secret');
+    await writer.fill('Path', 'thing');
+    await writer.fill('Key 1', 'limit');
+    await writer.fill('Value 1', '4');
+    await writer.press('Create');
+    await writer.see('a secret may already exist there');
+    await writer.page.getByLabel('Replace any existing secret').check();
+    await writer.press('Create');
+    await writer.see('The values are hidden from you');
+    await writer.close();
+    await server.call('POST', 'auth/token/revoke', { token: Object(auth).client_token });
+    await server.call('DELETE', 'sys/policies/acl/writer');
 
     await visitor.go('/secrets/mount/team~2Fold');
     await visitor.press('Edit');

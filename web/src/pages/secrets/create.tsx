@@ -1,9 +1,8 @@
 /** Writing a secret to a path where none is. */
-import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
-import { call, type Json } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { useState } from 'react';
+import { isDenied } from '../../api/denied.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { TextField } from '../../components/field.tsx';
+import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
@@ -14,7 +13,7 @@ import type { Mount } from './mounts.ts';
 import { checkPath } from './path.ts';
 import { SecretForm } from './secret-form.tsx';
 import { useMount } from './use-mount.ts';
-import { writeSecret } from './write.ts';
+import { storedV1, writeSecret } from './write.ts';
 
 export default function CreateSecret() {
   const { mount: mountPath, path: folder } = usePlace();
@@ -23,6 +22,20 @@ export default function CreateSecret() {
   const typed = useTyped('path', folder === '' ? '' : `${folder}/`);
   const path = typed.value;
   const wrong = path === `${folder}/` ? 'Add a name to the folder.' : checkPath(path);
+  /** A path that the token cannot read, and whether the user agreed to replace what may be there. */
+  const [unreadable, setUnreadable] = useState<{ readonly at: string; readonly isAgreed: boolean }>();
+  const at = mountPath + path;
+  const checkFree = async (engine: Mount): Promise<void> => {
+    const stored = await storedV1(engine, path).catch((failure: unknown) => {
+      if (!isDenied(failure)) throw failure;
+      if (unreadable?.at === at && unreadable.isAgreed) return undefined;
+      setUnreadable({ at, isAgreed: false });
+      throw new Error(
+        'Your token cannot read this path, so a secret may already exist there. Check the path, or select "Replace any existing secret".',
+      );
+    });
+    if (stored !== undefined) throw new Error('A secret already exists at this path. Open it to edit it.');
+  };
   return (
     <>
       <PageHeader title="Create secret" crumbs={kvCrumbs(mountPath, `${folder}/`)}>
@@ -38,7 +51,8 @@ export default function CreateSecret() {
             why={wrong}
             cancel={<ButtonLink to={folderPlace(mount.path, folder)}>Cancel</ButtonLink>}
             act={async (document) => {
-              await create(mount, path, document);
+              if (mount.version === 1) await checkFree(mount);
+              await writeSecret(mount, path, document, 0);
               go(secretPlace(mount.path, path));
             }}
           >
@@ -49,28 +63,17 @@ export default function CreateSecret() {
               error={path === '' || path === `${folder}/` ? undefined : wrong}
               help={`Under ${mount.path}. Slashes create folders.`}
             />
+            {unreadable?.at === at && (
+              <CheckboxField
+                label="Replace any existing secret"
+                help="This engine keeps no versions, so replaced values are lost."
+                checked={unreadable.isAgreed}
+                onChange={(isAgreed) => setUnreadable({ at, isAgreed })}
+              />
+            )}
           </SecretForm>
         </Card>
       )}
     </>
   );
-}
-
-/** Refuses to replace what is there already. */
-async function create(mount: Mount, path: string, document: Json): Promise<void> {
-  if (mount.version === 1 && (await isThere(mount, path))) {
-    throw new Error('A secret already exists at this path. Open it to edit it.');
-  }
-  await writeSecret(mount, path, document, 0);
-}
-
-async function isThere(mount: Mount, path: string): Promise<boolean> {
-  try {
-    await call(kvV1Secret, 'read', { path }, { mount: mount.path });
-    return true;
-  } catch (error) {
-    // A token that may not read it can still be allowed to write it.
-    if (error instanceof ServerError && (error.status === 404 || error.status === 403)) return false;
-    throw error;
-  }
 }

@@ -3,6 +3,7 @@ import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import type { Json } from '../../api/call.ts';
+import { sameJson } from '../../api/exact-json.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
@@ -14,7 +15,7 @@ import { SecretForm } from './secret-form.tsx';
 import { SecretLayout } from './secret-layout.tsx';
 import type { May } from './use-rights.ts';
 import { useSecret } from './use-secret.ts';
-import { writeSecret } from './write.ts';
+import { storedV1, writeSecret } from './write.ts';
 
 type Props = { readonly mount: Mount; readonly path: string; readonly version: number; readonly may: May };
 
@@ -58,6 +59,8 @@ function Edit({ mount, path, version, may }: Props) {
   const isPatch = mayPatch && (!mayReplace || (isBlind && keepsOthers));
   const save = async (document: Json, base: number | undefined): Promise<void> => {
     if (isBlind && Object.keys(document).length === 0) throw new Error('Enter at least one key.');
+    if (!two && !isBlind && !sameJson(await storedV1(mount, path), secret.document))
+      throw new Error('The secret was changed meanwhile. Copy your text, then open the secret again.');
     const data = isPatch ? patchBetween(current.document ?? {}, document) : document;
     try {
       await writeSecret(

@@ -2,13 +2,23 @@
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
 import { call, type Json } from '../../api/call.ts';
-import { jsonBody } from '../../api/exact-json.ts';
+import { exactData, jsonBody } from '../../api/exact-json.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { createStore, type Store } from '../../session/store.ts';
 import type { Mount } from './mounts.ts';
 
 /** The mount and path of the last write, until its page is left: a token that cannot read has no other confirmation. */
 export const savedStore: Store<string> = createStore('');
+
+/** What a write would replace in KV version 1, which has no check-and-set. Undefined when nothing. */
+export async function storedV1(mount: Mount, path: string): Promise<Json | undefined> {
+  try {
+    return exactData(await call(kvV1Secret, 'read', { path }, { mount: mount.path }));
+  } catch (error) {
+    if (error instanceof ServerError && error.status === 404) return undefined;
+    throw error;
+  }
+}
 
 /** @param cas the version that it replaces, 0 for none. KV version 1 ignores it. */
 export async function writeSecret(
