@@ -43,6 +43,9 @@ test('a malformed or costly filter is refused', async () => {
     ['('.repeat(4000), /at most 32 deep/],
     [`data_path == ${'a'.repeat(5000)}`, /at most 4096 characters/],
     ['data_path matches `(abcdefgh){1,1000}`', /too large/],
+    [`data_path matches \`${'\\pL'.repeat(100)}\``, /too large/],
+    ['data_path matches `(?i)[B-\\x{1e942}]`', /cannot be combined/],
+    ['data_path matches `(?si:[B-\u{1e942}])`', /cannot be combined/],
     [Array(5).fill('data_path matches `.{1000}`').join(' or '), /too large/],
   ] as const)
     await assert.rejects(parse(source), { status: 400, message });

@@ -7,6 +7,7 @@ const SELECTORS = ['event_type', 'operation', 'source_plugin_mount', 'data_path'
 export type FilterFields = Readonly<Record<(typeof SELECTORS)[number], string>>;
 
 export type EventFilter = {
+  /** Throws RangeError for a field that is too long for its regular expressions. */
   readonly matches: (fields: FilterFields) => boolean;
   /** No event with another `data_path` matches. Undefined when the filter names no such list. */
   readonly dataPaths: readonly string[] | undefined;
@@ -15,6 +16,14 @@ export type EventFilter = {
 const DEPTH_MAX = 32;
 /** Of all regular expressions of one filter, with counted repetitions written out. */
 const REGEX_CHARACTERS_MAX = 4096;
+/** Those characters times the length of a field. A match cannot yield, and takes up to this many steps. */
+const REGEX_STEPS_MAX = 512 * 1024;
+/** What a class such as `\pL` counts as: each is compiled from a large table. */
+const UNICODE_CLASS_CHARACTERS = 64;
+
+/** Together they make the compiler visit every character of the range. */
+const IGNORES_CASE = /\(\?[msU]*i/;
+const UNICODE_RANGE = /^[^[]*\[.*-(?:\\x\{|\\?[\u0800-\uffff])/s;
 
 /** An empty filter matches every event. Refusal 400 that says what is wrong. */
 export async function parseEventFilter(
@@ -36,12 +45,18 @@ export async function parseEventFilter(
 function bounded(compile: CompileRegex): CompileRegex {
   let characters = 0;
   return (source) => {
-    characters += expandedLength(source);
+    if (IGNORES_CASE.test(source) && UNICODE_RANGE.test(source))
+      throw new RangeError('(?i) cannot be combined with a range of Unicode characters');
+    characters += expandedLength(source) + UNICODE_CLASS_CHARACTERS * (source.match(/\\p/gi)?.length ?? 0);
     if (characters > REGEX_CHARACTERS_MAX)
       throw new RangeError(
         'its regular expressions are too large: use * or + in place of counted repetitions',
       );
-    return compile(source);
+    const matches = compile(source);
+    return (text) => {
+      if (characters * text.length > REGEX_STEPS_MAX) throw new RangeError('too costly to match');
+      return matches(text);
+    };
   };
 }
 

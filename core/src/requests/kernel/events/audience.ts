@@ -5,6 +5,7 @@
  *   -   Rights are cached with the keys that they were read from. A commit of such a key makes them stale at once, and stale or
  *       expired rights are loaded again before the next event.
  *   -   The indexes only find candidates. The Acl decides each event.
+ *   -   A filter sees only allowed events, or its running time would tell of hidden paths.
  */
 
 import { parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
@@ -53,12 +54,18 @@ const TENANT_FRACTION = 1 / 8;
 const GRANTS_MAX = 64;
 /** With fewer candidates for the average event, no subscriber is the cause of a backlog. */
 const COSTLY_FAN_OUT_MIN = 8;
+/** Matching for this long counts as one more candidate. */
+const CANDIDATE_MS = 0.1;
 
 const LOCKED: Ending = { kind: 'resync', reason: 'data has changed in a locked namespace' };
 const MOUNT_CHANGED: Ending = { kind: 'resync', reason: 'a secrets engine was disabled, moved or replaced' };
 const TOO_COSTLY: Ending = {
   kind: 'resync',
   reason: 'this subscription matches more events than the server can send',
+};
+const FILTER_FAILED: Ending = {
+  kind: 'resync',
+  reason: 'the filter is too costly for an event; shorten its regular expressions',
 };
 const UNCHECKED: Ending = { kind: 'unavailable', reason: 'the token could not be checked' };
 
@@ -72,7 +79,7 @@ export class Audience {
   readonly #byFilter = new PathIndex<Subscriber>();
   readonly #byPolicy = new PathIndex<Subscriber>();
   readonly #byStorageKey = new PathIndex<Subscriber>();
-  /** Since `forgetWork`: how often each was a candidate, of how many events. */
+  /** Since `forgetWork`: what each has cost, in candidates, for how many events. */
   readonly #work = new Map<Subscriber, number>();
   #events = 0;
 
@@ -136,14 +143,16 @@ export class Audience {
     let delivered = 0;
     this.#events += 1;
     for (const subscriber of this.#candidatesFor(event)) {
-      if (subscriber.since >= sequence || !covers(subscriber, namespace)) continue;
+      if (subscriber.since >= sequence || !mayCover(subscriber, namespace)) continue;
       await pace();
-      this.#work.set(subscriber, (this.#work.get(subscriber) ?? 0) + 1);
-      const shown = shownTo(subscriber, event);
-      if (!isWanted(subscriber, shown)) continue;
+      const isAsked = () => covers(subscriber, namespace) && matchesAny([subscriber.type], event.type);
+      if (!this.#charged(subscriber, 1, isAsked)) continue;
       const grant =
         this.#cachedGrant(subscriber, namespace) ?? (await this.#loadGrant(subscriber, namespace));
-      if (grant === undefined || !this.#all.has(subscriber) || !allows(grant.acl, event)) continue;
+      if (grant === undefined) continue;
+      const shown = shownTo(subscriber, event);
+      if (!this.#charged(subscriber, 0, () => allows(grant.acl, event) && this.#wants(subscriber, shown)))
+        continue;
       if (!grant.isLocked) {
         subscriber.sink.take(shown);
         delivered += 1;
@@ -181,6 +190,27 @@ export class Audience {
 
   endAll(ending: Ending): void {
     for (const subscriber of this.#all) this.#end(subscriber, ending);
+  }
+
+  /** Adds `work` and the time of `check` to the subscriber's cost. False for one that has ended. */
+  #charged(subscriber: Subscriber, work: number, check: () => boolean): boolean {
+    if (!this.#all.has(subscriber)) return false;
+    const { clock } = this.#core.env;
+    const begun = clock.monotonic();
+    const passes = check();
+    const cost = work + Math.floor((clock.monotonic() - begun) / CANDIDATE_MS);
+    if (cost > 0 && this.#all.has(subscriber))
+      this.#work.set(subscriber, (this.#work.get(subscriber) ?? 0) + cost);
+    return passes;
+  }
+
+  #wants(subscriber: Subscriber, event: Event): boolean {
+    try {
+      return isWanted(subscriber, event);
+    } catch {
+      this.#end(subscriber, FILTER_FAILED);
+      return false;
+    }
   }
 
   #candidatesFor({ namespace, metadata: { path, data_path: dataPath } }: Event): ReadonlySet<Subscriber> {
@@ -277,6 +307,11 @@ export class Audience {
   }
 }
 
+/** The part of `covers` whose cost the subscriber cannot choose. */
+function mayCover({ request, namespaces }: Interest, namespace: Namespace | undefined): boolean {
+  return (namespaces.length === 0 ? sameNamespace : isWithin)(namespace, request.namespace);
+}
+
 function covers({ request, namespaces }: Interest, namespace: Namespace | undefined): boolean {
   if (sameNamespace(namespace, request.namespace)) return true;
   if (!isWithin(namespace, request.namespace)) return false;
@@ -289,20 +324,14 @@ function shownTo({ request }: Interest, event: Event): Event {
   return chroot === undefined ? event : { ...event, namespace: event.namespace.slice(chroot.length) };
 }
 
-function isWanted(
-  { type: pattern, filter }: Interest,
-  { type, namespace, metadata, plugin }: Event,
-): boolean {
-  return (
-    matchesAny([pattern], type) &&
-    filter.matches({
-      event_type: type,
-      operation: metadata['operation'] ?? '',
-      source_plugin_mount: plugin?.mountPath ?? '',
-      data_path: metadata['data_path'] ?? '',
-      namespace,
-    })
-  );
+function isWanted({ filter }: Interest, { type, namespace, metadata, plugin }: Event): boolean {
+  return filter.matches({
+    event_type: type,
+    operation: metadata['operation'] ?? '',
+    source_plugin_mount: plugin?.mountPath ?? '',
+    data_path: metadata['data_path'] ?? '',
+    namespace,
+  });
 }
 
 function watches(subscriber: Subscriber, mount: MountEntry): boolean {
