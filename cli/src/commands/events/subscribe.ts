@@ -22,6 +22,10 @@ Usage: {program} events subscribe [options] TYPE
   "*" is a wildcard. Exits with code 1 when the subscription is refused or the
   server ends it.
 
+  The token needs "read" on sys/events/subscribe/TYPE. It receives only the
+  events of paths on which it has "list", "subscribe" and a matching
+  subscribe_event_types; otherwise the subscription stays silent.
+
       $ {program} events subscribe kv-v2/data-write
       $ {program} events subscribe -filter='data_path == secret/data/app' 'kv*'
 `,

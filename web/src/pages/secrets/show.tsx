@@ -133,7 +133,7 @@ function Shown({
         </Card>
       )}
       {secret.document !== undefined && current && may('data', 'delete') && (
-        <DeleteSecret mount={mount} path={path} onDone={secret.again} />
+        <DeleteSecret mount={mount} path={path} may={may} onDone={secret.again} />
       )}
     </>
   );
@@ -196,6 +196,7 @@ function Missing({
       }
     >
       Its data is still kept and can be undeleted.
+      {!may('undelete', 'update') && ' Your policy does not allow that: ask an administrator.'}
     </Empty>
   );
 }
@@ -263,8 +264,10 @@ function masked(document: Readonly<Record<string, unknown>>): Readonly<Record<st
 function DeleteSecret({
   mount,
   path,
+  may,
   onDone,
 }: {
+  readonly may: May;
   readonly mount: Mount;
   readonly path: string;
   readonly onDone: () => void;
@@ -287,7 +290,10 @@ function DeleteSecret({
         }}
       >
         {two ? (
-          <p>Reads no longer return it. It can be undeleted until it is destroyed.</p>
+          <p>
+            Reads no longer return it. It can be undeleted until it is destroyed.
+            {!may('undelete', 'update') && ' You would need an administrator for that.'}
+          </p>
         ) : (
           <p>It is permanently deleted: this engine keeps no versions.</p>
         )}

@@ -173,7 +173,10 @@ function VersionActions({
                 onDone();
               }}
             >
-              <p>Reads no longer return it. It can be undeleted until it is destroyed.</p>
+              <p>
+                Reads no longer return it. It can be undeleted until it is destroyed.
+                {!may('undelete', 'update') && ' You would need an administrator for that.'}
+              </p>
             </ActionButton>
           )}
       {may('destroy', 'update') && (

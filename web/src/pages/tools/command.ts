@@ -42,7 +42,9 @@ export function parseCommand(line: string): Command {
   if (verb === 'clear') return { kind: 'clear' };
   if (verb === 'help' || verb === '') return { kind: 'help' };
   if (!isVerb(verb))
-    throw new Error('Unknown command. Use read, list, write, delete, kv get, help or clear.');
+    throw new Error(
+      'Unknown command. Use read, list, write, delete, kv get, help or clear. On KV 2, list MOUNT/metadata/FOLDER.',
+    );
   const { flags, args } = parseFlags(verb, words.slice(length));
   const [path, ...data] = args;
   if (path === undefined) throw new Error(`Not enough arguments: ${verb} needs a path.`);
