@@ -9,7 +9,7 @@ test('every value comes back from its row unchanged', () => {
 });
 
 test('keys that an input would lose do not fit into rows', () => {
-  for (const key of ['', 'a\nb', 'a\r', '\0']) assert.equal(rowsOf({ [key]: '' }), undefined);
+  for (const key of ['', 'a\nb', 'a\r']) assert.equal(rowsOf({ [key]: '' }), undefined);
 });
 
 test('a row of type JSON does not fall back to a string', () => {

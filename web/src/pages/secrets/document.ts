@@ -16,11 +16,11 @@ export function parseDocument(text: string): Json {
   return value;
 }
 
-/** Undefined when a key is empty or has a control character, which an input of one line would lose. */
+/** Undefined when a key is empty or has a line break, which an input of one line would lose. */
 export function rowsOf(document: Json): readonly Pair[] | undefined {
   const fields = Object.entries(document);
   if (fields.length === 0) return pairsOf({});
-  if (fields.some(([key]) => /^$|\p{Cc}/u.test(key))) return undefined;
+  if (fields.some(([key]) => /^$|[\r\n]/.test(key))) return undefined;
   return fields.map(([key, value], id) => ({
     id,
     key,

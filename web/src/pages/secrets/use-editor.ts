@@ -67,7 +67,7 @@ export function useEditor(initial: Json, base: number | undefined) {
     if (document === undefined) return;
     const next = showing(document, wanted);
     if (next.view === wanted) set(next);
-    else setErrors({ text: 'Rows cannot show a key that is empty or has a control character.' });
+    else setErrors({ text: 'Rows cannot show a key that is empty or has a line break.' });
   };
   /** Text that cannot be taken stays in the paste box, where it can be corrected. */
   const paste = (pasted: string, into?: Json): void => {
