@@ -78,7 +78,8 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
     await visitor.see('need a DR operation token');
     await visitor.follow('Details');
     await visitor.see('Behind the source');
-    assert.doesNotMatch(await visitor.page.locator('main').innerText(), /WAL|null|Update Primary/);
+    for (const part of ['main', '#navigation'])
+      assert.doesNotMatch(await visitor.page.locator(part).innerText(), /WAL|null|Update Primary/);
 
     await source.must('POST', 'kv/app', { value: 'two' });
     await visitor.follow('Switch over to dublin');
