@@ -53,11 +53,11 @@ export class Membership implements RaftCluster {
     return this.#parts.roster.registry.forced ?? 0;
   }
 
-  /** Works without a quorum: the exchange with the other nodes also brings the newest registry. */
   nodeIds(): readonly string[] {
     return this.#parts.roster.registry.nodes.filter(({ leaving }) => !leaving).map(({ id }) => id);
   }
 
+  /** Works without a quorum: the exchange with the other nodes also brings the newest registry. */
   async servers(): Promise<readonly RaftServer[]> {
     const { roster, peers, report, logCheck } = this.#parts;
     const [own] = await Promise.all([report(), peers.refresh()]);
