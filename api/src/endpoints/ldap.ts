@@ -210,7 +210,7 @@ export const ldapManageCheckIn = declare({
   backend: 'ldap',
   path: 'library/manage/{name...}/check-in',
   synopsis: 'Checks in accounts of any borrower.',
-  description: 'Rotates their passwords and makes them available, whoever has borrowed them.',
+  description: 'Rotates their passwords and makes them available.',
   fields: { ...SET, service_account_names: RETURNED },
   operations: { update: { summary: 'Force a check-in.', access: 'token' } },
 });
