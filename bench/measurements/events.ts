@@ -21,6 +21,7 @@ const CASES = [
 ] as const;
 
 const WARM_TURNS_MAX = 6;
+const REWARM_S = 4;
 const ARRIVAL_MS_MAX = 30_000;
 
 /** Messages are parsed after the turn, because the subscribers share their cores with the servers. */
@@ -28,7 +29,7 @@ type Watcher = Subscriber & { readonly versionBefore: number; readonly arrivals:
 
 export const events = measurement({
   about: 'KV writes on three Raft nodes with a subscriber for each secret, beside no subscribers',
-  sizes: { subscribers: 1000, connections: 32, seconds: 3, rounds: 3 },
+  sizes: { subscribers: 1000, connections: 32, seconds: 6, rounds: 3 },
   prepare: needBundledEtcd,
   async measure(run, { subscribers, connections, seconds, rounds }) {
     const cases = chosen(run, CASES);
@@ -39,10 +40,10 @@ export const events = measurement({
       options,
     );
     const active = await cluster.active();
-    const load = async () => {
-      await cluster.atRest();
-      return cluster.load({ calls: writes(subscribers), connections, seconds });
-    };
+    const write = (forSeconds = seconds) =>
+      cluster.load({ calls: writes(subscribers), connections, seconds: forSeconds });
+    // Opening or closing a thousand TLS connections leaves garbage and deoptimized code behind, so both sides warm up again.
+    const load = () => write(Math.min(seconds, REWARM_S)).then(() => write());
     for (const { name, hasFilter, isSpread } of cases) {
       run.say(`subscribers ${name}`);
       const tokens = await createTokens(active, subscribers, hasFilter);
@@ -53,7 +54,8 @@ export const events = measurement({
         assert.ok(delays.length >= served.count, `${served.count} writes had ${delays.length} events`);
         return { ...served, delayMs: median(delays), delayP99Ms: percentile(delays, 0.99) };
       };
-      if (name === cases[0]?.name) await watched(() => warm(load, run.tiny ? 0 : WARM_TURNS_MAX).then(load));
+      if (name === cases[0]?.name)
+        await watched(() => warm(() => write(), run.tiny ? 0 : WARM_TURNS_MAX).then(() => write()));
       const tell = await inTurns(run, rounds, watched, { name: 'no subscribers', turn: load });
       tell('perSecond', `KV write, subscribers ${name}`, '/s', atLeast(0.8, 'ratio'));
       tell('cpuUs', `KV write, subscribers ${name}: CPU`, 'µs');

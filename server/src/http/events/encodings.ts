@@ -24,17 +24,19 @@ const EVENT_RECEIVED = {
 } as const;
 
 export function encodeEvent(event: Event, encoding: Subscription['encoding']): Buffer {
-  const metadata = Object.entries(event.metadata).sort(([a], [b]) => (a < b ? -1 : 1));
+  const keys = Object.keys(event.metadata).sort();
   if (encoding === 'protobuf') {
-    const fields = metadata.map(([key, value]) => ({ key, value: { string_value: value } }));
+    const fields = keys.map((key) => ({ key, value: { string_value: event.metadata[key] } }));
     return encode(EVENT_RECEIVED, received(event, { fields }));
   }
+  const metadata: Record<string, string | undefined> = {};
+  for (const key of keys) metadata[key] = event.metadata[key];
   const envelope = {
     id: event.id,
     source: event.source,
     specversion: '1.0',
     type: '*',
-    data: received(event, Object.fromEntries(metadata)),
+    data: received(event, metadata),
     // Vault's spelling.
     datacontentype: 'application/cloudevents',
     time: new Date(event.time).toISOString(),

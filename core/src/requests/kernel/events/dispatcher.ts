@@ -52,6 +52,9 @@ const ITEM_BYTES = 256;
 const BACKLOG_MS_MAX = 5000;
 /** How soon an expired token, a backlog and a node that has stopped serving are noticed. */
 const CHECK_INTERVAL_MS = 500;
+/** From this many commits a second on, events are sent in batches, which take less CPU time from the writers. */
+const BUSY_COMMITS_MIN = 100;
+const BATCH_MS = 100;
 const DRAIN_MS_MAX = 1000;
 /** It outlasts its last subscriber, so that a reconnect needs no new scan of the mount table. */
 const IDLE_MS_MAX = 60_000;
@@ -80,6 +83,9 @@ export class Dispatcher {
   /** The item that is being delivered. */
   #current: Queued | undefined;
   #idleMs = 0;
+  /** WAL entries since the last check. */
+  #commits = 0;
+  #isBusy = false;
   /** Once it is set, nothing joins the queue. */
   #ending: Ending | undefined;
 
@@ -153,6 +159,7 @@ export class Dispatcher {
     if (applier?.isPartial) this.#end(REPLACED);
     this.#audience.invalidate(keys);
     if (!this.isOpen) return;
+    this.#commits += records.length;
     this.#mounts.committed(keys, ++this.#sequence);
     if (this.#audience.wantsEngines && keys.some((key) => OF_ENGINE.test(key)))
       this.enqueue({ kind: 'commit', records, replicated: applier?.uncommitted });
@@ -163,6 +170,8 @@ export class Dispatcher {
     const now = this.#core.env.clock.monotonic();
     this.#idleMs = this.#audience.size === 0 ? this.#idleMs + CHECK_INTERVAL_MS : 0;
     if (!isServing(this.#core) || this.#idleMs >= IDLE_MS_MAX) this.close(NOT_SERVING);
+    this.#isBusy = (this.#commits * 1000) / CHECK_INTERVAL_MS >= BUSY_COMMITS_MIN;
+    this.#commits = 0;
     const backlogMs = now - (this.#current?.queued ?? now);
     if (backlogMs > BACKLOG_MS_MAX || this.#bytes > QUEUE_BYTES_MAX / 4) this.#audience.shed();
     else this.#audience.forgetWork();
@@ -183,7 +192,7 @@ export class Dispatcher {
     const { signal } = this.#scope;
     while (this.#queue.length > 0 || (this.isOpen && this.#audience.hasStale)) {
       // The writers get their answers first, and the barrier loads a key that the commit has brought.
-      await env.timers.sleep(0, signal);
+      await env.timers.sleep(this.#isBusy && this.isOpen ? BATCH_MS : 0, signal);
       const round: Round = { pace: keepingUp(env) };
       const taken = this.#queue.splice(0).reverse();
       await this.#audience.refresh(round.pace);
