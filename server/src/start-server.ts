@@ -104,7 +104,7 @@ export async function startServer(options: {
     started: start.promise,
     isConverting: () => isConverting,
     nodeHeaders,
-    subscribersMax: subscribersMaxOf(limit, shares),
+    subscribersMax: subscribersMaxOf(shares),
   });
   registry.onRead(() => registry.gauge('vault.core.in_flight_requests', front.inFlight()));
   const lowLimit = lowLimitWarning(limit, shares);

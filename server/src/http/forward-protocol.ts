@@ -15,6 +15,8 @@ export const ACTIVE_NAME = 'active.node.holdfast.internal';
 /** Whom a former primary wants to meet there, with the requests that still reach it after a switchover. */
 export const SUCCESSOR_REQUESTS_NAME = 'requests.replication.holdfast.internal';
 export const ALPN_REQUESTS = 'holdfast_requests_v1';
+/** The `Upgrade` that turns such a connection into one for event subscriptions. */
+export const CHANNELS_PROTOCOL = 'holdfast-channels/1';
 /** Removed from every request that does not come over the cluster port. */
 export const ORIGIN_HEADER = 'x-holdfast-origin';
 /** The status of a node that is not the active one and did nothing. No answer of the API has it. */

@@ -19,9 +19,11 @@ import { authorityHint, clusterTls, reasonOf, sameMaterial } from '../cluster/cr
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { racingLookup } from '../outside/dial.ts';
 import { placeOf } from '../outside/proxy.ts';
+import { Channel, Channels } from './channels.ts';
 import {
   ACTIVE_NAME,
   ALPN_REQUESTS,
+  CHANNELS_PROTOCOL,
   FORWARDED_HEAD_BYTES_MAX,
   MISDIRECTED,
   ORIGIN_HEADER,
@@ -64,16 +66,22 @@ export type Forwarder = {
   readonly multiplier: number;
 };
 
+/** The connections to one node. */
+type Route = {
+  readonly place: Place;
+  readonly agent: Agent;
+  readonly connectMsMax: number;
+  /** The one that all subscriptions share, while it is open or being opened. */
+  channels?: Promise<Channels | 'unsupported' | 'failed'> | undefined;
+};
+
 /**
  * Requests that one standby has under way at the same time; more wait in turns. One that takes LOOK_MS no longer counts: the
  * active node limits those by tenant.
  */
 const CONNECTIONS_MAX = 512;
-/**
- * Subscriptions that are being opened. Each needs a connection of its own, and after a takeover all come at once: their TLS
- * handshakes would stall both nodes.
- */
-const SUBSCRIBING_MAX = 2;
+/** Subscriptions that are being opened. After a takeover all come at once, and other requests must not queue behind them. */
+const SUBSCRIBING_MAX = 16;
 /** Of a connection that carries no request, ms. */
 const IDLE_MS = 60_000;
 const CONNECT_MS_MAX = 2_000;
@@ -81,52 +89,56 @@ const CONNECT_MS_MAX = 2_000;
 const LOOK_MS = 1_000;
 
 export function createForwarder(log: Log, multiplier = 1): Forwarder {
-  let known: { readonly place: Place; readonly agent: Agent } | undefined;
+  let known: Route | undefined;
   const connectMsMax = CONNECT_MS_MAX * multiplier;
   const reachability = new Reachability(log, () => performance.now() / multiplier);
   const queue = new FairQueue(CONNECTIONS_MAX);
   const subscribing = new FairQueue(SUBSCRIBING_MAX);
 
-  const agentFor = (place: Place): Agent => {
+  const routeTo = (place: Place): Route => {
     if (
       known !== undefined &&
       known.place.to.clusterAddress === place.to.clusterAddress &&
       sameMaterial(known.place.material, place.material)
     ) {
-      return known.agent;
+      return known;
     }
     for (const sockets of Object.values(known?.agent.freeSockets ?? {})) {
       for (const socket of sockets ?? []) socket.destroy();
     }
-    known = { place, agent: agentOf(place, connectMsMax) };
-    return known.agent;
+    known = { place, agent: agentOf(place, connectMsMax), connectMsMax };
+    return known;
   };
 
-  const send: Forwarder['send'] = (place, outgoing) => {
-    const agent = agentFor(place);
-    return queue.run(namedOwner(outgoing), (stepAside) =>
-      outgoing.response.destroyed
-        ? Promise.reject(new Refusal(503, 'the request was cancelled'))
-        : exchange(
-            { agent, connectMsMax },
-            place,
-            outgoing,
-            reachability.attempt(place.to.clusterAddress),
-            stepAside,
-          ),
-    );
-  };
+  const send = (route: Route, outgoing: Outgoing, channels?: Channels): ReturnType<Forwarder['send']> =>
+    queue.run(namedOwner(outgoing), (stepAside) => {
+      if (outgoing.response.destroyed) return Promise.reject(new Refusal(503, 'the request was cancelled'));
+      if (channels?.isClosed()) return Promise.resolve(undefined);
+      return exchange(
+        route,
+        channels,
+        outgoing,
+        reachability.attempt(route.place.to.clusterAddress),
+        stepAside,
+      );
+    });
 
   return {
     multiplier,
     send(place, outgoing) {
-      if (!outgoing.subscribes) return send(place, outgoing);
+      const route = routeTo(place);
+      if (!outgoing.subscribes) return send(route, outgoing);
       return subscribing.run(namedOwner(outgoing), async (stepAside) => {
         // One that the active node is slow to answer does not hold up the others.
         setTimeout(stepAside, LOOK_MS).unref();
         // Those that have waited for a node that is gone must not each wait for a connection to it.
         const isGone = reachability.isCutOff(place.to.clusterAddress) || !(await outgoing.isCurrent());
-        return isGone ? undefined : send(place, outgoing);
+        if (isGone) return undefined;
+        route.channels ??= openChannels(route, reachability.attempt(place.to.clusterAddress));
+        const channels = await route.channels;
+        if (channels === 'failed') return undefined;
+        // A node without channels serves no events, and says so itself.
+        return send(route, outgoing, channels === 'unsupported' ? undefined : channels);
       });
     },
     isCutOff: ({ to }) => reachability.isCutOff(to.clusterAddress),
@@ -164,20 +176,60 @@ function pinOf({ raw }: PeerCertificate): string {
   return createHash('sha256').update(key).digest('hex');
 }
 
+function addressOf({ to }: Place): { readonly host: string; readonly port: string } {
+  const { hostname, port } = new URL(to.clusterAddress);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port };
+}
+
+function openChannels(
+  route: Route,
+  connected: (reason: string | undefined) => void,
+): NonNullable<Route['channels']> {
+  const { agent, place, connectMsMax } = route;
+  return new Promise((resolve) => {
+    const sent = open({
+      agent,
+      ...addressOf(place),
+      headers: { connection: 'upgrade', upgrade: CHANNELS_PROTOCOL },
+    });
+    const late = setTimeout(() => sent.destroy(), 2 * connectMsMax);
+    const forget = (): void => {
+      route.channels = undefined;
+    };
+    let isOpen = false;
+    whenConnected(sent, connectMsMax, () => {
+      isOpen = true;
+      connected(undefined);
+    });
+    sent.on('error', (error) => isOpen || connected(reasonOf(error)));
+    sent.once('response', (answer) => {
+      answer.resume();
+      resolve('unsupported');
+    });
+    sent.once('upgrade', (_answer, socket, early) => {
+      sent.off('close', forget);
+      resolve(new Channels(socket.once('close', forget), early));
+    });
+    sent.once('close', forget).once('close', () => {
+      clearTimeout(late);
+      resolve('failed');
+    });
+    sent.end();
+  });
+}
+
 function exchange(
-  { agent, connectMsMax }: { readonly agent: Agent; readonly connectMsMax: number },
-  place: Place,
+  { agent, place, connectMsMax }: Route,
+  channels: Channels | undefined,
   outgoing: Outgoing,
   connected: (reason: string | undefined) => void,
   takesLong: () => void,
 ): Promise<IncomingMessage | undefined> {
   const { request, response, body } = outgoing;
   return new Promise((resolve, reject) => {
-    const { hostname, port } = new URL(place.to.clusterAddress);
     const sent = open({
-      agent,
-      host: hostname.replace(/^\[|\]$/g, ''),
-      port,
+      ...(channels === undefined ? { agent } : { createConnection: () => channels.open() }),
+      ...addressOf(place),
       method: onTheWire(request.method ?? ''),
       path: request.url,
       headers: headersOf(outgoing),
@@ -251,7 +303,7 @@ function exchange(
 /** Calls back when bytes can reach the other side, and gives up a connection that does not come about. */
 function whenConnected(sent: ClientRequest, msMax: number, connected: () => void): void {
   sent.on('socket', (socket) => {
-    if (socket instanceof TLSSocket && socket.authorized) {
+    if (socket instanceof Channel || (socket instanceof TLSSocket && socket.authorized)) {
       connected();
       return;
     }

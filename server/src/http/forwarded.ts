@@ -1,18 +1,21 @@
 /** The receiving side of request forwarding: requests that standbys, or a former primary, send over the cluster port. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { NODE_ECHO_MS } from '@holdfast/core/base/limits';
 import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Service } from '../cluster/port.ts';
+import { Channel, Channels } from './channels.ts';
 import {
   ACTIVE_NAME,
   ALPN_REQUESTS,
+  CHANNELS_PROTOCOL,
   FORWARDED_HEAD_BYTES_MAX,
   MISDIRECTED,
   ORIGIN_HEADER,
-  type Origin,
   readOrigin,
   SUCCESSOR_REQUESTS_NAME,
+  type Way,
 } from './forward-protocol.ts';
 import type { Front } from './front.ts';
 import { lingerWhenCut } from './linger.ts';
@@ -26,12 +29,12 @@ export const RETIRED_CERTIFICATE_MS_MAX: number = 3 * NODE_ECHO_MS;
 export function forwardedRequests(front: Front, handler: () => RequestHandler | undefined): Service {
   const material = () => handler()?.forwardedBy?.();
   const callers = new WeakMap<object, { readonly certificate: Bytes; validUntil: number }>();
-  const server = serverOf(front, async ({ socket }, { way }) => {
+  const server = serverOf(front, async (socket) => {
     const [current, caller, now] = [material(), callers.get(socket), performance.now()];
     if (current === undefined || caller === undefined) return undefined;
     if (Buffer.compare(caller.certificate, current.identity.certificate) === 0)
       caller.validUntil = now + RETIRED_CERTIFICATE_MS_MAX;
-    return now < caller.validUntil ? way : undefined;
+    return now < caller.validUntil ? {} : undefined;
   });
   return {
     name: ACTIVE_NAME,
@@ -50,10 +53,10 @@ export function predecessorRequests(
   handler: () => RequestHandler | undefined,
 ): Omit<Service, 'material'> {
   const certificates = new WeakMap<object, Bytes>();
-  const server = serverOf(front, async ({ socket }, { way }) => {
+  const server = serverOf(front, async (socket) => {
     const certificate = certificates.get(socket);
     const isKnown = certificate !== undefined && (await handler()?.isPredecessor?.(certificate));
-    return isKnown ? { ...way, fromPredecessor: true } : undefined;
+    return isKnown ? { fromPredecessor: true } : undefined;
   });
   return {
     name: SUCCESSOR_REQUESTS_NAME,
@@ -67,10 +70,10 @@ export function predecessorRequests(
   };
 }
 
-/** `admit` says how the request came, or undefined when this node takes none from its sender. */
+/** `admit` says who the sender is, or undefined when this node takes no request from it. */
 function serverOf(
   front: Front,
-  admit: (request: IncomingMessage, origin: Origin) => Promise<Origin['way'] | undefined>,
+  admit: (socket: Socket) => Promise<Pick<Way, 'fromPredecessor'> | undefined>,
 ): Server {
   const server = createServer({
     maxHeaderSize: FORWARDED_HEAD_BYTES_MAX,
@@ -84,21 +87,36 @@ function serverOf(
   });
   server.maxHeadersCount = 0;
 
+  // A node that is being sealed cannot say who the sender is.
+  const senderOf = ({ socket }: IncomingMessage) =>
+    admit(socket instanceof Channel ? socket.carrier : socket).catch(() => undefined);
+
   const take = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     lingerWhenCut(request, response);
     const origin = readOrigin(request.headersDistinct[ORIGIN_HEADER]?.[0]);
-    // A node that is being sealed cannot say who the sender is.
-    const way = origin && (await admit(request, origin).catch(() => undefined));
+    const sender = origin && (await senderOf(request));
     if (response.destroyed) return;
-    if (origin === undefined || way === undefined) {
+    if (origin === undefined || sender === undefined) {
       response.writeHead(origin === undefined ? 400 : MISDIRECTED).end();
       return;
     }
     request.method = origin.method;
+    // Event frames have their own lengths and end, and a chunk would cost three more writes.
+    if (origin.way.webSocket) response.useChunkedEncodingByDefault = false;
     if (request.headers.expect !== undefined) response.writeContinue();
-    front.serve(request, response, origin.rules, way);
+    front.serve(request, response, origin.rules, { ...origin.way, ...sender });
   };
   server.on('request', take);
   server.on('checkContinue', take);
+  server.on('upgrade', async (request: IncomingMessage, socket: Socket, early: Buffer) => {
+    // Node has taken its own listener away.
+    socket.on('error', () => socket.destroy());
+    const isAsked = request.headers.upgrade === CHANNELS_PROTOCOL && !(socket instanceof Channel);
+    if (!isAsked || (await senderOf(request)) === undefined || socket.destroyed) return void socket.destroy();
+    socket.write(
+      `HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: ${CHANNELS_PROTOCOL}\r\n\r\n`,
+    );
+    new Channels(socket, early, (channel) => server.emit('connection', channel));
+  });
   return server;
 }

@@ -14,7 +14,7 @@ import { decideCors } from './cors.ts';
 import { measuredForwarder, statusCounter } from './edge-metrics.ts';
 import { FRAMES_HEADER } from './events/frames.ts';
 import { handshakeRefusal } from './events/handshake.ts';
-import { EventStreams, type SubscribersMax } from './events/streams.ts';
+import { EventStreams } from './events/streams.ts';
 import { createForwarder, relay } from './forward.ts';
 import type { Rules, Way } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
@@ -57,8 +57,8 @@ export type FrontDeps = Start & {
   readonly requestsInFlight: Budget;
   /** Of all bodies that are held. */
   readonly bodyBytes: Budget;
-  /** Event subscriptions that this node serves or relays. Absent on a request worker, which hands them over. */
-  readonly subscribersMax?: SubscribersMax;
+  /** Event subscriptions on this node's listeners. Absent on a request worker, which hands them over. */
+  readonly subscribersMax?: number;
   /** Present on a request worker. */
   readonly worker?: {
     /** False leaves the request to the main thread before its body is read. `path` is canonical. */

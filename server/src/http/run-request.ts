@@ -11,8 +11,8 @@ export type Relayed = {
   readonly relayed: IncomingMessage;
   /** The client is to connect anew, so that a load balancer can lead it elsewhere. */
   readonly isLast?: boolean;
-  /** Whether this node would still send the request there. Absent for another cluster. */
-  readonly isCurrent?: Outgoing['isCurrent'];
+  /** The active node that answers, and whether this node would still send the request there. Absent for another cluster. */
+  readonly from?: { readonly address: string; readonly isCurrent: Outgoing['isCurrent'] };
 };
 
 /** Between two tries, ms. */
@@ -60,8 +60,8 @@ export async function runRequest(options: {
       const isCurrent = async () =>
         isSame(await handler.elsewhere?.({ ...head, declined: true, sentTo: place }), place);
       const relayed = await forwarder.send(place, await options.outgoing(isCurrent));
-      if (relayed !== undefined)
-        return { relayed, isCurrent, isLast: relayed.headers.connection === 'close' };
+      const from = { address: place.to.clusterAddress, isCurrent };
+      if (relayed !== undefined) return { relayed, from, isLast: relayed.headers.connection === 'close' };
       refused = true;
       if (performance.now() > until) return redirect(place.to.apiAddress, options.url);
     }

@@ -57,9 +57,9 @@ export function shareDescriptors(limit: number, listeners: number, workers = 0):
   return { connections, strangers };
 }
 
-/** Event subscribers leave a quarter of the connections to requests. A relayed one takes a second descriptor. */
-export function subscribersMaxOf(limit: number, { connections }: Shares): { direct: number; total: number } {
-  return { direct: (connections * 3) / 4, total: limit / 3 };
+/** Event subscribers leave a quarter of the connections to requests. */
+export function subscribersMaxOf({ connections }: Shares): number {
+  return (connections * 3) / 4;
 }
 
 /** A sentence for the log when clients may miss connections. */

@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { ClientOptions } from 'ws';
+import { HEARTBEAT_MS, MISSED_HEARTBEATS_MAX } from '../channels.ts';
 import { type Edge, exchange, openEdge, RawClient } from '../testing/edge.ts';
 import { EVENT, Publisher, subscriberAt } from '../testing/events.ts';
 import { clusterMaterial, type Lead, openNode } from '../testing/nodes.ts';
 import { PING_MS, UNANSWERED_PINGS_MAX } from './socket-response.ts';
-import { HEARTBEAT_MS } from './streams.ts';
 
 const PATH = '/v1/sys/events/subscribe/kv*';
 const UPGRADE = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'];
@@ -23,9 +23,7 @@ async function openPair() {
   const lead: Lead = { active: undefined };
   const nodes = new AsyncDisposableStack();
   const active = nodes.use(await openNode(lead, material, { handle: publisher.handle }));
-  const standby = nodes.use(
-    await openNode(lead, material, { front: { subscribersMax: { direct: 2, total: 3 } } }),
-  );
+  const standby = nodes.use(await openNode(lead, material, { front: { subscribersMax: 2 } }));
   lead.active = active;
   return { publisher, lead, active, standby, [Symbol.asyncDispose]: () => nodes.disposeAsync() };
 }
@@ -138,11 +136,48 @@ test('a relayed subscription ends when another node becomes active', async () =>
 
 test('a relayed subscription ends when the active node is silent', async (t) => {
   await using pair = await openPair();
-  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.timers.enable({ apis: ['setInterval'] });
   const { closed } = await subscribe(pair.standby.edge);
-  t.mock.timers.tick(3 * HEARTBEAT_MS);
+  t.mock.timers.tick(MISSED_HEARTBEATS_MAX * HEARTBEAT_MS);
   t.mock.timers.reset();
   assert.equal(await closed, '1001 the event stream was interrupted');
+});
+
+test('heartbeats keep a quiet relay open, and an idle connection is opened again', async (t) => {
+  await using pair = await openPair();
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const { socket } = await subscribe(pair.standby.edge);
+  for (let beat = 0; beat <= MISSED_HEARTBEATS_MAX; beat++) {
+    t.mock.timers.tick(HEARTBEAT_MS);
+    await exchange(pair.standby.edge.port, 'GET', '/v1/kv/a');
+  }
+  assert.equal(pair.publisher.sinks.size, 1);
+  socket.close();
+  await pair.publisher.untilSubscribers(0);
+  t.mock.timers.tick(HEARTBEAT_MS);
+  await subscribe(pair.standby.edge);
+});
+
+test('relayed subscriptions share one connection, and each gets only its own events', async () => {
+  const publisher = new Publisher();
+  const lead: Lead = { active: undefined };
+  await using active = await openNode(lead, material, { handle: publisher.handle });
+  await using standby = await openNode(lead, material);
+  lead.active = active;
+  const tokens = Array.from({ length: 50 }, (_, n) => `token-${n}`);
+  const all = await Promise.all(
+    tokens.map((token) => subscribe(standby.edge, { headers: { 'x-vault-token': token } })),
+  );
+  assert.equal(active.accepted(), 1);
+  for (const [n, sink] of [...publisher.sinks].entries()) {
+    sink.take({ ...EVENT, id: active.edge.requests[n]?.token ?? '' });
+    sink.end({ kind: 'resync', reason: '' });
+  }
+  await Promise.all(all.map(({ closed }) => closed));
+  assert.deepEqual(
+    all.map(({ messages }) => JSON.parse(messages.join()).id),
+    tokens,
+  );
 });
 
 test('only a client that answers pings stays subscribed', async (t) => {

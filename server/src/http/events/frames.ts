@@ -7,7 +7,7 @@
 export const FRAMES_HEADER = 'x-holdfast-event-frames';
 
 /** The opcodes of RFC 6455, 5.2. */
-export const FRAME = { text: 1, binary: 2, close: 8, heartbeat: 9 } as const;
+export const FRAME = { text: 1, binary: 2, close: 8 } as const;
 
 /** The close codes of RFC 6455, 7.4, and its registry. */
 export const CLOSE = { unavailable: 1001, denied: 1008, resync: 1012, slow: 1013 } as const;

@@ -5,7 +5,6 @@
  *   -    Nothing waits for a subscriber.
  *   -    A stream has no gap: one that cannot take an event ends, so that its client reads again what it caches.
  */
-import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Log, Metrics } from '@holdfast/core/base/env';
 import type { Event, Subscription } from '@holdfast/core/model/events/event';
 import type { Way } from '../forward-protocol.ts';
@@ -20,24 +19,18 @@ const BACKLOG_BYTES_MAX = 4 * 1024 * 1024;
 const BACKLOGS_BYTES_MAX = 64 * 1024 * 1024;
 /** For the client to take the rest of a stream that has ended, ms. */
 const FLUSH_MS_MAX = 10_000;
-/** Between the heartbeats to a node that relays, ms. It gives up after three. */
-export const HEARTBEAT_MS = 5_000;
 /** Between two checks that a relay still comes from the active node, ms. */
 const LOOK_MS = 1_000;
 
-export type SubscribersMax = {
-  /** On the listeners of this node. */
-  readonly direct: number;
-  /** With those that other nodes relay. */
-  readonly total: number;
-};
+type Relays = Map<HttpResponse, () => Promise<boolean>>;
 
 export class EventStreams {
   readonly #log: Log;
   readonly #metrics: Metrics;
-  readonly #open = new Set<HttpResponse>();
   readonly #direct = new Set<HttpResponse>();
   readonly #behind = new Set<HttpResponse>();
+  /** By the cluster address that they come from. */
+  readonly #relays = new Map<string, Relays>();
   readonly #frames = { json: new WeakMap<Event, Buffer>(), protobuf: new WeakMap<Event, Buffer>() };
 
   constructor(log: Log, metrics: Metrics) {
@@ -45,8 +38,9 @@ export class EventStreams {
     this.#metrics = metrics;
   }
 
-  hasRoom(way: Way, { direct, total }: SubscribersMax): boolean {
-    return this.#open.size < total && (way.believed !== undefined || this.#direct.size < direct);
+  /** One that another node relays takes no connection here. */
+  hasRoom(way: Way, directMax: number): boolean {
+    return way.believed !== undefined || this.#direct.size < directMax;
   }
 
   /** To be called in the turn that writes the head, so that the client misses nothing after its handshake. */
@@ -78,29 +72,33 @@ export class EventStreams {
       end: ({ kind, reason }) => end(CLOSE[kind], reason),
     });
     response.once('close', stop).on('drain', () => this.#behind.delete(response));
-    if (way.believed === undefined) return;
-    const heartbeats = setInterval(write, HEARTBEAT_MS, frameOf(FRAME.heartbeat, EMPTY)).unref();
-    response.once('close', () => clearInterval(heartbeats));
   }
 
-  /** A node that is paused or cut off closes nothing, and the client would take its silence for "no change". */
-  watchRelay({ relayed, isCurrent }: Relayed, response: HttpResponse, way: Way): void {
+  /** A node that has been deposed may not know it, and the client would take its silence for "no change". */
+  watchRelay({ from }: Relayed, response: HttpResponse, way: Way): void {
     this.#add(response, way);
-    const silence = setTimeout(() => response.destroy(), 3 * HEARTBEAT_MS).unref();
-    relayed.on('data', () => silence.refresh());
-    response.once('close', () => clearTimeout(silence));
-    if (isCurrent === undefined) return;
+    if (from === undefined) return;
+    const relays = this.#relays.get(from.address) ?? this.#watch(from.address);
+    relays.set(response, from.isCurrent);
+    response.once('close', () => relays.delete(response));
+  }
+
+  /** One check stands for all relays from that node. */
+  #watch(address: string): Relays {
+    const relays: Relays = new Map();
+    this.#relays.set(address, relays);
     const look = setTimeout(async () => {
-      if (!response.destroyed && (await isCurrent().catch(() => false))) look.refresh();
-      else response.destroy();
+      const [isCurrent] = relays.values();
+      if (isCurrent !== undefined && (await isCurrent().catch(() => false))) return void look.refresh();
+      this.#relays.delete(address);
+      for (const response of relays.keys()) response.destroy();
     }, LOOK_MS).unref();
+    return relays;
   }
 
   #add(response: HttpResponse, way: Way): void {
     if (way.believed === undefined) this.#direct.add(response);
-    this.#open.add(response);
     response.once('close', () => {
-      this.#open.delete(response);
       this.#direct.delete(response);
       this.#behind.delete(response);
     });

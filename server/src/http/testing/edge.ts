@@ -75,7 +75,7 @@ export async function openEdge(options: EdgeOptions = {}): Promise<Edge> {
     requestMsMax: 60_000,
     requestsInFlight: new Budget(sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX)),
     bodyBytes: new Budget(sharedBudget(HTTP_BODIES_BYTES_MAX)),
-    subscribersMax: { direct: 1000, total: 1000 },
+    subscribersMax: 1000,
     ...options.front,
   });
   const listener = await openListener(listenerConfig(options.settings ?? {}), {

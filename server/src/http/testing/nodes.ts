@@ -17,6 +17,8 @@ export type Node = AsyncDisposable & {
   readonly edge: Edge;
   readonly clusterAddress: string;
   readonly apiAddress: string;
+  /** How many connections its cluster port has accepted. */
+  accepted(): number;
   /** Ends its cluster port and every connection to it. */
   cut(): Promise<void>;
 };
@@ -49,11 +51,18 @@ export async function openNode(lead: Lead, material: TlsMaterial, options: EdgeO
     },
   });
   const cluster = clusterPort([{ host: '127.0.0.1', port }], testEnv().log);
-  const served = await cluster.serve([forwardedRequests(edge.front, () => edge.handler)]);
+  const service = forwardedRequests(edge.front, () => edge.handler);
+  let accepted = 0;
+  const accept: typeof service.accept = (socket, certificate) => {
+    accepted += 1;
+    service.accept(socket, certificate);
+  };
+  const served = await cluster.serve([{ ...service, accept }]);
   const node: Node = {
     edge,
     clusterAddress: `https://127.0.0.1:${port}`,
     apiAddress: `http://127.0.0.1:${edge.port}`,
+    accepted: () => accepted,
     cut: () => served.close(),
     async [Symbol.asyncDispose]() {
       await served.close();
