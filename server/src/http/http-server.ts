@@ -21,6 +21,7 @@ import { trackConnections } from './connections.ts';
 import { dropRepeatedHeaders, isHandshake } from './events/handshake.ts';
 import type { Way } from './forward-protocol.ts';
 import type { Front } from './front.ts';
+import { canParseAgain, parseWithoutUpgrade } from './ignored-upgrade.ts';
 import { lingerWhenCut } from './linger.ts';
 import { continueWithList, restoreMethod, socketOf } from './list-method.ts';
 import { unwrapProxied } from './proxied-connections.ts';
@@ -74,6 +75,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   const secure = config.tls !== undefined;
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     restoreMethod(request);
+    if (lastOfParser.has(request)) response.shouldKeepAlive = false;
     connections.busy(request.socket, response);
     lingerWhenCut(request, response);
     limitBody(request, response, current.readTimeoutMs, () => {
@@ -109,12 +111,14 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     return now - (first ?? now);
   };
   const certificates = clientCertificates(deps.chains ?? new RecentChains());
-  const server = createServer(
-    settings,
-    deps,
-    onRequest,
-    (request): boolean => isHandshake(request) && !connections.owesResponse(request.socket),
-  );
+  /** Requests with an `Upgrade` that stay with their parser, which is of no use after them. */
+  const lastOfParser = new WeakSet<IncomingMessage>();
+  const server = createServer(settings, deps, onRequest, (request): boolean => {
+    const leaves =
+      !connections.owesResponse(request.socket) && (isHandshake(request) || canParseAgain(request));
+    if (!leaves) lastOfParser.add(request);
+    return leaves;
+  });
   const proxied = unwrapProxied(server, () => current.proxyProtocol, deps);
   const connections = trackConnections(server, secure, deps.pool);
   server.maxHeadersCount = HTTP_HEADERS_MAX;
@@ -125,6 +129,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     onRequest(request, response);
   });
   server.on('upgrade', (request: IncomingMessage, socket: Socket, early: Buffer) => {
+    if (!isHandshake(request)) return parseWithoutUpgrade(server, request, early);
     // Node has taken its own listener away.
     socket.on('error', () => socket.destroy());
     onHandshake(request, early).catch((error: unknown) => {

@@ -125,7 +125,7 @@ export const HTTP_LISTENER: RegExp = /^(?:bound )?(?:socketOn[A-Z]\w*|ondrain|on
  * Takes the connection away from the HTTP server. Its close listener is told, because that frees the parser and
  * ends its timers. Node has no public way for this; the tests of this file say when a new version differs.
  */
-function releaseParser(socket: Socket): void {
+export function releaseParser(socket: Socket): void {
   for (const event of socket.eventNames()) {
     for (const listener of socket.rawListeners(event) as ((...args: unknown[]) => void)[]) {
       if (!HTTP_LISTENER.test(listener.name)) continue;
@@ -144,11 +144,14 @@ export function continueWithList(server: Server | HttpsServer, error: ParseError
   if (error.code !== 'HPE_INVALID_METHOD' || error.rawPacket === undefined) return false;
   const refused = error.rawPacket;
   if (!STAND_INS.some(({ begins }) => begins.test(headOf(refused)))) return false;
-  // Over TLS a quick client sends again before node has finished the last answer, and a release would cut the connection.
-  const answer = (socket as Answering)._httpMessage;
-  if (answer?.writableEnded) answer.once('finish', () => takeOver(server, socket, refused));
-  else takeOver(server, socket, refused);
+  afterResponse(socket, () => takeOver(server, socket, refused));
   return true;
+}
+
+/** Over TLS a quick client sends again before Node has finished the last response, and a new parser would cut the connection. */
+export function afterResponse({ _httpMessage: response }: Answering, next: () => void): void {
+  if (response?.writableEnded) response.once('finish', next);
+  else next();
 }
 
 function takeOver(server: Server | HttpsServer, socket: Socket, refused: Buffer): void {

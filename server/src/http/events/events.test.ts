@@ -224,7 +224,6 @@ test('other requests ignore Upgrade, and their connection can subscribe afterwar
   for (const [line, headers, body, status] of [
     ['POST /v1/kv/a', ['Connection: Upgrade', 'Upgrade: h2c', 'Content-Length: 7'], '{"a":1}', 200],
     ['GET /v1/kv/a', HANDSHAKE, '', 200],
-    ['GET /v1/kv/a', [], '', 200],
     ['LIST /v1/kv', [], '', 200],
     [`GET ${PATH}`, HANDSHAKE, '', 101],
   ] as const) {

@@ -9,7 +9,7 @@ import { refusalAnswer } from '../write-answer.ts';
 /** A namespace may precede it. */
 const SUBSCRIBE = /^[^?]*\/sys\/events\/subscribe\//;
 
-/** On any other request an `Upgrade` header is ignored: Java's client offers h2c with each. */
+/** On any other request an `Upgrade` header is ignored. */
 export function isHandshake({ method, url = '', headers }: IncomingMessage): boolean {
   return (
     method === 'GET' &&

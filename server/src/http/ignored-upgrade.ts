@@ -1,0 +1,35 @@
+/**
+ * Requests whose `Upgrade` header is not taken up: Java's client offers h2c with each. Node would serve them, but its parser
+ * then drops pipelined bytes and reports no error in the next head, not even a LIST. So a new parser reads them without the header.
+ */
+import http, { type IncomingMessage, type Server } from 'node:http';
+import type { Socket } from 'node:net';
+import { HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
+import { afterResponse, releaseParser } from './list-method.ts';
+
+/** Gives a socket its parser. A `connection` event would also count it as new. Node exports this without a type. */
+const { _connectionListener: attachParser } = http as unknown as {
+  readonly _connectionListener: (this: Server, socket: Socket) => void;
+};
+
+/** Node drops the headers beyond the limit, and one of them may give the length of the body. */
+export function canParseAgain({ rawHeaders }: IncomingMessage): boolean {
+  return rawHeaders.length < 2 * HTTP_HEADERS_MAX;
+}
+
+/** To be called from the server's `upgrade` event. `early` is what the client has sent behind the head. */
+export function parseWithoutUpgrade(server: Server, request: IncomingMessage, early: Buffer): void {
+  const { method, url, httpVersion, rawHeaders, socket } = request;
+  let head = `${method} ${url} HTTP/${httpVersion}\r\n`;
+  for (let at = 0; at < rawHeaders.length; at += 2)
+    if (rawHeaders[at]?.toLowerCase() !== 'upgrade') head += `${rawHeaders[at]}:${rawHeaders[at + 1]}\r\n`;
+  socket.unshift(Buffer.concat([Buffer.from(`${head}\r\n`, 'latin1'), early]));
+  const cut = (): void => void socket.destroy();
+  socket.on('error', cut).on('timeout', cut);
+  afterResponse(socket, () => {
+    if (socket.destroyed) return;
+    releaseParser(socket.off('error', cut).off('timeout', cut));
+    attachParser.call(server, socket);
+    socket.resume();
+  });
+}
