@@ -143,6 +143,12 @@ for (const [json, yaml] of [
     "- '*alias'\n- '&anchor'\n- '!tag'\n- '%d'\n- '@at'\n- '`b'\n- '{x'\n- '[y'\n- a,b\n- 'end:'\n- ' lead'\n- 'trail '",
   ],
   ['"bell\\u0007"', '"bell\\u0007"'],
+  [
+    '["a\\u0085b","a\\u2028b","\\u007f","\\ufeffa"]',
+    '- "a\\u0085b"\n- "a\\u2028b"\n- "\\u007f"\n- "\\ufeffa"',
+  ],
+  ['{"a\\nb":"\\tc\\nd","":"="}', '"": "="\n"a\\nb": "\\tc\\nd"'],
+  [`{"${'k'.repeat(1_025)}":1}`, `? ${'k'.repeat(1_025)}\n: 1`],
   ['[12345678901234567890,1.0]', '- 12345678901234567890\n- 1.0'],
 ] as const) {
   test(`YAML of ${json.slice(0, 40)}`, () => assert.equal(yamlText(parseTree(json)), yaml));

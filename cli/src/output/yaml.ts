@@ -13,6 +13,13 @@ import {
   type TreeMap,
 } from './tree.ts';
 
+/** What YAML forbids in a file, the BOM, and what a YAML 1.1 reader takes for a line break (U+0085, U+2028, U+2029). */
+const NEEDS_ESCAPE =
+  /[^\t\n\x20-\x7e\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\u{10000}-\u{10ffff}]/gu;
+
+/** YAML's limit for a key without `?`. */
+const SIMPLE_KEY_MAX = 1_024;
+
 export function yamlText(tree: Tree): string {
   return lines(tree, '').join('\n');
 }
@@ -25,7 +32,9 @@ function lines(tree: Tree, indent: string): readonly string[] {
   }
   const container = tree as TreeMap | Struct; // scalars and lists are done
   return sorted(container).flatMap(([key, value]) => {
-    const head = `${indent}${scalar(key, '') ?? key}:`;
+    const name = key.includes('\n') ? quoted(key) : string(key, '');
+    const head =
+      Buffer.byteLength(name) > SIMPLE_KEY_MAX ? `${indent}? ${name}\n${indent}:` : `${indent}${name}:`;
     const text = scalar(value, indent);
     if (text !== undefined) return [`${head} ${text}`];
     return [head, ...lines(value, isList(value) ? indent : `${indent}  `)];
@@ -53,15 +62,21 @@ function scalar(tree: Tree, indent: string): string | undefined {
 }
 
 function string(text: string, indent: string): string {
-  if (/[^\t\n\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u.test(text))
-    return JSON.stringify(text);
+  if (text.search(NEEDS_ESCAPE) >= 0) return quoted(text);
   if (text.includes('\n')) return literal(text, indent);
-  if (text === '' || looksLikeAnotherType(text)) return JSON.stringify(text);
+  if (text === '' || looksLikeAnotherType(text)) return quoted(text);
   return needsQuotes(text) ? `'${text.replaceAll("'", "''")}'` : text;
 }
 
+function quoted(text: string): string {
+  return JSON.stringify(text).replace(
+    NEEDS_ESCAPE,
+    (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
 function literal(text: string, indent: string): string {
-  if (/^[ \n]/.test(text) || /[ \t]\n/.test(text)) return JSON.stringify(text);
+  if (/^[ \t\n]/.test(text) || /[ \t]\n/.test(text)) return quoted(text);
   const ending = /\n*$/.exec(text)?.[0].length ?? 0;
   const header = ending === 0 ? '|-' : ending === 1 ? '|' : '|+';
   const body = ending === 0 ? text : text.slice(0, -1);
@@ -71,7 +86,7 @@ function literal(text: string, indent: string): string {
 /** Texts which a YAML 1.1 reader takes for null, a boolean, a number, a date or a merge key. */
 function looksLikeAnotherType(text: string): boolean {
   return (
-    /^(~|null|Null|NULL|<<|y|Y|n|N|yes|Yes|YES|no|No|NO|true|True|TRUE|false|False|FALSE|on|On|ON|off|Off|OFF)$/.test(
+    /^(~|null|Null|NULL|<<|=|y|Y|n|N|yes|Yes|YES|no|No|NO|true|True|TRUE|false|False|FALSE|on|On|ON|off|Off|OFF)$/.test(
       text,
     ) ||
     /^[-+]?(0b[01_]+|0o?[0-7_]+|0x[\da-fA-F_]+|[\d_]+|[\d_]*\.?[\d_]+([eE][-+]?\d+)?|[\d_]+\.([eE][-+]?\d+)?|\.(inf|Inf|INF))$/.test(
