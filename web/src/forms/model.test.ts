@@ -126,3 +126,12 @@ test('a field of any kind holds JSON, and nothing while it is empty', () => {
   assert.deepEqual(initialTyped(any, { pairs: [] }), { pairs: '' });
   assert.deepEqual(Object.keys(checkTyped(any, { pairs: '[1' })), ['pairs']);
 });
+
+test('stored pairs that do not fit into lines are sent back unchanged', () => {
+  for (const meta of [{ a: 'b\nc=d' }, { a: 'b ' }, { 'a=b': 'c' }, { a: 'b\rc' }]) {
+    const stored = initialTyped(fields, { title: 'x', meta });
+    assert.deepEqual(checkTyped(fields, stored), {});
+    assert.deepEqual(typedValues(fields, stored, stored)['meta'], meta);
+  }
+  assert.match(checkTyped(fields, { meta: '{"a": "b=c"' })['meta'] ?? '', /JSON object/);
+});

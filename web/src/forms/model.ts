@@ -57,10 +57,11 @@ function shownValue(value: unknown, field: Field): string {
   if (Array.isArray(value) && field.type !== 'any') return value.join('\n');
   if (typeof value === 'object') {
     if (Object.keys(value).length === 0) return '';
-    if (field.type !== 'kvpairs') return JSON.stringify(value, null, 2);
-    return Object.entries(value)
-      .map(([key, entry]) => `${key}=${String(entry)}`)
-      .join('\n');
+    const pairs = Object.entries(value).map(([key, entry]) => [key, String(entry)]);
+    const text = pairs.map((pair) => pair.join('=')).join('\n');
+    // Lines cannot hold a line break, spaces at their ends, or = in a name.
+    const fitsLines = field.type === 'kvpairs' && JSON.stringify(pairsIn(text)) === JSON.stringify(pairs);
+    return fitsLines ? text : JSON.stringify(value, null, 2);
   }
   if (field.type === 'duration' && typeof value === 'number') return shownDuration(value);
   return String(value);
@@ -112,6 +113,7 @@ function wrongText(text: string, field: Field): string | undefined {
     case 'duration':
       return DURATION.test(text.trim()) ? undefined : 'Enter a duration, such as 30m, 8h or 90s.';
     case 'kvpairs':
+      if (isJsonPairs(text)) return wrongText(text, { ...field, type: 'map' });
       return lines(text).every((line) => line.indexOf('=') > 0)
         ? undefined
         : 'Write one name=value per line.';
@@ -133,9 +135,17 @@ function parsed(text: string): unknown {
   }
 }
 
+function isJsonPairs(text: string): boolean {
+  return /^\s*\{\s*["}]/.test(text);
+}
+
+function pairsIn(text: string): readonly (readonly [string, string])[] {
+  return lines(text).map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]);
+}
+
 function lines(text: string): readonly string[] {
   return text
-    .split('\n')
+    .split(/[\r\n]/)
     .map((line) => line.trim())
     .filter((line) => line !== '');
 }
@@ -176,9 +186,7 @@ function sentValue(text: string, field: Field): unknown {
       // A key or certificate has lines of its own.
       return text.match(PEM) ?? namesIn(text);
     case 'kvpairs':
-      return Object.fromEntries(
-        lines(text).map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
-      );
+      return isJsonPairs(text) ? parsed(text) : Object.fromEntries(pairsIn(text));
     case 'map':
       return JSON.parse(text || '{}') as unknown;
     case 'any':
