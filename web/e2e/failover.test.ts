@@ -105,7 +105,7 @@ describe('a failover with open browsers', () => {
     assert.equal(await b.page.locator('.verdict.success').count(), 0);
     await b.see('Interrupted');
     await b.see('If the primary is permanently lost');
-    await b.see('now unknown');
+    assert.match(await b.page.locator('.figure', { hasText: 'RPO' }).locator('dd').innerText(), /^unknown/);
     await b.see('Lag (WAL entries)');
     const legend = b.page.getByRole('list', { name: 'Events in the chart' });
     await legend.getByRole('button', { name: /^\d \d\d:\d\d:\d\d UTC .*Link down/ }).press('Enter');

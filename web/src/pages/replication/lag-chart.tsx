@@ -11,7 +11,12 @@ import { eventMarks } from '../dr/event-marks.ts';
 import { LAG_UNITS, type LagMeasure, lagAmountText, lagAxis } from '../dr/lag-axis.ts';
 import { useEvents } from '../dr/use-events.ts';
 
-export type Chart = { readonly title: string; readonly samples: readonly LagSample[] };
+export type Chart = {
+  readonly title: string;
+  readonly samples: readonly LagSample[];
+  /** The page states the latest value already. */
+  readonly omitsLatest?: boolean;
+};
 
 /** More than a legend can usefully list for five minutes. */
 const EVENTS_MAX = 50;
@@ -21,7 +26,7 @@ export function LagCharts({ charts }: { readonly charts: readonly Chart[] }) {
   return charts.map((chart) => <LagChart key={chart.title} {...chart} marks={marks} />);
 }
 
-function LagChart({ title, samples, marks }: Chart & { readonly marks: readonly Mark[] }) {
+function LagChart({ title, samples, omitsLatest, marks }: Chart & { readonly marks: readonly Mark[] }) {
   const id = useId();
   const { at, dr } = useCluster();
   const [measure, setMeasure] = useState<LagMeasure>(dr?.source ? 'Seconds' : 'WAL entries');
@@ -34,7 +39,11 @@ function LagChart({ title, samples, marks }: Chart & { readonly marks: readonly 
     <figure className="lag" aria-labelledby={id}>
       <figcaption>
         <strong id={id}>{title}</strong>
-        <span className="muted">now {newest === undefined ? 'unknown' : lagAmountText(measure, newest)}</span>
+        {!omitsLatest && (
+          <span className="muted">
+            now {newest === undefined ? 'unknown' : lagAmountText(measure, newest)}
+          </span>
+        )}
         {!dr?.source && <Segments value={measure} options={LAG_UNITS} onChange={setMeasure} />}
       </figcaption>
       <Plot

@@ -9,7 +9,7 @@ import { useCluster } from '../../cluster/use-cluster.ts';
 import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { connectionWords, type StateWords, stateWords } from '../../cluster/words.ts';
 import { Card, Notice, type Row, Rows, Tag } from '../../components/page.tsx';
-import { agoText, clockText, countedText, durationText, numberText } from '../../components/time.ts';
+import { agoText, clockText, durationText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { fetched } from '../../fetched.tsx';
@@ -100,14 +100,11 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
               ? []
               : [
                   {
-                    term: 'Lag',
-                    value:
-                      since || dr.lagRecords === undefined ? 'unknown' : countedText(dr.lagRecords, 'write'),
+                    term: 'Possible data loss (RPO)',
+                    value: since || dr.lagSeconds === undefined ? 'unknown' : durationText(dr.lagSeconds),
                     help: since
                       ? `Unknown since ${since}. Later writes may be missing.`
-                      : dr.lagSeconds === undefined
-                        ? 'The current RPO is unknown'
-                        : `RPO: writes of the last ${durationText(dr.lagSeconds)} could be lost now`,
+                      : 'A failover now could lose the writes of this period.',
                   },
                   {
                     term: 'Last heartbeat',
@@ -117,7 +114,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
           ]}
         />
         {mine !== undefined && !without && (
-          <LagCharts charts={[{ title: 'Behind the primary', samples: mine }]} />
+          <LagCharts charts={[{ title: 'Last five minutes', samples: mine, omitsLatest: true }]} />
         )}
       </Card>
       {!without && <PrimaryCards dr={dr} />}
