@@ -62,6 +62,19 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   assert.equal(await page.getByLabel('Command', { exact: true }).inputValue(), 'kv get secret/app');
   await enter('Command', 'list cubbyhole');
   await visitor.see(/note\s+other/);
+  await server.call('POST', 'secret/data/team/db', { data: {} });
+  for (const [line, output] of [
+    ['kv list secret', /^app\s+team\/$/],
+    ['kv list -mount=secret team/', /^db$/],
+    ['kv list cubbyhole', /^note\s+other$/],
+    ['kv-get secret/app -metadata', /^current_version$/],
+  ] as const) {
+    await enter('Command', line);
+    await page.locator('.console-entry', { hasText: line }).getByText(output).waitFor();
+  }
+  await page.evaluate(`navigator.clipboard.writeText("write a k='1\\n2'")`);
+  await page.keyboard.press('Control+V');
+  await visitor.see('Nothing was pasted');
   await enter('Command', 'kv put secret/app password=hunter3');
   await visitor.see('Unknown command.');
   assert.equal(await page.getByText('hunter3').count(), 0);

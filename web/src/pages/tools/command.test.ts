@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ApiCommand, maskedFailure, maskedLine, parseCommand, requestOf } from './command.ts';
 import { outputOf } from './output.ts';
+import { quotesLineBreak } from './words.ts';
 
 function parsed(line: string): ApiCommand {
   const command = parseCommand(line);
@@ -67,4 +68,16 @@ test('-field prints one value with all of its digits', () => {
     text: '12345678901234567891',
   });
   assert.throws(() => outputOf(parsed('read -field=n a/b'), body), /no field "n"/);
+});
+
+test("kv commands take -mount, and the spelling of Vault's console", () => {
+  assert.deepEqual(parsed('kv list -mount=a'), parsed('kv list a/'));
+  assert.deepEqual(parsed('kv-get a/b'), parsed('kv get -mount=a b'));
+  assert.deepEqual(parsed('kv-get a/b -metadata'), parsed('kv metadata get a/b'));
+});
+
+test('a pasted line break matters only within quotes', () => {
+  for (const text of ['write a k="x\ny"', "write a k='x\r", "write a k='x\ny'"])
+    assert.ok(quotesLineBreak(text));
+  assert.ok(!quotesLineBreak('write a \\\n  k="x" \\\r\n  m=y\n'));
 });

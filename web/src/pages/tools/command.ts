@@ -5,11 +5,13 @@
 import { encodePath, type HttpRequest } from '../../api/endpoint-request.ts';
 import { splitWords } from './words.ts';
 
-export type Verb = keyof typeof FLAGS;
+export type Verb = keyof typeof METHODS;
 
 export type ApiCommand = {
   readonly kind: 'request';
   readonly verb: Verb;
+  /** Of a kv command: the segment that KV version 2 has between the mount and the rest of the path. */
+  readonly kvPart: 'data' | 'metadata' | undefined;
   /** Not encoded, and without slashes around it. */
   readonly path: string;
   /** A key may repeat. */
@@ -23,34 +25,46 @@ export type Command = ApiCommand | { readonly kind: 'help' } | { readonly kind: 
 
 type Pair = readonly [key: string, value: string];
 
-const FLAGS = {
-  read: ['field', 'format', 'wrap-ttl'],
-  list: ['format', 'wrap-ttl'],
-  write: ['f', 'force', 'field', 'format', 'wrap-ttl'],
-  delete: ['field', 'format', 'wrap-ttl'],
-  'kv get': ['mount', 'version', 'field', 'format', 'wrap-ttl'],
-} as const;
+type Syntax = {
+  readonly verb: Verb;
+  readonly kvPart?: ApiCommand['kvPart'];
+  readonly flags: readonly string[];
+};
 
-const METHODS = { read: 'GET', list: 'GET', write: 'POST', delete: 'DELETE', 'kv get': 'GET' } as const;
+const OUTPUT = ['field', 'format', 'wrap-ttl'];
+
+const COMMANDS: Readonly<Record<string, Syntax>> = {
+  read: { verb: 'read', flags: OUTPUT },
+  list: { verb: 'list', flags: ['format', 'wrap-ttl'] },
+  write: { verb: 'write', flags: ['f', 'force', ...OUTPUT] },
+  delete: { verb: 'delete', flags: OUTPUT },
+  'kv get': { verb: 'read', kvPart: 'data', flags: ['mount', 'version', ...OUTPUT] },
+  'kv list': { verb: 'list', kvPart: 'metadata', flags: ['mount', 'format', 'wrap-ttl'] },
+  'kv metadata get': { verb: 'read', kvPart: 'metadata', flags: ['mount', ...OUTPUT] },
+};
+
+const METHODS = { read: 'GET', list: 'GET', write: 'POST', delete: 'DELETE' } as const;
 
 /** Throws Error with what is wrong. */
 export function parseCommand(line: string): Command {
-  const all = splitWords(line);
-  const words = all[0] === 'vault' || all[0] === 'holdfast' ? all.slice(1) : all;
-  const length = words[0] === 'kv' ? 2 : 1;
-  const verb = words.slice(0, length).join(' ');
-  if (verb === 'clear') return { kind: 'clear' };
-  if (verb === 'help' || verb === '') return { kind: 'help' };
-  if (!isVerb(verb))
+  const words = commandWords(line);
+  if (words[0] === 'clear') return { kind: 'clear' };
+  if (words[0] === 'help' || !words[0]) return { kind: 'help' };
+  const found = Object.entries(COMMANDS).find(([name]) =>
+    name.split(' ').every((word, at) => word === words[at]),
+  );
+  if (found === undefined)
     throw new Error(
-      'Unknown command. Use read, list, write, delete, kv get, help or clear. On KV 2, list MOUNT/metadata/FOLDER.',
+      `Unknown command. Use ${Object.keys(COMMANDS).join(', ')}, help or clear. To change a KV secret, open it under Secrets.`,
     );
-  const { flags, args } = parseFlags(verb, words.slice(length));
+  const [name, { verb, kvPart, flags: known }] = found;
+  const { flags, args } = parseFlags(name, known, words.slice(name.split(' ').length));
   const [path, ...data] = args;
-  if (path === undefined) throw new Error(`Not enough arguments: ${verb} needs a path.`);
+  if (path === undefined && !(verb === 'list' && flags.has('mount')))
+    throw new Error(`Not enough arguments: ${name} needs a path.`);
   const pairs = data.map(parsePair);
-  if (pairs.length > 0 && (verb === 'list' || verb === 'kv get'))
-    throw new Error(`Too many arguments: ${verb} takes only a path.`);
+  if (pairs.length > 0 && (verb === 'list' || kvPart !== undefined))
+    throw new Error(`Too many arguments: ${name} takes only a path.`);
   if (verb === 'write' && pairs.length === 0 && !flags.has('f') && !flags.has('force'))
     throw new Error('Must supply data or use -force.');
   const version = flags.get('version');
@@ -58,6 +72,7 @@ export function parseCommand(line: string): Command {
   return {
     kind: 'request',
     verb,
+    kvPart,
     path: [flags.get('mount'), path].flatMap((part) => (part === undefined ? [] : parsePath(part))).join('/'),
     pairs: version === undefined ? pairs : [['version', version]],
     ...outputOf(flags),
@@ -91,17 +106,22 @@ export function maskedLine(line: string, { pairs, verb }: ApiCommand): string {
 /** In a line that cannot be parsed, any word after the command may be a secret. */
 export function maskedFailure(line: string): string {
   const [command = ''] =
-    /^(?:(?:vault|holdfast) +)?(?:read|list|write|delete|kv +(?:get|put|patch|list|delete))\b/.exec(line) ??
-    [];
+    /^(?:(?:vault|holdfast) +)?(?:read|list|write|delete|kv[ -]+(?:get|put|patch|list|delete))\b/.exec(
+      line,
+    ) ?? [];
   return command === line ? line : `${command} ••••`.trim();
 }
 
-function isVerb(word: string): word is Verb {
-  return Object.hasOwn(FLAGS, word);
+/** Without the program. `kv-get PATH [-metadata]` is the spelling of Vault's own console. */
+function commandWords(line: string): readonly string[] {
+  const all = splitWords(line);
+  const words = all[0] === 'vault' || all[0] === 'holdfast' ? all.slice(1) : all;
+  if (words[0] !== 'kv-get') return words;
+  const rest = words.slice(1).filter((word) => word !== '-metadata');
+  return ['kv', ...(words.includes('-metadata') ? ['metadata'] : []), 'get', ...rest];
 }
 
-function parseFlags(verb: Verb, words: readonly string[]) {
-  const known: readonly string[] = FLAGS[verb];
+function parseFlags(command: string, known: readonly string[], words: readonly string[]) {
   const flags = new Map<string, string>();
   const args = [...words];
   while (args[0]?.startsWith('-')) {
@@ -109,7 +129,9 @@ function parseFlags(verb: Verb, words: readonly string[]) {
     if (word === '--') break;
     const [, name = '', given] = /^--?([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
     if (!known.includes(name))
-      throw new Error(`Unknown flag -${name}. ${verb} takes ${known.map((flag) => `-${flag}`).join(', ')}.`);
+      throw new Error(
+        `Unknown flag -${name}. ${command} takes ${known.map((flag) => `-${flag}`).join(', ')}.`,
+      );
     const isSwitch = name === 'f' || name === 'force';
     if (isSwitch && given !== undefined && given !== 'true') throw new Error(`-${name} takes no value.`);
     const value = isSwitch ? 'true' : (given ?? args.shift());

@@ -25,6 +25,8 @@ const HELP: readonly Field[] = [
   ['write PATH KEY=VALUE…', 'Write data. A repeated key becomes a list; -f writes without data.'],
   ['delete PATH', 'Delete data.'],
   ['kv get PATH', 'Read a KV secret of either version. Takes -mount and -version.'],
+  ['kv list PATH', 'List a KV folder. Takes -mount.'],
+  ['kv metadata get PATH', 'Read the versions and metadata of a secret.'],
   ['-field=NAME', 'Print one field. Flags come before the path.'],
   ['-format=json', 'Print the response as JSON.'],
   ['-wrap-ttl=30m', 'Return a wrapping token in place of the response.'],

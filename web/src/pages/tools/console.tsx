@@ -1,6 +1,6 @@
 /** A console for any API path. Its transcript lives in this page only. */
 import './tools.css';
-import { type FormEvent, type KeyboardEvent, useEffect, useRef, useState } from 'react';
+import { type ClipboardEvent, type FormEvent, type KeyboardEvent, useEffect, useRef, useState } from 'react';
 import { Button } from '../../components/button.tsx';
 import { CheckboxField } from '../../components/field.tsx';
 import { PageHeader } from '../../components/page.tsx';
@@ -11,6 +11,7 @@ import { ConsoleEntry, ConsoleHelp, type Entry } from './console-entry.tsx';
 import { historyStore, remember } from './history.ts';
 import { isUnrepeatable, mayHoldSecrets } from './output.ts';
 import { run } from './run.ts';
+import { quotesLineBreak } from './words.ts';
 
 const ENTRIES_MAX = 50;
 
@@ -35,7 +36,7 @@ export default function Console() {
         title="Console"
         actions={<CheckboxField label="Show all values" checked={showsValues} onChange={setShowsValues} />}
       >
-        Runs the CLI's read, list, write and delete with your token in{' '}
+        Runs CLI commands with your token in{' '}
         {namespace === '' ? 'the root namespace' : `the namespace ${namespace}`}. As in a terminal, a write or
         delete asks for no confirmation.
       </PageHeader>
@@ -71,6 +72,7 @@ function Prompt({ busy, enter }: { readonly busy: boolean; readonly enter: (line
   const [line, setLine] = useState('');
   /** The place in the history, and the unsent line that comes back below its newest command. */
   const recall = useRef({ at: -1, draft: '' });
+  const [isRefused, setRefused] = useState(false);
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
     if (!busy) form.current?.scrollIntoView({ block: 'nearest' });
@@ -91,6 +93,12 @@ function Prompt({ busy, enter }: { readonly busy: boolean; readonly enter: (line
     recall.current = { at, draft: recall.current.at === -1 ? line : recall.current.draft };
     setLine(lines[at] ?? recall.current.draft);
   };
+  const paste = (event: ClipboardEvent<HTMLInputElement>): void => {
+    const before = line.slice(0, event.currentTarget.selectionStart ?? 0);
+    if (!quotesLineBreak(before + event.clipboardData.getData('text/plain'))) return;
+    event.preventDefault();
+    setRefused(true);
+  };
   return (
     <form className="console-prompt" ref={form} onSubmit={submit}>
       <span aria-hidden="true">&gt;</span>
@@ -107,10 +115,18 @@ function Prompt({ busy, enter }: { readonly busy: boolean; readonly enter: (line
         value={line}
         onChange={(event) => setLine(event.target.value)}
         onKeyDown={browse}
+        onPaste={paste}
+        onInput={() => setRefused(false)}
       />
       <Button type="submit" kind="primary" busy={busy}>
         Run
       </Button>
+      {isRefused && (
+        <p className="field-error" role="alert">
+          Nothing was pasted: the console cannot keep line breaks in a value. Use the secret editor or the
+          CLI.
+        </p>
+      )}
     </form>
   );
 }

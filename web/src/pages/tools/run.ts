@@ -12,12 +12,15 @@ import { type Output, outputOf } from './output.ts';
 export type Outcome = { readonly output: Output; readonly warnings: readonly string[] };
 
 export async function run(command: ApiCommand): Promise<Outcome> {
-  const { verb, pairs, wrapTtl } = command;
-  const versioned = verb === 'kv get' ? await versionedPath(command) : undefined;
+  const { verb, kvPart, pairs, wrapTtl } = command;
+  const versioned = kvPart && (await versionedPath(command));
   const request = requestOf({ verb, pairs, path: versioned ?? command.path });
   try {
     const answer = await callPath(request, { token: currentToken() ?? null, ...(wrapTtl && { wrapTtl }) });
-    return { output: outputOf(command, answer.text, versioned !== undefined), warnings: answer.warnings };
+    return {
+      output: outputOf(command, answer.text, versioned !== undefined && kvPart === 'data'),
+      warnings: answer.warnings,
+    };
   } catch (error) {
     // The refusal may be about a token in the body. This lookup ends the session only if its own token is invalid.
     if (error instanceof ServerError && error.status === 403)
@@ -26,16 +29,17 @@ export async function run(command: ApiCommand): Promise<Outcome> {
   }
 }
 
-/** The API path of a secret in a KV version 2 engine; undefined in any other engine. */
-async function versionedPath({ path, pairs }: ApiCommand): Promise<string | undefined> {
+/** The API path of a secret or folder in a KV version 2 engine; undefined in any other engine. */
+async function versionedPath({ verb, kvPart, path, pairs }: ApiCommand): Promise<string | undefined> {
   const { data } = await call(sysInternalUiMount, 'read', { path });
   const mount = parseMount(text(data['path']), data);
   if (mount.version === 1) {
     if (pairs.length > 0) throw new Error('-version needs a KV version 2 engine.');
+    if (verb === 'read' && kvPart === 'metadata') throw new Error('Metadata needs a KV version 2 engine.');
     return undefined;
   }
   // The typed path may begin with child namespaces, which the path of the mount lacks.
   const end = `/${path}/`.indexOf(`/${mount.path}`) + mount.path.length;
-  if (end > path.length) throw new Error('Add the path of a secret to the mount.');
-  return `${path.slice(0, end)}data/${path.slice(end)}`;
+  if (end > path.length && verb !== 'list') throw new Error('Add the path of a secret to the mount.');
+  return `${path.slice(0, end - 1)}/${kvPart}/${path.slice(end)}`;
 }

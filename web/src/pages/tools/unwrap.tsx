@@ -1,5 +1,4 @@
 /** Consumes a wrapping token. The page then holds the only copy of the data. */
-import '../secrets/value-table.css';
 import '../../components/daily.css';
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
 import type { Answer } from '../../api/call.ts';
@@ -39,7 +38,7 @@ function Unwrapped({ answer, reset }: { readonly answer: Answer; readonly reset:
         <p>The token is consumed, so this data cannot be shown again.</p>
       </Notice>
       <Warnings lines={answer.warnings} />
-      <div className="secret-values">
+      <div className="stack tight">
         {fields.map(([name, value]) => (
           <SecretValue key={name} label={name} value={value} />
         ))}
