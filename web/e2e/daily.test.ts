@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright-core';
+import type { Browser, Locator } from 'playwright-core';
 import { Collector } from '../../server/src/testing/collector.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { ROWS_PER_PAGE } from '../src/components/filter.ts';
@@ -183,7 +183,11 @@ describe('daily work', () => {
     await visitor.walk('/secrets/kv/secret/edit/env');
     await paste('Key 1', 'A=1\r\nA=2');
     await visitor.see('Lines 1 and 2 give A different values.');
+    assert.deepEqual(await visitor.page.locator('.line-numbers mark').allTextContents(), ['1', '2']);
     await accessible();
+    await visitor.press('Show the text at line 2');
+    assert.equal(await visitor.page.evaluate('document.activeElement.selectionStart'), 4);
+    assert.equal(await visitor.page.locator('.paste-box .masked').count(), 0);
     await visitor.page.keyboard.press('Control+A');
     await paste('Text of a .env or JSON file', '\ufeff# app\r\nexport A=007\r\nB="x\r\ny"\r\nC=p #q\r\n');
     await visitor.press('Add keys');
@@ -192,6 +196,22 @@ describe('daily work', () => {
     await visitor.press('Save');
     await visitor.see('Version 2');
     assert.deepEqual(JSON.parse(await rawSecret('env')), { A: '007', B: 'x\r\ny', C: 'p #q', KEPT: 1 });
+  });
+
+  test('after a long paste, Save and its refusal are in view, and do not cover the focus', async () => {
+    const { page } = visitor;
+    await visitor.walk('/secrets/kv/secret/edit/env');
+    await paste('Key 1', Array.from({ length: 30 }, (_, at) => `K${at}=v`).join('\n'));
+    await visitor.see('Pasted 30 keys.');
+    const top = async (part: Locator): Promise<number> => Number((await part.boundingBox())?.y);
+    assert.ok((await top(visitor.button('Save'))) < 900);
+    const key = page.getByLabel('Key 20');
+    await page.evaluate(`scrollBy(0, ${await top(key)} - 855)`);
+    await key.focus();
+    assert.ok((await top(key)) < (await top(page.locator('.pinned'))));
+    await rawSecret('env', '{}');
+    await key.press('Enter');
+    assert.ok((await top(visitor.alert)) < 900);
   });
 
   test('the header stays in view, and covers neither the focus nor the menu', async () => {

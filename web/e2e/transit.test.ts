@@ -32,7 +32,7 @@ describe('transit', () => {
     await shown.waitFor();
     const show = shown.getByRole('button', { name: `Show ${name}` });
     if (await show.isVisible()) await show.click();
-    return (await shown.locator('code').textContent()) ?? '';
+    return shown.locator('code').innerText();
   }
 
   async function createKey(name: string, type: string): Promise<void> {
@@ -97,9 +97,12 @@ describe('transit', () => {
     await visitor.press('Verify');
     await visitor.see('Not valid.');
     await visitor.follow('HMAC');
-    await visitor.fill('Data', 'one coffee');
+    await visitor.button('Generate an HMAC').waitFor();
+    await visitor.page.evaluate("navigator.clipboard.writeText('one\\r\\ncoffee')");
+    await visitor.page.getByLabel('Data', { exact: true }).press('Control+V');
     await visitor.press('Generate an HMAC');
-    assert.match(await result('HMAC'), /^vault:v1:/);
+    const { data } = await server.call('POST', 'transit/hmac/receipts', { input: btoa('one\r\ncoffee') });
+    assert.equal(await result('HMAC'), Object(data).hmac, 'the CR is part of the data');
   });
 
   test('random bytes and hashes need no key', async () => {

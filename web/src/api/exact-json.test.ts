@@ -18,7 +18,11 @@ test('the line of the first fault is found', () => {
     [`{"a": '1'}`, 1],
   ] as const) {
     assert.throws(() => JSON.parse(text), text);
-    assert.throws(() => parseJson(text), { message: `This is not valid JSON: check line ${line}.` }, text);
+    assert.throws(
+      () => parseJson(text),
+      { lines: [line], message: new RegExp(`check line ${line}\\.`) },
+      text,
+    );
   }
 });
 
@@ -52,4 +56,18 @@ test('a duplicate key is refused', () => {
 
 test('a value of 20 MB does not overflow the stack', () => {
   assert.equal(String(parseJson(`"${'x'.repeat(20_000_000)}"`)).length, 20_000_000);
+});
+
+test('a common fault comes with its remedy', () => {
+  for (const [text, remedy] of [
+    ['{"a": [1,\r\n]}', /Remove the comma/],
+    ['{"a": 1 // one\n}', /no comments/],
+    ['{“a”: 1}', /straight double quotes/],
+    ['{"a": "C:\\dir"}', /Write a backslash/],
+    ['{"a": "b\nc"}', /line break/],
+    ['{\u00a0"a": 1}', /no-break space/],
+    ['{"a": -Infinity}', /finite/],
+    ['{"a": }', /line 1\.$/],
+  ] as const)
+    assert.throws(() => parseJson(text), remedy);
 });

@@ -4,6 +4,7 @@
  */
 import { isObject } from '@holdfast/api/values';
 import type { Answer, Json } from './call.ts';
+import { LineError } from './line-error.ts';
 
 /** A number that JavaScript would print differently: above 2^53, `1.0`, `1e3`, `-0`. Only `jsonText` can write it. */
 export class ExactNumber {
@@ -18,7 +19,7 @@ export function isJsonObject(value: unknown): value is Json {
   return isObject(value) && !(value instanceof ExactNumber);
 }
 
-/** Throws Error that names the line of the first fault, and never a value. */
+/** Throws LineError that names the line of the first fault, and never a value. */
 export function parseJson(text: string): unknown {
   const scan = new Scan(text);
   const value = scan.value(0);
@@ -74,6 +75,17 @@ const ESCAPE = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
 
+/** By what is at the place of the fault. */
+const COMMON_FAULTS = [
+  [/(?<=,\s*)[}\]]/y, 'Remove the comma before the closing bracket.'],
+  [/\/[/*]|#/y, 'JSON has no comments.'],
+  [/['‘’“”„]/y, 'Use straight double quotes.'],
+  [/NaN|-?Infinity/y, 'JSON has only finite numbers. Put the value in quotes.'],
+  [/\\/y, 'Write a backslash as \\\\.'],
+  [/[\r\n]/y, 'Close the quote, or write a line break as \\n.'],
+  [/[\s\p{Cf}]/uy, 'It has an invisible character, such as a tab or a no-break space.'],
+] as const;
+
 /** Deeper nesting is called wrong, as the stack of a browser is finite. */
 const DEPTH_MAX = 500;
 
@@ -107,7 +119,8 @@ class Scan {
       .trimEnd()
       .slice(0, this.at)
       .split(/\r\n?|\n/).length;
-    throw new Error(`${fault}: check line ${line}.`);
+    const [, advice = ''] = COMMON_FAULTS.find(([pattern]) => this.take(pattern) !== '') ?? [];
+    throw new LineError([line], `${fault}: check line ${line}. ${advice}`.trimEnd());
   }
 
   value(depth: number): unknown {

@@ -10,6 +10,8 @@ export type FormProps = {
   readonly danger?: boolean;
   /** The page's primary action is elsewhere. */
   readonly secondary?: boolean;
+  /** For a long form that ends a card: the buttons and a refusal stay in view. */
+  readonly isPinned?: boolean;
   /** Why it cannot be sent. */
   readonly why?: string | undefined;
   /** Does it; what it throws is shown. */
@@ -24,6 +26,7 @@ export function Form({
   submit,
   danger = false,
   secondary = false,
+  isPinned = false,
   why,
   act,
   failed = 'The request failed',
@@ -38,17 +41,19 @@ export function Form({
   return (
     <form className="stack" noValidate onSubmit={onSubmit}>
       {children}
-      <ErrorNotice error={failure} title={failed} />
-      <div className="form-actions">
-        <Button
-          type="submit"
-          kind={danger ? 'danger' : secondary ? 'secondary' : 'primary'}
-          busy={busy}
-          why={why}
-        >
-          {submit}
-        </Button>
-        {cancel}
+      <div className={isPinned ? 'stack pinned' : 'stack'}>
+        <ErrorNotice error={failure} title={failed} />
+        <div className="form-actions">
+          <Button
+            type="submit"
+            kind={danger ? 'danger' : secondary ? 'secondary' : 'primary'}
+            busy={busy}
+            why={why}
+          >
+            {submit}
+          </Button>
+          {cancel}
+        </div>
       </div>
     </form>
   );

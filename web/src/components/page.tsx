@@ -59,6 +59,8 @@ export function PageHeader({
 
 export type Tab = {
   readonly to: string;
+  /** A page of this tab whose address is not below `to`. */
+  readonly also?: string;
   readonly label: string;
   /** Only for tokens that reach one of these; for all when absent. */
   readonly needs?: readonly Area[];
@@ -66,7 +68,7 @@ export type Tab = {
 
 function isOpen(tab: Tab, tabs: readonly Tab[], path: string): boolean {
   const isAbove = (place: string): boolean => place.startsWith(`${tab.to}/`);
-  return path === tab.to || (isAbove(path) && !tabs.some((other) => isAbove(other.to)));
+  return path === tab.to || path === tab.also || (isAbove(path) && !tabs.some((other) => isAbove(other.to)));
 }
 
 /** The label of the tab that is open, for `part` of the header. */

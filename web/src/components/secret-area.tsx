@@ -1,8 +1,9 @@
 import './daily.css';
 import { Eye, EyeOff } from 'lucide-react';
-import { type ClipboardEventHandler, useId, useState } from 'react';
+import { type ClipboardEventHandler, useId, useRef, useState } from 'react';
 import { useEdgeNote } from './edge-note.tsx';
 import { withLf } from './line-ends.ts';
+import { goToLine, NumberedArea } from './numbered-area.tsx';
 import { useExactArea } from './use-exact-area.ts';
 
 /** A text of any number of lines that is masked until it is asked for. A password input would lose the lines. */
@@ -16,6 +17,7 @@ export function SecretArea({
   labelHidden = false,
   startShown = false,
   isDocument = false,
+  wrongLines,
   onPaste,
 }: {
   readonly label: string;
@@ -28,6 +30,8 @@ export function SecretArea({
   readonly startShown?: boolean;
   /** The text is parsed, so its whitespace needs no note. */
   readonly isDocument?: boolean;
+  /** The lines that `error` names. With this, even when it is empty, all lines are numbered. */
+  readonly wrongLines?: readonly number[];
   /** May take the paste over, with `preventDefault`. */
   readonly onPaste?: ClipboardEventHandler<HTMLTextAreaElement>;
 }) {
@@ -38,25 +42,35 @@ export function SecretArea({
   const described = [help !== undefined && `${id}-help`, error !== undefined && `${id}-error`]
     .filter((name) => name !== false)
     .join(' ');
+  const area = useRef<HTMLTextAreaElement>(null);
+  const marked = error === undefined ? [] : (wrongLines ?? []);
+  const input = {
+    ...exact,
+    id,
+    className: shown ? 'secret-area' : 'secret-area masked',
+    autoComplete: 'off',
+    autoCapitalize: 'off',
+    autoCorrect: 'off',
+    spellCheck: false,
+    'aria-describedby': described === '' ? undefined : described,
+    'aria-invalid': error !== undefined || undefined,
+    onPasteCapture: onPaste,
+  };
+  const showAt = (line: number): void => {
+    setShown(true);
+    goToLine(area.current, line);
+  };
   return (
     <div className={error === undefined ? 'field' : 'field wrong'}>
       <label htmlFor={id} className={labelHidden ? 'visually-hidden' : undefined}>
         {label}
       </label>
       <span className="secret-input">
-        <textarea
-          id={id}
-          className={shown ? 'secret-area' : 'secret-area masked'}
-          rows={Math.max(rows, Math.min(12, withLf(value).split('\n').length))}
-          autoComplete="off"
-          autoCapitalize="off"
-          spellCheck={false}
-          autoCorrect="off"
-          {...exact}
-          aria-describedby={described === '' ? undefined : described}
-          aria-invalid={error !== undefined || undefined}
-          onPasteCapture={onPaste}
-        />
+        {wrongLines === undefined ? (
+          <textarea {...input} rows={Math.max(rows, Math.min(12, withLf(value).split('\n').length))} />
+        ) : (
+          <NumberedArea {...input} rows={rows} ref={area} marked={marked} />
+        )}
         <button
           type="button"
           className="button quiet icon-button"
@@ -78,7 +92,12 @@ export function SecretArea({
       )}
       {error !== undefined && (
         <p id={`${id}-error`} className="field-error">
-          {error}
+          {error}{' '}
+          {marked.map((line) => (
+            <button key={line} type="button" className="link line-link" onClick={() => showAt(line)}>
+              {shown ? 'Go to' : 'Show the text at'} line {line}
+            </button>
+          ))}
         </p>
       )}
       {help !== undefined && (

@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { jsonBody, jsonText } from '../../api/exact-json.ts';
-import { parseDocument, patchBetween, readRows, rowsOf, shownText } from './document.ts';
+import {
+  checkStorable,
+  parseDocument,
+  patchBetween,
+  readRows,
+  rowsOf,
+  shownText,
+  unseenIn,
+} from './document.ts';
 
 test('every value comes back from its row unchanged', () => {
-  const text = String.raw`{"__proto__":"x"," k ":" a\r\n\u0000 ","n":1.0,"s":"1.0","z":null,"o":{"__proto__":[-0]},"e":""}`;
+  const text = String.raw`{"7":1e400,"t":true,"u":"\ud800\t\r","__proto__":"x"," k ":" a\r\n\u0000 ","n":1.0,"s":"1.0","z":null,"o":{"__proto__":[-0]},"e":""}`;
   assert.equal(jsonBody(readRows(rowsOf(parseDocument(text)) ?? []).document), text);
 });
 
@@ -40,4 +48,21 @@ test('a patch holds only what changed, and refuses a new null', () => {
     '{"gone":null,"n":1.0,"o":{"b":null},"__proto__":{}}',
   );
   assert.throws(() => patch('{}', '{"o":{"a":null}}'), /cannot store null/);
+});
+
+test('what the eye would miss in a value is named', () => {
+  for (const value of ['', 'a b', 'a\n\tb\n', '👩‍💻', 1]) assert.equal(unseenIn(value), undefined);
+  for (const value of ['a\0', 'a\rb', '\ud800', 'a\u200bb', 'a\u00a0b'])
+    assert.equal(unseenIn(value), 'has invisible characters');
+  assert.deepEqual([' ', 'a\n', 'a\r\nb'].map(unseenIn), [
+    'is only whitespace',
+    'ends with a line break',
+    'has CRLF line endings',
+  ]);
+});
+
+test('what the server would replace with U+FFFD is refused', () => {
+  checkStorable(parseDocument(String.raw`{"a": ["\ud83d\udd11", "\\ud800", null, 1.0, true]}`));
+  for (const k of ['\ud800', [['\udc00']], { '\ud800': 1 }])
+    assert.throws(() => checkStorable({ a: '', k }), /"k" is not valid Unicode/);
 });

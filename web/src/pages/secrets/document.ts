@@ -3,10 +3,24 @@ import { messageOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
 import { isJsonObject, jsonText, parseJson, sameJson } from '../../api/exact-json.ts';
 import { type Pair, type PairErrors, pairsOf } from '../../components/pairs.ts';
+import { blankEdge } from '../../components/pasted.ts';
 
 /** How a value is shown: texts as they are, the rest as JSON. */
 export function shownText(value: unknown): string {
   return typeof value === 'string' ? value : jsonText(value);
+}
+
+/** Control characters, lone surrogates, and the no-break and zero-width spaces of a web page. Emoji contain U+200D. */
+export function hasInvisible(text: string): boolean {
+  return /(?![\t\n\u200d]|\r\n)[\p{Cc}\p{Cf}\p{Cs}\u00a0]/u.test(text);
+}
+
+/** What `shownText` does not let the eye see, as the end of a sentence about the value. */
+export function unseenIn(value: unknown): string | undefined {
+  if (typeof value !== 'string') return undefined;
+  if (hasInvisible(value)) return 'has invisible characters';
+  if (/^\s+$/.test(value)) return 'is only whitespace';
+  return blankEdge(value)?.text ?? (value.includes('\r\n') ? 'has CRLF line endings' : undefined);
 }
 
 /** Throws Error with what is wrong and at which line; its text never repeats the document. */
@@ -14,6 +28,21 @@ export function parseDocument(text: string): Json {
   const value = parseJson(text.replace(/^\ufeff/, ''));
   if (!isJsonObject(value)) throw new Error('Enter a JSON object, such as {"name": "value"}.');
   return value;
+}
+
+/** Throws Error for half of a surrogate pair: UTF-8 cannot hold it, so the server would store U+FFFD. */
+export function checkStorable(document: Json): void {
+  const isBroken = (value: unknown): boolean =>
+    typeof value === 'string'
+      ? /\p{Cs}/u.test(value)
+      : Object.entries(value ?? {})
+          .flat()
+          .some(isBroken);
+  const [key] = Object.entries(document).find(isBroken) ?? [];
+  if (key !== undefined)
+    throw new Error(
+      `${jsonText(key)} is not valid Unicode: it has an unpaired surrogate. Encode binary data as base64.`,
+    );
 }
 
 /** Undefined when a key is empty or has a line break, which an input of one line would lose. */

@@ -114,6 +114,7 @@ function Edit({ mount, path, version, may }: Props) {
             <TextField
               label="Current version"
               inputMode="numeric"
+              autoFocus
               help="This secret requires check-and-set. Enter 0 if it does not exist yet."
               value={typedBase}
               onChange={setTypedBase}

@@ -56,12 +56,19 @@ test('what has no safe reading is refused at its line, without the value', () =>
     ['A="hunter2', /line 1 is not closed/],
     ['A="hunter2\nB="x"', /line 1 continues/],
     ['A="C:\\new\\hunter2"', /backslashes on line 1/],
+    [`A=${'k'.repeat(64)}\nhunter2=`, /Line 2 seems to continue/],
+    ['// hunter2\n{"a": 1}', /line 1. JSON has no comments/],
+    ['```env\nA=1\nhunter2\n```', /Line 3 is not/],
     ['# hunter2', /no keys/],
   ] as const)
     assert.throws(
       () => parsePasted(text),
       (error) => message.test(String(error)) && !String(error).includes('hunter2'),
     );
+});
+
+test('an empty key after a long value is a key', () => {
+  assert.equal(parsePasted(`A=${'k'.repeat(64)}\nPIN=`).document['PIN'], '');
 });
 
 test('a pasted name stays a key', () => {
@@ -73,4 +80,17 @@ test('a pasted name stays a key', () => {
     true,
     true,
   ]);
+});
+
+test('a no-break space from a web page is kept, and named', () => {
+  for (const text of ['K=a\u00a0b', '{"K": "a\u00a0b"}']) {
+    const { document, remarks } = parsePasted(text);
+    assert.equal(document['K'], 'a\u00a0b');
+    assert.match(remarks[0]?.text ?? '', /^K: an invisible character/);
+  }
+});
+
+test('a Markdown fence around the text is left out', () => {
+  for (const text of ['```json\r\n{"A": "1"}\r\n```\r\n', '```\nA=1\n```'])
+    assert.deepEqual(parsePasted(text).document, { A: '1' });
 });

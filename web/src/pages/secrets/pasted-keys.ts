@@ -3,7 +3,8 @@
  * dotenv libraries differ, the line is named in a remark or refused. No message quotes a value. Pure.
  */
 import type { Json } from '../../api/call.ts';
-import { parseDocument } from './document.ts';
+import { LineError } from '../../api/line-error.ts';
+import { hasInvisible, parseDocument } from './document.ts';
 
 export type Remark = {
   readonly key: string;
@@ -22,15 +23,27 @@ export function holdsKeys(text: string): boolean {
 }
 
 /** Throws Error that names the line and the remedy. */
-export function parsePasted(text: string): PastedKeys {
-  const pasted = /^\s*[{[]/.test(text) ? { document: parseDocument(text), remarks: [] } : parseEnv(text);
+export function parsePasted(whole: string): PastedKeys {
+  // The line break after a Markdown fence stays, and so do the line numbers.
+  const text = whole.replace(/^(\s*)```[\w.]*([\r\n].*[\r\n])```\s*$/s, '$1$2');
+  const isJson = /^\s*(?:(?:\/[/*]|#).*[\r\n]\s*)*[{[]/.test(text);
+  const pasted = isJson ? { document: parseDocument(text), remarks: [] } : parseEnv(text);
   if (Object.keys(pasted.document).length === 0) throw new Error('The text has no keys.');
-  return pasted;
+  const invisible = Object.entries(pasted.document)
+    .filter(([, value]) => typeof value === 'string' && hasInvisible(value))
+    .map(([key]) => ({
+      key,
+      text: `${key}: an invisible character, such as a no-break space, is part of the value.`,
+    }));
+  return { ...pasted, remarks: [...pasted.remarks, ...invisible] };
 }
 
 const SKIPPED = /(?:\s+|#[^\r\n]*)*/y;
 const NAME = /(?:export[ \t]+)?([\p{L}\p{N}_][\p{L}\p{N}_.:/-]*)(?:=|[ \t]+=[ \t]*)/uy;
 const QUOTED = /[ \t]*("[^"\\]*(?:\\.[^"\\]*)*"|'[^']*')/sy;
+/** `openssl rand -base64 64` prints two lines, and the padding makes the second look like KEY=value. */
+const WRAPPED_BASE64 =
+  /(?<==[A-Za-z\d+/]{64,76}\r?\n)(?=.*[a-z])(?:[A-Za-z\d+/]{4})*[A-Za-z\d+/]{2}[A-Za-z\d+/=]=$/my;
 const REST = /[^\r\n]*/y;
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',
@@ -56,9 +69,15 @@ function parseEnv(text: string): PastedKeys {
   };
   for (take(SKIPPED); at < text.length; take(SKIPPED)) {
     const line = reached;
+    if (take(WRAPPED_BASE64).length > 0)
+      throw new LineError(
+        [line],
+        `Line ${line} seems to continue the base64 above it. Put that value in quotes.`,
+      );
     const [, key] = take(NAME);
     if (key === undefined)
-      throw new Error(
+      throw new LineError(
+        [line],
         `Line ${line} is not KEY=value. Put a value of several lines in quotes, and # before a comment.`,
       );
     const [, quoted] = take(QUOTED);
@@ -66,7 +85,10 @@ function parseEnv(text: string): PastedKeys {
     const read = quoted === undefined ? unquotedValue(rest, line) : quotedValue(quoted, rest, line);
     const first = found.get(key);
     if (first !== undefined && first.value !== read.value)
-      throw new Error(`Lines ${first.line} and ${line} give ${key} different values. Remove one of them.`);
+      throw new LineError(
+        [first.line, line],
+        `Lines ${first.line} and ${line} give ${key} different values. Remove one of them.`,
+      );
     found.set(key, { value: read.value, line });
     remarks.push(
       ...read.remarks.map((remark) => ({ ...remark, key, text: `Line ${line}, ${key}: ${remark.text}` })),
@@ -76,7 +98,7 @@ function parseEnv(text: string): PastedKeys {
 }
 
 function unquotedValue(literal: string, line: number): Value {
-  if (/^[ \t]*["']/.test(literal)) throw new Error(`The quote on line ${line} is not closed.`);
+  if (/^[ \t]*["']/.test(literal)) throw new LineError([line], `The quote on line ${line} is not closed.`);
   const [beforeComment = ''] = literal.split(/[ \t]#/, 1);
   const value = beforeComment.trim();
   const dropped =
@@ -97,7 +119,10 @@ function unquotedValue(literal: string, line: number): Value {
 
 function quotedValue(quoted: string, rest: string, line: number): Value {
   if (!/^\s*$|^\s+#/.test(rest))
-    throw new Error(`The value on line ${line} continues after its closing quote. Check its quotes.`);
+    throw new LineError(
+      [line],
+      `The value on line ${line} continues after its closing quote. Check its quotes.`,
+    );
   const literal = quoted.slice(1, -1);
   if (quoted.startsWith("'")) return { value: literal, remarks: [] };
   const meanings = [...literal.matchAll(/\\(.)/gs)].map(([, sign = '']) => ESCAPES[sign]);
@@ -105,7 +130,8 @@ function quotedValue(quoted: string, rest: string, line: number): Value {
     return { value: literal, remarks: variables(literal) };
   // Such as "C:\new\folder".
   if (meanings.includes(undefined))
-    throw new Error(
+    throw new LineError(
+      [line],
       `Only some backslashes on line ${line} are escapes. Use single quotes to keep them all, or double those to keep.`,
     );
   return {

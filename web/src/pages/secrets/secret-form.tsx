@@ -10,6 +10,7 @@ import { Notice } from '../../components/page.tsx';
 import { PairRows } from '../../components/pair-rows.tsx';
 import { SecretArea } from '../../components/secret-area.tsx';
 import { countedText } from '../../components/time.ts';
+import { checkStorable } from './document.ts';
 import { holdsKeys, type Remark } from './pasted-keys.ts';
 import { type PasteReport, useEditor } from './use-editor.ts';
 import { ValueTools } from './value-tools.tsx';
@@ -41,11 +42,12 @@ export function SecretForm({
   const frame = useRef<HTMLDivElement>(null);
   const isPasting = pasted !== undefined;
   useEffect(() => {
-    if (isPasting) frame.current?.querySelector('textarea')?.focus();
+    if (isPasting) bringIntoView(frame.current?.querySelector('textarea'));
   }, [isPasting]);
   // In a long secret the wrong row is out of sight.
   useEffect(() => {
-    if (Object.keys(errors).length > 0) frame.current?.querySelector<HTMLElement>('[aria-invalid]')?.focus();
+    if (Object.keys(errors).length > 0)
+      bringIntoView(frame.current?.querySelector<HTMLElement>('[aria-invalid]'));
   }, [errors]);
   useEffect(() => {
     if (editor.report) frame.current?.querySelector('.notice')?.scrollIntoView({ block: 'nearest' });
@@ -68,13 +70,16 @@ export function SecretForm({
   };
   return (
     <Form
+      isPinned
       submit={submit}
       why={why ?? (pasted ? 'Add or discard the pasted text first.' : undefined)}
       failed="It was not saved"
       cancel={cancel}
       act={async () => {
         const document = editor.read();
-        if (document !== undefined) await act(document, editor.base);
+        if (document === undefined) return;
+        checkStorable(document);
+        await act(document, editor.base);
       }}
     >
       {children}
@@ -95,12 +100,13 @@ export function SecretForm({
               key={String(shown)}
               label="Text of a .env or JSON file"
               help="Keys of the same name get the new value; the others stay. You can also paste into any key field."
-              rows={5}
+              rows={8}
               isDocument
               startShown={shown}
               value={pasted}
               onChange={(text) => set({ pasted: text })}
               error={errors.pasted}
+              wrongLines={errors.lines ?? []}
             />
             <div className="form-actions">
               <Button onClick={() => editor.paste(pasted)}>Add keys</Button>
@@ -116,13 +122,14 @@ export function SecretForm({
             key={String(shown)}
             label="Secret as JSON"
             labelHidden
-            rows={10}
+            rows={14}
             isDocument
             startShown={shown}
             value={editor.text}
             onChange={(text) => set({ text })}
             onPaste={pasteAsJson}
             error={errors.text}
+            wrongLines={errors.lines ?? []}
           />
         ) : (
           <PairRows
@@ -136,6 +143,12 @@ export function SecretForm({
       </div>
     </Form>
   );
+}
+
+/** With its error and its buttons, which the focus alone would leave behind Save. */
+function bringIntoView(input: HTMLElement | null | undefined): void {
+  input?.focus();
+  (input?.closest('.paste-box') ?? input?.closest('.field'))?.scrollIntoView({ block: 'nearest' });
 }
 
 function Pasted({

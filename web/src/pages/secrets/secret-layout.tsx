@@ -24,7 +24,12 @@ export function SecretLayout({
   // For a token that may not ask for its capabilities, which `may` takes to have them all.
   const needs = [{ path: `${mountPath}metadata/${path}`, can: 'read' }] as const;
   const tabs = [
-    { to: secretPlace(mountPath, path), label: 'Secret', needs: [{ path: `${mountPath}data/${path}` }] },
+    {
+      to: secretPlace(mountPath, path),
+      also: secretPlace(mountPath, path, 'edit'),
+      label: 'Secret',
+      needs: [{ path: `${mountPath}data/${path}` }],
+    },
     { to: secretPlace(mountPath, path, 'versions'), label: 'Versions', needs },
     { to: secretPlace(mountPath, path, 'diff'), label: 'Compare', needs },
     { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata', needs },

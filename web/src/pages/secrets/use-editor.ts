@@ -3,6 +3,7 @@ import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
 import type { Json } from '../../api/call.ts';
 import { jsonText, sameJson } from '../../api/exact-json.ts';
+import { LineError } from '../../api/line-error.ts';
 import { checkPairs, type Pair, type PairErrors, samePairs } from '../../components/pairs.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
 import { parseDocument, readRows, rowsOf } from './document.ts';
@@ -24,6 +25,8 @@ type Errors = {
   readonly values?: PairErrors;
   readonly text?: string;
   readonly pasted?: string;
+  /** Those that `text` or `pasted` names. */
+  readonly lines?: readonly number[];
 };
 
 /** What the last paste did. */
@@ -58,7 +61,7 @@ export function useEditor(initial: Json, base: number | undefined) {
     try {
       return parseDocument(text);
     } catch (error) {
-      setErrors({ text: messageOf(error) });
+      setErrors({ text: messageOf(error), lines: linesOf(error) });
       return undefined;
     }
   };
@@ -84,7 +87,7 @@ export function useEditor(initial: Json, base: number | undefined) {
       set({ ...showing({ ...before, ...document }, view), pasted: undefined });
       setReport({ count: keys.length, replaced, remarks });
     } catch (error) {
-      setErrors({ pasted: messageOf(error) });
+      setErrors({ pasted: messageOf(error), lines: linesOf(error) });
     }
   };
   const keepLiteral = (remark: Remark): void => {
@@ -94,6 +97,10 @@ export function useEditor(initial: Json, base: number | undefined) {
     setReport(report && { ...report, remarks: report.remarks.filter((other) => other !== remark) });
   };
   return { ...typed.value, errors, report, set, read, switchTo, paste, keepLiteral };
+}
+
+function linesOf(error: unknown): readonly number[] {
+  return error instanceof LineError ? error.lines : [];
 }
 
 function showing(document: Json, wanted: View): Pick<Typing, 'view' | 'pairs' | 'text'> {

@@ -4,7 +4,7 @@ import { Copy, Eye, EyeOff } from 'lucide-react';
 import { useState } from 'react';
 import { Button } from '../../components/button.tsx';
 import { CopyButton } from '../../components/copy.tsx';
-import { shownText } from './document.ts';
+import { shownText, unseenIn } from './document.ts';
 
 export function ValueTable({
   document,
@@ -27,7 +27,7 @@ export function ValueTable({
       </thead>
       <tbody>
         {Object.entries(document).map(([name, value]) => (
-          <ValueRow key={`${shown} ${name}`} name={name} value={shownText(value)} startShown={shown} />
+          <ValueRow key={`${shown} ${name}`} name={name} value={value} startShown={shown} />
         ))}
       </tbody>
     </table>
@@ -40,10 +40,12 @@ function ValueRow({
   startShown,
 }: {
   readonly name: string;
-  readonly value: string;
+  readonly value: unknown;
   readonly startShown: boolean;
 }) {
   const [shown, setShown] = useState(startShown);
+  const text = shownText(value);
+  const unseen = shown && unseenIn(value);
   const verb = shown ? 'Hide' : 'Show';
   return (
     <tr>
@@ -53,7 +55,7 @@ function ValueRow({
           value === '' ? (
             <span className="muted">Empty</span>
           ) : (
-            <code className="secret-text">{value}</code>
+            <code className="secret-text">{text}</code>
           )
         ) : (
           <span className="secret-text masked">
@@ -61,13 +63,14 @@ function ValueRow({
             <span className="visually-hidden">hidden</span>
           </span>
         )}
+        {unseen && <p className="help">This value {unseen}.</p>}
       </td>
       <td className="value-actions">
         <Button kind="quiet" aria-label={`${verb} ${name}`} title={verb} onClick={() => setShown(!shown)}>
           {shown ? <EyeOff /> : <Eye />}
         </Button>
         <CopyButton
-          text={value}
+          text={text}
           kind="quiet"
           copied="Copied!"
           secret

@@ -69,10 +69,14 @@ function VersionTable({
   readonly onDone: () => void;
 }) {
   const now = useNow();
+  const hasActions = (['delete', 'undelete', 'destroy'] as const).some((part) => may(part, 'update'));
   return (
     <Filtered label="Versions" items={history.versions} text={({ number }) => `Version ${number}`}>
       {(page) => (
-        <Table label="Versions" columns={['Version', 'State', 'Created', 'Actions']}>
+        <Table
+          label="Versions"
+          columns={['Version', 'State', 'Created', 'Changes', ...(hasActions ? ['Actions'] : [])]}
+        >
           {page.map((version) => {
             const state = versionState(version, history, now);
             const readable = (other: Version): boolean =>
@@ -82,7 +86,7 @@ function VersionTable({
               : undefined;
             const name = <strong className="steady">Version {version.number}</strong>;
             return (
-              <tr key={version.number}>
+              <tr key={version.number} className="version-row">
                 <td>
                   {may('data', 'read') ? (
                     <Link href={secretPlace(mount.path, path, 'show', { version: version.number })}>
@@ -101,25 +105,28 @@ function VersionTable({
                   </time>
                 </td>
                 <td>
-                  <span className="row-actions">
-                    <VersionActions
-                      mount={mount}
-                      path={path}
-                      version={version}
-                      state={state}
-                      may={may}
-                      onDone={onDone}
-                    />
-                    {before !== undefined && may('data', 'read') && (
-                      <Link
-                        className="button quiet"
-                        href={secretPlace(mount.path, path, 'diff', { from: before, to: version.number })}
-                      >
-                        Compare with {before}
-                      </Link>
-                    )}
-                  </span>
+                  {before !== undefined && may('data', 'read') ? (
+                    <Link href={secretPlace(mount.path, path, 'diff', { from: before, to: version.number })}>
+                      Compare with {before}
+                    </Link>
+                  ) : (
+                    <span className="muted">–</span>
+                  )}
                 </td>
+                {hasActions && (
+                  <td>
+                    <span className="row-actions">
+                      <VersionActions
+                        mount={mount}
+                        path={path}
+                        version={version}
+                        state={state}
+                        may={may}
+                        onDone={onDone}
+                      />
+                    </span>
+                  </td>
+                )}
               </tr>
             );
           })}

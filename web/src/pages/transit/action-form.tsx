@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { type Answer, call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
-import { CheckboxField, SelectField, TextArea, TextField } from '../../components/field.tsx';
+import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card } from '../../components/page.tsx';
 import { SecretArea } from '../../components/secret-area.tsx';
@@ -110,9 +110,11 @@ export function ActionForm({
               }
             />
           ) : (
-            <TextArea
+            <SecretArea
               key={field}
               label="Data"
+              rows={4}
+              startShown
               value={texts[field] ?? ''}
               onChange={(value) => change(field, value)}
             />
