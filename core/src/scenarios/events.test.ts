@@ -3,6 +3,7 @@ import { describe, test } from 'node:test';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
+import { CATCH_UP_SECRETS_MAX, CATCH_UP_SECRETS_PER_SECOND_MAX } from '../requests/kernel/events/catch-up.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { eventPolicy, subscribe } from '../testing/events.ts';
@@ -121,6 +122,32 @@ describe('sources of events', () => {
     assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x']);
   });
 
+  test('an imported secret counts as a write', async () => {
+    const { a, listen } = await setUp();
+    await a.write('kv/metadata/x', { max_versions: 3 });
+    const all = await listen();
+    const metadata = { current_version: 7, versions: { 7: {} } };
+    await a.write('sys/import/secret', { mount: 'kv', path: 'x', metadata, documents: { 7: SECRET.data } });
+    assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x']);
+    assert.equal(all.events[0]?.metadata['current_version'], '7');
+  });
+
+  test('performance replication reports a demotion and a promotion', async () => {
+    const { regions, a, b, clock } = await Regions.joined();
+    for (const [site, command, kind] of [
+      [a, 'primary/demote', 'demoted'],
+      [b, 'secondary/promote', 'promoted'],
+    ] as const) {
+      const all = await at(regions, site).listen('replication/performance/*moted');
+      await regions.settle(site.write(`${PERFORMANCE}/${command}`));
+      await clock.advance(2000);
+      assert.deepEqual(await all.news(), [
+        `replication/performance/${kind} ${PERFORMANCE}/status`,
+        'end resync',
+      ]);
+    }
+  });
+
   test('the writes of request workers have events', async () => {
     const { sites, site, one, two } = await servedSite();
     const all = await at(sites, site).listen();
@@ -164,6 +191,7 @@ describe('sources of events', () => {
     await after(a.write('db/rotate-role/s'), ...rotation);
     await clock.advance(16_000);
     await after(a.write('db/reset/c'), ...rotation, 'reset db/reset/c');
+    await after(a.write(`db/reload/${CONNECTION.plugin_name}`), `reload db/reload/${CONNECTION.plugin_name}`);
     await after(a.send('delete', 'db/static-roles/s'), 'static-role-delete db/static-roles/s');
     await after(a.write('db/rotate-root/c'), 'rotate-root db/rotate-root/c');
     server.users.clear();
@@ -370,6 +398,49 @@ describe('no cache stays stale', () => {
     });
   }
 
+  for (const [name, change] of Object.entries(CHANGES)) {
+    test(`a mount that is created, written and ${name} before anything looks it up ends only its subscriptions`, async () => {
+      const { a, listen, put, tokenWith, clock } = await setUp('t');
+      await a.send('delete', 'sys/mounts/old');
+      const covering = await listen('kv*', { token: await tokenWith('p', eventPolicy(['old/x'])) });
+      const tenant = await listen('kv*', { headers: { 'x-vault-namespace': 't' } });
+      // The clock stands still, so neither the dispatcher nor the scan runs.
+      await a.write('sys/mounts/old', { type: 'kv' });
+      await put('old/x');
+      await change(a);
+      await clock.advance(2500);
+      assert.deepEqual([await covering.news(), await tenant.news()], [['end resync'], []]);
+    });
+  }
+
+  test('a queue that is delayed for five seconds ends the subscriptions that cause it', async (t) => {
+    const { a, listen, put, tokenWith, clock } = await setUp();
+    const narrow = await listen('kv*', { token: await tokenWith('p', eventPolicy(['old/last'])) });
+    const { subscription } = await a.vault.handle(
+      testRequest({ operation: 'read', path: 'sys/events/subscribe/kv*', token: a.keys.root }),
+    );
+    // Each event takes a whole turn to send, and the next turn comes 10 ms later.
+    const { timers } = a.vault.core.env;
+    const [{ sleep }, { monotonic }] = [timers, clock];
+    let spentMs = 0;
+    const reasons: string[] = [];
+    const take = () => {
+      spentMs += 10;
+    };
+    for (let n = 0; n < 16; n++) subscription?.open({ take, end: ({ reason }) => reasons.push(reason) });
+    await put(...Array(30).fill('old/x'), 'old/last');
+    t.mock.method(clock, 'monotonic', () => monotonic() + spentMs);
+    t.mock.method(timers, 'sleep', (...[ms, signal]: Parameters<typeof sleep>) => sleep(ms || 10, signal));
+    await clock.advance(2000);
+    assert.deepEqual([reasons.length, await narrow.news()], [0, []]);
+    await clock.advance(1500);
+    assert.deepEqual(
+      reasons,
+      Array(16).fill('this subscription matches more events than the server can send'),
+    );
+    assert.deepEqual(await narrow.news(), ['kv-v1/write old/last']);
+  });
+
   test('a recovered secret has an event, and a recovered mount ends the subscription', async () => {
     const { world, a, listen, put } = await setUp();
     await put('kv/data/x', 'old/x');
@@ -405,6 +476,7 @@ describe('no cache stays stale', () => {
     assert.deepEqual(await before.news(), ['end resync']);
     const during = await listen();
     await a.write('kv/data/y', SECRET);
+    for (const path of ['one', 'two']) await a.write(`sys/mounts/${path}`, { type: 'kv' });
     await clock.advance(3000);
     assert.deepEqual(await during.news(), []);
     await a.send('delete', `${PERFORMANCE}/primary/paths-filter/b`);
@@ -473,5 +545,154 @@ describe('no cache stays stale', () => {
     await cluster.settle(cluster.ask(third.node, 'update', 'sys/seal'));
     assert.deepEqual(await third.all.news(), ['node/sealed sys/leader', 'end unavailable']);
     await cluster.close();
+  });
+});
+
+describe('catch-up', () => {
+  const OPERATOR = { headers: { 'user-agent': 'vso/1.4.1' } };
+  const asking = (kind: string) => ({ headers: { ...OPERATOR.headers, 'x-holdfast-catch-up': kind } });
+
+  async function fill(site: Site, count: number): Promise<void> {
+    const prefix = `shared/logical/${(await site.read('sys/mounts/old')).text('data.uuid')}/v1/many/`;
+    for (let from = 0; from < count; from += 100)
+      await site.vault.core.store.transact(async (tx) => {
+        for (let n = from; n < from + 100; n++) putJson(tx, prefix + n, {});
+      });
+  }
+
+  test('only the Vault Secrets Operator and clients that ask get it', async () => {
+    const { listen, put, clock } = await setUp();
+    await put('kv/data/x', 'kv/data/x', 'old/y');
+    const [operator, proxy] = [await listen('kv*', OPERATOR), await listen('kv*', asking('versions'))];
+    const others = [
+      await listen('kv*', { headers: { 'user-agent': 'Go-http-client/1.1' }, query: ALL_NAMESPACES }),
+      await listen('kv*', asking('none')),
+      await listen('database/*', OPERATOR),
+    ];
+    await assert.rejects(listen('kv*', asking('yes')), /400.*must be/);
+    await clock.advance(100);
+    assert.deepEqual(await operator.news(), ['kv-v2/data-write kv/data/x', 'kv-v1/write old/y']);
+    assert.partialDeepStrictEqual(operator.events[0]?.metadata, { catch_up: 'true', modified: 'true' });
+    assert.deepEqual(await proxy.news(), ['kv-v2/undelete kv/undelete/x', 'kv-v1/write old/y']);
+    assert.match(proxy.events[0]?.metadata['undeleted_versions'] ?? '', /^\[1,2,3,.*,102\]$/);
+    for (const one of others) assert.deepEqual(await one.news(), []);
+  });
+
+  test('a subscriber gets it once for exactly the secrets whose writes it would see', async () => {
+    const { a, listen, put, tokenWith, clock } = await setUp('t', 't/sub', 'tt');
+    await a.write('sys/mounts/kv2', { type: 'kv-v2' });
+    const policies = [
+      ...[
+        ['kv/data/a'],
+        ['kv/data/a', 'kv/data/a*', 'kv/data/ab', 'kv/+/a/b'],
+        ['+/data/+/b'],
+        ['kv*'],
+        ['old/c', 'old//a', 'old/../*', 'old/', 'old/\\u0000*', 'old/\ud800', `old/${'x'.repeat(9000)}*`],
+        ['kv/da*'],
+        ['old/+', 't/kv/data/a/*'],
+        ['t/*', 'gone/*'],
+      ].map((paths) => eventPolicy(paths)),
+      eventPolicy(['*'], 'kv-v1/*'),
+      `${eventPolicy(['kv/*'])}path "kv/data/a/*" { capabilities = ["deny"] }`,
+    ];
+    const tenant = {
+      token: await tokenWith('all', eventPolicy(['*']), {}, 't/'),
+      path: 't/sys/events/subscribe/*',
+    };
+    const listener = { statusEndpointsDisabled: false, unauthenticatedMetrics: false, chroot: 't/' };
+    const requests: Partial<Request>[] = [
+      {},
+      tenant,
+      { ...tenant, query: ALL_NAMESPACES },
+      { listener, query: ALL_NAMESPACES },
+      { query: { filter: ['data_path != "old/a"'] } },
+      { path: 'sys/events/subscribe/kv-v1/*' },
+      { token: await tokenWith('below', eventPolicy(['kv/*', 't/kv/*'])) },
+    ];
+    for (const [n, policy] of policies.entries())
+      requests.push({ token: await tokenWith(`p${n}`, policy), query: ALL_NAMESPACES });
+    const live = [];
+    for (const request of requests) live.push({ request, early: await listen('kv*', request) });
+    for (const folder of ['old', 'kv/data', 'kv2/data', 't/kv/data', 't/sub/kv/data', 'tt/kv/data'])
+      await put(...['a', 'ab', 'a/b', 'c'].map((name) => `${folder}/${name}`));
+    for (const { request, early } of live) {
+      const late = await listen('kv*', { ...request, ...OPERATOR });
+      await clock.advance(20);
+      assert.notEqual(early.events.length, 0);
+      assert.deepEqual((await late.news()).sort(), (await early.news()).sort());
+    }
+    await a.write('sys/namespaces/api-lock/lock/t');
+    const above = await listen('kv*', { ...OPERATOR, query: ALL_NAMESPACES });
+    await clock.advance(20);
+    assert.deepEqual(new Set(above.events.map(({ namespace }) => namespace)), new Set(['', 'tt/']));
+  });
+
+  test('it covers an upgraded mount and a recovered one', async () => {
+    const { world, a, listen, put, clock } = await setUp();
+    await put('kv/data/x', 'old/x');
+    const snapshot = await world.snapshot(a);
+    await world.remove(a, 'sys/mounts/kv');
+    await snapshot.recover('kv/');
+    await a.write('sys/mounts/old/tune', { options: { version: '2' } });
+    const operator = await listen('kv*', OPERATOR);
+    await clock.advance(20);
+    assert.deepEqual(await operator.news(), ['kv-v2/data-write kv/data/x', 'kv-v2/data-write old/data/x']);
+  });
+
+  test('broad policies share a rate and have a limit, and hold up neither events nor another tenant', async () => {
+    const { world, a, listen, put, tokenWith, clock } = await setUp();
+    await fill(a, CATCH_UP_SECRETS_MAX + 100);
+    await put('old/team/x');
+    const broad = await listen('kv*', OPERATOR);
+    const more = await Promise.all(Array.from({ length: 20 }, () => listen('kv*', OPERATOR)));
+    const token = await tokenWith('p', eventPolicy(['old/team/*']), { no_parent: true });
+    const narrow = await listen('kv*', { ...OPERATOR, token });
+    await clock.advance(50);
+    assert.deepEqual(await narrow.news(), ['kv-v1/write old/team/x']);
+    await put('old/now');
+    assert.ok((await broad.news()).includes('kv-v1/write old/now'));
+    await clock.advance(100);
+    assert.ok([broad, ...more].flatMap(({ events }) => events).length < CATCH_UP_SECRETS_PER_SECOND_MAX / 4);
+    for (const one of more) one.stop();
+    await clock.advance(3000);
+    assert.deepEqual([broad.events.length, broad.ending], [CATCH_UP_SECRETS_MAX + 1, undefined]);
+    assert.equal(
+      world.env.log.lines.filter(({ message }) => /catch-up is incomplete/.test(message)).length,
+      1,
+    );
+  });
+
+  test('it waits for a client that does not read, and stops when the policy changes', async () => {
+    const { a, tokenWith, clock } = await setUp();
+    await fill(a, 300);
+    const token = await tokenWith('p', eventPolicy(['old/*']));
+    const request = testRequest({ operation: 'read', path: 'sys/events/subscribe/kv*', token, ...OPERATOR });
+    const unread: unknown[] = [];
+    (await a.vault.handle(request)).subscription?.open({
+      take: (event) => unread.push(event),
+      end() {},
+      isBehind: () => unread.length > 0,
+    });
+    const read = () => clock.advance(1000).then(() => unread.splice(0).length);
+    assert.deepEqual([await read(), await read()], [64, 64]);
+    await a.write('sys/policy/p', { policy: eventPolicy(['kv/*']) });
+    assert.equal(await read(), 0);
+  });
+
+  test('a DR secondary refuses it, and reports its promotion afterwards', async () => {
+    const { sites, a, b, clock } = await Sites.pair();
+    await a.write('kv/data/x', SECRET);
+    const token = await at(sites, a).tokenWith('app', eventPolicy(['kv/*']));
+    await sites.inSync(a, b);
+    const { listen } = at(sites, b);
+    await assert.rejects(listen('kv*', OPERATOR), /secondary/);
+    await sites.settle(b.operate('promote', { force: true }));
+    const [asked, plain] = [await listen('*/promoted', asking('latest')), await listen('*/promoted')];
+    const app = await listen('*', { ...OPERATOR, token });
+    await clock.advance(20);
+    assert.deepEqual(
+      [await asked.news(), await plain.news(), await app.news()],
+      [[`replication/dr/promoted ${DR}/status`], [], ['kv-v2/data-write kv/data/x']],
+    );
   });
 });

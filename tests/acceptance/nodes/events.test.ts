@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { subscriberAt } from '../../../server/src/http/testing/events.ts';
-import { activeOf, until } from '../../../tools/cluster/node.ts';
+import { activeOf } from '../../../tools/cluster/node.ts';
 import { needVault } from '../../../tools/need.ts';
 import { Random } from '../../chaos/random.ts';
 import { Relay } from '../../chaos/relay.ts';
@@ -11,11 +10,13 @@ import { Daemon } from '../platforms/daemon.ts';
 import { inSync, promote, type Site, startPair, staticSeal } from '../site.ts';
 import { insist } from './cluster.ts';
 import { becomesUnsealed, startRaftCluster } from './raft-cluster.ts';
+import { syncSecret } from './secrets-operator.ts';
 import { documented, startProxy } from './vault-proxy.ts';
 
 const FOLDER = 'secret/data/team';
 const DB = `${FOLDER}/db`;
 const V1 = 'old/team/db';
+const WITH_VERSIONS = 'VAULT_HEADERS={"X-Holdfast-Catch-Up":"versions"}';
 const LOADED = 'sys/storage/raft/snapshot-load';
 
 const write = (site: Site, path: string, value: string) =>
@@ -47,9 +48,10 @@ describe('consumers of events', { concurrency: true }, () => {
     await insist(first, 'sys/namespaces/shop', {});
     await insist(first, 'shop/sys/mounts/secret', { type: 'kv-v2' });
     const token = await tokenFor(first, [FOLDER, 'old/team', `shop/${FOLDER}`]);
-    const proxies = await Promise.all(
-      [first, standby].map(({ node }) => startProxy(t, node.address, tls.caFile, token)),
-    );
+    const proxies = await Promise.all([
+      startProxy(t, first.node.address, tls.caFile, token),
+      startProxy(t, address, tls.caFile, token, [WITH_VERSIONS]),
+    ]);
     const served = (path: string, value?: string) =>
       Promise.all(proxies.map((proxy) => proxy.serves(path, value)));
     const cache = (path: string, value: string) => write(first, path, value).then(() => served(path, value));
@@ -121,26 +123,22 @@ describe('consumers of events', { concurrency: true }, () => {
         });
     });
 
-    // The request and the comparison are those of its vault/websocket.go and controllers/vaultstaticsecret_controller.go.
-    await t.test('the Vault Secrets Operator recognizes its secret', async () => {
-      for (const [namespace, path, own] of [
-        ['', DB, token],
-        ['', V1, token],
-        ['shop', DB, await tokenFor(first, [FOLDER], 'shop/')],
-      ] as const) {
-        const { socket, messages } = await subscriberAt(
-          `${address}/v1/sys/events/subscribe/kv%2A?json=true`,
-          {
-            ca: readFileSync(tls.caFile),
-            headers: { 'X-Vault-Request': 'true', 'X-Vault-Token': own, 'X-Vault-Namespace': namespace },
-          },
-        );
-        await write(first, namespace ? `${namespace}/${path}` : path, 'synced');
-        const { data } = JSON.parse(await until('an event arrives', async () => messages[0]));
-        socket.close(1000, 'closing event watcher');
-        assert.equal((data.namespace ?? '').replace(/^\/+|\/+$/g, ''), namespace);
-        assert.partialDeepStrictEqual(data.event.metadata, { path, modified: 'true' });
-      }
+    const spec = { address, caFile: tls.caFile, token, namespace: '', path: DB };
+    const operatorPaths = [DB, V1, `shop/${DB}`];
+    const writeForOperator = (site: Site, value: string) =>
+      Promise.all(operatorPaths.map((path) => write(site, path, value)));
+    await writeForOperator(first, 'initial');
+    const resources = [
+      syncSecret(t, spec),
+      syncSecret(t, { ...spec, address: first.node.address, path: V1 }),
+      syncSecret(t, { ...spec, namespace: 'shop', token: await tokenFor(first, [FOLDER], 'shop/') }),
+    ];
+    const synced = (value: string) => Promise.all(resources.map((resource) => resource.has(value)));
+
+    await t.test('the Vault Secrets Operator follows its secrets', async () => {
+      await synced('initial');
+      for (const value of ['changed', 'saved'])
+        await writeForOperator(first, value).then(() => synced(value));
     });
 
     await t.test('Vault Proxy follows a recovery, and has needed no reconnect so far', async () => {
@@ -156,18 +154,25 @@ describe('consumers of events', { concurrency: true }, () => {
       for (const proxy of proxies) assert.equal(proxy.subscriptions(), 1);
     });
 
-    await t.test('Vault Proxy follows a snapshot restore', async () => {
+    await t.test('proxy and operator follow a snapshot restore', async () => {
+      await writeForOperator(first, 'lost');
+      await synced('lost');
+      const lost = `${DB}?version=${(await first.must('GET', DB)).data.metadata.version}`;
+      await served(lost, 'lost');
       for (const path of [DB, `${FOLDER}/new`]) await cache(path, 'after the snapshot');
       await snapshot(first, 'restore', file);
       await served(DB, 'saved');
       await served(`${FOLDER}/new`, undefined);
+      await proxies[1].serves(lost, undefined);
+      await synced('saved');
     });
 
-    await t.test('Vault Proxy follows a step-down', async () => {
+    await t.test('proxy and operator follow a step-down', async () => {
       await cache(DB, 'before');
       const former = await raft.active();
       await insist(former, 'sys/step-down', {});
-      await write(await activeOf(raft.sites.filter((site) => site !== former)), DB, 'meanwhile');
+      await writeForOperator(await activeOf(raft.sites.filter((site) => site !== former)), 'meanwhile');
+      await synced('meanwhile');
       await served(DB, 'meanwhile');
       await cache(DB, 'afterwards');
     });
@@ -181,12 +186,8 @@ describe('consumers of events', { concurrency: true }, () => {
     const caFile = `${a.node.folder}/both.pem`;
     writeFileSync(caFile, [a, b].map(({ node }) => readFileSync(node.tls.caFile)).join('\n'));
     await insist(a, 'sys/mounts/old', { type: 'kv' });
-    const proxy = await startProxy(
-      t,
-      `https://${balancer.address}`,
-      caFile,
-      await tokenFor(a, [FOLDER, 'old/team']),
-    );
+    const [address, token] = [`https://${balancer.address}`, await tokenFor(a, [FOLDER, 'old/team'])];
+    const proxy = await startProxy(t, address, caFile, token);
     const cache = (site: Site, path: string, value: string) =>
       write(site, path, value).then(() => proxy.serves(path, value));
 
@@ -196,11 +197,14 @@ describe('consumers of events', { concurrency: true }, () => {
       await proxy.serves(V1, undefined);
     });
 
-    await t.test('Vault Proxy drops a write that a failover has lost', async () => {
+    await t.test('proxy and operator drop a write that a failover has lost', async (t) => {
       await cache(a, DB, 'replicated');
+      const resource = syncSecret(t, { address, caFile, token, namespace: '', path: DB });
+      await resource.has('replicated');
       await inSync(a, b);
       await b.node.stop();
       await cache(a, DB, 'lost');
+      await resource.has('lost');
       // A paused primary keeps its sockets, so once it is fenced it has to close both the subscription and the connection for reads.
       a.node.signal('SIGSTOP');
       await b.node.start();
@@ -209,6 +213,7 @@ describe('consumers of events', { concurrency: true }, () => {
       balancer.lead(b.node.apiPort);
       a.node.signal('SIGCONT');
       await proxy.serves(DB, 'replicated');
+      await resource.has('replicated');
       await cache(b, DB, 'afterwards');
     });
   });

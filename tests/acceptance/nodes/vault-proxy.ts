@@ -32,6 +32,7 @@ export async function startProxy(
   server: string,
   caFile: string,
   token: string,
+  environment: readonly string[] = [],
 ): Promise<VaultProxy> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-proxy-'));
   const address = `127.0.0.1:${await freePort()}`;
@@ -56,7 +57,7 @@ listener "tcp" {
   tls_disable = true
 }`,
   );
-  const daemon = new Daemon(t, [needVault(), 'proxy', `-config=${folder}/proxy.hcl`]);
+  const daemon = new Daemon(t, ['env', ...environment, needVault(), 'proxy', `-config=${folder}/proxy.hcl`]);
   t.after(async () => rmSync(folder, { recursive: true, force: true }));
   const logged = (pattern: RegExp) => readFileSync(`${folder}/proxy.log`, 'utf8').match(pattern) ?? [];
   const subscriptions = () => logged(/finished pre-event stream update/g).length;

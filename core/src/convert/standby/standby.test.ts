@@ -12,6 +12,7 @@ import { formatOfEntry } from '../../storage/barrier/json-entry.ts';
 import { TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { FIRST, SECOND, SourceCluster } from '../../testing/convert/source-cluster.ts';
 import { accepted, TokenSource } from '../../testing/convert/token-source.ts';
+import { subscribe } from '../../testing/events.ts';
 import { SealedSites } from '../../testing/sealed-sites.ts';
 import { type Answer, DR } from '../../testing/sites.ts';
 import { TestVault } from '../source/testing/vault.ts';
@@ -95,6 +96,23 @@ test('an enable with bad settings, a refused credential or no source changes not
   refused(await enable({ token: 'wrong' }), /denies the credential/);
   refused(await enable({ addresses: [SECOND] }), /not responding/);
   assert.equal((await site.read('former/app')).at('data.value'), 'own');
+});
+
+test('a warm standby ends event subscriptions, and serves them again after its failover', async (t) => {
+  const { site, env, enable, submit, reaches, failOver } = await apart(t);
+  const listen = (headers = {}) =>
+    subscribe(site.vault, env.clock, 'kv*', { token: site.keys.root, headers });
+  const before = await listen();
+  await enable();
+  await submit();
+  await reaches('following');
+  assert.deepEqual(await before.news(), ['end resync']);
+  await assert.rejects(listen(), /secondary/);
+  await failOver();
+  const after = await listen({ 'x-holdfast-catch-up': 'latest' });
+  assert.deepEqual(await after.news(), ['kv-v1/write kv/app']);
+  await site.send('delete', 'kv/app');
+  assert.deepEqual(await after.news(), ['kv-v1/delete kv/app']);
 });
 
 test('the former data stays until a conversion has succeeded', async (t) => {

@@ -34,11 +34,13 @@ export type Event = {
  */
 export type Ending = { readonly kind: 'denied' | 'resync' | 'unavailable'; readonly reason: string };
 
-/** Neither call may wait. The edge bounds what it buffers, and stops a subscription whose client is too slow. */
+/** No call may wait. The edge bounds what it buffers, and stops a subscription whose client is too slow. */
 export type EventSink = {
   take(event: Event): void;
   /** The last call. What was taken before is still to be sent. */
   end(ending: Ending): void;
+  /** Whether the client has yet to read earlier events. Catch-up events wait meanwhile. */
+  isBehind?(): boolean;
 };
 
 /** It holds nothing until it is opened, so an answer that is never sent needs no cleanup. */

@@ -1,5 +1,6 @@
 /** How a secrets engine reports events. They hold names and numbers, and never a stored value or the text of an error. */
 import type { Bytes } from '../../base/bytes.ts';
+import type { Store } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 
 /** Paths count from the mount. */
@@ -24,9 +25,24 @@ export type CommittedWrite = {
   comesWith(key: string): boolean;
 };
 
+/** What a subscriber caches of a secret: its latest value, or also versions by number. */
+export type CatchUpKind = 'latest' | 'versions';
+
+/** The secrets of one mount, for catch-up events. */
+export type CacheableSecrets = {
+  /** What stands before a secret's name in its data path. */
+  readonly folder: string;
+  /** Storage prefixes with one key for each name. */
+  readonly areas: readonly string[];
+  /** It makes a cache read the secret again. */
+  eventOf(name: string, kind: CatchUpKind): Promise<MountEvent>;
+};
+
 export type EventSource = {
   /** Including those of `MountInstance.notify`. */
   readonly types: readonly string[];
   /** Called after the commit, whichever handler, job, thread or performance primary has written. */
   eventsOf(write: CommittedWrite, mount: MountEntry): readonly MountEvent[];
+  /** `read` sees the mount's storage. */
+  secretsOf?(mount: MountEntry, read: Store['read']): CacheableSecrets;
 };

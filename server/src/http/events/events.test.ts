@@ -55,12 +55,15 @@ for (const node of ['active', 'standby'] as const) {
     const [slow, quick] = [await subscribe(pair[node].edge), await subscribe(pair[node].edge)];
     slow.socket.pause();
     const ids: string[] = [];
+    const [ofSlow] = pair.publisher.sinks;
+    assert.equal(ofSlow?.isBehind?.(), false);
     while (pair.publisher.sinks.size === 2) {
       const id = String(ids.length);
       ids.push(id);
       pair.publisher.publish({ ...EVENT, id, metadata: { path: 'a'.repeat(100_000) } });
       await once(quick.socket, 'message');
     }
+    assert.equal(ofSlow?.isBehind?.(), true);
     slow.socket.resume();
     assert.equal(await slow.closed, '1013 the subscriber reads too slowly');
     assert.deepEqual(

@@ -69,6 +69,7 @@ export class EventStreams {
     };
     const stop = subscription.open({
       take: (event) => write(this.#frameOf(event, subscription.encoding)),
+      isBehind: () => this.#behind.has(response),
       end: ({ kind, reason }) => end(CLOSE[kind], reason),
     });
     response.once('close', stop).on('drain', () => this.#behind.delete(response));

@@ -4,11 +4,12 @@
  */
 import type { CommittedWrite, EventSource, MountEvent } from '../../../model/logical/mount-events.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { V1_PREFIX } from '../kv-v1/secret.ts';
 import type { History } from '../kv-v2/history.ts';
 import { lastChangeOf } from '../kv-v2/last-change.ts';
 import { METADATA } from '../kv-v2/secrets.ts';
+import { areasOf } from './search.ts';
 
 /** By operation: what stands before the secret's name in `path`, and in `data_path`. */
 const V2_PATHS = {
@@ -30,6 +31,9 @@ const VERSION_FIELDS = {
   destroy: 'destroyed_versions',
 } as const;
 
+/** A catch-up names the versions within this distance of the current one. A restore or failover may have lost those above it. */
+const CATCH_UP_VERSIONS = 100;
+
 export const kvEvents: EventSource = {
   types: ['kv-v1/write', 'kv-v1/delete', ...Object.keys(V2_PATHS).map((operation) => `kv-v2/${operation}`)],
   eventsOf(write, mount) {
@@ -39,11 +43,23 @@ export const kvEvents: EventSource = {
     if (!key.startsWith(V1_PREFIX)) return [];
     const path = key.slice(V1_PREFIX.length);
     const operation = change === 'delete' ? 'delete' : 'write';
-    if (backendOf(mount) === 'kv-v1')
-      return [{ type: `kv-v1/${operation}`, path, dataPath: path, modified: true }];
+    if (backendOf(mount) === 'kv-v1') return [v1Event(operation, path)];
     // The first write after an upgrade moves the old document.
     return write.comesWith(METADATA + path) ? [] : [v2Event(`data-${operation}`, path)];
   },
+  secretsOf: (mount, read) => ({
+    folder: backendOf(mount) === 'kv-v1' ? '' : 'data/',
+    areas: areasOf(mount),
+    async eventOf(name, kind) {
+      if (backendOf(mount) === 'kv-v1') return v1Event('write', name);
+      if (kind === 'latest') return v2Event('data-write', name);
+      const current = (await read((view) => getJson<History>(view, METADATA + name)))?.currentVersion ?? 1;
+      const first = Math.max(1, current - CATCH_UP_VERSIONS);
+      const versions = Array.from({ length: current + CATCH_UP_VERSIONS - first + 1 }, (_, at) => first + at);
+      // Of the three events at which Vault Proxy drops versions, this one claims no loss of data.
+      return v2Event('undelete', name, { [VERSION_FIELDS.undelete]: JSON.stringify(versions) });
+    },
+  }),
 };
 
 function ofHistory(write: CommittedWrite, name: string): readonly MountEvent[] {
@@ -57,6 +73,10 @@ function ofHistory(write: CommittedWrite, name: string): readonly MountEvent[] {
       ...(last && 'versions' in last && { [VERSION_FIELDS[last.operation]]: JSON.stringify(last.versions) }),
     }),
   ];
+}
+
+function v1Event(operation: 'write' | 'delete', path: string): MountEvent {
+  return { type: `kv-v1/${operation}`, path, dataPath: path, modified: true };
 }
 
 function v2Event(operation: keyof typeof V2_PATHS, name: string, details = {}): MountEvent {

@@ -101,7 +101,7 @@ async function* pagesOf(search: Search, world: World, pace: Pace): AsyncGenerato
 }
 
 /** Where a mount has one key for each secret, in the order of keys. */
-function areasOf(mount: MountEntry): readonly string[] {
+export function areasOf(mount: MountEntry): readonly string[] {
   if (backendOf(mount) === 'kv-v1') return [V1_PREFIX];
   return mount.versionedSince === undefined ? [METADATA] : [METADATA, V1_PREFIX];
 }

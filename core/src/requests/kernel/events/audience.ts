@@ -37,6 +37,18 @@ import {
 
 export type Joining = Interest & { readonly owner: Owner; readonly sink: EventSink };
 
+/** A subscriber's place in the audience. */
+export type Membership = {
+  readonly engines: readonly string[];
+  isOpen(): boolean;
+  /** Runs its filter, for an event that it may see. */
+  wants(shown: Event): boolean;
+  /** Ends the subscription. */
+  fail(failure: unknown): void;
+  /** Without a call of its sink. */
+  remove(): void;
+};
+
 type Subscriber = Joining & {
   /** It gets what has a higher sequence number. */
   readonly since: number;
@@ -107,8 +119,7 @@ export class Audience {
     return this.#shares.room(owner) > 0;
   }
 
-  /** The result removes the subscriber, without a call of its sink. */
-  add(joining: Joining, since: number): () => void {
+  add(joining: Joining, since: number): Membership {
     const engines = this.#core.backends
       .filter(({ events }) => events?.types.some((type) => matchesAny([joining.type], type)))
       .map(({ name }) => name);
@@ -118,7 +129,13 @@ export class Audience {
     if (engines.length > 0) this.#ofEngines.add(subscriber);
     for (const path of joining.filter.dataPaths ?? []) this.#byFilter.add(subscriber, path);
     this.#count(subscriber, 1);
-    return () => this.#remove(subscriber);
+    return {
+      engines,
+      isOpen: () => this.#all.has(subscriber),
+      wants: (shown) => this.#wants(subscriber, shown),
+      fail: (failure) => this.#end(subscriber, endingFor(failure)),
+      remove: () => this.#remove(subscriber),
+    };
   }
 
   invalidate(keys: readonly string[]): void {
@@ -312,14 +329,14 @@ function mayCover({ request, namespaces }: Interest, namespace: Namespace | unde
   return (namespaces.length === 0 ? sameNamespace : isWithin)(namespace, request.namespace);
 }
 
-function covers({ request, namespaces }: Interest, namespace: Namespace | undefined): boolean {
+export function covers({ request, namespaces }: Interest, namespace: Namespace | undefined): boolean {
   if (sameNamespace(namespace, request.namespace)) return true;
   if (!isWithin(namespace, request.namespace)) return false;
   return matchesAny(namespaces, relativeTo(request.namespace, namespacePath(namespace)).slice(0, -1));
 }
 
 /** A client joins namespace and path, and sends the result to the same listener. */
-function shownTo({ request }: Interest, event: Event): Event {
+export function shownTo({ request }: Interest, event: Event): Event {
   const { chroot } = request.listener;
   return chroot === undefined ? event : { ...event, namespace: event.namespace.slice(chroot.length) };
 }

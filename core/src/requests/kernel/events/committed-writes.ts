@@ -1,4 +1,5 @@
 /** The writes of one WAL entry, as secrets engines get them to derive their events. */
+import type { Bytes } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { CommittedWrite } from '../../../model/logical/mount-events.ts';
 import type { BarrierControl, StoredWrite } from '../../../storage/barrier/barrier.ts';
@@ -26,12 +27,14 @@ export function* committedWrites(
       key: key.slice(prefix.length),
       change: value === undefined ? 'delete' : exists.get(key) ? 'update' : 'create',
       comesWith: (other) => exists.has(prefix + other),
-      value() {
-        const plaintext = value && barrier.openEntry(key, value);
-        if (plaintext === undefined) throw new Fault('a committed entry cannot be decrypted');
-        return plaintext;
-      },
+      value: () => plaintextOf(barrier, key, value),
     };
     exists.set(key, value !== undefined);
   }
+}
+
+export function plaintextOf(barrier: BarrierControl, key: string, value: Bytes | undefined): Bytes {
+  const plaintext = value && barrier.openEntry(key, value);
+  if (plaintext === undefined) throw new Fault('a committed entry cannot be decrypted');
+  return plaintext;
 }

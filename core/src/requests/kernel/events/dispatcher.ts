@@ -6,12 +6,11 @@
  *   -   An open subscription has missed no event. Whatever would lose one ends the subscription.
  */
 import { uuid } from '../../../base/ids.ts';
-import { namespacePath } from '../../../base/namespace.ts';
 import { keepingUp, type Pace } from '../../../base/pace.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Owner } from '../../../base/shares.ts';
-import type { Ending, Event } from '../../../model/events/event.ts';
+import type { Ending } from '../../../model/events/event.ts';
 import type { MountEvent } from '../../../model/logical/mount-events.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
@@ -21,8 +20,10 @@ import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { indexHeader } from '../consistency/headers.ts';
 import type { Core } from '../core.ts';
 import { Audience, type Joining } from './audience.ts';
+import { CatchUps } from './catch-up.ts';
 import { type OwnEvent, ofHistory } from './cluster-events.ts';
 import { committedWrites, OF_ENGINE } from './committed-writes.ts';
+import { engineEvent } from './engine-event.ts';
 import { MountWatch } from './mount-watch.ts';
 
 type Item =
@@ -31,6 +32,7 @@ type Item =
       readonly records: readonly EncodedRecord[];
       readonly replicated: readonly StoredWrite[] | undefined;
     }
+  | { readonly kind: 'mount-table'; readonly records: readonly EncodedRecord[] }
   | { readonly kind: 'of-mount'; readonly prefix: string; readonly event: MountEvent }
   | { readonly kind: 'of-cluster'; readonly event: OwnEvent }
   | { readonly kind: 'resync'; readonly mount: MountEntry | undefined };
@@ -75,6 +77,7 @@ export class Dispatcher {
   readonly #scope: Scope = createScope();
   readonly #audience: Audience;
   readonly #mounts: MountWatch;
+  readonly #catchUps: CatchUps;
   readonly #unwatch: readonly (() => void)[];
   readonly #queue: Queued[] = [];
   #bytes = 0;
@@ -98,6 +101,7 @@ export class Dispatcher {
       changed: (mount, sequence) => this.enqueue({ kind: 'resync', mount }, sequence),
       failed: this.#fail,
     });
+    this.#catchUps = new CatchUps(core, this.#scope, this.#source, this.#fail);
     this.#unwatch = [
       barrier.ledger.onChange((keys, _head, records) => this.#committed(keys, records)),
       barrier.ledger.onReplace(() => this.#end(REPLACED)),
@@ -123,13 +127,14 @@ export class Dispatcher {
   }
 
   add(joining: Joining): () => void {
-    const remove = this.#audience.add(joining, this.#sequence);
+    const membership = this.#audience.add(joining, this.#sequence);
+    if (joining.catchUp) this.#catchUps.add({ ...joining, ...membership }, joining.catchUp);
     this.#wake();
-    return remove;
+    return membership.remove;
   }
 
   enqueue(item: Item, sequence: number = ++this.#sequence): void {
-    if (!this.isOpen || this.#audience.size === 0) return;
+    if (!this.isOpen || (this.#audience.size === 0 && item.kind !== 'mount-table')) return;
     const bytes = bytesOf(item);
     this.#queue.push({ item, sequence, bytes, queued: this.#core.env.clock.monotonic() });
     this.#bytes += bytes;
@@ -160,7 +165,7 @@ export class Dispatcher {
     this.#audience.invalidate(keys);
     if (!this.isOpen) return;
     this.#commits += records.length;
-    this.#mounts.committed(keys, ++this.#sequence);
+    if (this.#mounts.committed(keys, ++this.#sequence)) this.enqueue({ kind: 'mount-table', records });
     if (this.#audience.wantsEngines && keys.some((key) => OF_ENGINE.test(key)))
       this.enqueue({ kind: 'commit', records, replicated: applier?.uncommitted });
     else if (this.#audience.hasStale) this.#wake();
@@ -208,6 +213,7 @@ export class Dispatcher {
   async #dispatch({ item, sequence }: Queued, round: Round): Promise<void> {
     const { barrier, backends, env } = this.#core;
     if (item.kind === 'resync') return this.#audience.resync(item.mount, sequence, round.pace);
+    if (item.kind === 'mount-table') return this.#mounts.review(item.records, round.pace);
     if (item.kind === 'of-cluster') {
       const event = {
         ...item.event,
@@ -242,31 +248,9 @@ export class Dispatcher {
     sequence: number,
     round: Round,
   ): Promise<void> {
-    const { type, path, dataPath, modified, details } = given;
     round.index ??= await indexHeader(this.#core, 0);
-    const metadata: Record<string, string> = {
-      modified: String(modified),
-      operation: type.slice(type.lastIndexOf('/') + 1),
-      path: mount.path + path,
-      ...details,
-    };
-    if (dataPath !== undefined) metadata['data_path'] = mount.path + dataPath;
-    if (modified && round.index !== undefined) metadata['vault_index'] = round.index;
-    const event: Event = {
-      id: uuid(this.#core.env.entropy),
-      source: this.#source,
-      time,
-      type,
-      namespace: namespacePath(mount.namespace),
-      metadata,
-      plugin: {
-        mountClass: 'secret',
-        mountAccessor: mount.accessor,
-        mountPath: mount.path,
-        plugin: mount.type,
-        version: mount.options?.['version'] ?? '',
-      },
-    };
+    const origin = { source: this.#source, time, index: round.index };
+    const event = engineEvent(this.#core.env.entropy, mount, given, origin);
     await this.#audience.deliver(event, mount.namespace, sequence, round.pace);
   }
 
@@ -288,7 +272,8 @@ export class Dispatcher {
 }
 
 function bytesOf(item: Item): number {
-  if (item.kind !== 'commit') return ITEM_BYTES;
-  const replicated = item.replicated?.reduce((sum, { value }) => sum + (value?.length ?? 0), 0) ?? 0;
+  if (!('records' in item)) return ITEM_BYTES;
+  const writes = item.kind === 'commit' ? item.replicated : undefined;
+  const replicated = writes?.reduce((sum, { value }) => sum + (value?.length ?? 0), 0) ?? 0;
   return item.records.reduce((sum, { bytes }) => sum + bytes.length, ITEM_BYTES + replicated);
 }

@@ -2,7 +2,7 @@
  * The mounts that have events, and when all secrets at a path change at once. It compares the mount table with what it has seen, so
  * a disable, a move, an upgrade, a recovery and a paths filter need no code of their own.
  */
-import { paceOf } from '../../../base/pace.ts';
+import { type Pace, paceOf } from '../../../base/pace.ts';
 import type { Scope } from '../../../base/scope.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import {
@@ -12,9 +12,14 @@ import {
   parseMountPrefix,
 } from '../../../model/mounts/mount.ts';
 import { HELD_MOUNTS_KEY } from '../../../model/mounts/mount-set.ts';
+import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
 import { backendOf, mountByUuid } from '../../../model/mounts/table.ts';
 import { eachMountInCluster } from '../../../model/mounts/walk.ts';
+import type { EncodedRecord } from '../../../storage/ledger/ledger.ts';
+import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import type { Core } from '../core.ts';
+import { plaintextOf } from './committed-writes.ts';
 
 export type MountListener = {
   /** `mount` is undefined when any may have changed. `sequence` is that of the last change of the table. */
@@ -35,6 +40,8 @@ export class MountWatch {
   readonly #known = new Map<string, MountEntry>();
   /** They have had data without being served. */
   readonly #absent = new Set<string>();
+  /** They are in the table, but not served on this cluster. */
+  readonly #hidden = new Set<string>();
   /** Lookups since the last change of the table. */
   readonly #found = new Map<string, Promise<MountEntry | undefined>>();
   #sequence = 0;
@@ -47,14 +54,35 @@ export class MountWatch {
     scope.run(() => this.#scanUntilCurrent(), listener.failed);
   }
 
-  committed(keys: readonly string[], sequence: number): void {
-    if (!keys.some((key) => key === HELD_MOUNTS_KEY || ENGINE_TABLE.test(key))) return;
+  /** Whether the commit changes the table, and so needs a `review`. */
+  committed(keys: readonly string[], sequence: number): boolean {
+    if (!keys.some((key) => key === HELD_MOUNTS_KEY || ENGINE_TABLE.test(key))) return false;
     this.#found.clear();
     this.#sequence = sequence;
     if (this.#state === 'first-scan') this.#listener.changed(undefined, sequence);
-    if (this.#state !== 'idle') return;
-    this.#state = 'scanning';
-    this.#scope.run(() => this.#scanUntilCurrent(), this.#listener.failed);
+    if (this.#state === 'idle') {
+      this.#state = 'scanning';
+      this.#scope.run(() => this.#scanUntilCurrent(), this.#listener.failed);
+    }
+    return true;
+  }
+
+  /** A mount may come to a path and leave it between two scans. Only the WAL entries show that it was there. */
+  async review(records: readonly EncodedRecord[], pace: Pace): Promise<void> {
+    const { barrier, backends } = this.#core;
+    for (const { bytes } of records) {
+      for (const { key, value } of decodeRecord(bytes).ops) {
+        if (value === undefined || !ENGINE_TABLE.test(partOfKey(key) ?? '')) continue;
+        await pace();
+        for (const mount of mountsIn(key, plaintextOf(barrier, key, value))) {
+          const prefix = mountPrefix(mount);
+          if (isSamePlace(mount, this.#known.get(prefix)) || this.#hidden.has(prefix)) continue;
+          if (!backendAt(backends, mount)?.events) continue;
+          if (await this.#hasLeft(mount)) this.#listener.changed(mount, this.#sequence);
+          await pace();
+        }
+      }
+    }
   }
 
   /** Undefined unless this cluster serves the mount now. */
@@ -63,6 +91,15 @@ export class MountWatch {
     const found = this.#found.get(prefix) ?? this.#lookUp(prefix);
     this.#found.set(prefix, found);
     return found;
+  }
+
+  async #hasLeft(mount: MountEntry): Promise<boolean> {
+    const served = await this.find(mountPrefix(mount));
+    if (served !== undefined) return !isSamePlace(mount, served);
+    if (!(await this.#core.store.read((tx) => ofPartWith(tx, mount, 'uuid', mount.uuid)))) return true;
+    if (this.#hidden.size > REMEMBERED_MAX) this.#hidden.clear();
+    this.#hidden.add(mountPrefix(mount));
+    return false;
   }
 
   async #lookUp(prefix: string): Promise<MountEntry | undefined> {
@@ -108,13 +145,11 @@ export class MountWatch {
     const prefix = mountPrefix(mount);
     const before = this.#known.get(prefix);
     this.#known.set(prefix, mount);
+    this.#hidden.delete(prefix);
     if (before === undefined) {
       const bringsData = this.#absent.delete(prefix) || mount.formerUuids !== undefined;
       if (bringsData) this.#listener.changed(mount, this.#sequence);
-    } else if (
-      mountRequestPath(before) !== mountRequestPath(mount) ||
-      backendOf(before) !== backendOf(mount)
-    ) {
+    } else if (!isSamePlace(mount, before)) {
       for (const place of [before, mount]) this.#listener.changed(place, this.#sequence);
     }
   }
@@ -126,4 +161,13 @@ export class MountWatch {
     this.#absent.add(prefix);
     if (before !== undefined) this.#listener.changed(before, this.#sequence);
   }
+}
+
+/** Whether both serve their secrets at the same paths. */
+function isSamePlace(one: MountEntry, other: MountEntry | undefined): boolean {
+  return (
+    other !== undefined &&
+    mountRequestPath(one) === mountRequestPath(other) &&
+    backendOf(one) === backendOf(other)
+  );
 }

@@ -8,6 +8,7 @@ import type { Event } from '../../../model/events/event.ts';
 import type { EventFilter } from '../../../model/events/filter.ts';
 import { surveyMemberships } from '../../../model/identity/group-survey.ts';
 import { callerOf, identityOfLogin } from '../../../model/logical/caller.ts';
+import type { CatchUpKind } from '../../../model/logical/mount-events.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import { liveChain } from '../../../model/namespaces/registry.ts';
 import type { AccessQuestion, Acl } from '../../../model/policy/acl.ts';
@@ -31,6 +32,7 @@ export type Interest = {
   /** Patterns for descendants of the request's namespace, relative to it and without a trailing slash. */
   readonly namespaces: readonly string[];
   readonly filter: EventFilter;
+  readonly catchUp?: CatchUpKind | undefined;
 };
 
 /** For the paths of one namespace. */
