@@ -10,8 +10,9 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { mock, test } from 'node:test';
 import { blocksOf } from '../../tests/acceptance/docs-guide.ts';
+import { HELD_AT } from '../cluster/ports.ts';
 import { ROOT } from '../layers.ts';
-import { ELSEWHERE, REFUSALS, TUTORIALS } from './exceptions.ts';
+import { ELSEWHERE, FINDINGS, TUTORIALS } from './exceptions.ts';
 import { adviceIn, allAdvice } from './extract.ts';
 import { followAll } from './follow.ts';
 import { NOW, World } from './world.ts';
@@ -30,7 +31,7 @@ Socket.prototype.connect = function (this: Socket, ...args: unknown[]) {
   return Reflect.apply(connect, this, args);
 };
 mock.method(dns, 'lookup', (...args: unknown[]) => {
-  assert.equal(args[0], '127.0.0.1');
+  assert.ok(args[0] === '127.0.0.1' || args[0] === HELD_AT, `${args[0]} is no address of this test`);
   return Reflect.apply(lookup, dns, args);
 });
 
@@ -49,7 +50,7 @@ test('every recommended command works', async (t) => {
   t.diagnostic(`${tutorials.length} blocks are run by ${Object.values(TUTORIALS).join(' and ')}`);
   for (const [kind, all] of Map.groupBy(outcomes, (outcome) => outcome.kind)) {
     t.diagnostic(`${all.length} commands: ${kind}`);
-    if (kind === 'refused' || kind === 'not run')
+    if (kind === 'finding' || kind === 'not run')
       for (const [text, { length }] of Map.groupBy(all, (outcome) => outcome.text))
         t.diagnostic(`  ${length}: ${text}`);
   }
@@ -74,17 +75,15 @@ test('every recommended command works', async (t) => {
       `nothing was found in ${place}`,
     );
   assert.deepEqual(
-    REFUSALS.filter(([, { source }]) => !outcomes.some(({ text }) => text === source)),
+    FINDINGS.filter(([, { source }]) => !outcomes.some(({ text }) => text === source)),
     [],
   );
 });
 
-test('the tests that the exceptions name exist', () => {
-  const named = [...Object.values(TUTORIALS), ...ELSEWHERE.flatMap(({ test }) => test ?? [])];
-  assert.deepEqual(
-    named.filter((file) => !existsSync(join(ROOT, file))),
-    [],
-  );
+test('the tests that the exceptions name run those commands', () => {
+  for (const file of Object.values(TUTORIALS)) assert.ok(existsSync(join(ROOT, file)), file);
+  for (const [file, text] of ELSEWHERE.flatMap(({ runBy }) => (runBy ? [runBy] : [])))
+    assert.ok(readFileSync(join(ROOT, file), 'utf8').includes(text), `${file} lacks ${text}`);
 });
 
 test('wrong advice fails, wherever it is written', async () => {
@@ -108,6 +107,8 @@ test('wrong advice fails, wherever it is written', async () => {
       /unknown role/,
     ],
     ['a.md', block('holdfast kv put secret/app a="$unset"'), /placeholder has no value/],
+    ['a.md', block('holdfast server -dev -x'), /not defined: -x/],
+    ['a.md', block('npm run repair'), /no such script/],
     ['a.md', block('holdfst status'), /unknown program/],
     ['a.yml', `summary: "It is down: see 'holdfast status now'"`, /Too many arguments/],
     ['a.ts', `const text = 'Run "holdfast operator dr ' + 'doctor" on the secondary.';`, /-dr-token/],

@@ -3,15 +3,17 @@
 import assert from 'node:assert/strict';
 import { run } from '@holdfast/cli/run';
 import { pretendedHost } from '@holdfast/cli/testing/pretended-host';
+import { selfSigned } from '@holdfast/cli/testing/self-signed';
 import { toBase64 } from '@holdfast/core/base/bytes';
 import { createRootToken } from '@holdfast/core/model/tokens/create';
 import { tokenDeps } from '@holdfast/core/requests/kernel/matrix/steps';
 import { FIRST } from '@holdfast/core/testing/convert/source-cluster';
 import { addressOf, RaftNodes } from '@holdfast/core/testing/raft-nodes';
-import { NOW, type Site, type World } from './world.ts';
+import { NOW, type Site, type Step, type World } from './world.ts';
 
 export const DR = 'sys/replication/dr';
 export const PERFORMANCE = 'sys/replication/performance';
+export const SERVER_CA = 'server.crt';
 export const OPERATION_TOKEN = 'operation-token';
 
 export const uninitialized = (world: World) => world.listen('new');
@@ -42,6 +44,26 @@ export async function withSecrets(world: World): Promise<Site> {
   for (const name of ['foo', 'app', 'db', 'app/db', 'my-app/db', 'team/payments/stripe-prod'])
     await site.write(`secret/data/${name}`, { data: { password: 'first', bar: 'baz' } });
   return site;
+}
+
+/** A mount that the page has enabled is left as the page has it. */
+export function mount(path: string, type: string, writes: Readonly<Record<string, object>> = {}): Step {
+  return async (world) => {
+    const site = await world.once(primary);
+    const [table, name] = path.startsWith('auth/') ? ['sys/auth', path.slice(5)] : ['sys/mounts', path];
+    if ((await site.read(table))[`${name}/`]) return;
+    await site.write(`${table}/${name}`, { type, config: { max_lease_ttl: '87600h' } });
+    for (const [below, body] of Object.entries(writes)) await site.write(`${path}/${below}`, body);
+  };
+}
+
+/** A second listener of the primary. Its certificate is in `SERVER_CA`. */
+export async function overTls(world: World): Promise<Site> {
+  const { cert, key } = selfSigned();
+  world.writeFile(SERVER_CA, cert);
+  world.writeFile('server.key', key);
+  const tls = { tls_cert_file: world.pathOf(SERVER_CA), tls_key_file: world.pathOf('server.key') };
+  return world.listen('tls', (await world.once(primary)).vault, tls);
 }
 
 export async function drPrimary(world: World): Promise<Site> {
@@ -96,6 +118,16 @@ export async function rejoined(world: World): Promise<Site> {
   return a;
 }
 
+/** The former primary, whose rejoin has stopped. The operator holds the key shares of the new one. */
+export async function lostRekey(world: World): Promise<Site> {
+  const [a, b] = [await world.once(withSecrets), await world.once(secondary)];
+  world.network.cut('frankfurt.test:8201', 'dublin.test:8201');
+  const { nonce } = await a.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 });
+  a.keys = (await a.write('sys/rekey/update', { nonce, key: a.keys[0] })).keys;
+  await assert.rejects(world.once(rejoined), /lost-rekey/);
+  return Object.assign(a, { keys: b.keys });
+}
+
 export async function newPrimary(world: World): Promise<Site> {
   await world.once(rejoined);
   const b = await world.once(promoted);
@@ -113,11 +145,24 @@ export async function performanceSecondary(world: World): Promise<Site> {
   const [a, b] = [await world.once(performancePrimary), await unsealed(world, 'us')];
   await b.write(`${PERFORMANCE}/secondary/enable`, { token: await activationToken(a, PERFORMANCE, 'us') });
   await streaming(world, b, PERFORMANCE);
-  const { core } = b.vault;
-  return Object.assign(b, {
-    keys: a.keys,
-    token: await core.store.transact((tx) => createRootToken(tx, tokenDeps(core))),
-  });
+  return Object.assign(b, { keys: a.keys, token: await rootToken(b) });
+}
+
+/** The former primary has rejoined it with a stranded write. */
+export async function newPerformancePrimary(world: World): Promise<Site> {
+  const [a, b] = [await world.once(performancePrimary), await world.once(performanceSecondary)];
+  world.network.cut('frankfurt.test:8201', 'us.test:8201');
+  await a.write('secret/data/app', { data: { password: 'stranded' } });
+  await a.write(`${PERFORMANCE}/primary/demote`);
+  await b.write(`${PERFORMANCE}/secondary/promote`);
+  world.network.heal('frankfurt.test:8201', 'us.test:8201');
+  await a.write(`${PERFORMANCE}/secondary/update-primary`, { token: await activationToken(b, PERFORMANCE) });
+  await world.until(async () => (await b.read(`${PERFORMANCE}/put-back`)).sets.length);
+  return b;
+}
+
+export function rootToken({ vault: { core } }: Site): Promise<string> {
+  return core.store.transact((tx) => createRootToken(tx, tokenDeps(core)));
 }
 
 /** After 03:12, `secret/app` was changed and `payments/` was deleted. */
@@ -187,6 +232,7 @@ export async function raftLeader(world: World): Promise<Site> {
 export async function raftNewcomer(world: World): Promise<Site> {
   const { keys } = await world.once(raftLeader);
   const nodes = await world.once(raftNodes);
+  nodes.discovered = [addressOf('leader')];
   nodes.intercept = (request, send) => send({ ...request, address: addressOf('leader') });
   return Object.assign(await world.listen('new', (await nodes.start('new')).vault), { keys });
 }
@@ -223,7 +269,7 @@ export async function prepareWith(world: World, site: Site, command: string): Pr
   });
   assert.ok(
     (await run(host, 'holdfast', command.split(' '))) === 0,
-    `in the preparation, ${command}: ${host.err()}`,
+    `in the preparation, ${command}: ${host.err()}${host.out()}`,
   );
   return host.out().trim();
 }

@@ -1,6 +1,11 @@
 /** The advice that does not succeed in one process, and why. */
 
-export type Elsewhere = { readonly pattern: RegExp; readonly why: string; readonly test: string | undefined };
+export type Elsewhere = {
+  readonly pattern: RegExp;
+  readonly why: string;
+  /** The file that runs the command with arguments of its own, and a text in it that shows this. */
+  readonly runBy?: readonly [file: string, text: string];
+};
 
 /** Pages whose blocks start servers. Another test runs them in a real shell, and compares their output. */
 export const TUTORIALS: Readonly<Record<string, string>> = {
@@ -8,50 +13,45 @@ export const TUTORIALS: Readonly<Record<string, string>> = {
   'docs/performance-replication.md': 'tests/acceptance/hosts/mount-filter.test.ts',
 };
 
-/** Only the names and flags of these are checked here. `test` runs the command, with arguments of its own. */
-export const ELSEWHERE: readonly Elsewhere[] = (
-  [
-    [/^(holdfast|vault) server(?! -h)/, 'starts a server', 'server/src/main.test.ts'],
-    [/^holdfast operator diagnose/, 'opens ports and storage', 'tests/acceptance/diagnose.test.ts'],
-    [/^holdfast operator migrate/, 'needs two storage backends', 'server/src/migrate/migrate.test.ts'],
-    [/^holdfast ssh/, 'needs ssh and sshd', 'tests/acceptance/hosts/ssh.test.ts'],
-    [
-      /^holdfast login -method=oidc/,
-      'needs a browser and a fixed port',
-      'cli/src/commands/login/oidc.test.ts',
-    ],
-    [/^holdfast login -method=cert/, 'needs a TLS listener', 'tests/acceptance/cert.test.ts'],
-    [/^holdfast login -method=kubernetes/, 'reads the token file of a pod', 'cli/src/transcripts.test.ts'],
-    [
-      /^holdfast (login -method=aws|write auth\/aws\/login)/,
-      "needs the machine's AWS identity",
-      'tests/acceptance/hosts/aws-auth.test.ts',
-    ],
-    [
-      /^holdfast .* restore .*\/var\/lib\/vault/,
-      "needs Vault's file storage",
-      'tests/acceptance/convert/old-data.test.ts',
-    ],
-    [/^lego /, 'an ACME client', 'tests/acceptance/hosts/acme.test.ts'],
-    [
-      /^vault (debug|monitor|agent|proxy|operator migrate)|^bao /,
-      "for Vault's or OpenBao's own program",
-      undefined,
-    ],
-    [/^(npm|helm|kubectl|source) /, 'another program', undefined],
-  ] as const
-).map(([pattern, why, test]) => ({ pattern, why, test }));
+/** Only our own flags, and the names of npm's scripts, are checked here. */
+export const ELSEWHERE: readonly Elsewhere[] = [
+  {
+    pattern: /^holdfast server -dev/,
+    why: 'takes over its process',
+    runBy: ['server/src/main.test.ts', "'-dev-root-token-id=root'"],
+  },
+  {
+    pattern: /^holdfast server -config/,
+    why: 'takes over its process',
+    runBy: ['server/src/main.test.ts', '`-config='],
+  },
+  { pattern: /^lego /, why: 'an ACME client', runBy: ['tests/acceptance/hosts/acme.test.ts', '--eab --kid'] },
+  {
+    pattern: /^vault debug/,
+    why: "Vault's program",
+    runBy: ['tests/acceptance/hosts/vault-debug.test.ts', "'debug'"],
+  },
+  {
+    pattern: /^vault monitor/,
+    why: "Vault's program",
+    runBy: ['tests/acceptance/hosts/vault-debug.test.ts', "'monitor', '-log-level=debug'"],
+  },
+  {
+    pattern: /^vault operator migrate/,
+    why: "Vault's program",
+    runBy: ['tests/acceptance/convert/old-data.test.ts', "'operator', 'migrate'"],
+  },
+  { pattern: /^(vault server|bao namespace delete)$/, why: 'named, but not recommended' },
+  { pattern: /^npm /, why: 'a script of this repository' },
+  { pattern: /^(helm|kubectl) /, why: 'needs a Kubernetes cluster' },
+  { pattern: /^source /, why: 'built into the shell' },
+];
 
-/** A command, and the refusal in which it ends because the state that it is meant for is not arranged. */
-export const REFUSALS: readonly (readonly [RegExp, RegExp])[] = [
-  [/lost-rekey/, /has not stopped at a lost rekey/],
-  [/ doctor/, /nothing listens on that port/],
-  [/performance put-back/, /There are no stranded writes here/],
-  [/raft join provider=/, /no other node was found/],
-  [/^pki health-check/, /has never run/],
-  [/sys\/mfa\/validate/, /invalid request ID/],
-  [/source key/, /No key share is needed now/],
-  [/restore -status/, /has converted no Vault or OpenBao snapshot/],
+/** A command that reports a finding by its exit code, and its output. */
+export const FINDINGS: readonly (readonly [command: RegExp, output: RegExp])[] = [
+  [/lost-rekey$/, /never reached/],
+  [/^pki health-check pki$/, /Auto-tidy is disabled/],
+  [/^operator diagnose/, /\[ warning \] Holdfast Diagnose/],
 ];
 
 /** These fail whatever the exit code, and whatever is listed above. */

@@ -1,26 +1,26 @@
 /** Follows advice as a reader at a terminal would, through the real command line, and judges each command. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { ABSENT_COMMANDS } from '@holdfast/api/absent';
 import { messageOf } from '@holdfast/api/values';
-import { flagGroups } from '@holdfast/cli/command';
 import { find, load } from '@holdfast/cli/commands/registry';
-import { parseFlags } from '@holdfast/cli/flags/parse';
 import { run } from '@holdfast/cli/run';
 import { pretendedHost } from '@holdfast/cli/testing/pretended-host';
 import { parseArguments } from '@holdfast/server/arguments';
-import { OPERATION_TOKEN, primary } from './clusters.ts';
-import { ELSEWHERE, MISTAKE, REFUSALS } from './exceptions.ts';
+import { ROOT } from '../layers.ts';
+import { OPERATION_TOKEN, primary, SERVER_CA } from './clusters.ts';
+import { ELSEWHERE, FINDINGS, MISTAKE } from './exceptions.ts';
 import type { Advice } from './extract.ts';
+import { browse } from './logins.ts';
 import { answerTo, childToken, contentOf, operandsOf, withNames, withValues } from './placeholders.ts';
 import { prepare, stateOf } from './preparations.ts';
 import { type Invocation, runScript } from './shell.ts';
 import { World } from './world.ts';
 
 type Result = {
-  readonly kind: 'succeeded' | 'refused' | 'not run' | 'failed';
-  /** The output, the listed refusal, the reason, or the error. */
+  readonly kind: 'succeeded' | 'finding' | 'unsupported' | 'not run' | 'failed';
+  /** The output, the listed finding, the reason, or the error. */
   readonly text: string;
 };
 
@@ -115,15 +115,16 @@ async function execute(world: World, advice: Advice, invocation: Invocation): Pr
   const [program = '', ...args] = written.split(' ');
   const elsewhere = ELSEWHERE.find(({ pattern }) => pattern.test(written));
   if (elsewhere !== undefined) {
-    if (program === 'holdfast') await checkFlags(args);
-    return { kind: 'not run', text: `${elsewhere.why} (${elsewhere.test ?? 'no test'})` };
+    if (program === 'holdfast') parseArguments(args.slice(1), {});
+    if (program === 'npm') checkScript(args);
+    return { kind: 'not run', text: `${elsewhere.why} (${elsewhere.runBy?.[0] ?? 'no test'})` };
   }
   if (program === 'curl') return curl(world, invocation.words);
   assert.ok(program === 'holdfast' || program === 'vault', `unknown program ${program}`);
   const command = withNames(args.join(' '));
   const isAbsent = ABSENT_COMMANDS.some(({ name }) => name === command) && advice.file === 'docs/clients.md';
-  if (isAbsent || command === '‹lacking.name›')
-    return { kind: 'not run', text: 'named as missing (tools/absent.test.ts)' };
+  if (isAbsent) return unsupported(args);
+  if (command === '‹lacking.name›') return { kind: 'not run', text: 'the message of an unsupported command' };
   return runProgram(
     world,
     advice,
@@ -143,7 +144,7 @@ async function runProgram(
   ))
     await provide(world, file, advice);
   const onSecondary = advice.onSecondary === true || /# on (?:\w+ )+secondary/i.test(line);
-  const site = await prepare(world, command.endsWith(' -h') ? '' : command, onSecondary);
+  const site = await prepare(world, /(?<! -- .*) -h$/.test(command) ? '' : command, onSecondary);
   const filled = (await withValues(world, site, command)).replaceAll('$VAULT_ADDR', site.address);
   assert.ok(!/[…‹]|\$[a-z]/i.test(filled), `a placeholder has no value: ${filled}`);
   const args = filled
@@ -164,12 +165,19 @@ async function runProgram(
       ...env,
       VAULT_TOKEN: env['VAULT_TOKEN'] || token,
       HOME: world.folder,
-      VAULT_CACERT: '',
+      ...(command.startsWith('ssh ') && { PATH: world.pathOf('bin') }),
+      // With these names the command does not look for the AWS credentials of this machine.
+      AWS_ACCESS_KEY: 'ASIA1',
+      AWS_SECRET_KEY: 'secret',
+      VAULT_CACERT: site.address.startsWith('https:') ? world.pathOf(SERVER_CA) : '',
       VAULT_ADDR: site.address,
       VAULT_SOURCE_ADDR: source?.address ?? '',
       VAULT_SOURCE_TOKEN: source?.token ?? world.source.token.id,
     },
-    ...(stdin !== undefined && { stdin: stdin.startsWith('‹') ? await answerTo(world, site, stdin) : stdin }),
+    ...(stdin !== undefined && {
+      stdin: await (stdin.startsWith('‹') ? answerTo : withValues)(world, site, stdin),
+    }),
+    browser: (address) => void browse(world, address),
   });
   const lastLine = (text: string) => text.slice(text.lastIndexOf('\n') + 1);
   const terminal = {
@@ -190,8 +198,8 @@ async function runProgram(
   const failed: Result = { kind: 'failed', text: `exit code ${code} on ${site.name}: ${said}` };
   if (MISTAKE.test(said)) return failed;
   if (code === 0) return { kind: 'succeeded', text: host.out() };
-  const refusal = REFUSALS.find(([name, text]) => name.test(command) && text.test(said));
-  return refusal && responses.length > 0 ? { kind: 'refused', text: refusal[1].source } : failed;
+  const finding = FINDINGS.find(([name, output]) => name.test(command) && output.test(host.out()));
+  return finding ? { kind: 'finding', text: finding[1].source } : failed;
 }
 
 /** A sentence may name a group of commands, or a command without its operands. */
@@ -202,11 +210,16 @@ async function completed(command: string): Promise<string> {
   return operands === undefined ? command : withNames(`${command} ${operands}`);
 }
 
-async function checkFlags(args: readonly string[]): Promise<void> {
-  const command = await load(find(args) ?? args.join(' '));
-  const rest = args.slice(command.name.split(' ').length);
-  if (command.passthrough) parseArguments(rest, {});
-  else parseFlags(Object.assign({}, ...flagGroups(command).map(([, flags]) => flags)), rest, {});
+function checkScript(args: readonly string[]): void {
+  const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+  assert.ok(Object.hasOwn(scripts, args[args[0] === 'run' ? 1 : 0] ?? ''), 'no such script');
+}
+
+/** The manual says that this command of Vault is missing. */
+async function unsupported(args: readonly string[]): Promise<Result> {
+  const host = pretendedHost({});
+  await run(host, 'holdfast', args);
+  return { kind: /not in Holdfast/.test(host.err()) ? 'unsupported' : 'failed', text: host.err() };
 }
 
 /** Sends the request that cURL would send. */

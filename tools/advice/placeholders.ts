@@ -2,12 +2,14 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { selfSigned } from '@holdfast/cli/testing/self-signed';
 import { ANNS_TOKEN } from '@holdfast/core/backends/auth/github/testing/github';
-import { signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
+import { CLIENT, signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { passcodeOf } from '@holdfast/core/backends/engines/identity/mfa/testing/passcode';
 import { generateKey } from 'openpgp';
 import * as clusters from './clusters.ts';
-import { activationToken, OPERATION_TOKEN, PERFORMANCE, prepareWith, primary } from './clusters.ts';
-import { database, drill, loadedSnapshot, mount, PASSWORD, unlockKey, userpass } from './preparations.ts';
+import { activationToken, mount, OPERATION_TOKEN, PERFORMANCE, prepareWith, primary } from './clusters.ts';
+import { callbackPort } from './logins.ts';
+import { SSH_PUBLIC_KEY } from './machine.ts';
+import { database, drill, loadedSnapshot, PASSWORD, unlockKey, userpass } from './preparations.ts';
 import type { Site, World } from './world.ts';
 
 type Table<Value> = readonly (readonly [RegExp, string | Value])[];
@@ -30,6 +32,9 @@ const OPERANDS: Table<never> = [
   [/^pki issue/, 'pki/issuer/root pki_int common_name=Issuing key_type=ec'],
   [/^pki verify-sign/, 'pki/issuer/root pki_int/issuer/default'],
   [/^transit import/, 'transit/keys/my-key @key.pem type=rsa-2048'],
+  [/^ssh( |$)/, '-mode=ca -role=admins alice@web1'],
+  [/^operator diagnose$/, '-config=PATH'],
+  [/^operator migrate$/, '-config=migrate.hcl'],
   [/^recover/, 'payments/'],
   [/backup configure/, '-to=/var/backups nightly'],
   [/dr doctor$/, 'https://frankfurt:8200'],
@@ -60,6 +65,11 @@ const NAMES: Table<never> = [
   [/\bNAME\b|‹shellWord.name›/, 'app'],
   // It would print events until it is interrupted.
   [/(?<=^events subscribe )(-timeout=\S+ )?/, '-timeout=10ms '],
+  // Neither this machine's port 8250 nor the token of its pod is touched.
+  [/^login -method=oidc.*/, '$& listenaddress=127.0.0.1 port=PORT callbackport=8250'],
+  [/^login -method=kubernetes.*/, '$& jwt=@pod.jwt'],
+  [/(?<=-config=)PATH/, '/etc/holdfast/holdfast.hcl'],
+  [/(?<=^ssh-helper -address=)\S+/, '$VAULT_ADDR'],
   [/^COMMAND/, 'status'],
   [/\bTYPE$/, 'userpass'],
   [/PARENT TEMPLATE MOUNT/, 'pki/issuer/root pki_int/issuer/default pki_int'],
@@ -91,7 +101,9 @@ const VALUES: Table<(world: World, site: Site) => Promise<string>> = [
   [/AKIA…/, async (world) => (await world.once(awsKeys)).accessKeyId],
   [/\$CI_JOB_TOKEN/, jwt],
   [/\$ENTITY/, entity],
-  [/(?<=phone:|code=)123456/, passcode],
+  [/(?<=phone:|code=|"phone": \[")123456/, passcode],
+  [/(?<="mfa_request_id": ")…/, pendingLogin],
+  [/(?<=port=)PORT/, async (world) => String(await world.once(callbackPort))],
   [/RECOVERY_KEY/, async (_, site) => site.keys[0] ?? ''],
   [/(?<=-unlock-key=)KEY/, (world) => world.once(unlockKey)],
   [/(?<=^operator import.* -source-address=)\S+/, async (world) => (await world.once(primary)).address],
@@ -127,12 +139,13 @@ const FILES: Table<(world: World) => Promise<string>> = [
   [/^activation.txt/, drActivation],
   [/^key.txt/, (world) => world.once(unlockKey)],
   [/^role-id /, 'role-id'],
-  [/^(password|password.txt|secret-id|client-secret\S*) /, PASSWORD],
+  [/^(password|password.txt|secret-id) /, PASSWORD],
+  [/^client-secret/, CLIENT.secret],
   [/^issuer.pem/, async (world) => (await world.once(issuer)).pem],
   [/^token.jwt/, jwt],
   [/^\S*key.pem/, String(RSA_KEY)],
   [/^\S+\.pem/, CERTIFICATE.cert],
-  [/^\S+\.pub /, `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'B'.repeat(43)}`],
+  [/^\S+\.pub /, SSH_PUBLIC_KEY],
   [
     /^\S+\.asc/,
     async () => (await generateKey({ userIDs: { name: 'Alice' }, date: new Date('2020-01-01') })).publicKey,
@@ -241,6 +254,11 @@ async function awsKeys({ aws }: World) {
 async function entity(world: World, site: Site): Promise<string> {
   await world.once(userpass);
   return (await site.write('auth/userpass/login/ann', { password: PASSWORD })).auth.entity_id;
+}
+
+async function pendingLogin(_world: World, site: Site): Promise<string> {
+  const { auth } = await site.write('auth/userpass/login/ann', { password: PASSWORD });
+  return auth.mfa_requirement.mfa_request_id;
 }
 
 async function passcode(world: World): Promise<string> {

@@ -1,11 +1,11 @@
 /** What each command presupposes. Patterns match a command line without the program's name. */
 import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/memory-witness';
-import { packSnapshot } from '@holdfast/server/snapshot/pack';
 import * as clusters from './clusters.ts';
-import { PERFORMANCE, prepareWith, primary } from './clusters.ts';
-import type { Site, World } from './world.ts';
-
-type Step = (world: World) => Promise<unknown>;
+import { mount, PERFORMANCE, prepareWith, primary } from './clusters.ts';
+import * as logins from './logins.ts';
+import * as machine from './machine.ts';
+import { prober } from './prober.ts';
+import type { Site, Step, World } from './world.ts';
 
 export const PASSWORD = 'correct-horse';
 
@@ -24,6 +24,9 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   [/dr\/primary\/secondary-token/, clusters.drPrimary],
   [/dr hooks/, hook],
   [/ doctor/, prober],
+  [/dr doctor/, clusters.drPrimary],
+  [/^operator diagnose/, machine.configuration],
+  [/^operator migrate/, machine.migration],
   [/^kv |^events |^(?!secrets enable).*[ =]secret\b(?![-_])|^operator import/, clusters.withSecrets],
   [
     /^kv .*-(versions?|cas)=[23]/,
@@ -55,6 +58,10 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   [/userpass\/|[=/]userpass|locked-users/, userpass],
   [/my-method/, mount('auth/my-method', 'userpass')],
   [/[=/]approle/, approle],
+  [/auth\/oidc|=oidc/, logins.provider],
+  [/=oidc/, logins.oidc],
+  [/=kubernetes/, logins.kubernetes],
+  [/auth\/cert|=cert /, logins.clientCertificate],
   [/auth\/oidc/, mount('auth/oidc', 'oidc')],
   [/=github/, mount('auth/github', 'github', { config: { organization: 'acme' } })],
   [/ldap/, directory],
@@ -66,11 +73,12 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   ],
   [/ aws\//, mount('aws', 'aws')],
   [/aws\/static-roles/, async ({ aws }) => aws.addUser('backup')],
-  [/auth\/aws\/role/, awsRole],
+  [/auth\/aws\/role|-method=aws/, logins.aws],
   [/ database\/|tune .* database/, database],
   [/ transit\//, mount('transit', 'transit', { 'keys/app': {}, 'keys/autounseal': {} })],
   [/ totp\//, mount('totp', 'totp')],
   [/ ssh\//, mount('ssh', 'ssh')],
+  [/^ssh/, machine.ssh],
   [
     / pki\/|^pki /,
     mount('pki', 'pki', {
@@ -79,6 +87,7 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
       'roles/web': { allowed_domains: 'example.com', allow_subdomains: true, key_type: 'ec', ttl: '1h' },
     }),
   ],
+  [/^pki health-check/, commands('write pki/tidy tidy_cert_store=true')],
   [/pki_int/, mount('pki_int', 'pki')],
   [/pki_int\/issuer/, commands('pki issue pki/issuer/root pki_int common_name=Issuing key_type=ec ttl=24h')],
   [
@@ -102,7 +111,9 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   [/^recover|dr deleted|dr backup (?!configure -to)|snapshot load(?!.*\.snap)/, clusters.backedUp],
   [/snapshot (inspect|restore|load) .*backup.snap/, commands('operator raft snapshot save backup.snap')],
   [/snapshot-load/, loadedSnapshot],
-  [/snapshot restore .*vault.snap/, vaultSnapshot],
+  [/snapshot restore .*vault.snap/, machine.vaultSnapshot],
+  [/snapshot restore .*lib\/vault/, machine.vaultStorage],
+  [/snapshot restore -status/, machine.restoredFromVault],
   [/drill (list|verify)/, drill],
 ];
 
@@ -114,7 +125,7 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^operator raft join/, clusters.raftNewcomer],
   [/^operator raft (?!snapshot)/, clusters.raftLeader],
   [/^operator dr source enable/, clusters.besideVault],
-  [/^write -f \S+dr\/secondary\/disable$/, clusters.blockedStandby],
+  [/^write -f \S+dr\/secondary\/disable$|^operator dr source key/, clusters.blockedStandby],
   [/^operator dr source/, clusters.warmStandby],
   [/^operator dr (failover|promote)|dr\/secondary\/promote/, clusters.primaryLost],
   [/^operator dr follow|demote dr_operation_token/, clusters.fenced],
@@ -122,7 +133,9 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^operator dr stranded/, clusters.restored],
   [/^operator dr (put-back|revived|report)/, clusters.newPrimary],
   [/^operator dr grace/, clusters.promoted],
-  [/^operator dr lost-rekey/, clusters.secondary],
+  [/^operator dr lost-rekey/, clusters.lostRekey],
+  [/^operator performance (put-back|revived)/, clusters.newPerformancePrimary],
+  [/^ssh-helper|-method=cert/, clusters.overTls],
   [/secondary\/enable| doctor (?!-dr-token)|^operator import/, clusters.spare],
   [/performance\/secondary|performance doctor/, clusters.performanceSecondary],
   [
@@ -199,17 +212,6 @@ export async function drill(world: World) {
   return prepareWith(world, site, `operator dr drill list ${token} -format=json`);
 }
 
-/** A mount that the page has enabled is left as the page has it. */
-export function mount(path: string, type: string, writes: Readonly<Record<string, object>> = {}): Step {
-  return async (world) => {
-    const site = await world.once(primary);
-    const [table, name] = path.startsWith('auth/') ? ['sys/auth', path.slice(5)] : ['sys/mounts', path];
-    if ((await site.read(table))[`${name}/`]) return;
-    await site.write(`${table}/${name}`, { type, config: { max_lease_ttl: '87600h' } });
-    for (const [below, body] of Object.entries(writes)) await site.write(`${path}/${below}`, body);
-  };
-}
-
 function commands(...lines: readonly string[]): Step {
   return async (world) => {
     for (const line of lines) await prepareWith(world, await world.once(primary), line);
@@ -233,13 +235,6 @@ async function hook({ deps }: World): Promise<void> {
   };
 }
 
-/** No address leads anywhere. */
-async function prober({ deps }: World): Promise<void> {
-  const failure = { hop: 'route', cause: 'refused', reason: 'ECONNREFUSED' } as const;
-  const trace = async () => ({ addresses: ['192.0.2.1'], failure });
-  deps.prober = { traceApi: trace, traceCluster: trace, read: async () => failure };
-}
-
 async function directory({ directory }: World): Promise<void> {
   directory.admin = 'cn=holdfast,dc=example,dc=org';
   const people = ['ann', 'sally'].map((name) => `uid=${name},ou=people`);
@@ -250,15 +245,6 @@ async function directory({ directory }: World): Promise<void> {
   }
 }
 
-async function awsRole(world: World): Promise<void> {
-  const keys = world.aws.addUser('auth');
-  world.aws.roles.set('web', { RoleId: 'AROAWEB', Arn: 'arn:aws:iam::123456789012:role/web' });
-  await (await world.once(primary)).write('auth/aws/config/client', {
-    access_key: keys.accessKeyId,
-    secret_key: keys.secretAccessKey,
-  });
-}
-
 async function filtered(world: World): Promise<void> {
   for (const path of ['eu-data', 'app']) await mount(path, 'kv')(world);
   await world.once(clusters.performanceSecondary);
@@ -266,23 +252,6 @@ async function filtered(world: World): Promise<void> {
     mode: 'deny',
     paths: ['eu-data/'],
   });
-}
-
-async function vaultSnapshot(world: World): Promise<void> {
-  const { source } = world;
-  source.data.mount('nomad/', 'kv');
-  // A request makes the source store its mounts.
-  const tls = { ca: undefined, cert: undefined, key: undefined, serverName: undefined, skipVerify: false };
-  await source.stream({ tls, method: 'GET', url: 'https://one.test:8200/v1/sys/health' });
-  const packed = await packSnapshot(await source.vault.archive(), undefined, 'bolt-snapshot');
-  world.writeFile(
-    'vault.snap',
-    Buffer.concat(await Array.fromAsync(packed.bytes, (piece) => Buffer.from(piece))),
-  );
-  await packed.discard();
-  (await world.once(primary)).keys = source.vault.shares.map((share) =>
-    Buffer.from(share).toString('base64'),
-  );
 }
 
 async function addPeer(world: World, name: string, non_voter: boolean): Promise<void> {

@@ -6,7 +6,6 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { selfSigned } from '@holdfast/cli/testing/self-signed';
 import { testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
-import { testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { MemoryDirectory } from '@holdfast/core/backends/directory/testing/memory-directory';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
@@ -47,6 +46,8 @@ export type Site = {
   write(path: string, body?: object): Promise<AnyJson>;
 };
 
+export type Step = (world: World) => Promise<unknown>;
+
 export class World implements AsyncDisposable {
   /** Of all listeners that are open. */
   static readonly ports = new Set<number>();
@@ -62,6 +63,10 @@ export class World implements AsyncDisposable {
   readonly responses: string[] = [];
   /** For the servers that start from now on. */
   readonly deps: { -readonly [Name in keyof VaultDeps]?: VaultDeps[Name] } = {};
+  /** The HTTP services that servers can call, by the start of their URLs. */
+  readonly services: { readonly url: string; readonly answer: Outside['http'] }[] = [
+    testGitHub('https://api.github.com'),
+  ];
   /** By a command under test. */
   hasChangedRole = false;
   readonly #done = new Map<unknown, Promise<unknown>>();
@@ -91,8 +96,9 @@ export class World implements AsyncDisposable {
   }
 
   /** Opens a listener for `vault`, or else for a new server that is not initialized. */
-  async listen(name: string, vault?: Vault): Promise<Site> {
+  async listen(name: string, vault?: Vault, tls?: Readonly<Record<string, string>>): Promise<Site> {
     const edge = await openEdge({
+      settings: tls ?? {},
       handle: async (request) => {
         const answer = await site.vault.handle(request);
         this.responses.push(Buffer.from(answer.body).toString());
@@ -102,7 +108,11 @@ export class World implements AsyncDisposable {
     World.ports.add(edge.port);
     this.cleanup.use(edge);
     this.cleanup.defer(() => void World.ports.delete(edge.port));
-    const place = { name, address: `http://127.0.0.1:${edge.port}`, disk: new MemoryDisk() };
+    const place = {
+      name,
+      address: `${tls ? 'https' : 'http'}://127.0.0.1:${edge.port}`,
+      disk: new MemoryDisk(),
+    };
     const site: Site = {
       ...place,
       vault: vault ?? (await this.start(place)),
@@ -174,7 +184,6 @@ export class World implements AsyncDisposable {
   }
 
   #outside(): Outside {
-    const github = testGitHub('https://api.github.com');
     return {
       ...nobodyOutside,
       podFiles: async () => ({ caPem: selfSigned().cert, token: 'pod' }),
@@ -182,13 +191,9 @@ export class World implements AsyncDisposable {
       directories: this.directory,
       databases: { session: (_lane, _target, _signal, work) => work(async () => []) },
       stream: this.source.stream,
-      http: async (question, signal) => {
-        const [issuer = '', rest] = question.url.split('/.well-known/');
-        if (rest !== undefined)
-          return (await testIssuer(this.env.crypto, issuer, this.env.clock.now)).answer(question);
-        return question.url.startsWith(github.url)
-          ? github.answer(question)
-          : nobodyOutside.http(question, signal);
+      http: (question, signal) => {
+        const service = this.services.find(({ url }) => question.url.startsWith(url));
+        return (service?.answer ?? nobodyOutside.http)(question, signal);
       },
     };
   }

@@ -90,6 +90,8 @@ export type RaftNodesOptions = {
 export const addressOf = (name: string): string => `https://${name}.test:8200`;
 
 export class RaftNodes extends SeveralNodes {
+  /** What any `auto_join` finds. */
+  discovered: readonly string[] = [];
   /** Stands between a joining node and the cluster. */
   intercept: (request: ApiRequest, send: (request: ApiRequest) => Promise<ApiReply>) => Promise<ApiReply> = (
     request,
@@ -281,7 +283,7 @@ export class RaftNodes extends SeveralNodes {
       startReplica: async (deps) => Replica.start(deps),
       loadUpgrade: async () => ({ Upgrade, cleanUp }),
       checkTarget: async () => undefined,
-      addressesOf: async (target) => (target.kind === 'address' ? [target.address] : []),
+      addressesOf: async (target) => (target.kind === 'address' ? [target.address] : this.discovered),
       call: node.through((request) => this.intercept(request, (sent) => this.#send(sent))),
     };
   }

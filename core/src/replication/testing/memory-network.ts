@@ -172,6 +172,11 @@ export class MemoryNetwork {
     };
   }
 
+  /** The DER that a listener shows in a handshake. */
+  certificateAt(address: string, alpn: string): Bytes | undefined {
+    return this.#hosts.get(`${alpn} ${address}`)?.material()?.identity.certificate;
+  }
+
   /** Listeners stay open until the returned function is called. */
   holdClose(): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
