@@ -89,7 +89,7 @@ async function rotate(world: World, iamAs: IamAs): Promise<RootKey> {
   if (!hasOwnKey(before))
     throw badRequest('Cannot call config/rotate-root when either access_key or secret_key is empty');
   if (before.previous !== undefined)
-    throw failure(['The last change of the root key is not finished.', ...stillValid(before)].join(' '));
+    throw failure(['The last change of the access key is not finished.', ...stillValid(before)].join(' '));
   let root = await withNewKey(world, iamAs, before);
   for (let pauses = 0; pauses < REQUEST_PAUSES_MAX && (await world.areKeysReplicated()); pauses++) {
     try {
@@ -169,7 +169,7 @@ async function reverted(
   { keys }: NonNullable<RootKey['previous']>,
 ) {
   await checkKnown(iamAs(keys));
-  world.env.log.named('aws').write('warn', 'AWS refuses the new root key; using the previous one again', {
+  world.env.log.named('aws').write('warn', 'AWS refuses the new access key; using the previous one again', {
     refused: root.keys.accessKeyId,
   });
   return replace(world, root, { keys, time: world.env.clock.now() });
@@ -191,7 +191,7 @@ async function checkKnown(iam: AwsClient): Promise<void> {
 function replace(world: World, before: RootKey, root: RootKey, dueInMs?: number): Promise<RootKey> {
   return world.write(async (view) => {
     if (!sameJson((await getRootKey(view)).keys, before.keys))
-      throw failure('another request changed the root key concurrently; try again');
+      throw failure('another request changed the access key concurrently; try again');
     putJson(view, ROOT_KEY, root);
     if (dueInMs !== undefined) await setPlan(view, ROOT_KEY, { time: world.env.clock.now() + dueInMs });
     return root;

@@ -108,7 +108,10 @@ async function read({ view }: Call): Promise<Response> {
       sts_region: settings.stsRegion,
       username_template: templateOf(settings),
     },
-    warnings: [...stillValid(root), ...(error ? [`The rotation of the root key is failing: ${error}`] : [])],
+    warnings: [
+      ...stillValid(root),
+      ...(error ? [`The rotation of the access key is failing: ${error}`] : []),
+    ],
   };
 }
 
