@@ -61,6 +61,9 @@ A field of Vault that Holdfast lacks is marked **unsupported** if setting it fai
 Most responses have their result in \`data\`, a new token in \`auth\`, and \`warnings\`. A success without a body is 204. A failure is
 \`{"errors": ["…"]}\` with a status of 400 or above; see [error messages](../errors.md).
 
+This reference does not list response fields. Endpoints that Vault also has return Vault's fields, apart from the
+[differences](../clients.md#differences-in-behavior). To see a response, add \`-format=json\` to \`holdfast read\` or \`holdfast write\`.
+
 ## Access
 
 | Access | The request needs |

@@ -10,7 +10,8 @@ export const kvV2Config = declare({
   backend: 'kv-v2',
   path: 'config',
   synopsis: 'Settings that apply to every secret of this mount.',
-  description: `Reads and changes the settings of the mount. A secret's own metadata may be stricter.
+  description: `Reads and changes the settings of the mount. Where a secret has its own, the higher max_versions and the shorter
+delete_version_after apply, and either can require cas.
 
   max_versions           versions kept per secret; 0 means the default of 10
   cas_required           every write must name the version it replaces

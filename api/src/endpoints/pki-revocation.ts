@@ -96,7 +96,7 @@ const OWN_LIST = {
   delta_crl_base_number: {
     type: 'int',
     default: -1,
-    description: 'Makes it a delta of the list with this number. -1 makes a complete one.',
+    description: 'Number of the base CRL, for a delta CRL. -1 creates a complete CRL.',
   },
   next_update: field.duration('Lifetime of the list.', '72h'),
   format: field.choice('Encoding of the response.', 'pem', 'der'),

@@ -133,7 +133,7 @@ export const sysReplicationDrPrimaryEnable = declare({
   backend: 'sys',
   path: 'replication/dr/primary/enable',
   synopsis: 'Makes this cluster the primary of a new DR replication set.',
-  description: `The set gets an id and a certificate authority of its own. Nothing else changes for clients. Create a
+  description: `The set gets its own ID and CA. Nothing else changes for clients. Create a
 token for each secondary afterwards.`,
   fields: CLUSTER_ADDR,
   operations: { update: { summary: 'Enable DR replication as a primary.', ...CONTROL } },
@@ -144,8 +144,8 @@ export const sysReplicationDrPrimaryDemote = declare({
   path: 'replication/dr/primary/demote',
   synopsis: 'Makes this primary an idle secondary of its set.',
   description: `Writes stop, connected secondaries get the last WAL entries and are told that these are the last, then this
-cluster becomes a secondary that serves no clients and connects to nobody. It keeps its data and the id of its
-set: update-primary connects it to the new primary without a wipe. Use it before a planned promotion, and on an old primary that
+cluster becomes a secondary that serves no clients and has no primary. It keeps its data and the ID of its
+replication set: update-primary connects it to the new primary without a wipe. Use it before a planned promotion, and on an old primary that
 comes back. A fenced primary accepts a DR operation token as well as its own tokens.`,
   fields: DR_OPERATION_TOKEN,
   operations: { update: { summary: 'Demote this primary.', ...LEAVING } },
