@@ -133,6 +133,8 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^operator dr stranded/, clusters.restored],
   [/^operator dr (put-back|revived|report)/, clusters.newPrimary],
   [/^operator dr grace/, clusters.promoted],
+  // Two rows give two worlds, so that the choice is still open when it is shown.
+  [/^operator dr lost-rekey$/, clusters.lostRekey],
   [/^operator dr lost-rekey/, clusters.lostRekey],
   [/^operator performance (put-back|revived)/, clusters.newPerformancePrimary],
   [/^ssh-helper|-method=cert/, clusters.overTls],
