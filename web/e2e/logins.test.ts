@@ -1,4 +1,5 @@
 /** Every way to log in, in a real browser, at a server that asks a real issuer and a real reviewer of tokens. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
@@ -12,6 +13,7 @@ import { startSite } from '../../tests/acceptance/site.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
 const UNAUTH = { listing_visibility: 'unauth' };
@@ -113,8 +115,7 @@ describe('logins', () => {
     const { server: github } = await serveOutside(cleanup, testGitHub, 'http');
     await server.call('POST', 'sys/auth/github', { type: 'github' });
     const admin = await Visitor.open(browser, server.address, '/auth/mount/github/config');
-    await admin.fill('Token', server.rootToken);
-    await admin.press('Log in');
+    await logIn(admin, server.rootToken);
     await admin.fill(/^Base URL/, github.url);
     // The form must not send the ID of the first organization with the name of the second.
     for (const [name, id] of [

@@ -35,8 +35,12 @@ describe('a session', () => {
   after(() => pair[Symbol.asyncDispose]());
 
   test('in memory only, unless the visitor ticks otherwise: a reload ends it', async () => {
+    await visitor.page.reload();
+    await visitor.page.getByLabel('Username', { exact: true }).waitFor();
     await logIn(visitor, keys.rootToken);
-    assert.equal(await visitor.page.evaluate('sessionStorage.length + localStorage.length'), 0);
+    assert.deepEqual(await visitor.page.evaluate('({ ...sessionStorage, ...localStorage })'), {
+      'holdfast-login': 'token auth/token/',
+    });
     assert.equal(await visitor.page.evaluate('document.cookie'), '');
     await visitor.page.reload();
     await visitor.heading('Log in');
@@ -134,8 +138,7 @@ describe('a session', () => {
   });
 
   test('what the token may not do is said beside the button', async () => {
-    await visitor.walk('/replication');
-    await visitor.follow('Enable');
+    await visitor.walk('/replication/enable');
     await visitor.see('The token you are using is not authorized to enable primary replication.');
     assert.equal(await visitor.button('Enable replication').getAttribute('aria-disabled'), 'true');
   });

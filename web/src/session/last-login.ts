@@ -13,8 +13,8 @@ export function lastLogin(): LastLogin | undefined {
   return type === undefined || mount === undefined ? undefined : { type, mount };
 }
 
-/** A token is where every login begins that remembers nothing: it leaves nothing here. */
-export function keepLogin({ type, mount }: LastLogin): void {
-  if (type === 'token') globalThis.localStorage?.removeItem(KEPT);
+/** Where the server lists no method, a login begins with the token anyway, so that leaves nothing here. */
+export function keepLogin({ type, mount }: LastLogin, hasListed: boolean): void {
+  if (type === 'token' && !hasListed) globalThis.localStorage?.removeItem(KEPT);
   else globalThis.localStorage?.setItem(KEPT, `${type} ${mount}`);
 }

@@ -52,7 +52,7 @@ export default function Login({ children, namespace }: Props) {
   const kept = useStore(keptStore);
   useUnloadWarning(kept !== undefined);
   const [search, setSearch] = useSearchParams();
-  const [last] = useState(lastLogin);
+  const [last, setLast] = useState(lastLogin);
   const listing = useListing();
   const methods = loginMethods(listing.answer?.data);
   const method = chosenMethod(methods, search.get('with'), last);
@@ -73,7 +73,12 @@ export default function Login({ children, namespace }: Props) {
         </Notice>
       )}
       <Card title="Your login">
-        <LoginForm method={method} last={last}>
+        <LoginForm
+          method={method}
+          last={last}
+          hasListed={methods.some(({ mount }) => mount !== undefined)}
+          onTyping={setLast}
+        >
           <LoginNamespace listing={listing} fixed={namespace} />
           <SelectField
             label="Method"
@@ -106,10 +111,15 @@ function leadText({ dr, performance }: Cluster): string {
 function LoginForm({
   method,
   last,
+  hasListed,
+  onTyping,
   children,
 }: {
   readonly method: LoginMethod;
   readonly last: LastLogin | undefined;
+  readonly hasListed: boolean;
+  /** A listing that arrives later must not replace the fields that are being filled. */
+  readonly onTyping: (login: LastLogin) => void;
   readonly children: ReactNode;
 }) {
   const { type } = method;
@@ -139,6 +149,10 @@ function LoginForm({
   const waiting = useRef<AbortController>(undefined);
   useEffect(() => () => waiting.current?.abort(), []);
 
+  const setValue = (name: string, value: string): void => {
+    setValues((before) => ({ ...before, [name]: value }));
+    onTyping({ type, mount });
+  };
   const logIn = async (): Promise<LoginOutcome> => {
     if (type === 'token') return token;
     if (endpoint !== undefined) {
@@ -152,7 +166,7 @@ function LoginForm({
   const begin = async (granted: string): Promise<void> => {
     await loginWithToken(granted, keep);
     if (share) shareSession();
-    keepLogin({ type, mount });
+    keepLogin({ type, mount }, hasListed);
   };
   const submit = async (event: FormEvent): Promise<void> => {
     event.preventDefault();
@@ -187,20 +201,23 @@ function LoginForm({
     <form className="stack" noValidate onSubmit={(event) => void submit(event)}>
       {children}
       {loginHelp !== undefined && <p className="help">{loginHelp}</p>}
-      {type === 'token' && <TokenField label="Token" value={token} onChange={setToken} />}
-      {endpoint !== undefined && (
-        <LoginFields
-          endpoint={endpoint}
-          values={values}
-          onChange={(name, value) => setValues((before) => ({ ...before, [name]: value }))}
+      {type === 'token' && (
+        <TokenField
+          label="Token"
+          value={token}
+          onChange={(typed) => {
+            setToken(typed);
+            onTyping({ type, mount });
+          }}
         />
       )}
+      {endpoint !== undefined && <LoginFields endpoint={endpoint} values={values} onChange={setValue} />}
       {type === 'oidc' && (
         <TextField
           label="Role"
           optional
           value={values['role'] ?? ''}
-          onChange={(role) => setValues((before) => ({ ...before, role }))}
+          onChange={(role) => setValue('role', role)}
           help="Leave empty for the default role of the mount."
         />
       )}

@@ -16,7 +16,7 @@ export type LoginMethod = {
 const TOKEN: LoginMethod = { key: 'token', label: 'Token', type: 'token', mount: undefined };
 
 /**
- * The token first, then what the server lists, then every type at a path that the visitor knows.
+ * What the server lists first, then the token, then every type at a path that the visitor knows.
  *
  * @param listing `data` of sys/internal/ui/mounts, or undefined while there is none.
  */
@@ -37,19 +37,19 @@ export function loginMethods(listing: Json | undefined): readonly LoginMethod[] 
       ? { key: `other ${type}`, label: `${name}, at another path`, type, mount: undefined }
       : { key: type, label: name, type, mount: undefined };
   });
-  return [TOKEN, ...listed, ...named];
+  return [...listed, TOKEN, ...named];
 }
 
 /**
- * The one that was chosen by its key, else that of the last login. A type that was chosen before the listing came leads to the
- * first listed one of it: what is being typed stays.
+ * The one that was chosen by its key, else that of the last login, else the first. A type that was chosen before the listing came
+ * leads to the first listed one of it: what is being typed stays.
  */
 export function chosenMethod(
   methods: readonly LoginMethod[],
   key: string | null,
   last?: LastLogin,
 ): LoginMethod {
-  if (key === null) return last === undefined ? TOKEN : methodOf(methods, last);
+  if (key === null) return last === undefined ? (methods[0] ?? TOKEN) : methodOf(methods, last);
   // Vault's links name a mount or a type, with or without a slash.
   const name = key.replace(/\/$/, '');
   return (

@@ -7,7 +7,7 @@ import { missingCredential, sentCredentials } from './credentials.ts';
 import { chosenMethod, loginMethods } from './methods.ts';
 import { checkShares } from './shares.ts';
 
-test('the token comes first, then what the server lists, then every type at a path of the visitor', () => {
+test('what the server lists comes first, then the token, then every type at a path of the visitor', () => {
   const listing = {
     auth: { 'userpass/': { type: 'userpass' }, 'ops/': { type: 'userpass' }, 'x/': { type: 'unknown' } },
   };
@@ -15,9 +15,9 @@ test('the token comes first, then what the server lists, then every type at a pa
   assert.deepEqual(
     methods.slice(0, 5).map(({ label, mount }) => [label, mount]),
     [
-      ['Token', undefined],
       ['Username', 'auth/userpass/'],
       ['Username (ops)', 'auth/ops/'],
+      ['Token', undefined],
       ['Username, at another path', undefined],
       ['OIDC', undefined],
     ],
@@ -31,6 +31,11 @@ test('the token comes first, then what the server lists, then every type at a pa
       ['Token', 'Username'],
     );
   }
+});
+
+test('a first login begins with a listed method, or else with the token', () => {
+  assert.equal(chosenMethod(loginMethods({ auth: { 'sso/': { type: 'oidc' } } }), null).key, 'sso/');
+  assert.equal(chosenMethod(loginMethods({ auth: {} }), null).key, 'token');
 });
 
 test('a login begins with the method of the last one, wherever this server has it now', () => {
@@ -54,7 +59,7 @@ test('a type that was chosen before the listing came leads to one of it', () => 
     ['userpass', 'x/', 'other userpass', 'jwt', null, 'token', 'gone/'].map(
       (key) => chosenMethod(after, key).key,
     ),
-    ['ops/', 'x/', 'other userpass', 'jwt', 'token', 'token', 'token'],
+    ['ops/', 'x/', 'other userpass', 'jwt', 'ops/', 'token', 'token'],
   );
 });
 
