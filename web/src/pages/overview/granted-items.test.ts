@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { patternText } from '../../api/granted-names.ts';
+import { destinationOf } from '../secrets/granted-paths.ts';
 import { parseMount } from '../secrets/mounts.ts';
+import { expandedPaths } from './expanded-paths.ts';
 import { grantedItems } from './granted-items.ts';
 
-/** What the overview shows of a mount at `m/`, for rules as a policy writes them. */
-function shown(type: string, rules: Readonly<Record<string, string>>): readonly string[] {
+type ByPath = Readonly<Record<string, string>>;
+
+/** Of rules as a policy writes them. */
+function aclOf(rules: ByPath) {
   const acl: Record<'exact_paths' | 'glob_paths', Record<string, unknown>> = {
     exact_paths: {},
     glob_paths: {},
@@ -14,8 +18,15 @@ function shown(type: string, rules: Readonly<Record<string, string>>): readonly 
     const key = path.includes('+') ? path : path.replace(/\*$/, '');
     acl[/[+*]/.test(path) ? 'glob_paths' : 'exact_paths'][key] = { capabilities: names.split(' ') };
   }
+  return acl;
+}
+
+/** What the overview shows of a mount at `m/`. */
+function shown(type: string, rules: ByPath): readonly string[] {
   const mount = parseMount('m/', type === 'kv-v2' ? { type: 'kv', options: { version: '2' } } : { type });
-  return grantedItems(acl, mount).map(({ name, access }) => `m/${patternText(name)}: ${access.join(', ')}`);
+  return grantedItems(aclOf(rules), mount).map(
+    ({ name, access }) => `m/${patternText(name)}: ${access.join(', ')}`,
+  );
 }
 
 test('a folder shows once, without the folders that only lead to it', () => {
@@ -67,4 +78,72 @@ test('a role shows with what its capabilities allow', () => {
     }),
     ['m/a: Check out', 'm/b: Check out'],
   );
+});
+
+const NESTED = parseMount('eu/kv/', { type: 'kv' });
+const FOLDERS: ByPath = {
+  '': 'apps/ team-a/ team-b/ team-notes teams/',
+  'apps/': 'bank/ mail/ readme shop/',
+  'apps/bank/': 'dev/',
+  'apps/bank/dev/': 'db',
+  'apps/mail/': 'config',
+  'apps/shop/': 'dev/',
+  'apps/shop/dev/': 'db',
+  'team-a/': 'db',
+  'team-b/': 'db',
+};
+
+const nestedAcl = (rules: ByPath) =>
+  aclOf(Object.fromEntries(Object.entries(rules).map(([path, names]) => [NESTED.path + path, names])));
+
+for (const [name, rules, expected] of [
+  [
+    'a + becomes the folders that exist and are not denied',
+    { apps: 'list', 'apps/+/dev/*': 'read list', 'apps/bank/*': 'deny' },
+    ['apps/shop/dev/: Read'],
+  ],
+  [
+    'an empty folder shows to a token that can fill it',
+    { apps: 'list', 'apps/+/dev/*': 'create list', 'apps/bank/dev/*': 'read' },
+    ['apps/bank/dev/: Read', 'apps/mail/dev/: Write', 'apps/shop/dev/: Write'],
+  ],
+  [
+    'a + before the name of a secret becomes the secrets that exist',
+    { '*': 'list', 'apps/+/config': 'read' },
+    ['apps/mail/config: Read'],
+  ],
+  [
+    'a prefix becomes folders and secrets',
+    { '': 'list', 'team-*': 'read list', 'team-b/*': 'deny' },
+    ['team-a/: Read', 'team-notes: Read'],
+  ],
+  [
+    'wildcards are filled as far as the token may list',
+    { apps: 'list', 'apps/shop': 'list', 'apps/+/+/db': 'read', 'apps/mail/*': 'deny' },
+    ['apps/bank/+/db: Read', 'apps/shop/dev/db: Read', 'apps/shop/: List'],
+  ],
+  [
+    'a pattern stays when its parent cannot be listed',
+    { 'apps/+/dev/*': 'read list' },
+    ['apps/+/dev/: Read'],
+  ],
+  ['a pattern stays when nothing matches it', { '': 'list', 'new-*': 'create' }, ['new-*: Write']],
+] as const) {
+  test(name, async () => {
+    const paths = await expandedPaths(
+      nestedAcl(rules),
+      NESTED,
+      async (path) => FOLDERS[path.slice(NESTED.path.length)]?.split(' ') ?? [],
+    );
+    assert.deepEqual(
+      paths.map(({ path, access }) => `${patternText(path)}: ${access}`),
+      expected,
+    );
+  });
+}
+
+test('a name for a + leads to the rest of the pattern, unless there is a choice', () => {
+  const acl = nestedAcl({ 'apps/+/dev/*': 'read', 'apps/bank/prod/*': 'read' });
+  assert.equal(destinationOf(acl, NESTED, 'apps/shop/'), 'apps/shop/dev/');
+  assert.equal(destinationOf(acl, NESTED, 'apps/bank/'), 'apps/bank/');
 });

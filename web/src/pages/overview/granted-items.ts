@@ -3,7 +3,7 @@ import type { Json } from '../../api/call.ts';
 import { grantedNames, isPattern, usesOf } from '../../api/granted-names.ts';
 import { mountType } from '../../mount-types.ts';
 import { collectionsOf } from '../secrets/collections.ts';
-import { grantedPaths, isFolder, literalPart, placeOf } from '../secrets/granted-paths.ts';
+import { type GrantedPath, grantedPaths, isFolder, literalPart, placeOf } from '../secrets/granted-paths.ts';
 import type { Mount } from '../secrets/mounts.ts';
 
 export type GrantedItem = {
@@ -22,15 +22,7 @@ export function grantedItems(
   mount: Mount,
   listed?: ReadonlyMap<string, readonly string[]>,
 ): readonly GrantedItem[] {
-  if (mount.type === 'kv') {
-    return grantedPaths(acl, mount).map(({ path, access }) => ({
-      mount,
-      name: path,
-      kind: isPattern(path) ? 'Matching paths' : isFolder(path) ? 'Folder' : 'Secret',
-      access: [access],
-      to: placeOf(mount, literalPart(path)),
-    }));
-  }
+  if (mount.type === 'kv') return grantedPaths(acl, mount).map((granted) => kvItem(mount, granted));
   return collectionsOf(mount).flatMap(({ one, path, uses, isNested, listPlace, place }) =>
     (listed?.get(path) ?? grantedNames(acl, uses, isNested))
       .map((name) => ({
@@ -42,4 +34,14 @@ export function grantedItems(
       }))
       .filter(({ access }) => access.length > 0),
   );
+}
+
+export function kvItem(mount: Mount, { path, access }: GrantedPath): GrantedItem {
+  return {
+    mount,
+    name: path,
+    kind: isPattern(path) ? 'Matching paths' : isFolder(path) ? 'Folder' : 'Secret',
+    access: [access],
+    to: placeOf(mount, literalPart(path)),
+  };
 }

@@ -9,39 +9,51 @@ import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { list } from '../../cluster/members.ts';
 import { collectionsOf } from '../secrets/collections.ts';
-import { parseMounts } from '../secrets/mounts.ts';
-import { grantedItems } from './granted-items.ts';
+import { type Mount, parseMounts } from '../secrets/mounts.ts';
+import { expandedPaths, type Lister } from './expanded-paths.ts';
+import { type GrantedItem, grantedItems, kvItem } from './granted-items.ts';
 
 /** Beyond these, a pattern stays one row that leads to the engine's list. */
-const LISTS_MAX = 10;
+const LISTS_MAX = 30;
 const NAMES_MAX = 100;
 
 export function useGranted(acl: Json) {
   const { answer, error, loading } = useRead(sysInternalUiMounts);
   const mounts = useMemo(() => parseMounts(answer?.data['secret']), [answer]);
-  const [listed, setListed] = useState<ReadonlyMap<string, readonly string[]>>();
+  const [items, setItems] = useState<readonly GrantedItem[]>();
   useEffect(() => {
     if (loading) return;
     const abort = new AbortController();
-    const lists = mounts
-      .flatMap(collectionsOf)
-      .filter(
-        ({ path, uses, isNested }) =>
-          reaches(acl, { path, can: 'list' }) && grantedNames(acl, uses, isNested).some(isPattern),
-      )
-      .slice(0, LISTS_MAX)
-      .map(async ({ path }) => {
-        const names = await allNames(path, abort.signal);
-        return names === undefined ? [] : [[path, names] as const];
-      });
-    void Promise.all(lists).then((found) => abort.signal.aborted || setListed(new Map(found.flat())));
+    const lister = boundedLister(abort.signal);
+    void Promise.all(mounts.map((mount) => itemsOf(acl, mount, lister))).then(
+      (found) => abort.signal.aborted || setItems(found.flat()),
+    );
     return () => abort.abort();
   }, [acl, mounts, loading]);
-  const items = useMemo(
-    () => listed && mounts.flatMap((mount) => grantedItems(acl, mount, listed)),
-    [acl, mounts, listed],
-  );
   return { items, error };
+}
+
+async function itemsOf(acl: Json, mount: Mount, lister: Lister): Promise<readonly GrantedItem[]> {
+  if (mount.type === 'kv')
+    return (await expandedPaths(acl, mount, lister)).map((granted) => kvItem(mount, granted));
+  const lists = collectionsOf(mount)
+    .filter(
+      ({ path, uses, isNested }) =>
+        reaches(acl, { path, can: 'list' }) && grantedNames(acl, uses, isNested).some(isPattern),
+    )
+    .map(async ({ path }) => {
+      const names = await lister(path);
+      return names === undefined || names.some((name) => name.endsWith('/')) ? [] : [[path, names] as const];
+    });
+  return grantedItems(acl, mount, new Map((await Promise.all(lists)).flat()));
+}
+
+function boundedLister(signal: AbortSignal): Lister {
+  const lists = new Map<string, ReturnType<Lister>>();
+  return async (path) => {
+    if (!lists.has(path) && lists.size < LISTS_MAX) lists.set(path, allNames(path, signal));
+    return lists.get(path);
+  };
 }
 
 /** Undefined when one short list does not tell. */
@@ -50,7 +62,7 @@ async function allNames(folder: string, signal: AbortSignal): Promise<readonly s
   try {
     const { data } = await callPath({ method: 'GET', path, body: undefined, contentType: '' }, { signal });
     const names = list(data['keys']).map(String);
-    return names.length > NAMES_MAX || names.some((name) => name.endsWith('/')) ? undefined : names;
+    return names.length > NAMES_MAX ? undefined : names;
   } catch (error) {
     return error instanceof ServerError && error.status === 404 ? [] : undefined;
   }

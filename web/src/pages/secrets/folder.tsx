@@ -16,6 +16,7 @@ import { usePlace } from '../../use-place.ts';
 import { kvCrumbs } from './crumbs.ts';
 import {
   creatableFolder,
+  destinationOf,
   grantedPaths,
   isFolder,
   kvPrefixes,
@@ -97,6 +98,7 @@ function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
   const granted = grantedPaths(acl, mount, prefix).map(({ path }) => path.slice(prefix.length));
   const names = [...new Set(granted.map(literalPart))].filter((name) => name !== '');
   const patterns = granted.filter(isPattern).map(patternText);
+  const blank = patterns.find((pattern) => pattern.startsWith('+/'));
   const find = async (typed: string): Promise<string | undefined> => {
     const path = prefix + typed;
     const asFolder = isFolder(path) ? path : `${path}/`;
@@ -110,7 +112,7 @@ function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
       () => false,
     );
     const found = hasContents ? asFolder : [path, asFolder].find((one) => mayOpen(acl, mount, one));
-    return found && placeOf(mount, found);
+    return found && placeOf(mount, hasContents ? found : destinationOf(acl, mount, found));
   };
   return (
     <Card title="Shared with you">
@@ -138,7 +140,11 @@ function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
       />
       {granted.length > 0 && (
         <OpenByName
-          title="Open a folder or secret by its path"
+          title={
+            blank === undefined
+              ? 'Open a folder or secret by its path'
+              : `Enter the name that replaces + in ${mount.path}${prefix}${blank}, or a longer path`
+          }
           label="Path"
           help={`Below ${mount.path}${prefix}${patterns.length > 0 ? `. Your policies include ${patterns.join(', ')}` : ''}${patterns.some((one) => one.includes('+')) ? ', where + is any one name' : ''}.`}
           check={(typed) => checkPath(typed.replace(/\/$/, ''))}

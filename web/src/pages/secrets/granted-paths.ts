@@ -44,6 +44,23 @@ export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly Grante
   return [...found].map(([path, access]) => ({ path, access })).sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
+/** What holds on one folder, secret or pattern, after more specific rules. */
+export function grantedAt(acl: Json, mount: Kv, path: string): GrantedPath | undefined {
+  const { data, metadata } = kvPrefixes(mount);
+  const access = accessOf(capabilitiesOn(acl, data + path + (isFolder(path) ? ANY_REST : '')));
+  if (access !== undefined) return { path, access };
+  const isListed =
+    (isFolder(path) || isPattern(path)) && reaches(acl, { path: metadata + path, can: 'list' });
+  return isListed ? { path, access: 'List' } : undefined;
+}
+
+/** Skips a folder that cannot be listed when the token's rules lead on to one place only. */
+export function destinationOf(acl: Json, mount: Kv, path: string): string {
+  if (!isFolder(path) || reaches(acl, { path: kvPrefixes(mount).metadata + path, can: 'list' })) return path;
+  const [only, other] = new Set(grantedPaths(acl, mount, path).map((granted) => literalPart(granted.path)));
+  return only !== undefined && other === undefined ? only : path;
+}
+
 /** Whether the page of a folder or secret has anything for the token. */
 export function mayOpen(acl: Json, mount: Kv, path: string): boolean {
   const { data, metadata } = kvPrefixes(mount);
