@@ -15,6 +15,14 @@ export function useOwnRights(
 ): Reading {
   const shown = useNamespace();
   const home = useStore(homeStore);
-  const below = isWithin(shown, home) ? shown.slice(home.length).replace(/^\//, '') : '';
-  return useRead(endpoint, { ...values, namespace: below || undefined }, { ...options, namespace: home });
+  return useRead(
+    endpoint,
+    { ...values, namespace: descendantOf(home, shown) },
+    { ...options, namespace: home },
+  );
+}
+
+/** The path from `home` to `shown`. Undefined unless it is a descendant. */
+export function descendantOf(home: string, shown: string): string | undefined {
+  return (isWithin(shown, home) && shown.slice(home.length).replace(/^\//, '')) || undefined;
 }

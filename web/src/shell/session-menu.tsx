@@ -62,7 +62,7 @@ export default function SessionMenu() {
           <Rows
             rows={[
               { term: 'Name', value: session.displayName },
-              { term: 'Policies', value: session.policies.join(', ') },
+              { term: 'Policies', value: session.isOpaque ? 'unknown' : session.policies.join(', ') },
               { term: 'Time left', value: leftText },
             ]}
           />

@@ -8,14 +8,15 @@ import { useStore } from '../session/use-store.ts';
 
 /**
  * Fills `aclStore`, and tells whether it is filled. A token may be good for few requests, so the rules are read only in each
- * namespace and on each return to the overview.
+ * namespace and on each return to the overview. An estimate leaves refusals in the audit log, so it is not repeated.
  */
 export function useAclReading(): boolean {
   const { answer, error, again } = useOwnRights(sysInternalUiResultantAcl);
   const isHome = useLocation()[0] === '/';
   const wasAway = useRef(false);
   useEffect(() => {
-    if (isHome && wasAway.current && aclStore.get() !== undefined) again();
+    const acl = aclStore.get();
+    if (isHome && wasAway.current && acl !== undefined && acl['estimated'] !== true) again();
     wasAway.current = !isHome;
   }, [isHome, again]);
   useEffect(() => {

@@ -1,0 +1,60 @@
+/**
+ * Finds out which areas a token reaches when it may not read its rules. It asks sys/capabilities-self, or else tries each area with
+ * a GET. So no area may be one whose reading changes something or returns a secret.
+ */
+import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
+import { call, callPath } from '../api/call.ts';
+import { encodePath } from '../api/endpoint-request.ts';
+import { type Area, CHANGING } from '../api/reach.ts';
+import { ServerError } from '../api/server-error.ts';
+import { descendantOf } from '../api/use-own-rights.ts';
+import { list } from '../cluster/members.ts';
+import { homeStore, namespaceStore } from '../session/namespace.ts';
+
+export type ProbedRule = {
+  readonly path: string;
+  /** It holds for everything below `path`. */
+  readonly isGlob: boolean;
+  readonly capabilities: readonly string[];
+};
+
+/** Only a wildcard grants this name, and it explains the request in the audit log. */
+const ANY_NAME = 'holdfast-ui-access-check';
+const AREAS_MAX = 100;
+
+export async function probeRules(wanted: readonly Area[]): Promise<readonly ProbedRule[]> {
+  const areas = wanted.slice(0, AREAS_MAX);
+  if (areas.length === 0) return [];
+  const home = homeStore.get();
+  const told = await call(
+    sysCapabilitiesSelf,
+    'update',
+    { paths: areas.map(samplePath), namespace: descendantOf(home, namespaceStore.get()) },
+    { namespace: home },
+  ).catch(() => undefined);
+  const asked = told ? areas : areas.filter(({ change, can }) => !change && can !== 'update');
+  return Promise.all(
+    [...new Map(asked.map((area) => [samplePath(area), area]))].map(async ([sample, area]) => ({
+      path: area.path,
+      isGlob: sample !== area.path,
+      capabilities: told ? list(told.data[sample]).map(String) : await tried(area),
+    })),
+  );
+}
+
+function samplePath({ path, can }: Area): string {
+  return can === undefined && path.endsWith('/') ? path + ANY_NAME : path;
+}
+
+async function tried(area: Area): Promise<readonly string[]> {
+  const path = encodePath(samplePath(area)) + (area.can === 'list' ? '?list=true&limit=1' : '');
+  const isAllowed = await callPath({ method: 'GET', path, body: undefined, contentType: '' }, {}).then(
+    () => true,
+    // The server checks the policies before it looks for the name or the operation.
+    (error: unknown) => error instanceof ServerError && [400, 404, 405].includes(error.status),
+  );
+  if (!isAllowed) return [];
+  // A write cannot be tried, so the buttons for it stay.
+  const assumed = area.can ? [area.can] : ['read', 'list', 'delete', ...CHANGING];
+  return area.sudo ? [...assumed, 'sudo'] : assumed;
+}
