@@ -1,7 +1,12 @@
 /** People with narrow policies find what is theirs, and no link that they are offered opens on a refusal. */
+
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
+import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Browser } from 'playwright-core';
+import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
@@ -13,6 +18,9 @@ type Rules = Readonly<Record<string, string>>;
 
 const TEAM: Rules = { 'secret/data/team/*': 'create read update', 'secret/metadata/team/*': 'list' };
 
+/** They are the same for every user, so only one test opens them. */
+const TOOLS = /^\/(?:tools|console|cubbyhole)/;
+
 let server: DevServer;
 let browser: Browser;
 let visitor: Visitor;
@@ -23,6 +31,7 @@ before(async () => {
   [server, browser] = await Promise.all([DevServer.start(), openChromium()]);
   for (const type of ['kv', 'database', 'pki', 'ssh', 'aws', 'ldap', 'transit', 'totp'])
     await write(`sys/mounts/${type}`, { type });
+  await write('sys/auth/approle', { type: 'approle' });
   await write('sys/auth/userpass', { type: 'userpass', config: { listing_visibility: 'unauth' } });
   for (const path of [
     'team/ledger',
@@ -67,17 +76,20 @@ async function arrive(
   await logIn(visitor, auth.client_token);
 }
 
+async function arriveWithoutDefault(rules: Rules): Promise<void> {
+  await writePolicy('bare', rules);
+  const { auth } = await write('auth/token/create', { policies: ['bare'], no_default_policy: true });
+  await visitor.go('/');
+  await logIn(visitor, Object(auth).client_token);
+}
+
 async function links(within: string): Promise<readonly string[]> {
   await settled(visitor);
   return visitor.page.locator(`${within} a`).allInnerTexts();
 }
 
-/** The tools are the same for every user, so only the last test opens them. */
 async function assertNoRefusal(): Promise<void> {
-  assert.deepEqual(
-    [...(await followEveryLink(visitor, /^\/(?:tools|console|cubbyhole)/)), ...visitor.complaints],
-    [],
-  );
+  assert.deepEqual([...(await followEveryLink(visitor, TOOLS)), ...visitor.complaints], []);
 }
 
 test('a developer finds folders and secrets of own, templated and group policies', async () => {
@@ -102,7 +114,7 @@ test('a developer finds folders and secrets of own, templated and group policies
     'secret/users/ann/',
   ]);
   assert.deepEqual(await links('#navigation'), ['Overview', 'Secrets', 'Console', 'Wrapping', 'Cubbyhole']);
-  assert.doesNotMatch(await visitor.page.locator('main').innerText(), /lost|Replication/);
+  assert.doesNotMatch(await visitor.page.locator('body').innerText(), /lost|replicat/i);
   assert.deepEqual(await violationsEverywhere(visitor), []);
   await visitor.follow('secret/team/');
   assert.deepEqual(await links('.names'), ['ledger']);
@@ -157,12 +169,18 @@ test('roles and keys can be used without listing or reading them', async () => {
 });
 
 test('a few administrative rights lead to the tabs that they open', async () => {
+  await write('sys/quotas/lease-count/all', { max_leases: 1000 });
+  await write('identity/mfa/method/totp', { issuer: 'shop' });
+  await write('identity/oidc/client/wiki');
   await arrive('carla', {
     'auth/token/create': 'update',
     'auth/userpass/users/carla': 'read',
     'identity/group/id/*': 'read list',
     'sys/policies/acl/carla': 'read',
     'sys/quotas/lease-count': 'list',
+    'identity/entity/id': 'list',
+    'identity/mfa/method/totp': 'list',
+    'identity/oidc/client': 'list',
     'secret/metadata/other/*': 'read list',
   });
   await assertNoRefusal();
@@ -182,12 +200,73 @@ test('a token finds what its policies and groups grant in a child namespace', as
 });
 
 test('a token without the default policy logs in, and finds its folder', async () => {
-  await writePolicy('bare', { ...TEAM, 'database/creds/reader': 'read' });
-  const { auth } = await write('auth/token/create', { policies: ['bare'], no_default_policy: true });
-  await visitor.go('/');
-  await logIn(visitor, Object(auth).client_token);
+  await arriveWithoutDefault({
+    ...TEAM,
+    'database/creds/reader': 'read',
+    'pki/issue/bank': 'update',
+    'transit/encrypt/orders': 'update',
+    'sys/leases/renew': 'update',
+    'identity/oidc/token/app': 'read',
+    'auth/approle/role/app/secret-id': 'update',
+  });
   assert.ok((await links('.task-cards')).includes('secret/team/'));
   assert.deepEqual(await links('#navigation'), ['Overview', 'Secrets', 'Console']);
+  await assertNoRefusal();
+});
+
+test('a token without the default policy gets the administrative pages that it can open', async () => {
+  const rules = {
+    'auth/token/lookup-self': 'read',
+    'auth/approle/role/*': 'read list',
+    'sys/quotas/rate-limit': 'list',
+    'auth/token/create': 'update',
+  };
+  await arriveWithoutDefault(rules);
+  assert.deepEqual(await links('#navigation'), ['Overview', 'Secrets', 'Auth methods', 'Quotas', 'Console']);
+  await assertNoRefusal();
+  await arriveWithoutDefault({ ...rules, 'sys/capabilities-self': 'update' });
+  assert.deepEqual(await links('#navigation'), [
+    'Overview',
+    'Secrets',
+    'Auth methods',
+    'Tokens',
+    'Quotas',
+    'Console',
+  ]);
+  await assertNoRefusal();
+});
+
+test('a user of a namespace gets the folders that match a +, or fills it in', async () => {
+  await write('sys/namespaces/lab');
+  await write('lab/sys/mounts/eu/kv', { type: 'kv-v2' });
+  await write('lab/sys/auth/userpass', { type: 'userpass', config: { listing_visibility: 'unauth' } });
+  await write('lab/auth/userpass/users/finn', { password: 'narrow', token_policies: 'dev' });
+  for (const path of ['apps/shop/dev/db', 'apps/bank/dev/db', 'apps/mail/prod/db', 'jobs/night/dev/cron'])
+    await write(`lab/eu/kv/data/${path}`, { data: { password: 'x' } });
+  await writePolicy(
+    'dev',
+    {
+      'eu/kv/metadata/apps': 'list',
+      'eu/kv/data/apps/+/dev/*': 'read',
+      'eu/kv/metadata/apps/+/dev/*': 'list',
+      'eu/kv/data/apps/bank/*': 'deny',
+      'eu/kv/metadata/apps/bank/*': 'deny',
+      'eu/kv/+/jobs/+/dev/*': 'read list',
+    },
+    'lab/',
+  );
+  await visitor.page.evaluate('localStorage.clear()');
+  await visitor.go('/?namespace=lab');
+  await visitor.fill('Username', 'finn');
+  await visitor.fill('Password', 'narrow');
+  await visitor.press('Log in');
+  await visitor.heading('Overview');
+  assert.deepEqual(await links('.task-cards'), ['eu/kv/apps/shop/dev/', 'eu/kv/jobs/+/dev/']);
+  await visitor.follow('eu/kv/jobs/+/dev/');
+  await visitor.see('Enter the name that replaces + in eu/kv/jobs/+/dev/');
+  await visitor.fill('Path', 'night');
+  await visitor.press('Open');
+  await visitor.follow('cron');
   await assertNoRefusal();
 });
 
@@ -198,4 +277,84 @@ test('a user with nothing is told so, and sees a new grant without another login
   await writePolicy('eve', TEAM);
   await visitor.follow('Overview');
   await visitor.see('secret/team/');
+});
+
+test("single sign-on with the manual's redirect URI and policy leads to the group's folder", async (t) => {
+  const manual = readFileSync(new URL('../../docs/sso.md', import.meta.url), 'utf8');
+  const { server: issuer, caPem } = await serveOutside(t, (url) => testIssuer(nodeCrypto(), url, Date.now));
+  await write('sys/auth/oidc', { type: 'oidc', config: { listing_visibility: 'unauth' } });
+  await write('auth/oidc/config', {
+    oidc_discovery_url: issuer.url,
+    oidc_discovery_ca_pem: caPem,
+    oidc_client_id: CLIENT.id,
+    oidc_client_secret: CLIENT.secret,
+    default_role: 'staff',
+  });
+  await write('auth/oidc/role/staff', {
+    user_claim: 'sub',
+    groups_claim: 'groups',
+    allowed_redirect_uris: server.address + /allowed_redirect_uris=https:\/\/[^/]+(\S+)/.exec(manual)?.[1],
+  });
+  await write('sys/policies/acl/payments', { policy: manual.match(/^path ".*/gm)?.join('\n') });
+  const group = await write('identity/group', { name: 'payments', type: 'external', policies: 'payments' });
+  await write('identity/group-alias', {
+    name: 'payments',
+    canonical_id: Object(group['data']).id,
+    mount_accessor: Object((await server.call('GET', 'sys/auth/oidc'))['data']).accessor,
+  });
+  await write('secret/data/payments/gateway', { data: { password: 'x' } });
+
+  const member = await Visitor.open(browser, server.address);
+  t.after(() => member.close());
+  await member.page.context().route(`${issuer.url}/authorize*`, (route) => {
+    const { code, state, uri } = issuer.logIn(route.request().url(), { sub: 'gus', groups: ['payments'] });
+    return route.fulfill({
+      status: 302,
+      headers: { location: `${uri}?${new URLSearchParams({ code, state })}` },
+    });
+  });
+  await member.press('Log in with OIDC provider');
+  await member.see('default, payments');
+  await member.follow('secret/payments/');
+  await member.follow('gateway');
+  assert.deepEqual(await followEveryLink(member, TOOLS), []);
+});
+
+test('a token that is being typed stays when the listed methods arrive, and is the method of the next login', async (t) => {
+  const late = await Visitor.open(browser, server.address);
+  t.after(() => late.close());
+  const typed = Promise.withResolvers<void>();
+  await late.page.route(/ui\/mounts$/, (route) => typed.promise.then(() => route.continue()));
+  const assertTokenChosen = async (): Promise<void> => {
+    await late.page.locator('option[value="userpass/"]').waitFor({ state: 'attached' });
+    assert.equal(await late.page.getByLabel('Method').inputValue(), 'token');
+  };
+  await late.go('/');
+  await late.fill('Token', server.rootToken);
+  typed.resolve();
+  await assertTokenChosen();
+  await late.press('Log in');
+  await late.heading('Overview');
+  await late.go('/');
+  await assertTokenChosen();
+});
+
+test('partial rights on replication lead only to pages that open', async () => {
+  const reader = { 'sys/replication/*': 'read' };
+  await arrive('hana', reader);
+  await visitor.page.getByRole('banner').getByText('Not replicated').waitFor();
+  await visitor.follow('Replication');
+  assert.deepEqual(await links('main'), ['History']);
+  for (const type of ['performance', 'dr']) {
+    await write(`sys/replication/${type}/primary/enable`);
+    await write(`sys/replication/${type}/primary/secondary-token`, { id: 'far' });
+  }
+  await arrive('hana', reader);
+  await assertNoRefusal();
+  await arrive('ivo', {
+    'sys/replication/dr/primary/secondary-token': 'update sudo',
+    'sys/replication/dr/revived': 'read sudo',
+    'sys/replication/performance/primary/revoke-secondary': 'update',
+  });
+  await assertNoRefusal();
 });

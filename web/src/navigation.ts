@@ -73,7 +73,9 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         needs: [
           { path: 'sys/policies/acl/', change: true },
           { path: 'sys/mounts/', change: true },
-          { path: 'sys/replication/dr/', change: true },
+          { path: 'sys/replication/dr/primary/', change: true },
+          { path: 'sys/replication/dr/backup/', change: true },
+          { path: 'sys/replication/dr/drill/', change: true },
           { path: 'sys/replication/performance/primary/', change: true },
         ],
       },
@@ -191,6 +193,11 @@ export const NAVIGATION: readonly NavigationGroup[] = [
   },
 ];
 
+/** The pages of those who operate the cluster. */
+export const CLUSTER_ENTRIES = NAVIGATION.flatMap(({ entries }) => entries).filter(
+  ({ rootOnly }) => rootOnly,
+);
+
 /** Whether `path` lies at or below an entry. */
 export function isHere(entry: NavigationEntry, path: string): boolean {
   if (entry.to === '/') return path === '/';
@@ -198,7 +205,7 @@ export function isHere(entry: NavigationEntry, path: string): boolean {
 }
 
 export function isRootOnlyPage(path: string): boolean {
-  return NAVIGATION.some(({ entries }) => entries.some((entry) => entry.rootOnly && isHere(entry, path)));
+  return CLUSTER_ENTRIES.some((entry) => isHere(entry, path));
 }
 
 export function leasesArea(prefix = ''): Area {

@@ -54,8 +54,23 @@ type Page = Omit<ReplicationPage, 'screens' | 'type'>;
 
 const MANAGE: readonly Area[] = [{ path: 'sys/replication/', change: true }];
 
-function areas(type: ReplicationPage['type'], ...paths: readonly string[]): readonly Area[] {
-  return paths.map((path) => ({ path: `sys/replication/${type}/${path}` }));
+/** An endpoint of replication that requires `sudo`. */
+export function sudoArea(type: ReplicationPage['type'], can: 'read' | 'update', path: string): Area {
+  return { path: `sys/replication/${type}/${path}`, can, sudo: true };
+}
+
+export function lostWritesAreas(type: ReplicationPage['type']): readonly Area[] {
+  const lists = ['put-back', 'revived', 'stranded', ...(type === 'dr' ? ['grace'] : [])];
+  return lists.map((path) => sudoArea(type, 'read', path));
+}
+
+export function addSecondaryArea(type: ReplicationPage['type']): Area {
+  return sudoArea(type, 'update', 'primary/secondary-token');
+}
+
+export function enableAreas(type: ReplicationPage['type']): readonly Area[] {
+  const modes = ['primary', 'secondary', ...(type === 'dr' ? ['source'] : [])];
+  return modes.map((mode) => ({ path: `sys/replication/${type}/${mode}/enable`, can: 'update' }));
 }
 
 const DR_PRIMARY: readonly Page[] = [
@@ -65,21 +80,21 @@ const DR_PRIMARY: readonly Page[] = [
     label: 'DR secondaries',
     entry: 'Secondaries',
     modes: ['primary'],
-    needs: areas('dr', 'primary/'),
+    needs: [{ path: 'sys/replication/dr/primary/' }],
   },
   {
     to: '/replication/dr/secondaries/add',
     label: 'Add a DR secondary',
     below: 'Secondaries',
     modes: ['primary'],
-    needs: areas('dr', 'primary/secondary-token'),
+    needs: [addSecondaryArea('dr')],
   },
   { to: '/replication/dr/manage', label: 'Manage DR replication', entry: 'Manage', needs: MANAGE },
   {
     to: '/replication/dr/recovery',
     label: 'Lost writes',
     entry: 'Lost writes',
-    needs: areas('dr', 'put-back', 'revived', 'grace', 'stranded'),
+    needs: lostWritesAreas('dr'),
     warmStandby: false,
   },
 ];
@@ -121,8 +136,13 @@ const DR_EVERY_ROLE: readonly Page[] = [
   { to: '/dr/auto-failover', label: 'Automatic failover', entry: 'Automatic failover', warmStandby: false },
   { to: '/dr/source', label: 'Source of the warm standby', entry: 'Source', warmStandby: true },
   { to: '/dr/reports', label: 'Failover reports', entry: 'Reports' },
-  { to: '/dr/drills', label: 'Drills', entry: 'Drills', needs: areas('dr', 'drill/') },
-  { to: '/dr/doctor', label: 'DR doctor', entry: 'Doctor', needs: areas('dr', 'doctor') },
+  {
+    to: '/dr/drills',
+    label: 'Drills',
+    entry: 'Drills',
+    needs: [{ path: 'sys/replication/dr/drill/status', can: 'read' }],
+  },
+  { to: '/dr/doctor', label: 'DR doctor', entry: 'Doctor', needs: [sudoArea('dr', 'update', 'doctor')] },
 ];
 
 const PERFORMANCE: readonly Page[] = [
@@ -133,14 +153,14 @@ const PERFORMANCE: readonly Page[] = [
     label: 'Performance secondaries',
     entry: 'Secondaries',
     modes: ['primary'],
-    needs: areas('performance', 'primary/'),
+    needs: [{ path: 'sys/replication/performance/primary/' }],
   },
   {
     to: '/replication/performance/secondaries/add',
     label: 'Add a performance secondary',
     below: 'Secondaries',
     modes: ['primary'],
-    needs: areas('performance', 'primary/secondary-token'),
+    needs: [addSecondaryArea('performance')],
   },
   {
     to: '/replication/performance/manage',
@@ -153,14 +173,14 @@ const PERFORMANCE: readonly Page[] = [
     label: 'Performance lost writes',
     entry: 'Lost writes',
     modes: ['primary', 'secondary'],
-    needs: areas('performance', 'put-back', 'revived', 'stranded'),
+    needs: lostWritesAreas('performance'),
   },
   {
     to: '/replication/performance/doctor',
     label: 'Performance doctor',
     entry: 'Doctor',
     modes: ['secondary'],
-    needs: areas('performance', 'doctor'),
+    needs: [sudoArea('performance', 'update', 'doctor')],
   },
 ];
 

@@ -65,11 +65,12 @@ export function ButtonLink({
   readonly to: string;
   readonly kind?: ButtonKind;
   /** What one goes there to do: a token that can do none of it gets no button. */
-  readonly needs?: Area;
+  readonly needs?: Area | readonly Area[];
   readonly children: ReactNode;
 }) {
   const acl = useStore(aclStore);
-  if (needs !== undefined && acl !== undefined && !reaches(acl, needs)) return null;
+  if (needs !== undefined && acl !== undefined && ![needs].flat().some((area) => reaches(acl, area)))
+    return null;
   return (
     <Link href={to} className={`button ${kind}`}>
       {children}

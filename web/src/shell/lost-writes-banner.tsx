@@ -1,11 +1,14 @@
 /** On every page of a primary that lacks acknowledged writes, until they are settled. */
+
 import { useEffect, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { isSettled, settlingStore } from '../cluster/settling.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { Button } from '../components/button.tsx';
 import { Notice } from '../components/page.tsx';
+import { lostWritesAreas } from '../replication-pages.ts';
 import { useStore } from '../session/use-store.ts';
+import { useOffered } from './use-offered.ts';
 
 const PAGE = '/replication/dr/recovery';
 const ACCEPTED = 'holdfast.accepted-loss';
@@ -19,6 +22,7 @@ export default function LostWritesBanner() {
   const [settled, setSettled] = useState<string>();
   const [accepted, setAccepted] = useState(() => localStorage.getItem(ACCEPTED));
   const isStranded = lost?.state === 'stranded';
+  const mayReview = useOffered()({ needs: lostWritesAreas('dr') });
   const isOnPage = path === PAGE;
   // biome-ignore lint/correctness/useExhaustiveDependencies: a repair, or a visit of the page, may have changed the answer
   useEffect(() => {
@@ -41,7 +45,7 @@ export default function LostWritesBanner() {
       title={isStranded ? 'Lost writes need review.' : 'Acknowledged writes may be lost.'}
     >
       <p>
-        {lost.summary} {!isOnPage && <Link href={PAGE}>Review the lost writes</Link>}
+        {lost.summary} {!isOnPage && mayReview && <Link href={PAGE}>Review the lost writes</Link>}
       </p>
       {isOnPage && <Button onClick={accept}>Accept the loss and hide this notice</Button>}
     </Notice>

@@ -1,4 +1,6 @@
 import { sysSealBackendStatus } from '@holdfast/api/endpoints/sys-seal';
+import { aclStore } from '../api/acl-store.ts';
+import { reaches } from '../api/reach.ts';
 import { useRead } from '../api/use-read.ts';
 import { healthWords } from '../cluster/health.ts';
 import { performanceWords } from '../cluster/performance.ts';
@@ -6,21 +8,29 @@ import { useCluster } from '../cluster/use-cluster.ts';
 import { useOutageTitle, useUnknownSince } from '../cluster/use-outage.ts';
 import { roleWords } from '../cluster/words.ts';
 import { Tag } from '../components/page.tsx';
+import { CLUSTER_ENTRIES } from '../navigation.ts';
+import { homeStore } from '../session/namespace.ts';
+import { useStore } from '../session/use-store.ts';
 
-/** The roles and the health of the cluster, and whether this node is a performance standby, at the top of every page. */
+/**
+ * The roles and the health of the cluster, and whether this node is a performance standby, at the top of every page. After a login
+ * only operators see them. Trouble that affects other users has a banner.
+ */
 export function RoleTag() {
-  const { seal, dr, performance, health, reachable } = useCluster();
+  const { seal, dr, performance, health, reachable, screen } = useCluster();
+  const isShown = useIsOperator() || screen !== 'app';
   const outage = useOutageTitle();
   const unknownSince = useUnknownSince();
   const hasKeyService = seal?.auto !== undefined && seal.initialized && !seal.sealed;
   const { answer, error } = useRead(
     sysSealBackendStatus,
     {},
-    { token: null, namespace: '', everyMs: 10_000, when: hasKeyService },
+    { token: null, namespace: '', everyMs: 10_000, when: hasKeyService && isShown },
   );
   const checked = error === undefined ? answer : undefined;
   if (seal === undefined) return null;
   if (!reachable) return <Tag tone="danger">No response</Tag>;
+  if (!isShown) return null;
   const ofPerformance = performanceWords(performance);
   const ofDr = ofPerformance !== undefined && dr?.mode === 'disabled' ? undefined : roleWords(seal, dr);
   const roles = [ofPerformance, ofDr].filter((role) => role !== undefined);
@@ -48,5 +58,16 @@ export function RoleTag() {
         </span>
       )}
     </>
+  );
+}
+
+/** An operator stays one in a child namespace. A tenant's `path "*"` grants nothing on the cluster. */
+function useIsOperator(): boolean {
+  const acl = useStore(aclStore);
+  const isOfRoot = useStore(homeStore) === '';
+  return (
+    isOfRoot &&
+    acl !== undefined &&
+    CLUSTER_ENTRIES.some(({ needs }) => needs?.some((area) => reaches(acl, area)))
   );
 }

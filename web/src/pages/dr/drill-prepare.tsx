@@ -1,4 +1,5 @@
 /** Drills run on a DR secondary. Any other cluster says what they need, and a primary creates a token for them. */
+
 import { tokenCreateOrphan } from '@holdfast/api/endpoints/auth-token';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { useState } from 'react';
@@ -15,6 +16,7 @@ import { Form } from '../../components/form.tsx';
 import { Empty } from '../../components/page.tsx';
 import { Step } from '../../components/step.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
+import { addSecondaryArea } from '../../replication-pages.ts';
 import { focusCopy } from '../replication/focus-copy.ts';
 
 const NAME = 'dr-drill';
@@ -34,7 +36,7 @@ export function PrepareDrill() {
         title="Drills run on a DR secondary."
         action={
           dr?.role !== 'fenced' && (
-            <ButtonLink to="/tasks/dr-secondary" kind="primary">
+            <ButtonLink to="/tasks/dr-secondary" kind="primary" needs={addSecondaryArea('dr')}>
               Add a DR secondary
             </ButtonLink>
           )

@@ -9,6 +9,7 @@ import { CopyButton, downloadText } from '../../components/copy.tsx';
 import { Card, Empty, ErrorNotice, Loading, Rows, Table, Tag, type Tone } from '../../components/page.tsx';
 import { msText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
+import { lostWritesAreas } from '../../replication-pages.ts';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { StepList } from './findings.tsx';
 import { HooksCard, TimelineCard } from './report-cards.tsx';
@@ -149,7 +150,9 @@ function Next({
           {verb === 'follow' ? (
             <ButtonLink to="/dr/failback">Fail back to {clusterLabel(cluster)}</ButtonLink>
           ) : (
-            <ButtonLink to="/replication/dr/recovery">Recover lost writes</ButtonLink>
+            <ButtonLink to="/replication/dr/recovery" needs={lostWritesAreas('dr')}>
+              Recover lost writes
+            </ButtonLink>
           )}
           {other !== null && verb === 'follow' && lost && (
             <UiLink address={other.api_address} page="replication/dr/recovery">

@@ -1,6 +1,6 @@
 /** Entities and groups, and the users of auth methods that they stand for. */
+import { ItemLink } from '../../components/item-link.tsx';
 import '../../components/daily.css';
-import { Link } from 'wouter';
 import { isDenied } from '../../api/denied.ts';
 import { listing } from '../../api/reach.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -77,9 +77,13 @@ function Listed({ kind }: { readonly kind: Kind }) {
               {shown.map((member) => (
                 <tr key={member.id}>
                   <td>
-                    <Link href={memberPlace(kind.name, member.id)} className="wide-name">
+                    <ItemLink
+                      reads={`${kind.request}/id/${member.id}`}
+                      href={memberPlace(kind.name, member.id)}
+                      className="wide-name"
+                    >
                       <strong>{member.name}</strong>
-                    </Link>
+                    </ItemLink>
                   </td>
                   {member.entities !== undefined && <td>{member.entities}</td>}
                   <td>{member.aliases.map(aliasText).join(', ') || <span className="muted">–</span>}</td>
@@ -132,7 +136,12 @@ function Aliases() {
                   </td>
                   <td>{alias.mount}</td>
                   <td>
-                    <Link href={memberPlace(kind.name, member.id)}>{member.name}</Link>
+                    <ItemLink
+                      reads={`${kind.request}/id/${member.id}`}
+                      href={memberPlace(kind.name, member.id)}
+                    >
+                      {member.name}
+                    </ItemLink>
                   </td>
                 </tr>
               ))}

@@ -1,11 +1,12 @@
 /** Login MFA: its methods, and the enforcements that require them. */
+
 import { mfaEnforcements, mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
 import type { ReactNode } from 'react';
-import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
+import { ItemLink } from '../../components/item-link.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
 import { mfaPlace } from '../../places.ts';
 import { textsOf } from '../identity/kinds.ts';
@@ -36,9 +37,13 @@ export default function Mfa() {
         }
       >
         {(method) => [
-          <Link key="name" href={mfaPlace('methods', String(method['id']))}>
+          <ItemLink
+            key="name"
+            reads={`identity/mfa/method/totp/${method['id']}`}
+            href={mfaPlace('methods', String(method['id']))}
+          >
             {methodName(method)}
-          </Link>,
+          </ItemLink>,
           <code key="id">{String(method['id'])}</code>,
           method['enable_self_enrollment'] ? 'on' : 'off',
         ]}
@@ -58,9 +63,13 @@ export default function Mfa() {
         }
       >
         {(enforcement) => [
-          <Link key="name" href={mfaPlace('enforcements', String(enforcement['name']))}>
+          <ItemLink
+            key="name"
+            reads={`identity/mfa/login-enforcement/${enforcement['name']}`}
+            href={mfaPlace('enforcements', String(enforcement['name']))}
+          >
             {String(enforcement['name'])}
-          </Link>,
+          </ItemLink>,
           textsOf(enforcement['mfa_method_ids']).map(nameOf).join(' or '),
           targetsText(enforcement),
         ]}

@@ -1,10 +1,12 @@
 /** The children of the namespace that shows. */
+
 import { sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
 import { Link } from 'wouter';
 import { ServerError } from '../../api/server-error.ts';
 import { useAnswer } from '../../api/use-answer.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
+import { ItemLink } from '../../components/item-link.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
 import { namespacePlace } from '../../places.ts';
 import { inNamespace, namespaceLabel, parseNamespace } from '../../session/namespace.ts';
@@ -62,9 +64,9 @@ function Rows({ page }: { readonly page: readonly Child[] }) {
       {page.map(([name, shown]) => (
         <tr key={name}>
           <td>
-            <Link href={namespacePlace(name)} className="wide-name">
+            <ItemLink reads={`sys/namespaces/${name}`} href={namespacePlace(name)} className="wide-name">
               {name}
-            </Link>
+            </ItemLink>
           </td>
           <td>
             <code>{shown.id}</code>

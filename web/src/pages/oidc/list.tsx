@@ -1,6 +1,7 @@
 /** The clients, providers, scopes, assignments or keys of the OIDC provider. */
 
-import { listing } from '../../api/reach.ts';
+import { listing, reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -30,6 +31,7 @@ export default function List() {
 }
 
 function Names({ kind }: { readonly kind: Kind }) {
+  const acl = useAcl();
   const list = useNames(kind.list, {});
   const create = (
     <ButtonLink to={createPlace(kind)} kind="primary" needs={{ path: pathOf(kind), change: true }}>
@@ -42,7 +44,11 @@ function Names({ kind }: { readonly kind: Kind }) {
       <NameList
         label={kind.title}
         list={list}
-        to={(name) => itemPlace(kind, name)}
+        to={(name) =>
+          reaches(acl, { path: `identity/oidc/${kind.one}/${name}`, can: 'read' })
+            ? itemPlace(kind, name)
+            : undefined
+        }
         kind={(name) => name === kind.builtIn && <Tag>built-in</Tag>}
         empty={<Empty title={`There is no ${kind.one}`} action={create} />}
       />

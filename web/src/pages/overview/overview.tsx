@@ -11,7 +11,7 @@ import { ButtonLink } from '../../components/button.tsx';
 import { Card, Loading, PageHeader, Rows, Tag } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 import { fetched } from '../../fetched.tsx';
-import { NAVIGATION, REPLICATION } from '../../navigation.ts';
+import { CLUSTER_ENTRIES, REPLICATION } from '../../navigation.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOffered } from '../../shell/use-offered.ts';
 import { Gaps } from '../replication/gaps.tsx';
@@ -45,9 +45,7 @@ export default function Overview() {
   const acl = useStore(aclStore);
   const isOffered = useOffered();
   if (acl === undefined) return <Loading what="Loading your policies" />;
-  const isOperator = NAVIGATION.some(({ entries }) =>
-    entries.some((entry) => entry.rootOnly && isOffered(entry)),
-  );
+  const isOperator = CLUSTER_ENTRIES.some(isOffered);
   return (
     <>
       {isOperator ? <ClusterOverview /> : <UserOverview />}
@@ -61,7 +59,7 @@ export default function Overview() {
 function ClusterOverview() {
   const { seal, dr, performance } = useCluster();
   const acl = useStore(aclStore);
-  const may = (path: string): boolean => acl !== undefined && reaches(acl, { path });
+  const may = (path: string): boolean => acl !== undefined && reaches(acl, { path, can: 'read' });
   const replicates = useOffered()(REPLICATION);
   const history = useRead(sysVersionHistory, {}, { operation: 'list' });
   const version = dr?.build || newestVersion(history.answer?.data);

@@ -1,4 +1,5 @@
 /** The status of performance replication in every role, with readiness and topology. */
+
 import { FILTER_PURGE_TEXT } from '@holdfast/api/paths-filter';
 import {
   type PerformancePrimaryStatus,
@@ -15,6 +16,7 @@ import { ButtonLink } from '../../components/button.tsx';
 import { Card, Notice, Progress, type Row, Rows, Tag } from '../../components/page.tsx';
 import { countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
+import { addSecondaryArea } from '../../replication-pages.ts';
 import { type Figure, Figures } from '../replication/figures.tsx';
 import { Reindexing } from '../replication/status-rows.tsx';
 import { lagText } from './lag-text.ts';
@@ -109,10 +111,7 @@ function Member({ status }: { readonly status: PerformancePrimaryStatus | Perfor
         <Card
           title={countedText(status.secondaries.length, 'Known secondary', 'Known secondaries')}
           actions={
-            <ButtonLink
-              to="/replication/performance/secondaries/add"
-              needs={{ path: 'sys/replication/performance/primary/secondary-token' }}
-            >
+            <ButtonLink to="/replication/performance/secondaries/add" needs={addSecondaryArea('performance')}>
               Add secondary
             </ButtonLink>
           }

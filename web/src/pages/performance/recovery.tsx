@@ -1,13 +1,16 @@
 /** The writes that a promotion left on the former primary. The primary puts them back; a cluster lists and drops its own. */
+
 import { Fragment } from 'react';
 import { useSearchParams } from 'wouter';
 import { OwnSets } from '../replication/own-sets.tsx';
 import { PutBack } from '../replication/put-back.tsx';
 import { RevivedCard } from '../replication/revived.tsx';
+import { useLostWriteLists } from '../replication/use-lost-write-lists.ts';
 import { PerformanceLayout } from './layout.tsx';
 
 export default function Recovery() {
   const [search] = useSearchParams();
+  const shows = useLostWriteLists('performance');
   return (
     <PerformanceLayout>
       {(status) =>
@@ -18,9 +21,11 @@ export default function Recovery() {
           <Fragment
             key={[status.stranded_sets, ...status.secondaries.map((row) => row.connection_status)].join()}
           >
-            <RevivedCard type="performance" />
-            <PutBack type="performance" />
-            {status.stranded_sets > 0 && <OwnSets type="performance" />}
+            {shows('revived') && <RevivedCard type="performance" />}
+            {shows('put-back') && <PutBack type="performance" />}
+            {shows('stranded') && (status.stranded_sets > 0 || !shows('put-back')) && (
+              <OwnSets type="performance" />
+            )}
           </Fragment>
         )
       }

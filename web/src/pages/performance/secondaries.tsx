@@ -1,8 +1,10 @@
 /** The secondaries of this performance primary: add, filter, revoke. */
+
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card } from '../../components/page.tsx';
 import { filterPlace } from '../../places.ts';
+import { addSecondaryArea } from '../../replication-pages.ts';
 import { RevokeButton } from '../replication/revoke-button.tsx';
 import { FilterSummary } from './filter-summary.tsx';
 import { PrimaryLayout } from './layout.tsx';
@@ -18,7 +20,11 @@ export default function Secondaries() {
         <Card
           title="Secondaries"
           actions={
-            <ButtonLink to="/replication/performance/secondaries/add" kind="primary">
+            <ButtonLink
+              to="/replication/performance/secondaries/add"
+              kind="primary"
+              needs={addSecondaryArea('performance')}
+            >
               Add
             </ButtonLink>
           }
@@ -31,7 +37,15 @@ export default function Secondaries() {
                 title: 'Actions',
                 cell: ({ node_id }) => (
                   <div className="with-action">
-                    <ButtonLink to={filterPlace(node_id)}>Edit filter</ButtonLink>
+                    <ButtonLink
+                      to={filterPlace(node_id)}
+                      needs={{
+                        path: `sys/replication/performance/primary/paths-filter/${node_id}`,
+                        can: 'update',
+                      }}
+                    >
+                      Edit filter
+                    </ButtonLink>
                     <RevokeButton type="performance" id={node_id} why={whyNot(REVOKE, 'update')} />
                   </div>
                 ),

@@ -1,6 +1,7 @@
 /** The quotas of one type. */
 
-import { listing } from '../../api/reach.ts';
+import { listing, reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
@@ -29,6 +30,7 @@ export default function Quotas() {
 }
 
 function Names({ kind }: { readonly kind: QuotaKind }) {
+  const acl = useAcl();
   const list = useNames(kind.list, {});
   const create = (
     <ButtonLink
@@ -44,7 +46,11 @@ function Names({ kind }: { readonly kind: QuotaKind }) {
       <NameList
         label={kind.many}
         list={list}
-        to={(name) => quotaPlace(kind, name)}
+        to={(name) =>
+          reaches(acl, { path: `sys/quotas/${kind.type}/${name}`, can: 'read' })
+            ? quotaPlace(kind, name)
+            : undefined
+        }
         empty={
           <Empty title={`There is no ${kind.one}`} action={create}>
             {kind.about}

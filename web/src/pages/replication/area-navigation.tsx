@@ -45,6 +45,7 @@ export function AreaNavigation({ type, page }: Props) {
 /** Leads to the same page of the other type where it has one. A cluster that serves no clients has only DR. */
 export function TypeSwitch({ type, page }: Props) {
   const pages = usePagesOf();
+  const acl = useStore(aclStore);
   if (pages('performance').length === 0) return null;
   const open = page?.entry ?? page?.below;
   return (
@@ -52,7 +53,10 @@ export function TypeSwitch({ type, page }: Props) {
       {REPLICATION_TYPES.map((other) => (
         <Link
           key={other}
-          href={(open && pages(other).find(({ entry }) => entry === open)?.to) ?? `/replication/${other}`}
+          href={
+            (open && pages(other).find((same) => same.entry === open && mayOpen(same, acl))?.to) ??
+            `/replication/${other}`
+          }
           aria-current={other === type || undefined}
         >
           {TYPE_TITLES[other]}

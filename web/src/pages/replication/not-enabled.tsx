@@ -1,6 +1,7 @@
 import { useAwaited, useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Empty, Notice } from '../../components/page.tsx';
+import { enableAreas } from '../../replication-pages.ts';
 import { type ReplicationType, TYPES } from './types.ts';
 
 /** Why a type of replication has no status to show. */
@@ -20,7 +21,7 @@ export function NotEnabled({ type }: { readonly type: ReplicationType }) {
     <Empty
       title={`${TYPES[type].title} replication is not enabled`}
       action={
-        <ButtonLink to={`/replication/enable?type=${type}`} kind="primary">
+        <ButtonLink to={`/replication/enable?type=${type}`} kind="primary" needs={enableAreas(type)}>
           Enable
         </ButtonLink>
       }

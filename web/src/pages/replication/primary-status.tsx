@@ -10,6 +10,7 @@ import { Card, Empty, Notice, Table, Tag } from '../../components/page.tsx';
 import { agoText, clockText, countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
+import { addSecondaryArea } from '../../replication-pages.ts';
 import { SafetyCard } from '../dr/safety.tsx';
 import { Figures } from './figures.tsx';
 import { Gaps } from './gaps.tsx';
@@ -53,10 +54,7 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
       <Card
         title={countedText(dr.knownSecondaries.length, 'Known secondary', 'Known secondaries')}
         actions={
-          <ButtonLink
-            to="/replication/dr/secondaries/add"
-            needs={{ path: 'sys/replication/dr/primary/secondary-token' }}
-          >
+          <ButtonLink to="/replication/dr/secondaries/add" needs={addSecondaryArea('dr')}>
             Add secondary
           </ButtonLink>
         }

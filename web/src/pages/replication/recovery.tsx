@@ -1,4 +1,5 @@
 /** The one page for lost writes: what a failover or a restore left to do, on the cluster that serves. */
+
 import { Fragment } from 'react';
 import { useSearchParams } from 'wouter';
 import { GraceCard } from './grace.tsx';
@@ -6,9 +7,11 @@ import { DrLayout } from './layout.tsx';
 import { OwnSets } from './own-sets.tsx';
 import { PutBack } from './put-back.tsx';
 import { RevivedCard } from './revived.tsx';
+import { useLostWriteLists } from './use-lost-write-lists.ts';
 
 export default function Recovery() {
   const [search] = useSearchParams();
+  const shows = useLostWriteLists('dr');
   return (
     <DrLayout alone>
       {(dr) =>
@@ -24,10 +27,12 @@ export default function Recovery() {
               dr.protection?.connected,
             ].join()}
           >
-            <RevivedCard type="dr" />
-            <PutBack type="dr" />
-            {(dr.strandedSets > 0 || dr.mode === 'disabled') && <OwnSets type="dr" />}
-            <GraceCard />
+            {shows('revived') && <RevivedCard type="dr" />}
+            {shows('put-back') && <PutBack type="dr" />}
+            {shows('stranded') && (dr.strandedSets > 0 || dr.mode === 'disabled' || !shows('put-back')) && (
+              <OwnSets type="dr" />
+            )}
+            {shows('grace') && <GraceCard />}
           </Fragment>
         )
       }

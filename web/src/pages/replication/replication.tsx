@@ -1,4 +1,5 @@
 /** The way into the Replication area: the status of the type that is enabled, or else the choice of one. */
+
 import { sysReplicationDrStranded } from '@holdfast/api/endpoints/sys-replication';
 import { Link } from 'wouter';
 import { useRead } from '../../api/use-read.ts';
@@ -6,6 +7,8 @@ import { useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Notice, PageHeader, Tag } from '../../components/page.tsx';
 import { countedText } from '../../components/time.ts';
+import { enableAreas, REPLICATION_TYPES, sudoArea } from '../../replication-pages.ts';
+import { useOffered } from '../../shell/use-offered.ts';
 import PerformanceDetails from '../performance/details.tsx';
 import Details from './details.tsx';
 import { EnableForm, useChosenType } from './enable-form.tsx';
@@ -20,6 +23,7 @@ export default function Replication() {
 
 function Choice() {
   const { dr, redacted } = useCluster();
+  const mayEnable = useOffered()({ needs: REPLICATION_TYPES.flatMap(enableAreas) });
   const chosen = useChosenType();
   // Sets that were kept stay when the cluster leaves its replication set, but its status no longer counts them.
   const { answer } = useRead(sysReplicationDrStranded, {}, { when: dr?.mode === 'disabled' });
@@ -48,10 +52,19 @@ function Choice() {
             </p>
           )}
           <div className="form-actions">
-            <ButtonLink to="/replication/enable" kind={chosen === undefined ? 'primary' : 'secondary'}>
+            <ButtonLink
+              to="/replication/enable"
+              needs={enableAreas('dr')}
+              kind={chosen === undefined ? 'primary' : 'secondary'}
+            >
               Enable
             </ButtonLink>
-            <ButtonLink to="/replication/enable?mode=warm-standby">Warm standby for Vault</ButtonLink>
+            <ButtonLink
+              to="/replication/enable?mode=warm-standby"
+              needs={sudoArea('dr', 'update', 'source/enable')}
+            >
+              Warm standby for Vault
+            </ButtonLink>
             <ButtonLink to="/dr/history" kind="quiet">
               History
             </ButtonLink>
@@ -63,11 +76,13 @@ function Choice() {
             secrets from leaving their region.
           </p>
           <div className="form-actions">
-            <ButtonLink to="/replication/enable?type=performance">Set up</ButtonLink>
+            <ButtonLink to="/replication/enable?type=performance" needs={enableAreas('performance')}>
+              Set up
+            </ButtonLink>
           </div>
         </Card>
       </div>
-      {dr?.mode === 'disabled' && <EnableForm type={chosen} />}
+      {dr?.mode === 'disabled' && mayEnable && <EnableForm type={chosen} />}
     </>
   );
 }

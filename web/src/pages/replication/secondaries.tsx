@@ -1,8 +1,10 @@
 /** The secondaries of this primary: see, add, revoke. */
+
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty, Table, Tag } from '../../components/page.tsx';
+import { addSecondaryArea } from '../../replication-pages.ts';
 import { DrLayout } from './layout.tsx';
 import { RevokeButton } from './revoke-button.tsx';
 import { secondaryRows } from './secondary-rows.ts';
@@ -22,7 +24,7 @@ export default function Secondaries() {
           <Card
             title="Secondaries"
             actions={
-              <ButtonLink to="/replication/dr/secondaries/add" kind="primary">
+              <ButtonLink to="/replication/dr/secondaries/add" kind="primary" needs={addSecondaryArea('dr')}>
                 Add
               </ButtonLink>
             }

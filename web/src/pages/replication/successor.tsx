@@ -28,7 +28,7 @@ export function Successor() {
       title={
         serving?.isSilent
           ? `${there} was promoted, and has not responded${since}. ${here} serves no clients.`
-          : `${there} is serving clients now. ${here} serves none.`
+          : `${there} is serving clients now. ${here} does not serve clients.`
       }
     >
       {serving !== undefined && serving.apiAddress !== '' && (

@@ -85,6 +85,6 @@ export const TASKS: readonly Task[] = [
     text: 'Rehearse a failover on a copy, without affecting production.',
     icon: Siren,
     rootOnly: true,
-    needs: [{ path: 'sys/replication/dr/', change: true }],
+    needs: [{ path: 'sys/replication/dr/drill/', change: true }],
   },
 ];
