@@ -25,6 +25,7 @@ import { MalformedFrame } from '../../core/src/replication/link/frames/wire.ts';
 import { decodeRecord, encodeRecord } from '../../core/src/storage/ledger/wal/record.ts';
 import { canonicalPath, readQuery, readTarget } from '../../server/src/http/path.ts';
 import { readProxyHeader } from '../../server/src/http/proxy-header.ts';
+import { EVENT_FILTER } from './event-filter.ts';
 import { frameSeeds, largeFrames, largeRecords, recordSeeds } from './seeds.ts';
 import { latin1, repeated, seed, type Target, utf8Text } from './target.ts';
 import { VAULT_TARGETS } from './vault-storage.ts';
@@ -296,12 +297,14 @@ export const TARGETS: readonly Target[] = [
     inputBytesMax: 8 * KIBIBYTE,
     large: ['-list=a\0', '-meta=a=b\0', 'path\0'].map((piece) => repeated(piece, 64 * KIBIBYTE)),
   },
+  EVENT_FILTER,
   ...VAULT_TARGETS,
 ];
 
 /** Parts of URLs whose coverage counts. */
 export const WATCHED: readonly string[] = [
   '/core/src/',
+  '/server/src/audit/',
   '/server/src/http/',
   '/server/src/snapshot/',
   '/api/src/protobuf',

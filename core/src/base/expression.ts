@@ -17,8 +17,11 @@ import { exactNumberText } from './json.ts';
 import { pointerPath, valueAt } from './json-pointer.ts';
 import { badRequest } from './refusal.ts';
 
+/** Is told of the work of a match, and throws to stop it. */
+export type Spend = (steps: number) => void;
+
 /** Compiles a regular expression in Go's syntax, which runs in linear time: clients choose the paths that it gets. */
-export type CompileRegex = (source: string) => (text: string) => boolean;
+export type CompileRegex = (source: string, spend?: Spend) => (text: string) => boolean;
 
 /** A Set in the document is one text with several spellings. */
 export type Predicate = ((document: unknown) => boolean) & {
@@ -32,8 +35,11 @@ export type Grammar = {
   readonly regex: CompileRegex | undefined;
   /** The only selectors; absent allows all. */
   readonly selectors?: readonly string[];
-  /** Of parentheses. */
+  /** Of parentheses and `not`. */
   readonly depthMax?: number;
+  readonly charactersMax?: number;
+  readonly comparisonsMax?: number;
+  readonly spend?: Spend;
 };
 
 /** Bounds the depth of the parser too, where the grammar does not. */
@@ -44,16 +50,17 @@ const TOKEN = /\s*(==|!=|[()]|"(?:[^"\\]|\\.)*"|`[^`]*`|[\w./-]+)/y;
 /** Refusal 400 that says what is wrong. */
 export function parseExpression(source: string, grammar: Grammar): Predicate {
   const wrong = (why: string) => badRequest(`invalid ${grammar.option}: ${why}`);
-  if (source.length > EXPRESSION_CHARACTERS_MAX)
-    throw wrong(`an expression has at most ${EXPRESSION_CHARACTERS_MAX} characters`);
-  const tokens = tokensOf(source.trim(), wrong);
-  const takes = (word: string): boolean => tokens[0] === word && tokens.shift() !== undefined;
-  const expected = (what: string) => wrong(`expected ${what}, found ${tokens[0] ?? 'the end'}`);
+  const { charactersMax = EXPRESSION_CHARACTERS_MAX, comparisonsMax, depthMax, spend } = grammar;
+  if (source.length > charactersMax) throw wrong(`an expression has at most ${charactersMax} characters`);
+  const tokens = tokensOf(source.trim(), wrong).reverse();
+  const takes = (word: string): boolean => tokens.at(-1) === word && tokens.pop() !== undefined;
+  const expected = (what: string) => wrong(`expected ${what}, found ${tokens.at(-1) ?? 'the end'}`);
   let depth = 0;
+  let comparisons = 0;
 
   function operand(): string {
-    if (/^(?:|==|!=|[()])$/.test(tokens[0] ?? '')) throw expected('a selector or a value');
-    return tokens.shift() ?? '';
+    if (/^(?:|==|!=|[()])$/.test(tokens.at(-1) ?? '')) throw expected('a selector or a value');
+    return tokens.pop() ?? '';
   }
 
   function textOf(token: string): string {
@@ -83,10 +90,10 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
         (document) => spellingsOf(read(document)).includes(text),
         (name) => (name === path.join('/') ? [text] : undefined),
       );
-    if (operator === 'contains') return (document) => contains(read(document), text);
+    if (operator === 'contains') return (document) => contains(read(document), text, spend);
     if (grammar.regex === undefined) throw wrong('regular expressions are not available');
     try {
-      const matches = grammar.regex(text);
+      const matches = grammar.regex(text, spend);
       return (document) => spellingsOf(read(document)).some(matches);
     } catch (error) {
       throw wrong(messageOf(error));
@@ -94,6 +101,8 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
   }
 
   function match(): Predicate {
+    if (comparisons++ === comparisonsMax)
+      throw wrong(`an expression has at most ${comparisonsMax} comparisons`);
     const left = operand();
     if (takes('==')) return test('equals', left, operand());
     if (takes('!=')) return negated(test('equals', left, operand()));
@@ -110,18 +119,25 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
     throw expected('==, !=, is, in, contains or matches');
   }
 
-  function not(): Predicate {
-    if (takes('not')) return negated(not());
-    if (!takes('(')) return match();
-    if (depth++ === grammar.depthMax) throw wrong(`parentheses nest at most ${grammar.depthMax} deep`);
-    const inner = or();
+  function nested(parse: () => Predicate): Predicate {
+    if (depth++ === depthMax) throw wrong(`parentheses and "not" nest at most ${depthMax} deep`);
+    const inner = parse();
     depth -= 1;
+    return inner;
+  }
+
+  function not(): Predicate {
+    if (takes('not')) return negated(nested(not));
+    if (!takes('(')) return match();
+    const inner = nested(or);
     if (!takes(')')) throw expected('")"');
     return inner;
   }
 
   function and(): Predicate {
-    const all = [not()];
+    const first = not();
+    if (tokens.at(-1) !== 'and') return first;
+    const all = [first];
     while (takes('and')) all.push(not());
     return narrowed(
       (document) => all.every((predicate) => predicate(document)),
@@ -130,7 +146,9 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
   }
 
   function or(): Predicate {
-    const any = [and()];
+    const first = and();
+    if (tokens.at(-1) !== 'or') return first;
+    const any = [first];
     while (takes('or')) any.push(and());
     return narrowed(
       (document) => any.some((predicate) => predicate(document)),
@@ -173,7 +191,8 @@ function spellingsOf(value: unknown): readonly string[] {
 }
 
 /** An item of a list, a key of an object, or a part of a text. */
-function contains(value: unknown, text: string): boolean {
+function contains(value: unknown, text: string, spend: Spend | undefined): boolean {
+  if (typeof value === 'string') spend?.(value.length);
   if (Array.isArray(value)) return value.some((item) => spellingsOf(item).includes(text));
   return spellingsOf(value).some((whole) => whole.includes(text)) || valueAt(value, [text]) !== undefined;
 }

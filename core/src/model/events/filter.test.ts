@@ -36,12 +36,22 @@ test('a filter names data paths only when no other path can match', async () => 
     assert.deepEqual((await parse(source)).dataPaths, expected, source);
 });
 
+test('a filter may list hundreds of secrets', async () => {
+  const paths = Array.from({ length: 512 }, (_, n) => `secret/data/payments/service-${n}`);
+  const below = (folder: string) =>
+    parse(paths.map((path) => `data_path == "${folder}${path}"`).join(' or '));
+  assert.deepEqual((await below('')).dataPaths, paths);
+  assert.equal((await below('a/')).dataPaths, undefined);
+});
+
 test('a malformed or costly filter is refused', async () => {
   for (const [source, message] of [
     ['path == a', /unknown selector path/],
     ['data_path ==', /expected a selector or a value/],
     ['('.repeat(4000), /at most 32 deep/],
-    [`data_path == ${'a'.repeat(5000)}`, /at most 4096 characters/],
+    [`data_path == ${'a'.repeat(33_000)}`, /at most 32768 characters/],
+    ['not '.repeat(8000), /at most 32 deep/],
+    [Array(513).fill('data_path == a').join(' or '), /at most 512 comparisons/],
     ['data_path matches `(abcdefgh){1,1000}`', /too large/],
     [`data_path matches \`${'\\pL'.repeat(100)}\``, /too large/],
     ['data_path matches `(?i)[B-\\x{1e942}]`', /cannot be combined/],

@@ -7,23 +7,30 @@ const SELECTORS = ['event_type', 'operation', 'source_plugin_mount', 'data_path'
 export type FilterFields = Readonly<Record<(typeof SELECTORS)[number], string>>;
 
 export type EventFilter = {
-  /** Throws RangeError for a field that is too long for its regular expressions. */
+  /** Throws RangeError for an event that takes more than STEPS_MAX. */
   readonly matches: (fields: FilterFields) => boolean;
-  /** No event with another `data_path` matches. Undefined when the filter names no such list. */
+  /** No event with another `data_path` matches. Undefined when the filter names no such list, or a very long one. */
   readonly dataPaths: readonly string[] | undefined;
 };
 
-const DEPTH_MAX = 32;
-/** Of all regular expressions of one filter, with counted repetitions written out. */
-const REGEX_CHARACTERS_MAX = 4096;
-/** Those characters times the length of a field. A match cannot yield, and takes up to this many steps. */
-const REGEX_STEPS_MAX = 512 * 1024;
+const SIZE = { charactersMax: 32 * 1024, comparisonsMax: 512, depthMax: 32 } as const;
+/** For one event, because a match cannot yield. A step is a character that is searched, or a state of a regular expression there. */
+const STEPS_MAX = 100_000;
+/** Of all `dataPaths`. Each takes memory in the index of subscribers. */
+const SEGMENTS_MAX = 2048;
+
+/** Of all regular expressions of one filter, with counted repetitions written out. It bounds the time to compile them. */
+const REGEX_CHARACTERS_MAX = 2048;
+/** What each counts as besides its text. */
+const REGEX_OVERHEAD_CHARACTERS = 8;
 /** What a class such as `\pL` counts as: each is compiled from a large table. */
-const UNICODE_CLASS_CHARACTERS = 64;
+const UNICODE_CLASS_CHARACTERS = 256;
+/** The compiler reads a class again for each repetition. This much of it counts as one character. */
+const REPEATED_CLASS_CHARACTERS = 128;
 
 /** Together they make the compiler visit every character of the range. */
 const IGNORES_CASE = /\(\?[msU]*i/;
-const UNICODE_RANGE = /^[^[]*\[.*-(?:\\x\{|\\?[\u0800-\uffff])/s;
+const UNICODE_RANGE = /^[^[]*\[.*-(?:\\x\{|\\?[\u0100-\uffff])/s;
 
 /** An empty filter matches every event. Refusal 400 that says what is wrong. */
 export async function parseEventFilter(
@@ -33,37 +40,47 @@ export async function parseEventFilter(
   if (source.trim() === '') return { matches: () => true, dataPaths: undefined };
   const compile = source.includes('matches') ? await loadRegex?.() : undefined;
   const regex = compile && bounded(compile);
-  const matches = parseExpression(source, {
+  let steps = 0;
+  const holds = parseExpression(source, {
     option: 'filter',
     regex,
     selectors: SELECTORS,
-    depthMax: DEPTH_MAX,
+    ...SIZE,
+    spend(more) {
+      steps += more;
+      if (steps > STEPS_MAX) throw new RangeError('too costly to match');
+    },
   });
-  return { matches, dataPaths: matches.valuesOf?.('data_path') };
+  const paths = holds.valuesOf?.('data_path');
+  return {
+    matches(fields) {
+      steps = 0;
+      return holds(fields);
+    },
+    dataPaths: paths && paths.join('/').split('/').length <= SEGMENTS_MAX ? paths : undefined,
+  };
 }
 
 function bounded(compile: CompileRegex): CompileRegex {
   let characters = 0;
-  return (source) => {
+  return (source, spend) => {
     if (IGNORES_CASE.test(source) && UNICODE_RANGE.test(source))
       throw new RangeError('(?i) cannot be combined with a range of Unicode characters');
-    characters += expandedLength(source) + UNICODE_CLASS_CHARACTERS * (source.match(/\\p/gi)?.length ?? 0);
+    const size = source.length + UNICODE_CLASS_CHARACTERS * (source.match(/\\p/gi)?.length ?? 0);
+    characters +=
+      REGEX_OVERHEAD_CHARACTERS + size + repeatedLength(source) * Math.ceil(size / REPEATED_CLASS_CHARACTERS);
     if (characters > REGEX_CHARACTERS_MAX)
       throw new RangeError(
         'its regular expressions are too large: use * or + in place of counted repetitions',
       );
-    const matches = compile(source);
-    return (text) => {
-      if (characters * text.length > REGEX_STEPS_MAX) throw new RangeError('too costly to match');
-      return matches(text);
-    };
+    return compile(source, spend);
   };
 }
 
 /** An upper bound that needs no parser: a count after a group is taken to repeat everything before it. */
-function expandedLength(source: string): number {
+function repeatedLength(source: string): number {
   let added = 0;
   for (const { 1: group, 2: least, 3: most, index } of source.matchAll(/(\)|\\E)?\{(\d+)(?:,(\d*))?\}/g))
     added += Math.max(1, Number(most || least)) * (group === undefined ? 1 : index + added + 1);
-  return source.length + added;
+  return added;
 }

@@ -85,15 +85,12 @@ test('a subscription that ends during an event is not checked for it', async () 
   assert.deepEqual(checked, []);
 });
 
-test('a large regular expression does not run on a long path, and ends only its own subscription', async () => {
+test('a filter that is too costly for a long path ends only its own subscription', async () => {
   const { audience, checked, ended, join } = await setUp();
-  const filter = await parseEventFilter(
-    'data_path matches `.{0,1000}x`',
-    async () => () => () => checked.push('large') > 0,
-  );
+  const filter = await parseEventFilter(Array(100).fill('x in data_path').join(' or '), undefined);
   await join('large', 'red', 'kv/*', { filter });
   await join('neighbor', 'blue', 'kv/*');
   for (const path of ['kv/a', `kv/${'a'.repeat(4000)}`])
     await audience.deliver({ ...EVENT, metadata: { path, data_path: path } }, undefined, 1, UNPACED);
-  assert.deepEqual([checked, ended], [['large', 'neighbor', 'neighbor'], ['large']]);
+  assert.deepEqual([checked, ended], [['neighbor', 'neighbor'], ['large']]);
 });

@@ -77,7 +77,7 @@ const TOO_COSTLY: Ending = {
 };
 const FILTER_FAILED: Ending = {
   kind: 'resync',
-  reason: 'the filter is too costly for an event; shorten its regular expressions',
+  reason: 'the filter is too costly for an event; simplify it',
 };
 const UNCHECKED: Ending = { kind: 'unavailable', reason: 'the token could not be checked' };
 
