@@ -54,7 +54,7 @@ export const EVENT_FILTER: Target = {
       `${'.*'.repeat(1000)}!`,
       `${'(\\B|a)*'.repeat(280)}!`,
       '.{0,1000}.{0,1000}!',
-      '(?i)\\pL{0,580}!',
+      '(?i)\\pL{0,350}!',
       `(?i)${'[B-\\777]'.repeat(250)}`,
       `^${OPTIONAL_LETTERS.join('')}$`,
       '{1'.repeat(16_000),

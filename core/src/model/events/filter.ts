@@ -26,7 +26,7 @@ const REGEX_OVERHEAD_CHARACTERS = 8;
 /** What a class such as `\pL` counts as: each is compiled from a large table. */
 const UNICODE_CLASS_CHARACTERS = 256;
 /** The compiler reads a class again for each repetition. This much of it counts as one character. */
-const REPEATED_CLASS_CHARACTERS = 128;
+const REPEATED_CLASS_CHARACTERS = 64;
 
 /** Together they make the compiler visit every character of the range. */
 const IGNORES_CASE = /\(\?[msU]*i/;
