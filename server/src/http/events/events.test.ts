@@ -1,13 +1,24 @@
 import assert from 'node:assert/strict';
+import { createHash, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Refusal } from '@holdfast/core/base/refusal';
+import { eventPolicy } from '@holdfast/core/testing/events';
+import { Sites } from '@holdfast/core/testing/sites';
 import type { ClientOptions } from 'ws';
+import { freePort } from '../../../../tools/cluster/ports.ts';
+import { clusterPort } from '../../cluster/port.ts';
 import { HEARTBEAT_MS, MISSED_HEARTBEATS_MAX } from '../channels.ts';
-import { type Edge, exchange, openEdge, RawClient } from '../testing/edge.ts';
+import { ACTIVE_NAME, ALPN_REQUESTS, ORIGIN_HEADER } from '../forward-protocol.ts';
+import { predecessorRequests } from '../forwarded.ts';
+import { testCertificates } from '../testing/certificates.ts';
+import { type Edge, exchange, OK, openEdge, RawClient } from '../testing/edge.ts';
 import { EVENT, Publisher, subscriberAt } from '../testing/events.ts';
 import { clusterMaterial, type Lead, openNode } from '../testing/nodes.ts';
+import { encodeEvent } from './encodings.ts';
 import { PING_MS, UNANSWERED_PINGS_MAX } from './socket-response.ts';
 
 const PATH = '/v1/sys/events/subscribe/kv*';
@@ -113,6 +124,57 @@ for (const node of ['active', 'standby'] as const) {
   });
 }
 
+test("a handshake carries the client's certificate and address, which a token's bound CIDRs must allow", async () => {
+  const sites = new Sites();
+  const site = await sites.add('a');
+  await site.write('sys/mounts/kv', { type: 'kv' });
+  await site.write('sys/policies/acl/app', { policy: eventPolicy(['kv/*']) });
+  await site.write('auth/token/roles/app', { token_bound_cidrs: '192.0.2.0/24', allowed_policies: 'app' });
+  const token = (await site.write('auth/token/create/app')).text('auth.client_token');
+  using files = await testCertificates();
+  const identity = { cert: readFileSync(files.certFile), key: readFileSync(files.keyFile) };
+  const { raw, serialNumber } = new X509Certificate(identity.cert);
+  const settings = {
+    tls_cert_file: files.certFile,
+    tls_key_file: files.keyFile,
+    tls_client_ca_file: files.caFile,
+    tls_require_and_verify_client_cert: true,
+    x_forwarded_for_authorized_addrs: '127.0.0.1',
+  };
+  const lead: Lead = { active: undefined };
+  await using active = await openNode(lead, material, {
+    settings,
+    handle: (request) => site.vault.handle(request),
+  });
+  await using standby = await openNode(lead, material, { settings });
+  await using trustsNoProxy = await openNode(lead, material);
+  lead.active = active;
+  const from = (address: string) => ({ headers: { 'x-vault-token': token, 'x-forwarded-for': address } });
+  for (const { edge } of [active, standby]) {
+    const open = (options: ClientOptions) =>
+      subscriberAt(`wss://127.0.0.1:${edge.port}${PATH}?json=true`, { ca: files.ca, ...options });
+    await assert.rejects(open(from('192.0.2.1')), /certificate required|ECONNRESET|hang up/);
+    const { socket, closed } = await open({ ...identity, ...from('192.0.2.1') });
+    const request = active.edge.requests.at(-1);
+    assert.equal(request?.clientCertificateSerial, BigInt(`0x${serialNumber}`).toString());
+    assert.deepEqual(Buffer.from(request.clientCertificates?.[0] ?? []), raw);
+    await assert.rejects(open({ ...identity, ...from('198.51.100.1') }), /403/);
+    const next = Promise.race([once(socket, 'message'), closed]);
+    await site.write('kv/a', { a: 1 });
+    await sites.env.clock.advance(100);
+    assert.match(String(await next), /kv-v1\/write/);
+  }
+  await assert.rejects(subscribe(trustsNoProxy.edge, from('192.0.2.1')), /403/);
+});
+
+test("an event has the bytes that Python's protobuf writes for Vault's event.proto", () => {
+  const event = { ...EVENT, namespace: 'team/', metadata: { path: 'é'.repeat(70), empty: '' } };
+  assert.equal(
+    encodeEvent(event, 'protobuf').toString('hex'),
+    `0aaf010a02696412a8010a0b0a05656d70747912021a000a98010a0470617468128f011a8c01${'c3a9'.repeat(70)}12057465616d2f1a106b762d76322f646174612d7772697465221a0a0673656372657412046b765f311a036b762f22026b76320132`,
+  );
+});
+
 test('subscribers are limited, and one that is refused holds nothing on the active node', async () => {
   await using pair = await openPair();
   const first = await subscribe(pair.standby.edge);
@@ -181,6 +243,59 @@ test('relayed subscriptions share one connection, and each gets only its own eve
     all.map(({ messages }) => JSON.parse(messages.join()).id),
     tokens,
   );
+});
+
+test('an active node of an earlier release refuses the subscription itself', async (t) => {
+  const port = await freePort();
+  const to = { apiAddress: '', clusterAddress: `https://127.0.0.1:${port}` };
+  await using edge = await openEdge({ node: { elsewhere: async () => ({ kind: 'forward', to, material }) } });
+  const old = createServer({ requireHostHeader: false }, ({ headers }, response) =>
+    response.writeHead(ORIGIN_HEADER in headers ? 404 : 400).end(),
+  );
+  const served = await clusterPort([{ host: '127.0.0.1', port }], edge.env.log).serve([
+    {
+      name: ACTIVE_NAME,
+      alpn: ALPN_REQUESTS,
+      material: () => material,
+      accept: (socket) => old.emit('connection', socket),
+    },
+  ]);
+  t.after(() => served.close());
+  for (let attempt = 0; attempt < 2; attempt++) await assert.rejects(subscribe(edge), /404/);
+});
+
+test("after a switchover a standby node's subscription reaches the new primary", async (t) => {
+  const [publisher, port] = [new Publisher(), await freePort()];
+  await using primary = await openEdge({ handle: publisher.handle });
+  const service = predecessorRequests(primary.front, () => ({
+    ...primary.handler,
+    isPredecessor: async () => true,
+  }));
+  const served = await clusterPort([{ host: '127.0.0.1', port }], primary.env.log).serve([
+    { ...service, material: () => material },
+  ]);
+  t.after(() => served.close());
+  const key = new X509Certificate(material.identity.certificate).publicKey.export({
+    type: 'spki',
+    format: 'der',
+  });
+  const successor = {
+    apiAddress: '',
+    address: `127.0.0.1:${port}`,
+    material,
+    pin: createHash('sha256').update(key).digest('hex'),
+  };
+  const lead: Lead = { active: undefined };
+  await using active = await openNode(lead, material, {
+    handle: async () => ({ ...OK, status: 503, successor }),
+  });
+  await using standby = await openNode(lead, material);
+  lead.active = active;
+  const { socket } = await subscribe(standby.edge);
+  publisher.publish();
+  await once(socket, 'message');
+  socket.close();
+  await publisher.untilSubscribers(0);
 });
 
 test('only a client that answers pings stays subscribed', async (t) => {
