@@ -21,6 +21,12 @@ export class Refusal extends Error {
   }
 }
 
+/**
+ * This node or cluster serves no client now, and another one may. The response closes the connection, so that a retry can get
+ * there through a load balancer or DNS.
+ */
+export class NotServing extends Refusal {}
+
 /** This node is not, or is no longer, the active node. The request had no effect here. */
 export class NotActive extends Refusal {
   constructor() {
@@ -61,7 +67,7 @@ export function errorList(texts: readonly string[]): string {
 const SEALED = 'Vault is sealed';
 
 export function sealedRefusal(): Refusal {
-  return new Refusal(503, SEALED);
+  return new NotServing(503, SEALED);
 }
 
 /** Background work also meets this for a moment while an initial sync or a restore replaces the data. */

@@ -19,6 +19,8 @@ export const ALPN_REQUESTS = 'holdfast_requests_v1';
 export const CHANNELS_PROTOCOL = 'holdfast-channels/1';
 /** Removed from every request that does not come over the cluster port. */
 export const ORIGIN_HEADER = 'x-holdfast-origin';
+/** In a response: the client's connection is to end. `Connection` would end the one between the nodes, which is costly to open. */
+export const CLOSE_HEADER = 'x-holdfast-close';
 /** The status of a node that is not the active one and did nothing. No answer of the API has it. */
 export const MISDIRECTED = 421;
 /** A client's whole head, and its certificates beside it. */

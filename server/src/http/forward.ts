@@ -24,6 +24,7 @@ import {
   ACTIVE_NAME,
   ALPN_REQUESTS,
   CHANNELS_PROTOCOL,
+  CLOSE_HEADER,
   FORWARDED_HEAD_BYTES_MAX,
   MISDIRECTED,
   ORIGIN_HEADER,
@@ -345,6 +346,7 @@ const NOT_PASSED_ON: ReadonlySet<string> = new Set([
   'trailer',
   'transfer-encoding',
   'upgrade',
+  CLOSE_HEADER,
   ORIGIN_HEADER,
 ]);
 

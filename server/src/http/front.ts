@@ -16,7 +16,7 @@ import { FRAMES_HEADER } from './events/frames.ts';
 import { handshakeRefusal } from './events/handshake.ts';
 import { EventStreams } from './events/streams.ts';
 import { createForwarder, relay } from './forward.ts';
-import type { Rules, Way } from './forward-protocol.ts';
+import { CLOSE_HEADER, type Rules, type Way } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
 import type { HttpRequest, HttpResponse } from './messages.ts';
 import { readTarget } from './path.ts';
@@ -162,7 +162,7 @@ export function createFront(deps: FrontDeps): Front {
         response.once('close', () => following.delete(response));
         return writeFeedAnswer(response, answer, answer.feed, context);
       }
-      return writeAnswer(response, answer, context);
+      return writeAnswer(response, way.believed === undefined ? answer : forOtherNode(answer), context);
     };
     const failed = (error: unknown): void => {
       if (response.headersSent) {
@@ -260,6 +260,12 @@ function clientOf({ request, way, rules }: Exchange): Client {
   const chain = request.headersDistinct['x-forwarded-for'];
   const { address, forwarded } = clientAddress(rules.forwardedFor, way.client.address, chain);
   return { address, port: way.client.port, forwarded };
+}
+
+function forOtherNode(answer: HttpAnswer): HttpAnswer {
+  if (answer.headers['connection'] !== 'close') return answer;
+  const { connection: _, ...headers } = answer.headers;
+  return { ...answer, headers: { ...headers, [CLOSE_HEADER]: '1' } };
 }
 
 function movedTo(location: string): HttpAnswer {

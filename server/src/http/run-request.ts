@@ -5,6 +5,7 @@ import { ELSEWHERE_MS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { Elsewhere, HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing } from './forward.ts';
+import { CLOSE_HEADER } from './forward-protocol.ts';
 
 /** The answer of another node, whose body is still to come. */
 export type Relayed = {
@@ -61,7 +62,12 @@ export async function runRequest(options: {
         isSame(await handler.elsewhere?.({ ...head, declined: true, sentTo: place }), place);
       const relayed = await forwarder.send(place, await options.outgoing(isCurrent));
       const from = { address: place.to.clusterAddress, isCurrent };
-      if (relayed !== undefined) return { relayed, from, isLast: relayed.headers.connection === 'close' };
+      if (relayed !== undefined)
+        return {
+          relayed,
+          from,
+          isLast: relayed.headers.connection === 'close' || CLOSE_HEADER in relayed.headers,
+        };
       refused = true;
       if (performance.now() > until) return redirect(place.to.apiAddress, options.url);
     }

@@ -3,7 +3,7 @@ import { STATUS_CODES } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
-import type { Refusal } from '@holdfast/core/base/refusal';
+import { NotServing, type Refusal } from '@holdfast/core/base/refusal';
 import type { Feed } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
@@ -33,7 +33,7 @@ export type AnswerContext = {
 export function refusalAnswer(refusal: Refusal): HttpAnswer {
   return {
     status: refusal.status,
-    headers: {},
+    headers: refusal instanceof NotServing ? { connection: 'close' } : {},
     body: utf8(`${JSON.stringify({ errors: refusal.errors, ...refusal.body })}\n`),
   };
 }

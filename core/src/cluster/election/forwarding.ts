@@ -1,7 +1,7 @@
 /** Finds where a request goes that this node may not serve. While no node is active, the request waits a bounded time. */
 import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
 import { ELSEWHERE_MS_MAX, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { NotServing } from '../../base/refusal.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
 import type { Elsewhere, RequestHead } from '../../requests/kernel/answer.ts';
 import type { ActiveNode } from './commit-version.ts';
@@ -48,7 +48,7 @@ export async function findDestination(
       if (confirming === undefined || (await succeeds(confirming))) return undefined;
     }
     if (await database.isStillUnreachable()) throw new DatabaseUnreachable(database.problem);
-    if (env.clock.monotonic() >= deadline) throw new Refusal(503, NO_ACTIVE_NODE);
+    if (env.clock.monotonic() >= deadline) throw new NotServing(503, NO_ACTIVE_NODE);
     await env.timers.sleep(LEASE_TRY_MS_MIN);
   }
 }

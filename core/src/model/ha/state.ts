@@ -1,11 +1,11 @@
 /** What the kernel, sys/* and the replication link know about this node's position in its HA cluster. */
 
-import { Refusal } from '../../base/refusal.ts';
+import { NotServing } from '../../base/refusal.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Member, NodeInfo } from './nodes.ts';
 
 /** The request was a read, or did not start. */
-export class DatabaseUnreachable extends Refusal {
+export class DatabaseUnreachable extends NotServing {
   constructor(problem: string) {
     super(503, problem);
   }

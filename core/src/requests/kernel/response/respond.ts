@@ -3,7 +3,7 @@
 import { EMPTY, utf8 } from '../../../base/bytes.ts';
 import { jsonBytes } from '../../../base/json-text.ts';
 import { inTurns, paceOf } from '../../../base/pace.ts';
-import { NotActive, Refusal } from '../../../base/refusal.ts';
+import { NotActive, NotServing, Refusal } from '../../../base/refusal.ts';
 import { OverShare } from '../../../base/shares.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
@@ -13,7 +13,7 @@ import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import { forwardedAnswer } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { withNamespaceWarning } from '../namespaces/ignored.ts';
-import { ForSuccessor, NotPrimaryRefusal } from '../routing/admission.ts';
+import { ForSuccessor } from '../routing/admission.ts';
 
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
 const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
@@ -74,7 +74,7 @@ export function errorAnswer(refusal: Refusal): HttpAnswer {
 }
 
 function errorHeaders(refusal: Refusal): HttpAnswer['headers'] {
-  if (refusal instanceof NotPrimaryRefusal) return { ...JSON_HEADERS, connection: 'close' };
+  if (refusal instanceof NotServing) return { ...JSON_HEADERS, connection: 'close' };
   return refusal instanceof OverShare && refusal.resource !== 'mount_table' ? RETRY_HEADERS : JSON_HEADERS;
 }
 

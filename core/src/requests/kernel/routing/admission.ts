@@ -1,6 +1,6 @@
 /** Gathers the facts for `routeRequest`, and throws for each result that ends a request on this thread. */
 
-import { NeedsWriter, NotActive, Refusal, sealedRefusal } from '../../../base/refusal.ts';
+import { NeedsWriter, NotActive, NotServing, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
 import { type Core, roleState } from '../core.ts';
 import type { Pass } from '../matrix/pass.ts';
@@ -23,16 +23,13 @@ const FIRST_GRANT_MS_MAX = 3000;
 const POLL_MS = 25;
 
 /** The edge sends the request to `successor`. The client sees this text only when that fails. */
-export class ForSuccessor extends Refusal {
+export class ForSuccessor extends NotServing {
   readonly successor: SuccessorPort;
   constructor(successor: SuccessorPort) {
     super(503, NO_SUCCESSOR);
     this.successor = successor;
   }
 }
-
-/** Its response closes the connection, so that a client's retry can reach the new primary through a load balancer or DNS. */
-export class NotPrimaryRefusal extends Refusal {}
 
 export function routingFacts(core: Core, isWorker = false, servesReads = false): RoutingFacts {
   const node = core.nodeState();
@@ -94,14 +91,14 @@ function refusalFor(core: Core, reason: RefusalReason): Refusal {
     case 'sealed':
       return sealedRefusal();
     case 'dr-secondary':
-      return new NotPrimaryRefusal(400, 'path disabled in replication DR secondary mode');
+      return new NotServing(400, 'path disabled in replication DR secondary mode');
     case 'fenced':
-      return new NotPrimaryRefusal(503, core.replication.fencedText());
+      return new NotServing(503, core.replication.fencedText());
     case 'active':
       return new Refusal(400, 'this path is not available on an active cluster');
     case 'lease-lapsed':
-      return new Refusal(503, OUT_OF_SERVICE);
+      return new NotServing(503, OUT_OF_SERVICE);
     case 'successor-unreachable':
-      return new Refusal(503, NO_SUCCESSOR);
+      return new NotServing(503, NO_SUCCESSOR);
   }
 }

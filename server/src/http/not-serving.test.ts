@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DatabaseUnreachable } from '@holdfast/core/model/ha/state';
+import { type Site, Sites } from '@holdfast/core/testing/sites';
+import { exchange, openEdge } from './testing/edge.ts';
+import { clusterMaterial, type Lead, openNode } from './testing/nodes.ts';
+
+test("a cluster that does not serve ends the client's connection, and keeps those between its nodes", async () => {
+  const { sites, a, b, clock } = await Sites.pair({
+    writeLease: { secondaries: 1, ttlMs: 4000, stopsReads: true },
+  });
+  const material = await clusterMaterial();
+  const lead: Lead = { active: undefined };
+  let asked = a;
+  await using active = await openNode(lead, material, { handle: (request) => asked.vault.handle(request) });
+  await using standby = await openNode(lead, material);
+  lead.active = active;
+  const check = async (site: Site, expected: RegExp) => {
+    asked = site;
+    for (const { edge } of [active, standby]) {
+      const answer = await exchange(edge.port, 'GET', '/v1/kv/data/x');
+      assert.match(`${answer?.status} ${answer?.headers['connection']} ${answer?.body}`, expected);
+      assert.equal(answer?.headers['x-holdfast-close'], undefined);
+    }
+  };
+  await check(a, /^403 keep-alive/);
+  await check(b, /^400 close .*DR secondary/);
+  await sites.part(a, b);
+  await clock.advance(5000);
+  await check(a, /^503 close .*has lapsed/);
+  await sites.settle(a.write('sys/seal'));
+  await check(a, /^503 close .*is sealed/);
+  assert.equal(active.accepted(), 1);
+});
+
+test("a node without its storage ends the client's connection", async () => {
+  await using edge = await openEdge({
+    node: { elsewhere: () => Promise.reject(new DatabaseUnreachable('no quorum')) },
+  });
+  assert.equal((await exchange(edge.port, 'GET', '/v1/kv/a'))?.headers['connection'], 'close');
+});
