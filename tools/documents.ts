@@ -84,7 +84,9 @@ export function refusedTexts(path: string, source: string): readonly string[] {
     new RegExp(`(?:badRequest\\(|new (?:Refusal|NotServing)\\(\\s*\\d+,)\\s*(${LITERAL})`, 'g'),
   ))
     literals.push(found[1] as string);
-  for (const found of source.matchAll(/(?:badRequest\(|new (?:Refusal|NotServing)\(\s*\d+,)\s*([A-Z][A-Z_]+)\)/g)) {
+  for (const found of source.matchAll(
+    /(?:badRequest\(|new (?:Refusal|NotServing)\(\s*\d+,)\s*([A-Z][A-Z_]+)\)/g,
+  )) {
     const constant = new RegExp(`const ${found[1]}(?:: string)? =\\s*(${LITERAL});`).exec(source);
     if (constant !== null) literals.push(constant[1] as string);
   }

@@ -2,15 +2,15 @@
  * Requests whose `Upgrade` header is not taken up: Java's client offers h2c with each. Node would serve them, but its parser
  * then drops pipelined bytes and reports no error in the next head, not even a LIST. So a new parser reads them without the header.
  */
-import http, { type IncomingMessage, type Server } from 'node:http';
+import { _connectionListener as attachParser, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import { afterResponse, releaseParser } from './list-method.ts';
 
-/** Gives a socket its parser. A `connection` event would also count it as new. Node exports this without a type. */
-const { _connectionListener: attachParser } = http as unknown as {
-  readonly _connectionListener: (this: Server, socket: Socket) => void;
-};
+declare module 'node:http' {
+  /** Gives a socket its parser. A `connection` event would also count it as new. Node exports this without a type. */
+  export function _connectionListener(this: Server, socket: Socket): void;
+}
 
 /** Node drops the headers beyond the limit, and one of them may give the length of the body. */
 export function canParseAgain({ rawHeaders }: IncomingMessage): boolean {
