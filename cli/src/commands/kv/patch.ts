@@ -72,7 +72,7 @@ async function send(
   method: string,
   cas: number,
 ): Promise<Secret | undefined> {
-  if (method === 'rw') return readThenWrite(client, path, change);
+  if (method === 'rw') return readThenWrite(client, path, change, cas);
   if (method !== 'patch' && method !== '') {
     throw new Failure(2, `Unsupported method provided to -method flag: ${method}`);
   }
@@ -82,7 +82,7 @@ async function send(
     if (!(error instanceof ApiError)) throw error;
     const refused = method === '' && (error.status === 403 || error.status === 405);
     if (!refused) throw new Failure(2, `Error writing data to ${path}: ${error.message}`);
-    const secret = await readThenWrite(client, path, change);
+    const secret = await readThenWrite(client, path, change, cas);
     if (error.status === 403) {
       call.terminal.warn(
         `Data was written to ${path} but we recommend that you add the "patch" capability to your ACL policy in order to use HTTP PATCH in the future.`,
@@ -92,10 +92,20 @@ async function send(
   }
 }
 
-async function readThenWrite(client: Client, path: string, change: TreeMap): Promise<Secret | undefined> {
+async function readThenWrite(
+  client: Client,
+  path: string,
+  change: TreeMap,
+  expected: number,
+): Promise<Secret | undefined> {
   const existing = await readExisting(client.forPreflight(), path, 'patch');
   const data = new Map([...existingData(existing, path, 'patch'), ...change]);
   for (const [name, value] of change) if (value === null) data.delete(name);
   const cas = existing.metadata.get('version') ?? null;
+  if (expected > 0 && cas !== expected)
+    throw new Failure(
+      2,
+      `Error writing data to ${path}: check-and-set parameter did not match the current version`,
+    );
   return orFail(`Error writing data to ${path}`, client.write(path, { data, options: { cas } }));
 }
