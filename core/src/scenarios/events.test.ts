@@ -122,6 +122,21 @@ describe('sources of events', () => {
     assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x']);
   });
 
+  test('events wait for a batch only while commits are frequent', async () => {
+    const { listen, put, clock } = await setUp();
+    const all = await listen();
+    await put(...Array.from({ length: 60 }, (_, n) => `old/${n}`));
+    assert.equal((await all.news()).length, 60);
+    await clock.advance(500);
+    await put('old/x', 'old/y');
+    assert.deepEqual(await all.news(), []);
+    await clock.advance(100);
+    assert.deepEqual(await all.news(), ['kv-v1/write old/x', 'kv-v1/write old/y']);
+    await clock.advance(500);
+    await put('old/z');
+    assert.deepEqual(await all.news(), ['kv-v1/write old/z']);
+  });
+
   test('an imported secret counts as a write', async () => {
     const { a, listen } = await setUp();
     await a.write('kv/metadata/x', { max_versions: 3 });
@@ -606,6 +621,8 @@ describe('catch-up', () => {
       { ...tenant, query: ALL_NAMESPACES },
       { listener, query: ALL_NAMESPACES },
       { query: { filter: ['data_path != "old/a"'] } },
+      { query: { filter: ['data_path == "old/a" or data_path == "t/kv/data/a" or data_path == ""'] } },
+      { ...tenant, query: { filter: ['data_path == "kv/data/a/b"'] } },
       { path: 'sys/events/subscribe/kv-v1/*' },
       { token: await tokenWith('below', eventPolicy(['kv/*', 't/kv/*'])) },
     ];
@@ -660,6 +677,15 @@ describe('catch-up', () => {
       world.env.log.lines.filter(({ message }) => /catch-up is incomplete/.test(message)).length,
       1,
     );
+    const filtered = await listen('kv*', { ...OPERATOR, query: { filter: ['data_path == "old/team/x"'] } });
+    await clock.advance(20);
+    assert.deepEqual(await filtered.news(), ['kv-v1/write old/team/x'], 'a filter spares the scan');
+    const sparse = await listen('kv*', {
+      ...OPERATOR,
+      token: await tokenWith('q', eventPolicy(['old/+/x'])),
+    });
+    await clock.advance(3000);
+    assert.deepEqual(await sparse.news(), ['kv-v1/write old/team/x'], 'hidden secrets do not count');
   });
 
   test('it waits for a client that does not read, and stops when the policy changes', async () => {

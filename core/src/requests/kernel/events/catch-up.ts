@@ -30,7 +30,7 @@ type Member = Joining & Membership;
 /** Each step gives the number of secrets that it has looked at. */
 type Job = { readonly member: Member; readonly steps: AsyncGenerator<number, void> };
 
-/** For one subscription. */
+/** Sent to one subscription. */
 export const CATCH_UP_SECRETS_MAX = 10_000;
 /** For all subscriptions together. */
 export const CATCH_UP_SECRETS_PER_SECOND_MAX = 5000;
@@ -108,9 +108,9 @@ export class CatchUps {
     let left = CATCH_UP_SECRETS_MAX;
     for await (const page of secretPages(core, { ...member, kind, patterns })) {
       const count = page?.events.length ?? 0;
-      if (page !== undefined && count > 0)
-        await this.#sendPage(member, { ...page, events: page.events.slice(0, left) });
-      left -= count;
+      const events = page !== undefined && count > 0 ? await this.#eventsOf(member, page) : [];
+      this.#send(member, events.slice(0, left));
+      left -= events.length;
       if (left < 0) return this.#reportLimit(member);
       yield count;
     }
@@ -132,17 +132,16 @@ export class CatchUps {
     this.#send(member, await store.read((tx) => this.#allowed(tx, member, undefined, [event])));
   }
 
-  async #sendPage(member: Member, page: Page): Promise<void> {
+  async #eventsOf(member: Member, page: Page): Promise<readonly Event[]> {
     const { store, env } = this.#core;
     const origin = { source: this.#source, time: env.clock.now(), index: await indexHeader(this.#core, 0) };
-    const allowed = await store.read(async (tx) => {
+    return store.read(async (tx) => {
       // It may have moved to another tenant since the walk found it.
       const mount = await mountByUuid(tx, page.mount, page.mount.uuid);
       if (mount === undefined || !covers(member, mount.namespace)) return [];
       const events = page.events.map((given) => engineEvent(env.entropy, mount, given, origin));
       return this.#allowed(tx, member, mount.namespace, events);
     });
-    this.#send(member, allowed);
   }
 
   async #allowed(

@@ -1,5 +1,6 @@
 /** Finds the secrets that policy paths may match, in short transactions. It authorizes nothing. */
 import { type Pattern, parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
+import { namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { CatchUpKind, MountEvent } from '../../../model/logical/mount-events.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
@@ -11,6 +12,7 @@ import type { Store } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import type { Core } from '../core.ts';
 import { covers } from './audience.ts';
+import { PathIndex } from './path-index.ts';
 import type { Interest } from './rights.ts';
 
 export type Walk = Interest & {
@@ -30,13 +32,28 @@ const STEP_ITEMS_MAX = 64;
 
 /** Each step is little work. One that has only passed over mounts gives undefined. */
 export async function* secretPages(core: Core, walk: Walk): AsyncGenerator<Page | undefined> {
-  const patterns = walk.patterns.map(parsePattern);
+  const patterns = narrowed(walk).map(parsePattern);
   let mounts = 0;
   for await (const mount of mountsFor(core, walk, patterns)) {
     if (walk.engines.includes(mount.type) && covers(walk, mount.namespace))
       yield* pagesOf(core, mount, patterns, walk.kind);
     if (++mounts % STEP_ITEMS_MAX === 0) yield undefined;
   }
+}
+
+/** The paths that the filter names, if any. Never beyond the policy, or the time of the walk would tell of hidden secrets. */
+function narrowed({ patterns, filter: { dataPaths }, namespaces, request }: Walk): readonly string[] {
+  if (dataPaths === undefined || namespaces.length > 0 || dataPaths.some((path) => /[*+]/.test(path)))
+    return patterns;
+  const granted = new PathIndex<string>();
+  for (const pattern of patterns) granted.add(pattern, pattern);
+  return dataPaths
+    .map((path) => namespacePath(request.namespace) + path)
+    .filter((path) => {
+      const matches = new Set<string>();
+      granted.collect(path, matches);
+      return matches.size > 0;
+    });
 }
 
 /** The mount table is walked only if a pattern does not name its mount. */
