@@ -9,7 +9,7 @@ import { useOutageTitle, useUnknownSince } from '../cluster/use-outage.ts';
 import { roleWords } from '../cluster/words.ts';
 import { Tag } from '../components/page.tsx';
 import { CLUSTER_ENTRIES } from '../navigation.ts';
-import { homeStore } from '../session/namespace.ts';
+import { homeStore, namespaceStore } from '../session/namespace.ts';
 import { useStore } from '../session/use-store.ts';
 
 /**
@@ -61,13 +61,10 @@ export function RoleTag() {
   );
 }
 
-/** An operator stays one in a child namespace. A tenant's `path "*"` grants nothing on the cluster. */
+/** A child namespace's rules say nothing of the cluster, so there any token of the root namespace counts. */
 function useIsOperator(): boolean {
   const acl = useStore(aclStore);
-  const isOfRoot = useStore(homeStore) === '';
-  return (
-    isOfRoot &&
-    acl !== undefined &&
-    CLUSTER_ENTRIES.some(({ needs }) => needs?.some((area) => reaches(acl, area)))
-  );
+  const isInChild = useStore(namespaceStore) !== '';
+  if (useStore(homeStore) !== '' || acl === undefined) return false;
+  return isInChild || CLUSTER_ENTRIES.some(({ needs }) => needs?.some((area) => reaches(acl, area)));
 }

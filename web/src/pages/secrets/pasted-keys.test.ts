@@ -48,6 +48,10 @@ test('what programs read differently is named, with the value as it was written'
   }
 });
 
+test('an empty value below a hexadecimal key is not taken for base64', () => {
+  assert.doesNotThrow(() => parsePasted(`secret=${'a1'.repeat(32)}\nurl=`));
+});
+
 test('what has no safe reading is refused at its line, without the value', () => {
   for (const [text, message] of [
     ['A="x\r\ny"\r\nA=hunter2', /Lines 1 and 3 give A different/],

@@ -43,7 +43,7 @@ const NAME = /(?:export[ \t]+)?([\p{L}\p{N}_][\p{L}\p{N}_.:/-]*)(?:=|[ \t]+=[ \t
 const QUOTED = /[ \t]*("[^"\\]*(?:\\.[^"\\]*)*"|'[^']*')/sy;
 /** `openssl rand -base64 64` prints two lines, and the padding makes the second look like KEY=value. */
 const WRAPPED_BASE64 =
-  /(?<==[A-Za-z\d+/]{64,76}\r?\n)(?=.*[a-z])(?:[A-Za-z\d+/]{4})*[A-Za-z\d+/]{2}[A-Za-z\d+/=]=$/my;
+  /(?<==[A-Za-z\d+/]{64,76}\r?\n)(?<!=[A-Fa-f\d]{64,76}\r?\n)(?=.*[a-z])(?:[A-Za-z\d+/]{4})*[A-Za-z\d+/]{2}[A-Za-z\d+/=]=$/my;
 const REST = /[^\r\n]*/y;
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',
