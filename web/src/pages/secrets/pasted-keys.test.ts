@@ -52,6 +52,20 @@ test('an empty value below a hexadecimal key is not taken for base64', () => {
   assert.doesNotThrow(() => parsePasted(`secret=${'a1'.repeat(32)}\nurl=`));
 });
 
+test('a .env changes no type in silence', () => {
+  const { document, remarks } = parsePasted('PORT=5432\nTLS=true\nPOOL=9\nNEW=1', {
+    PORT: 5432,
+    TLS: true,
+    POOL: 8,
+  });
+  assert.deepEqual(document, { PORT: 5432, TLS: true, POOL: '9', NEW: '1' });
+  assert.deepEqual(
+    remarks.map(({ key }) => key),
+    ['POOL'],
+  );
+  assert.deepEqual(parsePasted('{"PORT": "5432"}', { PORT: 5432 }).document, { PORT: '5432' });
+});
+
 test('what has no safe reading is refused at its line, without the value', () => {
   for (const [text, message] of [
     ['A="x\r\ny"\r\nA=hunter2', /Lines 1 and 3 give A different/],

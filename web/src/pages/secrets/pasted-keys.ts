@@ -3,6 +3,7 @@
  * dotenv libraries differ, the line is named in a remark or refused. No message quotes a value. Pure.
  */
 import type { Json } from '../../api/call.ts';
+import { jsonBody } from '../../api/exact-json.ts';
 import { LineError } from '../../api/line-error.ts';
 import { hasInvisible, parseDocument } from './document.ts';
 
@@ -22,12 +23,14 @@ export function holdsKeys(text: string): boolean {
   return /^\{\s*"|^(?:export\s+)?[\w.-]+\s*=|[\r\n]/.test(text.trim());
 }
 
-/** Throws Error that names the line and the remedy. */
-export function parsePasted(whole: string): PastedKeys {
+/** `before` is the document that takes the keys. Throws Error that names the line and the remedy. */
+export function parsePasted(whole: string, before: Json = {}): PastedKeys {
   // The line break after a Markdown fence stays, and so do the line numbers.
   const text = whole.replace(/^(\s*)```[\w.]*([\r\n].*[\r\n])```\s*$/s, '$1$2');
   const isJson = /^\s*(?:(?:\/[/*]|#).*[\r\n]\s*)*[{[]/.test(text);
-  const pasted = isJson ? { document: parseDocument(text), remarks: [] } : parseEnv(text);
+  const pasted = isJson
+    ? { document: parseDocument(text), remarks: [] }
+    : withTypesOf(before, parseEnv(text));
   if (Object.keys(pasted.document).length === 0) throw new Error('The text has no keys.');
   const invisible = Object.entries(pasted.document)
     .filter(([, value]) => typeof value === 'string' && hasInvisible(value))
@@ -36,6 +39,21 @@ export function parsePasted(whole: string): PastedKeys {
       text: `${key}: an invisible character, such as a no-break space, is part of the value.`,
     }));
   return { ...pasted, remarks: [...pasted.remarks, ...invisible] };
+}
+
+/** A .env file has only text. A line that repeats a number or another JSON value leaves it as it is. */
+function withTypesOf(before: Json, pasted: PastedKeys): PastedKeys {
+  const remarks = [...pasted.remarks];
+  const entries = Object.entries(pasted.document).map(([key, value]) => {
+    if (!Object.hasOwn(before, key) || typeof before[key] === 'string') return [key, value];
+    if (jsonBody(before[key]) === value) return [key, before[key]];
+    remarks.push({
+      key,
+      text: `${key}: the value is now text. To keep its JSON type, edit it in the JSON view.`,
+    });
+    return [key, value];
+  });
+  return { document: Object.fromEntries(entries), remarks };
 }
 
 const SKIPPED = /(?:\s+|#[^\r\n]*)*/y;

@@ -79,7 +79,7 @@ export function useEditor(initial: Json, base: number | undefined) {
     const before = into ?? read();
     if (before === undefined) return;
     try {
-      const { document, remarks } = parsePasted(pasted);
+      const { document, remarks } = parsePasted(pasted, before);
       const keys = Object.keys(document);
       const replaced = keys.filter(
         (key) => Object.hasOwn(before, key) && !sameJson(before[key], document[key]),
