@@ -4,6 +4,7 @@ export const VARIABLES: readonly (readonly [names: string, meaning: string])[] =
   ['VAULT_TOKEN_PATH', 'File in which `login` stores the token. The default is `~/.vault-token`.'],
   ['VAULT_CONFIG_PATH', 'File that may name a `token_helper`. The default is `~/.vault`.'],
   ['VAULT_CACERT_BYTES', 'CA certificates to trust, as PEM text.'],
+  ['VAULT_HEADERS', 'A JSON object of headers to add to each request, like `-header`.'],
   ['VAULT_CLIENT_TIMEOUT', 'Time limit of a request. The default is `60s`.'],
   ['VAULT_MAX_RETRIES', 'How often a failed request is retried. The default is 0.'],
   [

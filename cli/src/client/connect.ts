@@ -56,6 +56,7 @@ export async function connectWithoutToken(
   const { env } = host;
   warnOfDefaultAddress(host, terminal, flags);
   const addresses = parseAddresses(addressOf(flags));
+  const custom = new Map([...headersOfEnvironment(host), ...flags.header]);
   const client = new Client({
     address: addresses[0],
     transport: {
@@ -75,7 +76,7 @@ export async function connectWithoutToken(
       pause: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }),
     },
     token: pastedText(variable(env, 'TOKEN') ?? ''),
-    headers: headers(flags),
+    headers: headers(flags, custom),
     wrapTtl: flags['wrap-ttl'] === 0 ? '' : durationText(flags['wrap-ttl']),
     generate: flags['output-curl-string'] ? 'curl' : flags['output-policy'] ? 'policy' : undefined,
     followRedirects: !flags['disable-redirects'],
@@ -84,8 +85,8 @@ export async function connectWithoutToken(
   if (addresses.length === 1) return client;
   (await import('./failover/one-server.ts')).checkCommand(addresses, command, given);
   const { AddressList } = await import('./failover/address-list.ts');
-  // A gateway in front of the servers may need those of -header, but a probe carries no token.
-  const own = [...flags.header].filter(([name]) => !/^(?:x-vault-|authorization$)/i.test(name));
+  // A gateway in front of the servers may need the custom headers, but a probe carries no token.
+  const own = [...custom].filter(([name]) => !/^(?:x-vault-|authorization$)/i.test(name));
   return client.with({
     list: new AddressList(host, addresses, { transport: client.settings.transport, headers: own }),
   });
@@ -101,14 +102,33 @@ function warnOfDefaultAddress(host: Host, terminal: Terminal, flags: HttpFlags):
   terminal.warn(`WARNING! VAULT_ADDR and -address unset. Defaulting to ${DEFAULT_ADDRESS}.`);
 }
 
-function headers(flags: HttpFlags): readonly (readonly [string, string])[] {
-  const forbidden = [...flags.header.keys()].filter((name) => name.startsWith('X-Vault-'));
+function headersOfEnvironment(host: Host): readonly (readonly [string, string])[] {
+  try {
+    const given = JSON.parse(variable(host.env, 'HEADERS') || '{}');
+    const entries = Object.entries<string>(given);
+    if (
+      typeof given === 'object' &&
+      !Array.isArray(given) &&
+      entries.every(([, value]) => typeof value === 'string')
+    )
+      return entries;
+  } catch {
+    // The parser's message would quote the text, which may hold a gateway's credential.
+  }
+  throw new Failure(2, 'failed to read environment: VAULT_HEADERS must be a JSON object of strings');
+}
+
+function headers(
+  flags: HttpFlags,
+  custom: ReadonlyMap<string, string>,
+): readonly (readonly [string, string])[] {
+  const forbidden = [...custom.keys()].filter((name) => name.startsWith('X-Vault-'));
   if (forbidden.length > 0) {
     const text = "Header starting by 'X-Vault-' are for internal usage only";
     throw new Failure(2, `failed to setup Headers[${forbidden.join(', ')}]: ${text}`);
   }
   const namespace = flags.ns === NOT_SET ? flags.namespace : flags.ns;
-  const all: (readonly [string, string])[] = [...flags.header];
+  const all: (readonly [string, string])[] = [...custom];
   if (namespace !== NOT_SET && namespace !== '') {
     all.push([NAMESPACE_HEADER, `${namespace.replace(/^\/+|\/+$/g, '')}/`]);
   }

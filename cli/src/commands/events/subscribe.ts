@@ -24,7 +24,8 @@ Usage: {program} events subscribe [options] TYPE
 
   The token needs "read" on sys/events/subscribe/TYPE. It receives only the
   events of paths on which it has "list", "subscribe" and a matching
-  subscribe_event_types; otherwise the subscription stays silent.
+  subscribe_event_types; otherwise the subscription stays silent. With
+  -header=X-Holdfast-Catch-Up=latest, each existing KV secret has an event too.
 
       $ {program} events subscribe kv-v2/data-write
       $ {program} events subscribe -filter='data_path == secret/data/app' 'kv*'
