@@ -16,12 +16,15 @@ const PATHS = {
   'creds-create': 'creds/',
   'creds-create-fail': 'creds/',
   'static-creds-create': 'static-creds/',
+  'static-creds-create-fail': 'static-creds/',
   rotate: 'rotate-role/',
   'rotate-fail': 'rotate-role/',
   'rotate-root': 'rotate-root/',
   'rotate-root-fail': 'rotate-root/',
   reset: 'reset/',
   reload: 'reload/',
+  'reload-connection': 'reload/',
+  'reload-connection-fail': 'reload/',
 } as const;
 
 const ENTRY = /^(config|role|static-role|password\/root|password\/static)\/(.+)$/s;
@@ -31,7 +34,11 @@ export const databaseEvents: EventSource = {
   eventsOf,
 };
 
-export function databaseEvent(operation: keyof typeof PATHS, name: string): MountEvent {
+export function databaseEvent(
+  operation: keyof typeof PATHS,
+  name: string,
+  details: Readonly<Record<string, string>> = { name },
+): MountEvent {
   return {
     type: `database/${operation}`,
     path: PATHS[operation] + name,
@@ -39,15 +46,18 @@ export function databaseEvent(operation: keyof typeof PATHS, name: string): Moun
       dataPath: `static-creds/${name}`,
     }),
     modified: operation !== 'reset' && !operation.endsWith('-fail'),
-    details: operation === 'reload' ? { plugin_name: name } : { name },
+    details,
   };
 }
 
 /** For `catch`: reports that the password of `owner` could not be rotated, and throws again. */
 export function rotationFailed({ instance }: World, owner: string): (error: unknown) => never {
   return (error) => {
-    const operation = owner.startsWith('root/') ? 'rotate-root-fail' : 'rotate-fail';
-    instance.notify(databaseEvent(operation, owner.slice(owner.indexOf('/') + 1)));
+    const operations = owner.startsWith('root/')
+      ? (['rotate-root-fail'] as const)
+      : (['rotate-fail', 'static-creds-create-fail'] as const);
+    for (const operation of operations)
+      instance.notify(databaseEvent(operation, owner.slice(owner.indexOf('/') + 1)));
     throw error;
   };
 }

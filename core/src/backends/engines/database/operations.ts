@@ -32,6 +32,15 @@ async function reconnect(connection: Connection, world: World): Promise<void> {
   });
 }
 
+async function reload(connection: Connection, world: World): Promise<void> {
+  const { plugin, name } = connection;
+  await reconnect(connection, world).catch((error: unknown) => {
+    world.instance.notify(databaseEvent('reload-connection-fail', plugin, { name }));
+    throw error;
+  });
+  world.instance.notify(databaseEvent('reload-connection', plugin, { name }));
+}
+
 async function connectionsOfPlugin({
   view,
   fields,
@@ -115,8 +124,9 @@ export const operationRoutes = [
     update: reaching({
       ask: connectionsOfPlugin,
       async reach(connections, world) {
-        for (const connection of connections) await reconnect(connection, world);
-        if (connections[0]) world.instance.notify(databaseEvent('reload', connections[0].plugin));
+        for (const connection of connections) await reload(connection, world);
+        const plugin = connections[0]?.plugin;
+        if (plugin) world.instance.notify(databaseEvent('reload', plugin, { plugin_name: plugin }));
         return connections.map(({ name }) => name);
       },
       handle: async ({ fields }, connections) => ({

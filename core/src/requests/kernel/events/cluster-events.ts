@@ -6,13 +6,23 @@ export type OwnEvent = { readonly type: string; readonly metadata: Readonly<Reco
 
 const BACKUP = 'backup-';
 
+/** The history keeps its released spelling of these. */
+const RENAMED: Readonly<Record<string, string>> = {
+  'primary-heard': 'primary-connected',
+  'primary-silent': 'primary-disconnected',
+  'secondary-silent': 'secondary-disconnected',
+};
+
 export function ofHistory(replication: ReplicationKind, notice: Notice): OwnEvent {
   return notice.kind.startsWith(BACKUP)
     ? ownEvent('backup', 'sys/replication/dr/backup/status', {
         ...notice,
         kind: notice.kind.slice(BACKUP.length),
       })
-    : ownEvent(`replication/${replication}`, `sys/replication/${replication}/status`, notice);
+    : ownEvent(`replication/${replication}`, `sys/replication/${replication}/status`, {
+        ...notice,
+        kind: RENAMED[notice.kind] ?? notice.kind,
+      });
 }
 
 export function ofNode(kind: string, text: string): OwnEvent {
