@@ -7,7 +7,8 @@ export const sysEventsSubscribe = declare({
   inNamespaces: true,
   synopsis: 'Streams event notifications over a WebSocket.',
   description: `An event is sent only if the token has list, subscribe and a matching subscribe_event_types on its
-path or data_path. Events are not replayed, so read cached secrets again after each reconnect.`,
+path or data_path. Events are not replayed, so read cached secrets again after each reconnect. The header
+X-Holdfast-Catch-Up (latest or versions) requests an event for each existing KV secret.`,
   fields: {
     type: {
       type: 'string',

@@ -206,7 +206,16 @@ describe('sources of events', () => {
     await after(a.write('db/rotate-role/s'), ...rotation);
     await clock.advance(16_000);
     await after(a.write('db/reset/c'), ...rotation, 'reset db/reset/c');
-    await after(a.write(`db/reload/${CONNECTION.plugin_name}`), `reload db/reload/${CONNECTION.plugin_name}`);
+    const reload = `db/reload/${CONNECTION.plugin_name}`;
+    await after(a.write(reload), `reload-connection ${reload}`, `reload ${reload}`);
+    server.isAway = true;
+    await after(a.send('update', reload), `reload-connection-fail ${reload}`);
+    await after(
+      a.send('update', 'db/rotate-role/s'),
+      'rotate-fail db/rotate-role/s',
+      'static-creds-create-fail db/static-creds/s',
+    );
+    server.isAway = false;
     await after(a.send('delete', 'db/static-roles/s'), 'static-role-delete db/static-roles/s');
     await after(a.write('db/rotate-root/c'), 'rotate-root db/rotate-root/c');
     server.users.clear();
@@ -223,7 +232,9 @@ describe('sources of events', () => {
     await operator.news();
     await sites.part(a, b);
     await clock.advance(30_000);
-    assert.ok((await operator.news()).includes(`replication/dr/readiness-changed ${DR}/status`));
+    const parted = await operator.news();
+    for (const kind of ['secondary-disconnected', 'readiness-changed'])
+      assert.ok(parted.includes(`replication/dr/${kind} ${DR}/status`), kind);
     await sites.settle(a.write(`${DR}/primary/demote`));
     assert.deepEqual(await operator.news(), [`replication/dr/demoted ${DR}/status`, 'end resync']);
     assert.deepEqual(await app.news(), ['end resync']);
@@ -427,6 +438,51 @@ describe('no cache stays stale', () => {
       assert.deepEqual([await covering.news(), await tenant.news()], [['end resync'], []]);
     });
   }
+
+  test('a cache of numbered versions learns of each version that a write ends, and nobody else does', async () => {
+    const { a, listen, put } = await setUp();
+    const go = { 'user-agent': 'Go-http-client/1.1' };
+    const caches = [
+      await listen('kv*', { headers: go, query: ALL_NAMESPACES }),
+      await listen('kv*', { headers: { 'x-holdfast-catch-up': 'versions' } }),
+    ];
+    const others = [
+      await listen('kv*', { query: ALL_NAMESPACES }),
+      await listen('kv*', { headers: go }),
+      await listen('kv*', { headers: { ...go, 'x-holdfast-catch-up': 'none' }, query: ALL_NAMESPACES }),
+    ];
+    const after = async (request: Promise<unknown>, ...expected: string[]) => {
+      const seen = [...caches, ...others].map((one) => ({ one, from: one.events.length }));
+      await request;
+      for (const { one, from } of seen) {
+        await one.news();
+        const named = one.events
+          .slice(from)
+          .flatMap(({ metadata }) =>
+            Object.entries(metadata).flatMap(([name, value]) =>
+              name.endsWith('_versions') ? `${metadata['path']} ${value}` : [],
+            ),
+          );
+        assert.deepEqual(named.sort(), caches.includes(one) ? expected : []);
+      }
+    };
+    await a.write('kv/metadata/x/1', { max_versions: 2 });
+    await after(put('kv/data/x/1', 'kv/data/x/1'));
+    await after(put('kv/data/x/1'), 'kv/destroy/x/1 [1]');
+    await after(a.send('delete', 'kv/data/x/1'), 'kv/delete/x/1 [3]');
+    const metadata = {
+      current_version: 3,
+      versions: { 2: { deletion_time: '2001-01-01T00:00:00Z' }, 3: {} },
+    };
+    const documents = { 2: { other: 2 }, 3: { other: 3 } };
+    await after(
+      a.write('sys/import/secret', { mount: 'kv', path: 'x/1', metadata, documents }),
+      'kv/delete/x/1 [2]',
+      'kv/undelete/x/1 [2]',
+      'kv/undelete/x/1 [3]',
+    );
+    await after(a.send('delete', 'kv/metadata/x/1'), 'kv/destroy/x/1 [2]', 'kv/destroy/x/1 [3]');
+  });
 
   test('a queue that is delayed for five seconds ends the subscriptions that cause it', async (t) => {
     const { a, listen, put, tokenWith, clock } = await setUp();

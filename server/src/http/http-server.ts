@@ -18,7 +18,7 @@ import { bodyTooLarge } from './body.ts';
 import { type Chains, clientCertificates, RecentChains } from './client-certificates.ts';
 import type { ConnectionPool } from './connection-pool.ts';
 import { trackConnections } from './connections.ts';
-import { dropRepeatedHeaders, isHandshake } from './events/handshake.ts';
+import { isHandshake, mergeRepeatedHeaders } from './events/handshake.ts';
 import type { Way } from './forward-protocol.ts';
 import type { Front } from './front.ts';
 import { canParseAgain, parseWithoutUpgrade } from './ignored-upgrade.ts';
@@ -92,7 +92,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     const response = new SocketResponse(request, early);
     for (const socket of new Set([request.socket, socketOf(request)]))
       connections.upgraded(socket, () => response.shutDown());
-    dropRepeatedHeaders(request);
+    mergeRepeatedHeaders(request);
     front.serve(request, response, current, { ...wayOf(request), webSocket: true });
   };
   const isVerified = config.tls?.clientCaFile !== undefined;

@@ -16,7 +16,6 @@ import { documented, startProxy } from './vault-proxy.ts';
 const FOLDER = 'secret/data/team';
 const DB = `${FOLDER}/db`;
 const V1 = 'old/team/db';
-const WITH_VERSIONS = 'VAULT_HEADERS={"X-Holdfast-Catch-Up":"versions"}';
 const LOADED = 'sys/storage/raft/snapshot-load';
 
 const write = (site: Site, path: string, value: string) =>
@@ -50,7 +49,7 @@ describe('consumers of events', { concurrency: true }, () => {
     const token = await tokenFor(first, [FOLDER, 'old/team', `shop/${FOLDER}`]);
     const proxies = await Promise.all([
       startProxy(t, first.node.address, tls.caFile, token),
-      startProxy(t, address, tls.caFile, token, [WITH_VERSIONS]),
+      startProxy(t, address, tls.caFile, token),
     ]);
     const served = (path: string, value?: string) =>
       Promise.all(proxies.map((proxy) => proxy.serves(path, value)));
@@ -93,6 +92,25 @@ describe('consumers of events', { concurrency: true }, () => {
         await first.must('DELETE', `${mount}/metadata/team/db`);
         await served(path, undefined);
       });
+
+    await t.test('Vault Proxy drops a version that was pruned, or deleted just before a write', async () => {
+      const [path, metadata] = [`${FOLDER}/leaked`, 'secret/metadata/team/leaked'];
+      await first.must('PUT', metadata, { max_versions: 2 });
+      for (const value of ['one', 'two', 'three']) await cache(path, value);
+      await served(`${path}?version=1`, undefined);
+      for (const [deleted, version, value] of [
+        [path, 3, 'three'],
+        [metadata, 4, 'next'],
+      ] as const) {
+        await served(`${path}?version=${version}`, value);
+        // The proxies read again only after the write, which they cannot tell from one without a deletion.
+        for (const proxy of proxies) proxy.signal('SIGSTOP');
+        await first.must('DELETE', deleted);
+        await write(first, path, 'next');
+        for (const proxy of proxies) proxy.signal('SIGCONT');
+        await served(`${path}?version=${version}`, undefined);
+      }
+    });
 
     await t.test('"vault events subscribe" prints what both policy and filter allow', async (t) => {
       writeFileSync(`${folder}/.vault-token`, token);
@@ -163,7 +181,7 @@ describe('consumers of events', { concurrency: true }, () => {
       await snapshot(first, 'restore', file);
       await served(DB, 'saved');
       await served(`${FOLDER}/new`, undefined);
-      await proxies[1].serves(lost, undefined);
+      await served(lost, undefined);
       await synced('saved');
     });
 

@@ -19,6 +19,7 @@ export type VaultProxy = {
   serves(path: string, value: string | undefined): Promise<void>;
   /** How often it has subscribed, and then read its cached secrets again. */
   subscriptions(): number;
+  signal(signal: NodeJS.Signals): void;
 };
 
 /** The HCL example of docs/events.md that contains `text`. */
@@ -32,38 +33,24 @@ export async function startProxy(
   server: string,
   caFile: string,
   token: string,
-  environment: readonly string[] = [],
 ): Promise<VaultProxy> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-proxy-'));
   const address = `127.0.0.1:${await freePort()}`;
   writeFileSync(`${folder}/token`, token);
-  writeFileSync(
-    `${folder}/proxy.hcl`,
-    `${documented('cache_static_secrets')}
-log_level = "debug"
-log_file  = "${folder}/proxy.log"
-vault {
-  address = "${server}"
-  ca_cert = "${caFile}"
-}
-auto_auth {
-  method "token_file" {
-    config = { token_file_path = "${folder}/token" }
-  }
-}
-api_proxy { use_auto_auth_token = true }
-listener "tcp" {
-  address     = "${address}"
-  tls_disable = true
-}`,
-  );
-  const daemon = new Daemon(t, ['env', ...environment, needVault(), 'proxy', `-config=${folder}/proxy.hcl`]);
+  const config = documented('cache_static_secrets')
+    .replace(/^vault .*/, `vault {\n  address = "${server}"\n  ca_cert = "${caFile}"\n}`)
+    .replace('/run/app', folder)
+    .replace('127.0.0.1:8100', address);
+  assert.ok(config.includes(server) && !config.includes('example.com'), config);
+  writeFileSync(`${folder}/proxy.hcl`, `${config}log_level = "debug"\nlog_file = "${folder}/proxy.log"\n`);
+  const daemon = new Daemon(t, [needVault(), 'proxy', `-config=${folder}/proxy.hcl`]);
   t.after(async () => rmSync(folder, { recursive: true, force: true }));
   const logged = (pattern: RegExp) => readFileSync(`${folder}/proxy.log`, 'utf8').match(pattern) ?? [];
   const subscriptions = () => logged(/finished pre-event stream update/g).length;
   await daemon.start(async () => subscriptions() > 0 && (await fetch(`http://${address}/v1/sys/leader`)).ok);
   return {
     subscriptions,
+    signal: (signal) => daemon.signal(signal),
     async serves(path, value) {
       const expected = value === undefined ? '404' : `HIT ${value}`;
       let last = '';

@@ -52,6 +52,10 @@ export class Daemon {
     );
   }
 
+  signal(signal: NodeJS.Signals): void {
+    this.#child?.kill(signal);
+  }
+
   async kill(): Promise<void> {
     const child = this.#child;
     if (child?.kill('SIGKILL')) await once(child, 'exit');

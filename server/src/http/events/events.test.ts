@@ -115,6 +115,21 @@ for (const node of ['active', 'standby'] as const) {
     assert.deepEqual([request?.token, request?.headers['x-vault-namespace']], ['current', 'team/']);
   });
 
+  test(`the ${node} node asks for a catch-up only for a Vault Proxy that reconnects`, async () => {
+    await using pair = await openPair();
+    const [go, token] = ['User-Agent: Go-http-client/1.1', 'X-Vault-Token: t'];
+    for (const [headers, catchUp] of [
+      [[go, token, token], 'versions'],
+      [[go, token, token, 'X-Holdfast-Catch-Up: none'], 'none'],
+      [[go, token, 'X-Vault-Namespace: team/', 'X-Vault-Namespace: team/'], undefined],
+      [[token, token], undefined],
+    ] as const) {
+      await exchange(pair[node].edge.port, 'GET', PATH, { headers: [...HANDSHAKE, ...headers] });
+      assert.equal(pair.active.edge.requests.at(-1)?.headers['x-holdfast-catch-up'], catchUp);
+    }
+    await pair.publisher.untilSubscribers(0);
+  });
+
   test(`the ${node} node shuts down without waiting for its subscribers`, async () => {
     await using pair = await openPair();
     const { closed } = await subscribe(pair[node].edge);

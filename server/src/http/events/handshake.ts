@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import { CATCH_UP_HEADER, isGoClient } from '@holdfast/core/requests/kernel/events/caches';
 import type { Way } from '../forward-protocol.ts';
 import type { HttpRequest } from '../messages.ts';
 import { refusalAnswer } from '../write-answer.ts';
@@ -23,9 +24,17 @@ export function isHandshake({ method, url = '', headers }: IncomingMessage): boo
 /**
  * Vault's command line sends the namespace twice. Vault Proxy adds it again at each reconnect, with its current token behind
  * those that have expired. Different namespaces stay, and are refused as on any request.
+ *
+ * Repeated tokens thus mark a proxy that may have missed events. It reads only latest versions again, so it needs a catch-up.
  */
-export function dropRepeatedHeaders(request: IncomingMessage): void {
+export function mergeRepeatedHeaders(request: IncomingMessage): void {
   const { headers, headersDistinct } = request;
+  const isReconnect =
+    (headersDistinct['x-vault-token']?.length ?? 0) > 1 && isGoClient(headers['user-agent']);
+  if (isReconnect && headers[CATCH_UP_HEADER] === undefined) {
+    headers[CATCH_UP_HEADER] = 'versions';
+    headersDistinct[CATCH_UP_HEADER] = ['versions'];
+  }
   for (const name of ['x-vault-token', 'x-vault-namespace']) {
     const values = headersDistinct[name] ?? [];
     const last = values.at(-1);

@@ -29,6 +29,11 @@ export function versionKey(path: string, number: number): string {
   return `versions/${path}/${number}`;
 }
 
+export function parseVersionKey(key: string): { readonly path: string; readonly number: number } | undefined {
+  const [, path, number] = /^versions\/(.+)\/(\d+)$/s.exec(key) ?? [];
+  return path === undefined ? undefined : { path, number: Number(number) };
+}
+
 /** The history of the secret at `path`, or undefined when there is none. */
 export async function loadHistory({ view, mount }: Place, path: string): Promise<History | undefined> {
   const history = await getFrozenJson<History>(view, METADATA + path);

@@ -1,14 +1,14 @@
 /**
  * The events of key-value secrets. Vault Proxy reads again only the `path` of an event, or the secret whose versions it lists. So
- * every change of what `data/` returns has an event of one of these two forms.
+ * every write that changes the values at `data/` has an event of one of these two forms.
  */
 import type { CommittedWrite, EventSource, MountEvent } from '../../../model/logical/mount-events.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { V1_PREFIX } from '../kv-v1/secret.ts';
-import type { History } from '../kv-v2/history.ts';
-import { lastChangeOf } from '../kv-v2/last-change.ts';
-import { METADATA } from '../kv-v2/secrets.ts';
+import { type History, isDeleted } from '../kv-v2/history.ts';
+import { lastChangeOf, type VersionOperation } from '../kv-v2/last-change.ts';
+import { METADATA, parseVersionKey } from '../kv-v2/secrets.ts';
 import { areasOf } from './search.ts';
 
 /** By operation: what stands before the secret's name in `path`, and in `data_path`. */
@@ -47,6 +47,14 @@ export const kvEvents: EventSource = {
     // The first write after an upgrade moves the old document.
     return write.comesWith(METADATA + path) ? [] : [v2Event(`data-${operation}`, path)];
   },
+  versionEventsOf(write, now) {
+    const { key, change } = write;
+    const version = parseVersionKey(key);
+    if (version !== undefined && change !== 'create')
+      return [versionEvent(change === 'delete' ? 'destroy' : 'undelete', version.path, [version.number])];
+    const deleted = key.startsWith(METADATA) && change !== 'delete' ? unnamedDeletions(write, now) : [];
+    return deleted.length === 0 ? [] : [versionEvent('delete', key.slice(METADATA.length), deleted)];
+  },
   secretsOf: (mount, read) => ({
     folder: backendOf(mount) === 'kv-v1' ? '' : 'data/',
     areas: areasOf(mount),
@@ -57,7 +65,7 @@ export const kvEvents: EventSource = {
       const first = Math.max(1, current - CATCH_UP_VERSIONS);
       const versions = Array.from({ length: current + CATCH_UP_VERSIONS - first + 1 }, (_, at) => first + at);
       // Of the three events at which Vault Proxy drops versions, this one claims no loss of data.
-      return v2Event('undelete', name, { [VERSION_FIELDS.undelete]: JSON.stringify(versions) });
+      return versionEvent('undelete', name, versions);
     },
   }),
 };
@@ -73,6 +81,20 @@ function ofHistory(write: CommittedWrite, name: string): readonly MountEvent[] {
       ...(last && 'versions' in last && { [VERSION_FIELDS[last.operation]]: JSON.stringify(last.versions) }),
     }),
   ];
+}
+
+/** A history without a note may come from an import or a put-back, which can delete any version. */
+function unnamedDeletions(write: CommittedWrite, now: number): readonly number[] {
+  const history = parseJsonEntry<History>(write.value());
+  const last = lastChangeOf(history);
+  if (last !== undefined) return last.operation === 'data-delete' ? [history.currentVersion] : [];
+  return Object.entries(history.versions).flatMap(([number, one]) =>
+    isDeleted(one, now) ? Number(number) : [],
+  );
+}
+
+function versionEvent(operation: VersionOperation, name: string, versions: readonly number[]): MountEvent {
+  return v2Event(operation, name, { [VERSION_FIELDS[operation]]: JSON.stringify(versions) });
 }
 
 function v1Event(operation: 'write' | 'delete', path: string): MountEvent {

@@ -33,6 +33,7 @@ import {
   loadHistory,
   loadHistoryToChange,
   METADATA,
+  parseVersionKey,
   storeHistory,
   storeVersion,
   versionKey,
@@ -175,7 +176,7 @@ function withLostMetadata(here: History, lost: History): History {
 }
 
 function nameOf(key: string): string | undefined {
-  return (/^(?:v1|metadata)\/(.+)$/s.exec(key) ?? /^versions\/(.+)\/\d+$/s.exec(key))?.[1];
+  return /^(?:v1|metadata)\/(.+)$/s.exec(key)?.[1] ?? parseVersionKey(key)?.path;
 }
 
 async function lostSecret(at: Mending, rows: LostRows): Promise<LostSecret | undefined> {

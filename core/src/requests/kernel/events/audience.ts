@@ -37,6 +37,8 @@ import {
 
 export type Joining = Interest & { readonly owner: Owner; readonly sink: EventSink };
 
+export type Recipients = 'all' | 'version-caches';
+
 /** A subscriber's place in the audience. */
 export type Membership = {
   readonly engines: readonly string[];
@@ -86,6 +88,7 @@ export class Audience {
   readonly #all = new Set<Subscriber>();
   readonly #stale = new Set<Subscriber>();
   readonly #ofEngines = new Set<Subscriber>();
+  readonly #versionCaches = new Set<Subscriber>();
   readonly #shares = new Shares(SUBSCRIPTIONS_MAX, TENANT_FRACTION);
   /** Those whose filter names its data paths. The others are in `#byPolicy`, with paths from the root namespace. */
   readonly #byFilter = new PathIndex<Subscriber>();
@@ -111,6 +114,10 @@ export class Audience {
     return this.#ofEngines.size > 0;
   }
 
+  get hasVersionCaches(): boolean {
+    return this.#versionCaches.size > 0;
+  }
+
   publishSize(): void {
     this.#core.env.metrics.gauge('vault.events.subscriptions', this.size);
   }
@@ -127,6 +134,7 @@ export class Audience {
     this.#all.add(subscriber);
     this.#stale.add(subscriber);
     if (engines.length > 0) this.#ofEngines.add(subscriber);
+    if (joining.cachesVersions) this.#versionCaches.add(subscriber);
     for (const path of joining.filter.dataPaths ?? []) this.#byFilter.add(subscriber, path);
     this.#count(subscriber, 1);
     return {
@@ -156,11 +164,18 @@ export class Audience {
   }
 
   /** `event.namespace` counts from the root. */
-  async deliver(event: Event, namespace: Namespace | undefined, sequence: number, pace: Pace): Promise<void> {
+  async deliver(
+    event: Event,
+    namespace: Namespace | undefined,
+    sequence: number,
+    pace: Pace,
+    to: Recipients = 'all',
+  ): Promise<void> {
     let delivered = 0;
     this.#events += 1;
     for (const subscriber of this.#candidatesFor(event)) {
       if (subscriber.since >= sequence || !mayCover(subscriber, namespace)) continue;
+      if (to === 'version-caches' && !subscriber.cachesVersions) continue;
       await pace();
       const isAsked = () => covers(subscriber, namespace) && matchesAny([subscriber.type], event.type);
       if (!this.#charged(subscriber, 1, isAsked)) continue;
@@ -308,6 +323,7 @@ export class Audience {
     for (const holder of [
       this.#stale,
       this.#ofEngines,
+      this.#versionCaches,
       this.#work,
       this.#byFilter,
       this.#byPolicy,

@@ -10,11 +10,9 @@ import { matchesAny } from '../../../base/glob.ts';
 import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { badRequest } from '../../../base/refusal.ts';
 import type { Scope } from '../../../base/scope.ts';
 import type { Event } from '../../../model/events/event.ts';
 import type { CatchUpKind } from '../../../model/logical/mount-events.ts';
-import type { Request } from '../../../model/logical/request.ts';
 import { mountByUuid } from '../../../model/mounts/table.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { indexHeader } from '../consistency/headers.ts';
@@ -38,18 +36,6 @@ export const CATCH_UP_SECRETS_PER_SECOND_MAX = 5000;
 const PAUSE_FACTOR = 3;
 /** For a client that has not read what it was sent. */
 const RETRY_MS = 250;
-
-/** The Vault Secrets Operator adds its `User-Agent` to any that is configured. Vault Proxy sends none of its own. */
-const OPERATOR = /(?:^|[ ,])vso\//;
-
-/** It is a header because the operator and the proxy can be given one, but no query parameter. */
-export function catchUpOf({ headers }: Request): CatchUpKind | undefined {
-  const asked =
-    headers['x-holdfast-catch-up'] ?? (OPERATOR.test(headers['user-agent'] ?? '') ? 'latest' : 'none');
-  if (asked === 'latest' || asked === 'versions') return asked;
-  if (asked === 'none') return undefined;
-  throw badRequest('X-Holdfast-Catch-Up must be "latest", "versions" or "none"');
-}
 
 export class CatchUps {
   readonly #core: Core;

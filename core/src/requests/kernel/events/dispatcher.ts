@@ -19,7 +19,7 @@ import type { EncodedRecord } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { indexHeader } from '../consistency/headers.ts';
 import type { Core } from '../core.ts';
-import { Audience, type Joining } from './audience.ts';
+import { Audience, type Joining, type Recipients } from './audience.ts';
 import { CatchUps } from './catch-up.ts';
 import { type OwnEvent, ofHistory } from './cluster-events.ts';
 import { committedWrites, OF_ENGINE } from './committed-writes.ts';
@@ -234,8 +234,12 @@ export class Dispatcher {
         await round.pace();
         const mount = await this.#mounts.find(write.prefix);
         if (mount === undefined) continue;
-        for (const event of backendAt(backends, mount)?.events?.eventsOf(write, mount) ?? [])
+        const source = backendAt(backends, mount)?.events;
+        for (const event of source?.eventsOf(write, mount) ?? [])
           await this.#deliver(mount, event, time, sequence, round);
+        if (!this.#audience.hasVersionCaches) continue;
+        for (const event of source?.versionEventsOf?.(write, env.clock.now()) ?? [])
+          await this.#deliver(mount, event, time, sequence, round, 'version-caches');
       }
       await round.pace();
     }
@@ -247,11 +251,12 @@ export class Dispatcher {
     time: number,
     sequence: number,
     round: Round,
+    to?: Recipients,
   ): Promise<void> {
     round.index ??= await indexHeader(this.#core, 0);
     const origin = { source: this.#source, time, index: round.index };
     const event = engineEvent(this.#core.env.entropy, mount, given, origin);
-    await this.#audience.deliver(event, mount.namespace, sequence, round.pace);
+    await this.#audience.deliver(event, mount.namespace, sequence, round.pace, to);
   }
 
   readonly #fail = (error: unknown): void => {

@@ -33,6 +33,8 @@ export type Interest = {
   readonly namespaces: readonly string[];
   readonly filter: EventFilter;
   readonly catchUp?: CatchUpKind | undefined;
+  /** It also gets the events of `versionEventsOf`. */
+  readonly cachesVersions?: boolean;
 };
 
 /** For the paths of one namespace. */
@@ -92,7 +94,7 @@ export function hasExpired(core: Core, { lifetimes }: Rights): boolean {
   return lifetimes.some((token) => isExpired(token, tokenNow(core, token)));
 }
 
-/** A rule for `data_path` covers all events of that secret, so its reader learns of a `destroy/` too. A denial there hides them all. */
+/** A rule for `data_path` covers all events with that path, so a reader of `data/` learns of a `destroy/` too. A denial there hides them. */
 export function allows(
   acl: Acl,
   { type, metadata: { path = '', data_path: dataPath = path } }: Event,

@@ -5,7 +5,7 @@ import { EMPTY } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { accessQuestion } from '../../kernel/authorization/access-question.ts';
 import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
-import { catchUpOf } from '../../kernel/events/catch-up.ts';
+import { cacheNeedsOf } from '../../kernel/events/caches.ts';
 
 const PATTERN_CHARACTERS_MAX = 1024;
 const NAMESPACE_PATTERNS_MAX = 64;
@@ -24,7 +24,7 @@ const read: SystemHandler<typeof sysEventsSubscribe> = async ({ core, request, c
     question: accessQuestion(sysEventsSubscribe, { type: fields.type }, request),
     type,
     namespaces,
-    catchUp: catchUpOf(request),
+    ...cacheNeedsOf(request, type, namespaces),
     filter: await core.events.parseFilter(fields.filter),
   });
   const encoding = fields.json ? 'json' : 'protobuf';

@@ -1,0 +1,30 @@
+/** What a subscriber needs beyond Vault's events to keep its cache current. It asks by a header, or its handshake tells. */
+import { badRequest } from '../../../base/refusal.ts';
+import type { Request } from '../../../model/logical/request.ts';
+import type { Interest } from './rights.ts';
+
+/** It is a header because the operator and the proxy can be given one, but no query parameter. */
+export const CATCH_UP_HEADER = 'x-holdfast-catch-up';
+
+/** The Vault Secrets Operator adds its `User-Agent` to any that is configured. */
+const OPERATOR = /(?:^|[ ,])vso\//;
+
+/** Vault Proxy sends no `User-Agent` of its own in a handshake. */
+export function isGoClient(userAgent = ''): boolean {
+  return userAgent.startsWith('Go-http-client/');
+}
+
+export function cacheNeedsOf(
+  { headers }: Request,
+  type: string,
+  namespaces: readonly string[],
+): Pick<Interest, 'catchUp' | 'cachesVersions'> {
+  const { [CATCH_UP_HEADER]: asked, 'user-agent': userAgent } = headers;
+  if (asked === 'latest' || asked === 'versions')
+    return { catchUp: asked, cachesVersions: asked === 'versions' };
+  if (asked === 'none') return {};
+  if (asked !== undefined) throw badRequest('X-Holdfast-Catch-Up must be "latest", "versions" or "none"');
+  if (OPERATOR.test(userAgent ?? '')) return { catchUp: 'latest' };
+  // The first subscription of a Vault Proxy. For its later ones the edge sets the header.
+  return { cachesVersions: isGoClient(userAgent) && type === 'kv*' && namespaces.join() === '*' };
+}
