@@ -148,6 +148,13 @@ export async function performanceSecondary(world: World): Promise<Site> {
   return Object.assign(b, { keys: a.keys, token: await rootToken(b) });
 }
 
+export async function performancePrimaryLost(world: World): Promise<Site> {
+  const site = await world.once(performanceSecondary);
+  world.network.cut('frankfurt.test:8201', 'us.test:8201');
+  await world.until(async () => (await site.read(`${PERFORMANCE}/status`)).state !== 'stream-wals');
+  return site;
+}
+
 /** The former primary has rejoined it with a stranded write. */
 export async function newPerformancePrimary(world: World): Promise<Site> {
   const [a, b] = [await world.once(performancePrimary), await world.once(performanceSecondary)];
@@ -159,6 +166,12 @@ export async function newPerformancePrimary(world: World): Promise<Site> {
   await a.write(`${PERFORMANCE}/secondary/update-primary`, { token: await activationToken(b, PERFORMANCE) });
   await world.until(async () => (await b.read(`${PERFORMANCE}/put-back`)).sets.length);
   return b;
+}
+
+/** The former performance primary, which keeps the stranded set. */
+export async function rejoinedPerformancePrimary(world: World): Promise<Site> {
+  await world.once(newPerformancePrimary);
+  return world.once(primary);
 }
 
 export function rootToken({ vault: { core } }: Site): Promise<string> {

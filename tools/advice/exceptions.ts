@@ -3,9 +3,14 @@
 export type Elsewhere = {
   readonly pattern: RegExp;
   readonly why: string;
-  /** The file that runs the command with arguments of its own, and a text in it that shows this. */
+  /** The file that runs the command with arguments of its own, or an equivalent, and a text in it that shows this. */
   readonly runBy?: readonly [file: string, text: string];
 };
+
+const SCRIPT = 'a script of this repository';
+const INSTALLATION = 'installs a package';
+const PACKAGES = 'packaging/packages.test.ts';
+const FROM_GIT = 'packaging/from-git.test.ts';
 
 /** Pages whose blocks start servers. Another test runs them in a real shell, and compares their output. */
 export const TUTORIALS: Readonly<Record<string, string>> = {
@@ -13,7 +18,7 @@ export const TUTORIALS: Readonly<Record<string, string>> = {
   'docs/performance-replication.md': 'tests/acceptance/hosts/mount-filter.test.ts',
 };
 
-/** Only our own flags, and the names of npm's scripts, are checked here. */
+/** Only our own flags, the names of npm's scripts and the arguments of benchmarks are checked here. The first row that matches applies. */
 export const ELSEWHERE: readonly Elsewhere[] = [
   {
     pattern: /^holdfast server -dev/,
@@ -41,10 +46,37 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     why: "Vault's program",
     runBy: ['tests/acceptance/convert/old-data.test.ts', "'operator', 'migrate'"],
   },
-  { pattern: /^(vault server|bao namespace delete)$/, why: 'named, but not recommended' },
-  { pattern: /^npm /, why: 'a script of this repository' },
-  { pattern: /^(helm|kubectl) /, why: 'needs a Kubernetes cluster' },
-  { pattern: /^source /, why: 'built into the shell' },
+  {
+    pattern: /^(vault server|bao namespace delete|curl --data-binary|kill -9)$/,
+    why: 'named, but not recommended',
+  },
+  { pattern: /^npm run demo -- --regions$/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo -- --regions'] },
+  { pattern: /^npm run demo -- --witness$/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo -- --witness'] },
+  { pattern: /^npm run demo/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo\n'] },
+  { pattern: /^npm test/, why: SCRIPT, runBy: ['.ci/run', 'npm test'] },
+  { pattern: /^npm run proof/, why: SCRIPT, runBy: ['.ci/run', 'npm run proof'] },
+  { pattern: /^npm run build$/, why: SCRIPT, runBy: ['tools/suite.ts', "import('./build.ts')"] },
+  { pattern: /^npm run release$/, why: SCRIPT, runBy: [PACKAGES, "'release-main.ts'"] },
+  { pattern: /^npm run (bench|stalls)/, why: 'a benchmark' },
+  { pattern: /^npm run /, why: SCRIPT },
+  { pattern: /^npm install -g \S+\.tgz$/, why: INSTALLATION, runBy: [PACKAGES, "['install', '--global'"] },
+  { pattern: /^npm install git\+/, why: INSTALLATION, runBy: [FROM_GIT, "['install', `--prefix="] },
+  { pattern: /^npm pack git\+/, why: INSTALLATION },
+  { pattern: /^npx holdfast$/, why: INSTALLATION, runBy: [FROM_GIT, "['exec', '--yes'"] },
+  { pattern: /^apt install \S+\.deb$/, why: INSTALLATION, runBy: [PACKAGES, "'dpkg', '--install'"] },
+  { pattern: /^docker build /, why: INSTALLATION, runBy: [PACKAGES, 'buildImage(RELEASE'] },
+  {
+    pattern: /^systemctl (enable --now holdfast|edit holdfast|reload holdfast|status)$/,
+    why: 'needs systemd',
+  },
+  { pattern: /^(helm (repo add|install)|kubectl create secret) /, why: 'needs a Kubernetes cluster' },
+  { pattern: /^etcdctl alarm (list|disarm)$/, why: 'needs an etcd cluster with a corrupt member' },
+  {
+    pattern: /^(mkdir -p raft|touch raft\/isolated)$/,
+    why: 'needs a copy of a Raft node',
+    runBy: ['tests/acceptance/nodes/raft-copy.test.ts', "'raft/isolated'"],
+  },
+  { pattern: /^(source |type -a vault$|ulimit -n$)/, why: 'built into the shell' },
 ];
 
 /** A command that reports a finding by its exit code, and its output. */

@@ -8,6 +8,7 @@ import { find, load } from '@holdfast/cli/commands/registry';
 import { run } from '@holdfast/cli/run';
 import { pretendedHost } from '@holdfast/cli/testing/pretended-host';
 import { parseArguments } from '@holdfast/server/arguments';
+import { planOf } from '../../bench/plan.ts';
 import { ROOT } from '../layers.ts';
 import { OPERATION_TOKEN, primary, SERVER_CA } from './clusters.ts';
 import { ELSEWHERE, FINDINGS, MISTAKE } from './exceptions.ts';
@@ -111,7 +112,7 @@ async function execute(world: World, advice: Advice, invocation: Invocation): Pr
   const written = invocation.words
     .map((word) => word.replaceAll(' ', SPACE))
     .join(' ')
-    .replace(/^kubectl exec .*? -- |^bin\//, '');
+    .replace(/^kubectl exec .*? -- |^(?:\/opt\/\S+\/)?bin\//, '');
   const [program = '', ...args] = written.split(' ');
   const elsewhere = ELSEWHERE.find(({ pattern }) => pattern.test(written));
   if (elsewhere !== undefined) {
@@ -210,9 +211,15 @@ async function completed(command: string): Promise<string> {
   return operands === undefined ? command : withNames(`${command} ${operands}`);
 }
 
-function checkScript(args: readonly string[]): void {
+function checkScript([command = '', name = '', , ...args]: readonly string[]): void {
+  if (command === 'install' || command === 'pack') return;
   const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-  assert.ok(Object.hasOwn(scripts, args[args[0] === 'run' ? 1 : 0] ?? ''), 'no such script');
+  assert.ok(Object.hasOwn(scripts, command === 'run' ? name : command), 'no such script');
+  if (name === 'bench')
+    planOf(
+      args.filter((arg) => arg !== 'NAME'),
+      ROOT,
+    );
 }
 
 /** The manual says that this command of Vault is missing. */

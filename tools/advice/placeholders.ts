@@ -30,6 +30,8 @@ const OPERANDS: Table<never> = [
   [/^namespace create/, 'engineering'],
   [/^namespace (delete|lock|unlock)/, 'PATH'],
   [/^pki issue/, 'pki/issuer/root pki_int common_name=Issuing key_type=ec'],
+  [/^pki list-intermediates/, 'pki/issuer/root'],
+  [/^pki health-check/, 'pki'],
   [/^pki verify-sign/, 'pki/issuer/root pki_int/issuer/default'],
   [/^transit import/, 'transit/keys/my-key @key.pem type=rsa-2048'],
   [/^ssh( |$)/, '-mode=ca -role=admins alice@web1'],
@@ -73,6 +75,8 @@ const NAMES: Table<never> = [
   [/^COMMAND/, 'status'],
   [/\bTYPE$/, 'userpass'],
   [/PARENT TEMPLATE MOUNT/, 'pki/issuer/root pki_int/issuer/default pki_int'],
+  [/(?<=pki\/.*)(OTHER|ID)\b/, 'root'],
+  [/(?<=key_ref=)KEY/, 'default'],
   [/(?<=-time=)(…|TIME)/, '2026-03-01T03:12:00Z'],
   [/(?<=-from=)…/, 's3://backups/prod'],
   [/(?<=-exclude=)PATH/, 'kv/'],
@@ -92,6 +96,10 @@ const VALUES: Table<(world: World, site: Site) => Promise<string>> = [
     /(?<=^unwrap .*)(hvs\.\w*…|[A-Z_]*TOKEN)/,
     (world, site) => prepareWith(world, site, 'token create -wrap-ttl=1h -field=wrapping_token'),
   ],
+  [
+    /(?<=performance\/secondary\/update-primary token=)TOKEN/,
+    async (world) => activationToken(await world.once(primary), PERFORMANCE),
+  ],
   [/(?<=(enable|update-primary).* token=)(…|TOKEN)/, drActivation],
   [/hvs\.\w*…|(?<=^token .* )TOKEN/, async (world) => (await world.once(childToken)).client_token],
   [/(?<=-accessor )(ACCESSOR|\w{8}-\S+)/, async (world) => (await world.once(childToken)).accessor],
@@ -108,6 +116,10 @@ const VALUES: Table<(world: World, site: Site) => Promise<string>> = [
   [/(?<=-unlock-key=)KEY/, (world) => world.once(unlockKey)],
   [/(?<=^operator import.* -source-address=)\S+/, async (world) => (await world.once(primary)).address],
   [/(?<=-snapshot-id=|unload )(\w*ID$|ID\b|‹id›)/, (world) => world.once(loadedSnapshot)],
+  [
+    /(?<=performance\/stranded\/)ID/,
+    async (_, site) => (await site.read(`${PERFORMANCE}/stranded`)).sets[0].id,
+  ],
   [/(?<=stranded.*[ =])(ID|122-9d10|‹id›)/, strandedSet],
   [/(?<=revived -revoke )\w{12}/, shown('operator dr revived', /\b[0-9a-f]{12}\b/)],
   [/(?<=put-back -cas=)\w+/, conflict],
@@ -143,6 +155,8 @@ const FILES: Table<(world: World) => Promise<string>> = [
   [/^client-secret/, CLIENT.secret],
   [/^issuer.pem/, async (world) => (await world.once(issuer)).pem],
   [/^token.jwt/, jwt],
+  [/^\S+\.csr /, (world) => signingRequest(world, 'requests')],
+  [/^(signed|bundle).pem/, signedIntermediate],
   [/^\S*key.pem/, String(RSA_KEY)],
   [/^\S+\.pem/, CERTIFICATE.cert],
   [/^\S+\.pub /, SSH_PUBLIC_KEY],
@@ -240,6 +254,17 @@ async function drActivation(world: World): Promise<string> {
 async function conflict(world: World, site: Site): Promise<string> {
   await site.write('secret/data/db', { data: { password: 'later' } });
   return shown('operator dr put-back -prefix=secret/data/db', /(?<![\w-])[0-9a-f]{16}\b/)(world, site);
+}
+
+async function signingRequest(world: World, path: string): Promise<string> {
+  await mount(path, 'pki')(world);
+  const request = { common_name: 'www.example.com', key_type: 'ec' };
+  return (await (await world.once(primary)).write(`${path}/intermediate/generate/internal`, request)).csr;
+}
+
+async function signedIntermediate(world: World): Promise<string> {
+  const request = { csr: await signingRequest(world, 'pki'), common_name: 'Issuing', ttl: '24h' };
+  return (await (await world.once(primary)).write('pki/root/sign-intermediate', request)).certificate;
 }
 
 async function lease(world: World, site: Site): Promise<string> {

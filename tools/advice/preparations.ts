@@ -88,6 +88,10 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
     }),
   ],
   [/^pki health-check/, commands('write pki/tidy tidy_cert_store=true')],
+  [
+    /pki\/root\/replace/,
+    commands('write pki/root/rotate/internal common_name=Next issuer_name=next key_type=ec'),
+  ],
   [/pki_int/, mount('pki_int', 'pki')],
   [/pki_int\/issuer/, commands('pki issue pki/issuer/root pki_int common_name=Issuing key_type=ec ttl=24h')],
   [
@@ -137,8 +141,10 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^operator dr lost-rekey$/, clusters.lostRekey],
   [/^operator dr lost-rekey/, clusters.lostRekey],
   [/^operator performance (put-back|revived)/, clusters.newPerformancePrimary],
+  [/^delete \S+performance\/stranded/, clusters.rejoinedPerformancePrimary],
   [/^ssh-helper|-method=cert/, clusters.overTls],
   [/secondary\/enable| doctor (?!-dr-token)|^operator import/, clusters.spare],
+  [/performance\/secondary\/promote/, clusters.performancePrimaryLost],
   [/performance\/secondary|performance doctor/, clusters.performanceSecondary],
   [
     /-dr-token|dr\/secondary|^operator dr (switchover|token|doctor|drill(?! list| verify))/,
