@@ -54,14 +54,14 @@ In a path, \`{name}\` is one segment and \`{name...}\` may contain slashes.
 | map | A JSON object. |
 | any | See the description of the field. |
 
-A field of Vault that Holdfast lacks is marked **unsupported** if setting it fails with 400, and **ignored** if it only causes a warning.
+A field marked **Required** must be in a write, under the condition that follows the mark. A field of Vault that Holdfast lacks is marked **unsupported** if setting it fails with 400, and **ignored** if it only causes a warning.
 
 ## Responses
 
 Most responses have their result in \`data\`, a new token in \`auth\`, and \`warnings\`. A success without a body is 204. A failure is
 \`{"errors": ["…"]}\` with a status of 400 or above; see [error messages](../errors.md).
 
-This reference does not list response fields. Endpoints that Vault also has return Vault's fields, apart from the
+The descriptions of Holdfast's most used endpoints name their main response fields. Endpoints that Vault also has return Vault's fields, apart from the
 [differences](../clients.md#differences-in-behavior). To see a response, add \`-format=json\` to \`holdfast read\` or \`holdfast write\`.
 
 ## Access
@@ -76,6 +76,9 @@ This reference does not list response fields. Endpoints that Vault also has retu
 By default an operation needs an *active* cluster: one that is unsealed, and neither a DR secondary nor fenced. A standby node
 forwards what it cannot serve. The column "Node states" lists the states in which other operations are routed. These may still
 refuse a request that does not fit the state.`;
+
+/** A field that its handler checks, with an error text of its own, says so in its first sentence. */
+const REQUIRED = /^Required(?=[.,]| (?:for|in|unless|with|without) )/;
 
 /** Old names, which do not head a section that has another path. */
 const LEGACY = /blacklist|whitelist|mount-filter|^replication\/(?:primary|secondary)/;
@@ -142,9 +145,9 @@ function areaPage(
   ]);
 }
 
-/** A path comes first, then its items, then the other paths below it. */
+/** A path comes first, then its items, then the other paths below it. One that matches anything comes last. */
 function sortKey({ path }: Endpoint): string {
-  return path.replaceAll('/', ' ').replaceAll('{', '!');
+  return path.replace(/^\{/, '~').replaceAll('/', ' ').replaceAll('{', '!');
 }
 
 function sectionText(
@@ -211,7 +214,8 @@ function statesText({ states = ['active'], onPerformanceSecondary }: OperationDe
 /** The fields of the body and the query: required ones first, Vault's unsupported ones last. */
 function requestRows(endpoint: Endpoint, lacking: readonly LackingField[]): Rows {
   const inPath = pathNames(endpoint.path);
-  const rank = (field: Field) => (field.required ? 0 : field.deprecated ? 2 : 1);
+  const rank = (field: Field) =>
+    field.required || REQUIRED.test(field.description) ? 0 : field.deprecated ? 2 : 1;
   const fields = Object.entries(endpoint.fields)
     .filter(([name]) => !inPath.has(name))
     .sort(([, a], [, b]) => rank(a) - rank(b));
@@ -237,9 +241,9 @@ function fieldRow(name: string, field: Field): readonly string[] {
     sentences([field.whole ? 'array' : field.type, field.in && `(${field.in})`]),
     preset === '' ? '' : code(preset),
     sentences([
-      field.required && field.in !== 'path' && '**Required.**',
+      field.required && field.in !== 'path' && '**Required**.',
       field.deprecated && !/deprecated/i.test(field.description) && '**Deprecated.**',
-      prose(field.description),
+      prose(field.description).replace(REQUIRED, '**$&**'),
       choices.some((choice) => !field.description.includes(choice)) &&
         `Values: ${choices.map(code).join(', ')}.`,
     ]),

@@ -42,7 +42,7 @@ const EXIT_CODES = `## Exit codes
 | 127 | Unknown command. |
 
 Commands that report a state, such as \`status\`, \`operator diagnose\`, \`operator dr readiness\` and \`pki health-check\`, describe their own
-exit codes.`;
+exit codes. So does \`events subscribe\`.`;
 
 export function cliPages(commands: readonly Command[]): readonly Page[] {
   const sorted = commands.toSorted((a, b) => (a.name < b.name ? -1 : 1));

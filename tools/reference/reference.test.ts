@@ -64,6 +64,10 @@ test('an unsupported field is marked only where Vault has it', () => {
   assert.doesNotMatch(at('keys/{name}/trim'), /Unsupported/);
 });
 
+test('a field that its handler requires is marked, and comes first', () => {
+  assert.match(textOf('api/kv-v2'), /\| `data` \| map .*\*\*Required\*\*.*\n\| `version` /);
+});
+
 test('no two sections of a page have the same anchor', () => {
   const repeated = pages.flatMap(({ text }) =>
     (text.match(/(?<=^## ).*/gm) ?? []).map(anchorOf).filter((anchor, at, all) => all.indexOf(anchor) < at),

@@ -61,14 +61,14 @@ const ROLE_ID = {
 const SECRET_ID = {
   type: 'string',
   pasted: true,
-  description: 'The secret ID.',
+  description: 'Required. The secret ID.',
   sensitive: true,
 } as const satisfies Field;
 
 const SECRET_ID_ACCESSOR = {
   type: 'string',
   pasted: true,
-  description: 'Accessor of a secret ID.',
+  description: 'Required. Accessor of a secret ID.',
 } as const satisfies Field;
 
 /** What a new secret id is made of. */
@@ -135,7 +135,10 @@ export const approleRoleId = declare({
   path: 'role/{role_name}/role-id',
   synopsis: 'The ID of a role.',
   description: 'Shows or sets the role ID. It must be unique within the mount.',
-  fields: { role_name: ROLE_NAME, role_id: ROLE_ID },
+  fields: {
+    role_name: ROLE_NAME,
+    role_id: { ...ROLE_ID, description: 'Required. The role ID used to log in.' },
+  },
   operations: {
     read: { summary: 'Show the ID of a role.', access: 'token' },
     update: { summary: 'Set the ID of a role.', access: 'token', status: 204 },
@@ -382,8 +385,11 @@ export const approleLogin = declare({
   synopsis: 'Logs in with an AppRole.',
   description: 'Returns a token if the role ID and secret ID are valid.',
   fields: {
-    role_id: { type: 'string', pasted: true, description: 'The ID of the role.' },
-    secret_id: SECRET_ID,
+    role_id: { type: 'string', pasted: true, description: 'Required. The ID of the role.' },
+    secret_id: {
+      ...SECRET_ID,
+      description: 'Required unless the role turns bind_secret_id off. The secret ID.',
+    },
   },
   operations: { update: { summary: 'Log in with a role.', access: 'login' } },
 });

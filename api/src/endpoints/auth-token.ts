@@ -5,14 +5,14 @@ import { LIST_PAGE } from './paging.ts';
 const TOKEN_IN_BODY = {
   type: 'string',
   pasted: true,
-  description: 'The token.',
+  description: 'Required, except that a lookup defaults to the calling token. The token.',
   sensitive: true,
 } as const satisfies Field;
 
 const ACCESSOR = {
   type: 'string',
   pasted: true,
-  description: 'Accessor of the token.',
+  description: 'Required. Accessor of the token.',
 } as const satisfies Field;
 
 const INCREMENT = {

@@ -121,7 +121,11 @@ export const awsAuthCertificate = declare({
   description: "Register AWS's certificate for a region whose key is not built in.",
   fields: {
     cert_name: { type: 'string', in: 'path', identifier: true, description: 'Name of the certificate.' },
-    aws_public_cert: { type: 'string', public: true, description: 'The certificate: PEM, or PEM in base64.' },
+    aws_public_cert: {
+      type: 'string',
+      public: true,
+      description: 'Required. The certificate: PEM, or PEM in base64.',
+    },
     type: {
       type: 'string',
       choices: ['pkcs7', 'identity'],
@@ -140,7 +144,11 @@ export const awsAuthStsRole = declare({
   description: 'The server assumes an STS role to look up the principals and instances of another account.',
   fields: {
     account_id: { type: 'string', in: 'path', identifier: true, description: 'ID of the AWS account.' },
-    sts_role: { type: 'string', name: true, description: 'ARN of an IAM role in that account.' },
+    sts_role: {
+      type: 'string',
+      name: true,
+      description: 'Required for a new account. ARN of an IAM role in that account.',
+    },
     external_id: { type: 'string', description: 'External ID that the trust policy of the role requires.' },
   },
   operations: readWriteDelete('the STS role of an account'),
@@ -250,15 +258,30 @@ export const awsAuthLogin = declare({
       name: true,
       description: 'Name of the role. The default is the name of the IAM principal, or the AMI ID.',
     },
-    iam_http_request_method: { type: 'string', description: 'IAM: POST, or GET for a presigned URL.' },
-    iam_request_url: { type: 'string', sensitive: true, description: 'IAM: the signed URL, in base64.' },
-    iam_request_body: { type: 'string', description: 'IAM: the signed body, in base64.' },
+    iam_http_request_method: {
+      type: 'string',
+      description: 'Required for IAM. POST, or GET for a presigned URL.',
+    },
+    iam_request_url: {
+      type: 'string',
+      sensitive: true,
+      description: 'Required for IAM. The signed URL, in base64.',
+    },
+    iam_request_body: {
+      type: 'string',
+      description: 'Required for IAM with POST. The signed body, in base64.',
+    },
     iam_request_headers: {
       type: 'any',
       sensitive: true,
-      description: 'IAM: the headers, as a JSON object or its text in base64.',
+      description: 'Required for IAM with POST. The headers, as a JSON object or its text in base64.',
     },
-    pkcs7: { type: 'string', sensitive: true, description: 'EC2: the pkcs7 or rsa2048 document.' },
+    pkcs7: {
+      type: 'string',
+      sensitive: true,
+      description:
+        'Required for EC2, unless identity and signature are given. The pkcs7 or rsa2048 document.',
+    },
     identity: { type: 'string', description: 'EC2: the instance identity document, in base64.' },
     signature: { type: 'string', sensitive: true, description: 'EC2: its signature, in base64.' },
     nonce: {

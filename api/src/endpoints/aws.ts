@@ -49,8 +49,8 @@ export const awsLeaseConfig = declare({
   synopsis: 'The TTLs of IAM users.',
   description: 'Applies to credentials of type iam_user. 0 uses the TTL of the mount.',
   fields: {
-    lease: { type: 'string', description: 'Default TTL of an IAM user, such as 1h.' },
-    lease_max: { type: 'string', description: 'Maximum TTL of an IAM user, such as 24h.' },
+    lease: { type: 'string', description: 'Required. Default TTL of an IAM user, such as 1h.' },
+    lease_max: { type: 'string', description: 'Required. Maximum TTL of an IAM user, such as 24h.' },
   },
   operations: {
     read: { summary: 'Show the TTLs of IAM users.', access: 'token' },
@@ -89,7 +89,7 @@ assumed role. A write changes only the given fields.`,
       type: 'string',
       name: true,
       choices: AWS_CREDENTIAL_TYPES,
-      description: 'The kind of credentials.',
+      description: 'Required for a new role. The kind of credentials.',
     },
     role_arns: { type: 'list', description: 'For assumed_role: the IAM roles that may be assumed.' },
     policy_arns: { type: 'list', description: 'ARNs of managed policies.' },
@@ -186,8 +186,11 @@ export const awsStaticRole = declare({
 Deleting the role deletes the keys that it created.`,
   fields: {
     ...ROLE,
-    username: { type: 'string', name: true, description: 'The IAM user.' },
-    rotation_period: { type: 'duration', description: 'Time between two rotations, at least 1 minute.' },
+    username: { type: 'string', name: true, description: 'Required for a new role. The IAM user.' },
+    rotation_period: {
+      type: 'duration',
+      description: 'Required for a new role. Time between two rotations, at least 1 minute.',
+    },
     assume_role_arn: {
       type: 'string',
       pasted: true,

@@ -6,8 +6,8 @@ export const cubbyholeSecret = declare({
   backend: 'cubbyhole',
   path: '{path...}',
   synopsis: 'Stores documents that only the calling token can see.',
-  description: `Reads and writes documents in storage that is private to the calling token. No other token can access it, not even
-root, and everything in it is deleted when the token is revoked or expires. Wrapped responses are stored in the
+  description: `Stores documents that are private to the calling token. No other token can access them, not even
+root, and they are deleted when the token is revoked or expires. Wrapped responses are stored in the
 cubbyhole of their wrapping token.
 
 Batch tokens have no cubbyhole.`,

@@ -43,7 +43,8 @@ export const CONNECTION_DETAILS = {
   connection_url: {
     type: 'string',
     pasted: true,
-    description: 'Address of the database, with {{username}} and {{password}} instead of the login.',
+    description:
+      'Required for a new connection, unless Redis is given by host and port. Address of the database, with {{username}} and {{password}} instead of the login.',
   },
   host: { type: 'string', name: true, description: 'Redis: name or address of the server.' },
   port: { type: 'int', description: 'Redis: port of the server, usually 6379.' },
@@ -113,7 +114,7 @@ changes only the given fields. The users of a deleted connection are still dropp
       type: 'string',
       name: true,
       choices: DATABASE_PLUGINS,
-      description: 'The kind of database.',
+      description: 'Required for a new connection. The kind of database.',
     },
     plugin_version: { type: 'string', description: 'Empty, or the version of the built-in plugin.' },
     ...CONNECTION_DETAILS,
@@ -191,7 +192,11 @@ export const databaseRotateRoot = declare({
   operations: { update: { summary: 'Rotate the root password.', access: 'token', status: 204 } },
 });
 
-const DB_NAME = { type: 'string', name: true, description: 'Name of the connection.' } as const;
+const DB_NAME = {
+  type: 'string',
+  name: true,
+  description: 'Required for a new role. Name of the connection.',
+} as const;
 
 export const databaseRoles = declare({
   backend: 'database',
@@ -271,8 +276,13 @@ export const databaseStaticRole = declare({
   fields: {
     ...ROLE,
     db_name: DB_NAME,
-    username: { type: 'string', description: 'The user in the database.' },
+    username: { type: 'string', description: 'Required for a new role. The user in the database.' },
     ...SCHEDULE,
+    rotation_period: {
+      ...SCHEDULE.rotation_period,
+      description:
+        'Required for a new role, unless rotation_schedule is given. Time between two rotations, at least 5 seconds.',
+    },
     rotation_statements: statements(
       'Statements that set {{password}} for {{name}}, instead of the built-in ones.',
     ),

@@ -12,7 +12,11 @@ export const githubConfig = declare({
 
 A write changes only the fields that it names.`,
   fields: {
-    organization: { type: 'string', name: true, description: 'Name of the organization.' },
+    organization: {
+      type: 'string',
+      name: true,
+      description: 'Required in the first write. Name of the organization.',
+    },
     organization_id: {
       type: 'int',
       description:
@@ -83,7 +87,7 @@ export const githubLogin = declare({
       type: 'string',
       pasted: true,
       sensitive: true,
-      description: 'A personal access token with the scope read:org.',
+      description: 'Required. A personal access token with the scope read:org.',
     },
   },
   operations: { update: { summary: 'Log a GitHub user in.', access: 'login' } },

@@ -6,11 +6,11 @@ const METHOD_IN_PATH = {
 } as const;
 
 const METHOD_ID = {
-  method_id: { type: 'string', uuid: true, pasted: true, description: 'ID of the MFA method.' },
+  method_id: { type: 'string', uuid: true, pasted: true, description: 'Required. ID of the MFA method.' },
 } as const;
 
 const ENTITY_ID = {
-  entity_id: { type: 'string', uuid: true, pasted: true, description: 'ID of the entity.' },
+  entity_id: { type: 'string', uuid: true, pasted: true, description: 'Required. ID of the entity.' },
 } as const;
 
 const REQUEST_ID = {
@@ -19,13 +19,16 @@ const REQUEST_ID = {
     uuid: true,
     pasted: true,
     sensitive: true,
-    description: 'From the mfa_requirement of the login response.',
+    description: 'Required. From the mfa_requirement of the login response.',
   },
 } as const;
 
 const TOTP_FIELDS = {
   method_name: { type: 'string', name: true, description: 'A unique name that a login may give for the ID.' },
-  issuer: { type: 'string', description: 'The name that authenticator apps show beside the passcode.' },
+  issuer: {
+    type: 'string',
+    description: 'Required. The name that authenticator apps show beside the passcode.',
+  },
   period: { type: 'duration', default: '30s', description: 'How long one passcode lasts.' },
   algorithm: {
     type: 'string',
@@ -132,7 +135,12 @@ export const mfaSelfEnroll = declare({
 sys/mfa/validate accepts a passcode of it.`,
   fields: {
     ...REQUEST_ID,
-    mfa_method_id: { type: 'string', uuid: true, pasted: true, description: 'ID of the MFA method.' },
+    mfa_method_id: {
+      type: 'string',
+      uuid: true,
+      pasted: true,
+      description: 'Required. ID of the MFA method.',
+    },
   },
   operations: {
     update: {
@@ -163,7 +171,7 @@ a passcode of one of its methods. A write keeps the lists that it does not give.
     mfa_method_ids: {
       type: 'list',
       uuid: true,
-      description: 'IDs of the MFA methods. A passcode of any one of them is enough.',
+      description: 'Required. IDs of the MFA methods. A passcode of any one of them is enough.',
     },
     auth_method_accessors: { type: 'list', description: 'Applies to logins at these auth mounts.' },
     auth_method_types: { type: 'list', description: 'Applies to logins at every auth mount of these types.' },

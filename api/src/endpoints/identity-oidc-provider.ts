@@ -165,10 +165,10 @@ export const identityOidcAssignment = declare({
 });
 
 const PROVIDER = { name: nameOf('provider') } as const;
-const CLIENT_ID = { type: 'string', description: 'ID of the client.' } as const satisfies Field;
+const CLIENT_ID = { type: 'string', description: 'Required. ID of the client.' } as const satisfies Field;
 const REDIRECT_URI = {
   type: 'string',
-  description: 'One of the redirect URIs of the client.',
+  description: 'Required. One of the redirect URIs of the client.',
 } as const satisfies Field;
 
 export const identityOidcProviderConfiguration = declare({
@@ -215,8 +215,8 @@ five minutes, on the cluster that created it.`,
     ...PROVIDER,
     client_id: CLIENT_ID,
     redirect_uri: REDIRECT_URI,
-    response_type: { type: 'string', description: 'Must be "code".' },
-    scope: { type: 'string', description: 'Scopes, separated by spaces. One must be "openid".' },
+    response_type: { type: 'string', description: 'Required. Must be "code".' },
+    scope: { type: 'string', description: 'Required. Scopes, separated by spaces. One must be "openid".' },
     state: { type: 'string', description: 'Returned to the client unchanged.' },
     nonce: { type: 'string', description: 'Becomes the nonce claim of the ID token.' },
     max_age: { type: 'int', description: 'Maximum number of seconds since the user logged in.' },
@@ -236,10 +236,10 @@ export const identityOidcProviderToken = declare({
 sends client_id and code_verifier.`,
   fields: {
     ...PROVIDER,
-    grant_type: { type: 'string', description: 'Must be "authorization_code".' },
-    code: { type: 'string', sensitive: true, description: 'The authorization code.' },
-    redirect_uri: { type: 'string', description: 'The redirect URI of the authorization request.' },
-    client_id: CLIENT_ID,
+    grant_type: { type: 'string', description: 'Required. Must be "authorization_code".' },
+    code: { type: 'string', sensitive: true, description: 'Required. The authorization code.' },
+    redirect_uri: { type: 'string', description: 'Required. The redirect URI of the authorization request.' },
+    client_id: { ...CLIENT_ID, description: 'Required without HTTP Basic authentication. ID of the client.' },
     client_secret: { type: 'string', sensitive: true, description: 'Secret of a confidential client.' },
     code_verifier: { type: 'string', sensitive: true, description: 'The PKCE verifier.' },
   },

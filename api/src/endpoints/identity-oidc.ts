@@ -88,7 +88,7 @@ export const identityOidcRoles = declare({
   backend: 'identity',
   path: 'oidc/role',
   synopsis: 'Lists the roles of identity tokens.',
-  description: 'Shows the name of each role.',
+  description: 'Lists the names of the roles of identity tokens.',
   fields: {},
   operations: { list: { summary: 'List the roles.', access: 'token' } },
 });
@@ -100,7 +100,7 @@ export const identityOidcRole = declare({
   description: 'A role defines the signing key, claims and TTL of its tokens.',
   fields: {
     name: ROLE_NAME,
-    key: { type: 'string', name: true, description: 'Name of the key that signs.' },
+    key: { type: 'string', name: true, description: 'Required for a new role. Name of the key that signs.' },
     template: {
       type: 'string',
       description:

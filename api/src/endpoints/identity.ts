@@ -55,7 +55,7 @@ export const identityEntityNames = declare({
   backend: 'identity',
   path: 'entity/name',
   synopsis: 'Lists the entities by name.',
-  description: 'Shows the name of each entity.',
+  description: 'Lists the names of all entities.',
   fields: {},
   operations: { list: { summary: 'List the entities by name.', access: 'token' } },
 });
@@ -87,7 +87,7 @@ export const identityEntityBatchDelete = declare({
   path: 'entity/batch-delete',
   synopsis: 'Deletes several entities.',
   description: 'Deletes every entity whose ID is given; unknown IDs are ignored.',
-  fields: { entity_ids: { type: 'list', uuid: true, description: 'IDs of the entities.' } },
+  fields: { entity_ids: { type: 'list', uuid: true, description: 'Required. IDs of the entities.' } },
   operations: { update: { summary: 'Delete several entities.', access: 'token', status: 204 } },
 });
 
@@ -99,8 +99,17 @@ export const identityEntityMerge = declare({
 metadata are deleted with them. An entity has one alias per auth method: if both sides have one, merge one entity at a
 time and specify the aliases to keep.`,
   fields: {
-    from_entity_ids: { type: 'list', uuid: true, description: 'IDs of the entities to merge and delete.' },
-    to_entity_id: { type: 'string', uuid: true, pasted: true, description: 'ID of the entity to keep.' },
+    from_entity_ids: {
+      type: 'list',
+      uuid: true,
+      description: 'Required. IDs of the entities to merge and delete.',
+    },
+    to_entity_id: {
+      type: 'string',
+      uuid: true,
+      pasted: true,
+      description: 'Required. ID of the entity to keep.',
+    },
     conflicting_alias_ids_to_keep: {
       type: 'list',
       uuid: true,
@@ -133,8 +142,15 @@ const CANONICAL_ID = {
     type: 'kvpairs',
     description: 'Custom metadata of the alias, also available to templates.',
   },
-  name: { type: 'string', description: 'Name under which the auth method knows the user.' },
-  mount_accessor: { type: 'string', pasted: true, description: 'Accessor of the auth method.' },
+  name: {
+    type: 'string',
+    description: 'Required for a new alias. Name under which the auth method knows the user.',
+  },
+  mount_accessor: {
+    type: 'string',
+    pasted: true,
+    description: 'Required for a new alias. Accessor of the auth method.',
+  },
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const identityEntityAlias = declare({
@@ -263,7 +279,7 @@ export const identityGroupNames = declare({
   backend: 'identity',
   path: 'group/name',
   synopsis: 'Lists the groups by name.',
-  description: 'Shows the name of each group.',
+  description: 'Lists the names of all groups.',
   fields: {},
   operations: { list: { summary: 'List the groups by name.', access: 'token' } },
 });
@@ -291,8 +307,15 @@ export const identityGroupName = declare({
 });
 
 const GROUP_ALIAS_FIELDS = {
-  name: { type: 'string', description: 'The name of the group at the auth method.' },
-  mount_accessor: { type: 'string', pasted: true, description: 'Accessor of the auth method.' },
+  name: {
+    type: 'string',
+    description: 'Required for a new alias. The name of the group at the auth method.',
+  },
+  mount_accessor: {
+    type: 'string',
+    pasted: true,
+    description: 'Required for a new alias. Accessor of the auth method.',
+  },
   canonical_id: {
     type: 'string',
     uuid: true,

@@ -108,7 +108,10 @@ Claims are named by themselves ("groups") or by a JSON pointer ("/resource/roles
       choices: ['jwt', 'oidc'],
       description: 'Whether clients present a JWT ("jwt") or log in with a browser ("oidc", the default).',
     },
-    user_claim: { type: 'string', description: 'The claim that identifies the user.' },
+    user_claim: {
+      type: 'string',
+      description: 'Required for a new role. The claim that identifies the user.',
+    },
     user_claim_json_pointer: { type: 'bool', description: 'Whether user_claim is a JSON pointer.' },
     groups_claim: { type: 'string', description: "The claim that lists the user's groups." },
     groups_claim_optional: {
@@ -145,7 +148,8 @@ Claims are named by themselves ("groups") or by a JSON pointer ("/resource/roles
     },
     allowed_redirect_uris: {
       type: 'list',
-      description: 'Allowed redirect URIs. For a loopback address, any port matches.',
+      description:
+        'Required for a new OIDC role. Allowed redirect URIs. For a loopback address, any port matches.',
     },
     oidc_scopes: { type: 'list', description: 'Scopes to ask the issuer for, besides "openid".' },
     max_age: {
@@ -173,14 +177,14 @@ export const jwtLogin = declare({
   description: 'Returns a token if the issuer signed the JWT and its claims match the role.',
   fields: {
     role: ROLE,
-    jwt: { type: 'string', description: 'The signed JWT.', sensitive: true },
+    jwt: { type: 'string', description: 'Required. The signed JWT.', sensitive: true },
   },
   operations: { update: { summary: 'Log in with a JSON Web Token.', access: 'login' } },
 });
 
 const STATE = {
   type: 'string',
-  description: 'The state from the authorization URL.',
+  description: 'Required. The state from the authorization URL.',
 } as const satisfies Field;
 const CODE = {
   type: 'string',
@@ -200,7 +204,7 @@ export const jwtOidcAuthUrl = declare({
 server log.`,
   fields: {
     role: ROLE,
-    redirect_uri: { type: 'string', description: 'The redirect URI.' },
+    redirect_uri: { type: 'string', description: 'Required. The redirect URI.' },
     client_nonce: CLIENT_NONCE,
   },
   operations: {

@@ -15,7 +15,7 @@ write replaces the whole configuration.`,
   fields: {
     kubernetes_host: {
       type: 'string',
-      description: 'Address of the API server, such as https://10.0.0.1:6443.',
+      description: 'Required. Address of the API server, such as https://10.0.0.1:6443.',
     },
     kubernetes_ca_cert: {
       type: 'string',
@@ -82,11 +82,12 @@ export const kubernetesRole = declare({
     },
     bound_service_account_names: {
       type: 'list',
-      description: 'Names of service accounts. "*" is a wildcard.',
+      description: 'Required for a new role. Names of service accounts. "*" is a wildcard.',
     },
     bound_service_account_namespaces: {
       type: 'list',
-      description: 'Namespaces of service accounts. "*" is a wildcard.',
+      description:
+        'Required for a new role without a namespace selector. Namespaces of service accounts. "*" is a wildcard.',
     },
     bound_service_account_namespace_selector: {
       type: 'string',
@@ -116,8 +117,8 @@ export const kubernetesLogin = declare({
   synopsis: 'Logs a service account in.',
   description: 'Returns a token if Kubernetes validates the JWT and the role allows its service account.',
   fields: {
-    role: { type: 'string', name: true, description: 'Name of the role.' },
-    jwt: { type: 'string', description: 'The token of the service account.', sensitive: true },
+    role: { type: 'string', name: true, description: 'Required. Name of the role.' },
+    jwt: { type: 'string', description: 'Required. The token of the service account.', sensitive: true },
   },
   operations: { update: { summary: 'Log a service account in.', access: 'login' } },
 });

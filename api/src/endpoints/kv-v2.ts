@@ -10,7 +10,7 @@ export const kvV2Config = declare({
   backend: 'kv-v2',
   path: 'config',
   synopsis: 'Settings that apply to every secret of this mount.',
-  description: `Reads and changes the settings of the mount. Where a secret has its own, the higher max_versions and the shorter
+  description: `Where a secret has its own settings, the higher max_versions and the shorter
 delete_version_after apply, and either can require cas.
 
   max_versions           versions kept per secret; 0 means the default of 10
@@ -40,7 +40,9 @@ version (JSON merge patch, RFC 7396: null removes a field) and stores the result
 current version as deleted; undelete restores it.
 
 With the option "cas" a write succeeds only when the current version is the one named; 0 means that the
-secret must not exist yet.`,
+secret must not exist yet.
+
+A read returns the values in "data.data", and the version in "data.metadata.version".`,
   fields: {
     path: PATH,
     version: {
@@ -55,7 +57,7 @@ secret must not exist yet.`,
     },
     data: {
       type: 'map',
-      description: 'The key-value pairs to store, or with PATCH to merge.',
+      description: 'Required. The key-value pairs to store, or with PATCH to merge.',
       sensitive: true,
     },
   },
@@ -69,7 +71,7 @@ secret must not exist yet.`,
 
 const VERSIONS = {
   type: 'list',
-  description: 'Version numbers to act on.',
+  description: 'Required. Version numbers to act on.',
 } as const satisfies Field;
 
 export const kvV2Delete = declare({
@@ -86,7 +88,7 @@ export const kvV2Undelete = declare({
   backend: 'kv-v2',
   path: 'undelete/{path...}',
   synopsis: 'Undeletes versions.',
-  description: 'Restores the given soft-deleted versions. Destroyed versions cannot be restored.',
+  description: 'Undeletes the given soft-deleted versions. Destroyed versions cannot be restored.',
   fields: { path: PATH, versions: VERSIONS },
   operations: { update: { summary: 'Undelete versions.', access: 'token', status: 204 } },
 });

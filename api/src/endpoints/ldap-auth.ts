@@ -106,7 +106,7 @@ export const ldapAuthLogin = declare({
 same error.`,
   fields: {
     username: { type: 'string', in: 'path', description: 'Name of the user in the directory.' },
-    password: { type: 'string', sensitive: true, description: 'The password.' },
+    password: { type: 'string', sensitive: true, description: 'Required. The password.' },
   },
   operations: { update: { summary: 'Log in with a password.', access: 'login' } },
 });

@@ -69,9 +69,17 @@ export const ldapStaticRole = declare({
     'A new role rotates the password immediately. The account of a deleted role keeps its last password.',
   fields: {
     ...ROLE,
-    username: { type: 'string', description: 'The account, as userattr names it below userdn.' },
+    username: {
+      type: 'string',
+      description: 'Required for a new role. The account, as userattr names it below userdn.',
+    },
     dn: { type: 'string', description: 'DN of the account, instead of a search for its username.' },
     ...LDAP_SCHEDULE,
+    rotation_period: {
+      ...LDAP_SCHEDULE.rotation_period,
+      description:
+        'Required for a new role, unless rotation_schedule is given. Time between two rotations, at least 5 seconds.',
+    },
     password: {
       type: 'string',
       sensitive: true,
@@ -117,8 +125,14 @@ export const ldapRole = declare({
 .IssueTimeSeconds, .ExpirationTime and .ExpirationTimeSeconds. A write changes only the given fields.`,
   fields: {
     ...ROLE,
-    creation_ldif: { type: 'string', description: 'LDIF that creates {{.Username}} with {{.Password}}.' },
-    deletion_ldif: { type: 'string', description: 'LDIF that deletes the user when its lease ends.' },
+    creation_ldif: {
+      type: 'string',
+      description: 'Required for a new role. LDIF that creates {{.Username}} with {{.Password}}.',
+    },
+    deletion_ldif: {
+      type: 'string',
+      description: 'Required for a new role. LDIF that deletes the user when its lease ends.',
+    },
     rollback_ldif: { type: 'string', description: 'LDIF that cleans up after a failed creation.' },
     username_template: { type: 'string', description: 'Go template for the names of new users.' },
     default_ttl: { type: 'duration', description: 'Default TTL of a user.' },
@@ -152,7 +166,7 @@ checked out cannot be removed. A write changes only the given fields.`,
     ...SET,
     service_account_names: {
       type: 'list',
-      description: 'The accounts, as userattr names them below userdn.',
+      description: 'Required for a new set. The accounts, as userattr names them below userdn.',
     },
     ttl: { type: 'duration', default: '24h', description: 'Default TTL of a check-out.' },
     max_ttl: { type: 'duration', default: '24h', description: 'Maximum TTL of a check-out.' },

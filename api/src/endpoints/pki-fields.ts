@@ -84,7 +84,7 @@ export const ISSUER_FIELD = {
 } as const;
 
 export const CSR_FIELD = {
-  csr: { ...field.text('The certificate signing request, PEM.'), public: true },
+  csr: { ...field.text('Required. The certificate signing request, PEM.'), public: true },
 } as const;
 
 export const SUBJECT_FIELDS = {
@@ -127,7 +127,9 @@ export const BACKDATING_FIELD = {
 
 /** Of every request for a certificate. */
 export const WISH_FIELDS = {
-  common_name: field.name('Common name of the subject.'),
+  common_name: field.name(
+    'Common name of the subject. A role with require_cn requires it, here or in the CSR.',
+  ),
   alt_names: { ...field.list('More host names and email addresses.'), onlyAdds: true },
   ip_sans: { ...field.list('IP addresses among the alternative names.'), onlyAdds: true },
   uri_sans: { ...field.list('URIs among the alternative names.'), onlyAdds: true },

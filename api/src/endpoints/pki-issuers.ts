@@ -103,7 +103,7 @@ const SELF_ISSUED = {
   description: 'Signs the self-issued certificate of another CA, and keeps its values.',
   fields: {
     ...ISSUER_FIELD,
-    certificate: { ...field.text('The certificate, PEM.'), public: true },
+    certificate: { ...field.text('Required. The certificate, PEM.'), public: true },
     require_matching_certificate_algorithms: field.flag('Both keys must be of one type.'),
   },
 } as const;
@@ -131,7 +131,12 @@ export const pkiImportIssuers = pkiPaths(
     description:
       'Each certificate becomes an issuer and finds its key. Only config/ca and import/bundle take keys.',
     fields: {
-      pem_bundle: { ...field.text('Certificates and unencrypted private keys, PEM.'), sensitive: true },
+      pem_bundle: {
+        ...field.text(
+          'Required unless certificate is given. Certificates and unencrypted private keys, PEM.',
+        ),
+        sensitive: true,
+      },
       certificate: field.text('A signed certificate and its chain, PEM.'),
     },
     operations: { update: byToken('Import issuers') },
@@ -201,7 +206,9 @@ export const pkiRevokeIssuer = pkiPaths([`${ISSUER_PATH}/revoke`], {
 });
 
 const DEFAULT_ISSUER = {
-  default: field.name('Name or ID of the default issuer.'),
+  default: field.name(
+    'Required, except that root/replace defaults to "next". Name or ID of the default issuer.',
+  ),
   default_follows_latest_issuer: field.flag('Each new issuer with a key becomes the default.'),
 } as const;
 
@@ -246,14 +253,14 @@ export const pkiImportKey = pkiPaths(['keys/import'], {
   description: 'Issuers with the same public key can sign from then on.',
   fields: {
     ...KEY_NAME,
-    pem_bundle: { ...field.text('One unencrypted private key, PEM.'), sensitive: true },
+    pem_bundle: { ...field.text('Required. One unencrypted private key, PEM.'), sensitive: true },
   },
   operations: { update: byToken('Import a key') },
 });
 
 export const pkiConfigKeys = pkiPaths(['config/keys'], {
   description: 'The default key is used by requests that specify none.',
-  fields: { default: field.name('Name or ID of the default key.') },
+  fields: { default: field.name('Required. Name or ID of the default key.') },
   operations: { read: byToken('Read the default key'), update: byToken('Set the default key') },
 });
 

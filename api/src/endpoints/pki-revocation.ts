@@ -2,7 +2,12 @@
 import { byAnyone, byToken, field, ISSUER_PATH, locally, pkiPaths } from './pki-fields.ts';
 
 const REVOKED = {
-  serial_number: { ...field.text('Serial number in hexadecimal, with colons or hyphens.'), pasted: true },
+  serial_number: {
+    ...field.text(
+      'Required unless certificate is given. Serial number in hexadecimal, with colons or hyphens.',
+    ),
+    pasted: true,
+  },
   certificate: field.text(
     'The certificate instead of its number, PEM. An issuer of this mount must have signed it.',
   ),
@@ -19,7 +24,7 @@ export const pkiRevokeWithKey = pkiPaths(['revoke-with-key'], {
   description: 'The holder of a certificate revokes it by presenting its private key.',
   fields: {
     ...REVOKED,
-    private_key: { ...field.text('The private key of the certificate, PEM.'), sensitive: true },
+    private_key: { ...field.text('Required. The private key of the certificate, PEM.'), sensitive: true },
   },
   revokes: 'certificate',
   operations: { update: locally(byToken('Revoke a certificate with its key')) },

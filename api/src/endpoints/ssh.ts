@@ -11,7 +11,9 @@ const ISSUER = {
     description: 'Name or ID of the issuer, or "default".',
   },
 } as const;
-const IP = { ip: { type: 'string', pasted: true, description: 'IP address of the host.' } } as const;
+const IP = {
+  ip: { type: 'string', pasted: true, description: 'Required. IP address of the host.' },
+} as const;
 
 const NEW_KEY = {
   key_type: {
@@ -84,9 +86,13 @@ export const sshRole = declare({
     key_type: {
       type: 'string',
       choices: ['ca', 'otp'],
-      description: 'Whether the role issues certificates (ca) or one-time passwords (otp).',
+      description: 'Required. Whether the role issues certificates (ca) or one-time passwords (otp).',
     },
-    default_user: { type: 'string', compared: 'commas', description: 'The user when a request names none.' },
+    default_user: {
+      type: 'string',
+      compared: 'commas',
+      description: 'Required for an OTP role. The user when a request names none.',
+    },
     allowed_users: {
       type: 'string',
       compared: 'commas',
@@ -233,7 +239,9 @@ export const sshZeroAddress = declare({
   path: 'config/zeroaddress',
   synopsis: 'Roles that issue passwords for every address.',
   description: 'The ranges of these roles have no effect.',
-  fields: { roles: { type: 'list', description: 'Roles that issue one-time passwords for every address.' } },
+  fields: {
+    roles: { type: 'list', description: 'Required. Roles that issue one-time passwords for every address.' },
+  },
   operations: {
     read: { summary: 'Show these roles.', access: 'token' },
     update: { summary: 'Set these roles.', access: 'token', status: 204 },
@@ -278,7 +286,13 @@ export const sshVerify = declare({
   synopsis: 'Verifies and consumes a one-time password.',
   description: 'Returns the user, address and role of a password to the helper on a host, once.',
   fields: {
-    otp: { type: 'string', pasted: true, uuid: true, sensitive: true, description: 'The password.' },
+    otp: {
+      type: 'string',
+      pasted: true,
+      uuid: true,
+      sensitive: true,
+      description: 'Required. The password.',
+    },
   },
   operations: {
     update: {
@@ -318,7 +332,7 @@ export const sshSign = declare({
   description: 'Issues a certificate within the limits of the role. The server keeps no copy.',
   fields: {
     ...ROLE,
-    public_key: { type: 'string', public: true, description: 'The key, as in its .pub file.' },
+    public_key: { type: 'string', public: true, description: 'Required. The key, as in its .pub file.' },
     ...CERTIFICATE,
   },
   operations: { update: { summary: 'Sign a public key.', access: 'token', onPerformanceSecondary: 'serve' } },
@@ -393,7 +407,7 @@ export const sshConfigIssuers = declare({
   path: 'config/issuers',
   synopsis: 'The default issuer.',
   description: 'The default issuer signs for every role that does not specify an issuer.',
-  fields: { default: { type: 'string', name: true, description: 'Name or ID of the issuer.' } },
+  fields: { default: { type: 'string', name: true, description: 'Required. Name or ID of the issuer.' } },
   operations: {
     read: { summary: 'Show the default issuer.', access: 'token' },
     update: { summary: 'Choose the default issuer.', access: 'token' },

@@ -117,7 +117,10 @@ export const sysBackupStatus = declare({
   path: 'replication/dr/backup/status',
   synopsis: 'Shows the status of backups and restore tests.',
   description: `The active cluster reads each destination to build the response. A DR secondary takes no backups and
-reads no destination: with a DR operation token it shows the restore tests of its primary.`,
+reads no destination: with a DR operation token it shows the restore tests of its primary.
+
+Each item of "backups" has the "name", the recovery point "last_backup", the last passed restore test "last_verified",
+"last_error", the task that is "running" or null, and the recovery "windows" and their "gaps".`,
   fields: {},
   operations: {
     read: {
@@ -162,7 +165,8 @@ export const sysBackupFiles = declare({
   backend: 'sys',
   path: 'replication/dr/backup/files',
   synopsis: 'Lists the files at a destination, and the recovery window.',
-  description: 'Changes nothing. On a new server, specify the destination by its fields.',
+  description: `Changes nothing. On a new server, specify the destination by its fields. Returns "windows", each with "from" and
+"to", their "gaps", and "files", each with its "name", "kind", "time" and "restorable".`,
   fields: SOURCE,
   operations: { update: { summary: 'List the files.', ...SUDO_CONTROL } },
 });

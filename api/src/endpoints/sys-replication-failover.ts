@@ -52,8 +52,9 @@ export const sysReplicationDrReadiness = declare({
   backend: 'sys',
   path: 'replication/dr/readiness',
   synopsis: 'Reports whether this cluster is ready for a failover.',
-  description: `Returns a summary and the readiness checks. Each check has a state ("go" for pass, "warn", "stop" for fail), a
-reason and a remedy. Host checks run every minute. Connection and data checks are always current.`,
+  description: `Returns "can_take_over" (null on a primary), a "summary", the recovery point "complete_until", the lag
+"records_behind" (null while the primary is unreachable), and "checks". Each check has a "name", a "state" ("go" for pass, "warn",
+"stop" for fail), a "reason" and a "remedy". The top-level "state" is the worst of them. Host checks run every minute. Connection and data checks are always current.`,
   fields: {},
   operations: { read: { summary: 'Show failover readiness.', ...ALSO_SEALED } },
 });
@@ -118,7 +119,7 @@ export const sysReplicationDrReports = declare({
   path: 'replication/dr/reports',
   synopsis: 'Lists the reports of failover, switchover, failback and follow.',
   description:
-    'The last 64 runs on this cluster, newest first. The report of a running operation shows its progress.',
+    'Returns the last 64 runs on this cluster in "reports", newest first. The report of a running operation shows its progress.',
   fields: {},
   operations: { read: { summary: 'List the reports.', ...STATUS } },
 });
@@ -127,7 +128,9 @@ export const sysReplicationDrReport = declare({
   backend: 'sys',
   path: 'replication/dr/reports/{id}',
   synopsis: 'Shows one report.',
-  description: 'When this cluster took over, from whom, what is missing, and what to do next.',
+  description: `Returns the "state" ("running", "waiting", "interrupted", "abandoned" or "done"), a "summary", any "error", the times
+"started" and "finished", the "steps", and the write downtime "gap_ms". "missing" describes the writes that this cluster lacks,
+"next" lists what to do, and "text" is the whole report as plain text.`,
   fields: { id: { type: 'string', in: 'path', description: 'Number of the report, or "latest".' } },
   operations: { read: { summary: 'Show a report.', ...STATUS } },
 });

@@ -41,7 +41,8 @@ export const sysReplicationDrPutBack = declare({
   backend: 'sys',
   path: 'replication/dr/put-back',
   synopsis: 'Lists the stranded sets whose writes can be put back here.',
-  description: `The sets of this cluster and of its connected secondaries. A former primary shows its set once it follows this cluster.`,
+  description: `The sets of this cluster and of its connected secondaries. A former primary shows its set once it follows this cluster.
+Returns "sets", each with its "id", and "awaits_former_primary".`,
   fields: {},
   operations: { read: { summary: 'List the stranded sets.', ...SUDO_CONTROL } },
 });
@@ -50,7 +51,9 @@ export const sysReplicationDrPutBackSet = declare({
   backend: 'sys',
   path: 'replication/dr/put-back/{id}',
   synopsis: 'Compares the writes of a stranded set with this cluster, or puts chosen ones back.',
-  description: `A write is "ready" when this cluster has not changed its path since the failover, a "conflict" when it has, and
+  description: `A read returns "writes", and a put-back "results" and the count "put_back".
+
+A write is "ready" when this cluster has not changed its path since the failover, a "conflict" when it has, and
 "same" when this cluster has it. Each write is checked and set in one transaction. A conflict is overwritten only with the
 "cas" that the list shows for it. So is a write that is "done": put back, and changed since. Values are never shown. "left" has
 the paths that cannot be put back, why, and what to do instead. A deletion that a restore undid is a conflict that naming its
@@ -77,7 +80,7 @@ export const sysReplicationDrRevived = declare({
   synopsis: 'Lists revoked credentials that are valid again after an unplanned failover.',
   description: `They work on this cluster, although a former primary revoked them or used them up. The list also has every lost
 change that restricts access or may do so: roles, policies, audit devices, quotas and so on. Only that cluster knows which they
-are: "complete" is false until it follows this one.`,
+are: "complete" is false until it follows this one. Each item of "credentials" has an "id", "kind", "name", "path" and "action".`,
   fields: {},
   operations: { read: { summary: 'List revived credentials.', ...SUDO_CONTROL } },
 });

@@ -38,7 +38,8 @@ export const sysReplicationDrServing = declare({
   path: 'replication/dr/serving',
   synopsis: 'Reports which cluster of the replication set is the active primary.',
   description: `Queries every known cluster, even while this server is sealed. Each DR secondary reports the time and address
-of its last contact with the primary.`,
+of its last contact with the primary. "serving" has the "cluster_name" and "api_address" of the primary, or is null.
+"clusters" has the "state" and "epoch" of each cluster.`,
   fields: {},
   operations: { read: { summary: 'Find the active primary.', ...ALSO_SEALED } },
 });

@@ -6,7 +6,8 @@ export const sysSearch = declare({
   inNamespaces: true,
   synopsis: 'Finds secrets by name.',
   description: `Looks through the names in all key-value engines, and shows those that the calling token could find
-by listing folder after folder. It needs a token and no rule for this path. It reads no values. A response whose
+by listing folder after folder. It needs a token and no rule for this path. It reads no values. Each item of "matches" has a
+"mount" and a "path". A response whose
 "next" is not null is partial, and possibly empty: repeat the request with that value as "after".`,
   fields: {
     query: {

@@ -9,9 +9,9 @@ export const sysHealth = declare({
   path: 'health',
   inNamespaces: true,
   synopsis: 'Reports the state of this node as an HTTP status, for load balancers.',
-  description: `200 active · 429 standby node · 472 node of a DR secondary · 473 performance standby · 501 not initialized ·
-503 sealed or fenced. Each can be replaced by a query parameter. The body says more, such as the replication mode and the
-last WAL index.`,
+  description: `The status is 200 on the active node, 429 on a standby node, 472 on a DR secondary, 473 on a performance standby,
+474 on a Raft standby node without an active node, 501 before initialization, 503 when sealed or fenced, and 530 after removal
+from the Raft cluster. Query parameters replace each status. The body also has the replication mode and the last WAL index.`,
   fields: {
     standbyok: {
       ...HEALTH_CODE,

@@ -72,7 +72,7 @@ export const sysToolsRandomSourceBytes = declare({
 });
 
 export const HASH_FIELDS = {
-  input: { type: 'string', description: 'The bytes to hash, in base64.' },
+  input: { type: 'string', description: 'Required. The bytes to hash, in base64.' },
   format: {
     type: 'string',
     default: 'hex',
@@ -101,7 +101,7 @@ export const sysToolsHash = declare({
   path: 'tools/hash',
   inNamespaces: true,
   synopsis: 'Hashes bytes.',
-  description: 'Returns the cryptographic hash of the given bytes.',
+  description: 'Hashes the given bytes with a cryptographic hash function.',
   fields: { ...HASH_FIELDS, algorithm: HASH_ALGORITHM },
   operations: {
     update: {
@@ -118,7 +118,7 @@ export const sysToolsHashAlgorithm = declare({
   path: 'tools/hash/{urlalgorithm}',
   inNamespaces: true,
   synopsis: 'Hashes bytes.',
-  description: 'Returns the cryptographic hash of the given bytes. The path names the algorithm.',
+  description: 'Hashes the given bytes with a cryptographic hash function. The path names the algorithm.',
   fields: {
     ...HASH_FIELDS,
     urlalgorithm: { type: 'string', in: 'path', sameAs: 'algorithm', description: HASH_ALGORITHMS },

@@ -32,10 +32,10 @@ it generates a key for an authenticator app and validates that app's codes. A wr
       type: 'string',
       pasted: true,
       sensitive: true,
-      description: 'The key of another service in base32, instead of url.',
+      description: 'Required without generate or url. The key of another service in base32, instead of url.',
     },
-    issuer: { type: 'string', description: 'The service that asks for the codes.' },
-    account_name: { type: 'string', description: 'The account at that service.' },
+    issuer: { type: 'string', description: 'Required with generate. The service that asks for the codes.' },
+    account_name: { type: 'string', description: 'Required with generate. The account at that service.' },
     period: { type: 'duration', default: '30s', description: 'How long one code lasts.' },
     algorithm: {
       type: 'string',
@@ -69,7 +69,10 @@ export const totpCode = declare({
   path: 'code/{name}',
   synopsis: 'Generates and validates codes.',
   description: 'A read returns the current code. A write validates a code, which cannot be used again.',
-  fields: { ...NAME, code: { type: 'string', sensitive: true, description: 'The code that the app shows.' } },
+  fields: {
+    ...NAME,
+    code: { type: 'string', sensitive: true, description: 'Required. The code that the app shows.' },
+  },
   operations: {
     read: { summary: 'Generate the current code.', access: 'token' },
     update: { summary: 'Validate a code.', access: 'token', onPerformanceSecondary: 'local' },

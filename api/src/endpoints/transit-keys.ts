@@ -160,7 +160,7 @@ export const transitKeyTrim = declare({
     min_available_version: {
       type: 'int',
       description:
-        'Oldest version that is kept; at most the smaller of min_decryption_version and min_encryption_version, which both must be set.',
+        'Required. Oldest version that is kept; at most the smaller of min_decryption_version and min_encryption_version, which both must be set.',
     },
   },
   operations: { update: { summary: 'Delete old versions of a key.', access: 'token' } },
@@ -170,7 +170,7 @@ const WRAPPED_KEY = {
   ciphertext: {
     type: 'string',
     description:
-      'Base64 of two parts: an AES-256 key encrypted with the wrapping key by RSA-OAEP, then the key to import wrapped with that AES key (RFC 5649).',
+      'Required unless public_key is given. Base64 of two parts: an AES-256 key encrypted with the wrapping key by RSA-OAEP, then the key to import wrapped with that AES key (RFC 5649).',
   },
   public_key: { type: 'string', public: true, description: 'PEM of a public key, to import that alone.' },
   hash_function: {
@@ -249,7 +249,11 @@ export const transitKeySetCertificate = declare({
   fields: {
     name: TRANSIT_KEY_NAME,
     version: VERSION,
-    certificate_chain: { type: 'string', public: true, description: 'PEM of the certificates, in order.' },
+    certificate_chain: {
+      type: 'string',
+      public: true,
+      description: 'Required. PEM of the certificates, in order.',
+    },
   },
   operations: { update: { summary: 'Set the certificates of a key.', access: 'token' } },
 });
@@ -331,7 +335,11 @@ export const transitBackup = declare({
 });
 
 const RESTORE = {
-  backup: { type: 'string', description: 'The backup, as returned by backup/{name}.', sensitive: true },
+  backup: {
+    type: 'string',
+    description: 'Required. The backup, as returned by backup/{name}.',
+    sensitive: true,
+  },
   force: { type: 'bool', default: false, description: 'Replaces a key of the same name.' },
 } as const satisfies Readonly<Record<string, Field>>;
 

@@ -5,12 +5,12 @@ import { TRANSIT_KEY_NAME, TRANSIT_KEY_TYPES } from './transit-keys.ts';
 
 const PLAINTEXT = {
   type: 'string',
-  description: 'Base64 of the data.',
+  description: 'Required unless batch_input is given. Base64 of the data.',
   sensitive: true,
 } as const satisfies Field;
 const CIPHERTEXT = {
   type: 'string',
-  description: 'The ciphertext from encrypt: "vault:v1:...".',
+  description: 'Required unless batch_input is given. The ciphertext from encrypt: "vault:v1:...".',
 } as const satisfies Field;
 const CONTEXT = {
   type: 'string',
@@ -202,7 +202,7 @@ const PATH_ALGORITHM = {
 
 const HMAC = {
   name: TRANSIT_KEY_NAME,
-  input: INPUT,
+  input: { ...INPUT, description: 'Required unless batch_input is given. Base64 of the data.' },
   algorithm: { type: 'string', default: 'sha2-256', choices: ['sha1', ...HASHES], description: `${HASH}.` },
   key_version: KEY_VERSION,
   batch_input: batch('input'),
@@ -316,7 +316,10 @@ export const transitSignAlgorithm = declare({
 
 const VERIFY = {
   ...SIGNATURE,
-  signature: { type: 'string', description: 'The signature from sign.' },
+  signature: {
+    type: 'string',
+    description: 'Required unless hmac or batch_input is given. The signature from sign.',
+  },
   hmac: { type: 'string', description: 'The HMAC from hmac, instead of a signature.' },
   batch_input: batch('input', 'context', 'signature', 'hmac'),
 } as const satisfies Readonly<Record<string, Field>>;

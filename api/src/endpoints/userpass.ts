@@ -13,7 +13,8 @@ const USERNAME = {
 const PASSWORD = {
   password: {
     type: 'string',
-    description: 'At most 72 bytes. Only its bcrypt hash is stored, so it cannot be shown again.',
+    description:
+      'Required for a new user or password, unless password_hash is given. At most 72 bytes. Only its bcrypt hash is stored, so it cannot be shown again.',
     sensitive: true,
   },
   password_hash: {
@@ -107,7 +108,7 @@ export const userpassLogin = declare({
 error.`,
   fields: {
     username: USERNAME,
-    password: { type: 'string', description: 'The password.', sensitive: true },
+    password: { type: 'string', description: 'Required. The password.', sensitive: true },
   },
   operations: { update: { summary: 'Log in with a password.', access: 'login' } },
 });
