@@ -107,6 +107,9 @@ async function dispatch(
   const lacking = await absentCommand(name, args.slice(Math.max(0, start)));
   if (lacking !== undefined) {
     screen.error(`"${program} ${lacking.name}" is ${lacking.text}`);
+    // Whoever has installed Vault as well may think that they ran it.
+    if (program === 'vault')
+      screen.error('This "vault" is Holdfast\'s. To run Vault\'s own program, use its full path.');
     return lacking.code;
   }
   if (name === undefined) {
