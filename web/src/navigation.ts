@@ -22,7 +22,7 @@ import {
   Timer,
   Users,
 } from 'lucide-react';
-import { type Area, listing } from './api/reach.ts';
+import { type Area, listing, mounting } from './api/reach.ts';
 
 export type NavigationEntry = {
   readonly to: string;
@@ -72,7 +72,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         words: 'guided setup get started',
         needs: [
           { path: 'sys/policies/acl/', change: true },
-          { path: 'sys/mounts/', change: true },
+          mounting('mounts'),
           { path: 'sys/replication/dr/primary/', change: true },
           { path: 'sys/replication/dr/backup/', change: true },
           { path: 'sys/replication/dr/drill/', change: true },

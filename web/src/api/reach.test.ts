@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reaches } from './reach.ts';
+import { creating, mounting, reaches } from './reach.ts';
 
 const rule = (...capabilities: string[]) => ({ capabilities });
 
@@ -66,4 +66,19 @@ test('a list is decided with and without its slash, and may need sudo', () => {
     paths.filter((path) => reaches(acl, { path, can: 'list', sudo: true })),
     ['b/'],
   );
+});
+
+test('a rule on a part of an item neither creates nor mounts one', () => {
+  for (const [area, path, expected] of [
+    [creating('a/role/'), 'a/role/ci', true],
+    [creating('a/role/'), 'a/role/+', true],
+    [creating('a/role/'), 'a/role/ci/secret-id', false],
+    [creating('a/role/'), 'a/role/+/secret-id', false],
+    [mounting('mounts'), 'sys/mounts/eu/+', true],
+    [mounting('mounts'), 'sys/mounts/secret/tune', false],
+    [mounting('auth'), 'sys/auth/+/tune', false],
+  ] as const) {
+    const acl = { [path.includes('+') ? 'glob_paths' : 'exact_paths']: { [path]: rule('update') } };
+    assert.equal(reaches(acl, area), expected, path);
+  }
 });

@@ -11,6 +11,8 @@ export type Area = {
   readonly path: string;
   /** Below it, but the business of another page. */
   readonly without?: string;
+  /** Rules do not count where this matches what follows `path`. */
+  readonly except?: RegExp;
   /** Only rules that let a token make or change something count. */
   readonly change?: true;
   /** Only this capability on `path` itself counts. A path to list ends with a slash. */
@@ -40,13 +42,24 @@ export function listing(...paths: readonly string[]): readonly Area[] {
   return paths.map((path) => ({ path, can: 'list' }));
 }
 
-export function reaches(acl: Json, { path, without, change, can, sudo }: Area): boolean {
+/** Creating an item in a folder. A rule on a part of an item, such as `keys/a/rotate`, creates none. */
+export function creating(path: string): Area {
+  return { path, change: true, except: /\// };
+}
+
+/** Enabling a secrets engine or an auth method, whose path may have slashes. */
+export function mounting(table: 'mounts' | 'auth'): Area {
+  return { path: `sys/${table}/`, change: true, except: /\/tune$/ };
+}
+
+export function reaches(acl: Json, { path, without, except, change, can, sudo }: Area): boolean {
   if (can !== undefined) {
     const granted = capabilitiesOn(acl, path);
     return granted.includes(can) && (!sudo || granted.includes('sudo'));
   }
   for (const grant of grantsBelow(acl, path)) {
     if (without !== undefined && grant.path.startsWith(without)) continue;
+    if (except?.test(grant.path.slice(path.length))) continue;
     if (!change || grant.capabilities.some((name) => CHANGING.includes(name))) return true;
   }
   return false;

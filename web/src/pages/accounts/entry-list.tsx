@@ -29,7 +29,7 @@ export function EntryList({
     <ButtonLink
       to={`${engine.place(mount, kind.tab)}/create`}
       kind="primary"
-      needs={{ path: `${mount}${folderOf(kind.list.path)}/`, change: true }}
+      needs={{ path: `${mount}${folderOf(kind.list.path)}/`, change: true, except: /\/check-(?:in|out)$/ }}
     >
       Create {kind.one}
     </ButtonLink>

@@ -1,7 +1,7 @@
 /** The auth methods: ways to log in. */
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
-import { reaches } from '../../api/reach.ts';
+import { mounting, reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -25,7 +25,7 @@ export default function AuthMethods() {
             <ButtonLink to="/auth/locked" needs={{ path: 'sys/locked-users' }}>
               Locked users
             </ButtonLink>
-            <ButtonLink to="/auth/enable" kind="primary" needs={{ path: 'sys/auth/', change: true }}>
+            <ButtonLink to="/auth/enable" kind="primary" needs={mounting('auth')}>
               Enable a method
             </ButtonLink>
           </>

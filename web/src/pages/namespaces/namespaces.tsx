@@ -2,6 +2,7 @@
 
 import { sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
 import { Link } from 'wouter';
+import { creating } from '../../api/reach.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useAnswer } from '../../api/use-answer.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -27,11 +28,7 @@ export default function Namespaces() {
       <PageHeader
         title="Namespaces"
         actions={
-          <ButtonLink
-            to="/namespaces/create"
-            kind="primary"
-            needs={{ path: 'sys/namespaces/', change: true }}
-          >
+          <ButtonLink to="/namespaces/create" kind="primary" needs={creating('sys/namespaces/')}>
             Create namespace
           </ButtonLink>
         }

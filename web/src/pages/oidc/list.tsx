@@ -1,6 +1,6 @@
 /** The clients, providers, scopes, assignments or keys of the OIDC provider. */
 
-import { listing, reaches } from '../../api/reach.ts';
+import { creating, listing, reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -34,7 +34,7 @@ function Names({ kind }: { readonly kind: Kind }) {
   const acl = useAcl();
   const list = useNames(kind.list, {});
   const create = (
-    <ButtonLink to={createPlace(kind)} kind="primary" needs={{ path: pathOf(kind), change: true }}>
+    <ButtonLink to={createPlace(kind)} kind="primary" needs={creating(pathOf(kind))}>
       Create {kind.one}
     </ButtonLink>
   );

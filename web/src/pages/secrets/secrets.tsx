@@ -1,7 +1,7 @@
 /** The secrets engines: where secrets are kept. */
 import { tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
-import { reaches } from '../../api/reach.ts';
+import { mounting, reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -27,7 +27,7 @@ export default function Secrets() {
             <ButtonLink to="/secrets/recover" needs={{ path: 'sys/recovery/' }}>
               Recover
             </ButtonLink>
-            <ButtonLink to="/secrets/enable" kind="primary" needs={{ path: 'sys/mounts/', change: true }}>
+            <ButtonLink to="/secrets/enable" kind="primary" needs={mounting('mounts')}>
               Enable an engine
             </ButtonLink>
           </>

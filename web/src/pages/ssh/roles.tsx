@@ -1,5 +1,6 @@
 /** The roles of an SSH engine. */
 import { sshRoles } from '@holdfast/api/endpoints/ssh';
+import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
@@ -15,11 +16,7 @@ export default function Roles() {
   const { mount } = usePlace();
   const list = useNames(sshRoles, {}, { mount, pageSize: NAMES_PER_PAGE });
   const create = (
-    <ButtonLink
-      to={`${sshPlace(mount)}/create`}
-      kind="primary"
-      needs={{ path: `${mount}roles/`, change: true }}
-    >
+    <ButtonLink to={`${sshPlace(mount)}/create`} kind="primary" needs={creating(`${mount}roles/`)}>
       Create role
     </ButtonLink>
   );

@@ -10,7 +10,7 @@ import {
   ServerCog,
   Siren,
 } from 'lucide-react';
-import type { Area } from '../../api/reach.ts';
+import { type Area, mounting } from '../../api/reach.ts';
 
 export type Task = {
   readonly to: string;
@@ -23,7 +23,7 @@ export type Task = {
   readonly needs?: readonly Area[];
 };
 
-const MOUNTING: Area = { path: 'sys/mounts/', change: true };
+const MOUNTING = mounting('mounts');
 
 export const TASKS: readonly Task[] = [
   {

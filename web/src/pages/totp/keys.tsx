@@ -1,6 +1,7 @@
 /** The keys of a TOTP engine. */
 import { totpKeys } from '@holdfast/api/endpoints/totp';
 import { Clock } from 'lucide-react';
+import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty, PageHeader } from '../../components/page.tsx';
@@ -16,11 +17,7 @@ export default function Keys() {
   const { mount } = usePlace();
   const list = useNames(totpKeys, {}, { mount, pageSize: NAMES_PER_PAGE });
   const create = (
-    <ButtonLink
-      to={`${totpPlace(mount)}/create`}
-      kind="primary"
-      needs={{ path: `${mount}keys/`, change: true }}
-    >
+    <ButtonLink to={`${totpPlace(mount)}/create`} kind="primary" needs={creating(`${mount}keys/`)}>
       Create key
     </ButtonLink>
   );

@@ -1,6 +1,7 @@
 /** The keys of a transit engine. */
 import { transitKeys } from '@holdfast/api/endpoints/transit-keys';
 import { KeyRound } from 'lucide-react';
+import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
@@ -16,7 +17,7 @@ export default function Keys() {
   const { mount } = usePlace();
   const list = useNames(transitKeys, {}, { mount, pageSize: NAMES_PER_PAGE });
   const create = (
-    <ButtonLink to={createKeyPlace(mount)} kind="primary" needs={{ path: `${mount}keys/`, change: true }}>
+    <ButtonLink to={createKeyPlace(mount)} kind="primary" needs={creating(`${mount}keys/`)}>
       Create key
     </ButtonLink>
   );
