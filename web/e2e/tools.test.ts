@@ -76,7 +76,7 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   await page.keyboard.press('Control+V');
   await visitor.see('Nothing was pasted');
   await enter('Command', 'kv put secret/app password=hunter3');
-  await visitor.see('Unknown command.');
+  await visitor.see('"kv put" is not available in the console.');
   assert.equal(await page.getByText('hunter3').count(), 0);
   await page.getByLabel('Show all values').check();
   await page.getByText('ann', { exact: true }).waitFor();

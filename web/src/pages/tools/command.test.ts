@@ -43,7 +43,11 @@ test('what the console cannot do is refused, without repeating a value', () => {
     ['write a k="$hunter2"', /not a shell/],
     ['write a k="hunter2', /not closed/],
     ['list a k=v', /Too many/],
-    ['kv put a k=hunter2', /Unknown command/],
+    ['kv put a k=hunter2', /"kv put" is not available in the console. Open the secret/],
+    ['vault token lookup hunter2', /"token lookup" is not available.*lookup-self/],
+    ['login hunter2', /"login" is not available/],
+    ['token hunter2', /"token" is not available/],
+    ['hunter2', /Unknown command/],
   ] as const) {
     assert.throws(
       () => parseCommand(line),
@@ -58,6 +62,9 @@ test('the transcript masks written values', () => {
   assert.equal(maskedLine(line, parsed(line)), 'write a password=••••');
   assert.equal(maskedFailure('write a password=Tr0ub$dor'), 'write ••••');
   assert.equal(maskedFailure('vault kv put a password=x'), 'vault kv put ••••');
+  assert.equal(maskedFailure('token lookup'), 'token lookup');
+  assert.equal(maskedFailure('token  lookup hvs.a'), 'token lookup ••••');
+  assert.equal(maskedFailure('token-hunter2'), '••••');
   assert.equal(maskedFailure('hvs.pasted'), '••••');
 });
 

@@ -43,6 +43,27 @@ const COMMANDS: Readonly<Record<string, Syntax>> = {
   'kv metadata get': { verb: 'read', kvPart: 'metadata', flags: ['mount', ...OUTPUT] },
 };
 
+const EDITOR = 'Open the secret under Secrets, or use the CLI.';
+
+/** Commands of the CLI that the console lacks, each with what to use. The first that fits a line counts. */
+const UNAVAILABLE: readonly (readonly [names: string, advice: string])[] = [
+  ['kv (?:put|patch|delete|undelete|destroy|rollback|metadata (?:put|patch|delete))', EDITOR],
+  ['token lookup', 'For your own token, use: read auth/token/lookup-self'],
+  ['token renew', 'For your own token, use: write -f auth/token/renew-self'],
+  ['token capabilities', 'Use: write sys/capabilities-self paths=PATH'],
+  ['token (?:create|revoke)', 'Open Tokens, or use the CLI.'],
+  ['secrets list', 'Open Secrets, or use: read sys/mounts'],
+  ['auth list', 'Use: read sys/auth'],
+  ['policy list', 'Use: list sys/policies/acl'],
+  ['policy read', 'Use: read sys/policies/acl/NAME'],
+  ['status', 'Use: read sys/seal-status'],
+  ['unwrap', 'Open Wrapping, or use the CLI.'],
+  [
+    'audit|auth|events|lease|login|namespace|operator|patch|path-help|pki|policy|secrets|token|transit|version',
+    'Use the CLI, or read, list, write or delete with the API path.',
+  ],
+];
+
 const METHODS = { read: 'GET', list: 'GET', write: 'POST', delete: 'DELETE' } as const;
 
 /** Throws Error with what is wrong. */
@@ -53,10 +74,14 @@ export function parseCommand(line: string): Command {
   const found = Object.entries(COMMANDS).find(([name]) =>
     name.split(' ').every((word, at) => word === words[at]),
   );
-  if (found === undefined)
+  if (found === undefined) {
+    const lacking = unavailableIn(words.join(' '));
     throw new Error(
-      `Unknown command. Use ${Object.keys(COMMANDS).join(', ')}, help or clear. To change a KV secret, open it under Secrets.`,
+      lacking === undefined
+        ? `Unknown command. Use ${Object.keys(COMMANDS).join(', ')}, help or clear.`
+        : `"${lacking.name}" is not available in the console. ${lacking.advice}`,
     );
+  }
   const [name, { verb, kvPart, flags: known }] = found;
   const { flags, args } = parseFlags(name, known, words.slice(name.split(' ').length));
   const [path, ...data] = args;
@@ -105,11 +130,22 @@ export function maskedLine(line: string, { pairs, verb }: ApiCommand): string {
 
 /** In a line that cannot be parsed, any word after the command may be a secret. */
 export function maskedFailure(line: string): string {
-  const [command = ''] =
-    /^(?:(?:vault|holdfast) +)?(?:read|list|write|delete|kv[ -]+(?:get|put|patch|list|delete))\b/.exec(
-      line,
-    ) ?? [];
-  return command === line ? line : `${command} ••••`.trim();
+  const [, program = '', rest = ''] = /^((?:vault|holdfast) )?(.*)/s.exec(line.replace(/ +/g, ' ')) ?? [];
+  const name = nameIn(rest, [...Object.keys(COMMANDS), 'kv-get'].join('|')) ?? unavailableIn(rest)?.name;
+  if (name === undefined) return '••••';
+  return name === rest ? line : `${program}${name} ••••`;
+}
+
+function unavailableIn(text: string): { readonly name: string; readonly advice: string } | undefined {
+  return UNAVAILABLE.flatMap(([names, advice]) => {
+    const name = nameIn(text, names);
+    return name === undefined ? [] : [{ name, advice }];
+  })[0];
+}
+
+/** The whole words at the start of `text` that match the pattern `names`. */
+function nameIn(text: string, names: string): string | undefined {
+  return new RegExp(`^(?:${names})(?!\\S)`).exec(text)?.[0];
 }
 
 /** Without the program. `kv-get PATH [-metadata]` is the spelling of Vault's own console. */

@@ -36,7 +36,7 @@ export default function Console() {
         title="Console"
         actions={<CheckboxField label="Show all values" checked={showsValues} onChange={setShowsValues} />}
       >
-        Runs CLI commands with your token in{' '}
+        Reads, lists, writes and deletes in the CLI's syntax, with your token in{' '}
         {namespace === '' ? 'the root namespace' : `the namespace ${namespace}`}. As in a terminal, a write or
         delete asks for no confirmation.
       </PageHeader>
