@@ -183,6 +183,10 @@ export function accessorPlace(accessor: string): string {
   return `/tokens/accessor/${segmentInUrl(accessor)}`;
 }
 
+export function createTokenPlace(role = ''): string {
+  return role === '' ? '/tokens/create' : `/tokens/create?role=${encodeURIComponent(role)}`;
+}
+
 export function rolePlace(name: string): string {
   return `/tokens/roles/edit/${segmentInUrl(name)}`;
 }

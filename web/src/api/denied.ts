@@ -28,6 +28,10 @@ export function deniedText(error: unknown, loggedIn: boolean): string | undefine
     : 'The token is invalid, or does not allow this.';
 }
 
+export function lackingText(path: string, ...missing: readonly string[]): string {
+  return `Your token lacks the capability ${missing.map((name) => `"${name}"`).join(' and ')} on ${path}.`;
+}
+
 /** Whether the policies of a token are all that stands in the way. */
 export function isDenied(error: unknown): boolean {
   return deniedWords(error)?.includes('invalid token') === false;

@@ -14,7 +14,7 @@ export function viewing(path: string): Use {
   return { label: 'View settings', path, can: ['read'] };
 }
 
-export function usesOf(acl: Json, uses: readonly Use[], name: string): readonly Use[] {
+export function usesOf<T extends Use>(acl: Json, uses: readonly T[], name: string): readonly T[] {
   return uses.filter(({ path, suffix = '', can }) =>
     capabilitiesOn(acl, path + name + suffix).some((one) => can.includes(one)),
   );

@@ -1,4 +1,5 @@
 import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
+import { lackingText } from './denied.ts';
 import { useOwnRights } from './use-own-rights.ts';
 
 export type Capability = 'create' | 'read' | 'update' | 'delete' | 'list' | 'sudo' | 'patch';
@@ -22,6 +23,6 @@ export function useWhyNotMay(
     if (!Array.isArray(granted) || granted.includes('root')) return undefined;
     const missing = needed.filter((name) => !granted.includes(name));
     if (missing.length === 0) return undefined;
-    return `Your token lacks the capability ${missing.map((name) => `"${name}"`).join(' and ')} on ${path}.`;
+    return lackingText(path, ...missing);
   };
 }

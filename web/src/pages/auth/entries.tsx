@@ -1,11 +1,13 @@
 /** The users, roles or the like of an auth method. */
+
+import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
-import { type DeclaredList, folderOf, nounOf } from '../../declared.ts';
-import { authMountPlace, createEntryPlace, entryPlace } from '../../places.ts';
+import { type DeclaredList, nounOf } from '../../declared.ts';
+import { createEntryPlace } from '../../places.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
-import type { Method } from './use-method.ts';
+import { collectionOf, type Method } from './use-method.ts';
 
 const NAMES_PER_PAGE = 500;
 
@@ -14,11 +16,12 @@ export function Entries({ method, list }: { readonly method: Method; readonly li
   const noun = nounOf(list.path);
   const paged = list.list.fields['limit'] !== undefined && { pageSize: NAMES_PER_PAGE };
   const names = useNames(list.list, {}, { mount: `auth/${mount}`, ...paged });
+  const of = collectionOf(method, list);
   const create = list.item.operations.update !== undefined && (
     <ButtonLink
       to={createEntryPlace(mount, list.path)}
       kind="primary"
-      needs={{ path: `auth/${mount}${folderOf(list.item.path)}/`, change: true }}
+      needs={list.item.path.endsWith('...}') ? { path: of.path, change: true } : creating(of.path)}
     >
       Create {noun.one}
     </ButtonLink>
@@ -28,13 +31,7 @@ export function Entries({ method, list }: { readonly method: Method; readonly li
       <CollectionList
         label={noun.many}
         list={names}
-        of={{
-          one: noun.one,
-          path: `auth/${mount}${folderOf(list.item.path)}/`,
-          uses: [],
-          listPlace: authMountPlace(mount, list.path),
-          place: (name) => entryPlace(mount, list.path, name),
-        }}
+        of={of}
         empty={
           <Empty title={`There are no ${noun.many.toLowerCase()} yet`} action={create}>
             {list.item.description.split('\n\n')[0]}

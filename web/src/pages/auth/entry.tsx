@@ -3,6 +3,10 @@
 import { sysLeasesRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
+import { usesOf } from '../../api/granted-names.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
@@ -11,7 +15,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { type DeclaredList, folderOf, nounOf } from '../../declared.ts';
-import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { EndpointForm, type EndpointFormProps } from '../../forms/endpoint-form.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
@@ -20,7 +24,7 @@ import { usePlace } from '../../use-place.ts';
 import { layoutOf } from './entry-form.ts';
 import { RoleTags } from './role-tags.tsx';
 import { SecretIds } from './secret-ids.tsx';
-import { type Method, useMethod } from './use-method.ts';
+import { collectionOf, type Method, useMethod } from './use-method.ts';
 
 export default function EntryPage() {
   const { mount, tab, name } = usePlace();
@@ -56,11 +60,23 @@ function Entry({ method, list, name }: EntryProps) {
   const secretIds = method.declared.at(`${list.path}/{${list.key}}/secret-id`);
   const roleTag = answer?.data['role_tag'] ? method.declared.at(`${list.item.path}/tag`) : undefined;
   const isEditable = layoutOf(list.item).fields.length > 0;
+  const acl = useAcl();
+  const hasUse = usesOf(acl, collectionOf(method, list).uses, name).length > 0;
+  // Many may use an entry whose settings they may not read.
+  const isOnlyUsed = hasUse && isDenied(error);
+  const password = method.declared.at(`${list.item.path}/password`);
+  const isOnlyRead =
+    answer !== undefined && !reaches(acl, { path: requestOf({ method, list, name }), can: 'update' });
   return (
     <>
-      <ErrorNotice error={error} title={`This ${one} cannot be shown`} />
+      {!isOnlyUsed && <ErrorNotice error={error} title={`This ${one} cannot be shown`} />}
       {loading && <Loading what={`Loading the ${one}`} />}
-      {answer !== undefined && secretIds !== undefined && <SecretIds mount={method.mount.path} role={name} />}
+      {(answer !== undefined || isOnlyUsed) && secretIds !== undefined && (
+        <SecretIds mount={method.mount.path} role={name} />
+      )}
+      {hasUse && (isOnlyUsed || isOnlyRead) && password !== undefined && (
+        <Password endpoint={password} values={{ [list.key]: name }} options={options} />
+      )}
       {answer !== undefined && !isEditable && <Facts data={answer.data} />}
       {answer !== undefined && isEditable && (
         <Settings method={method} list={list} name={name} data={answer.data} onSaved={again} />
@@ -68,6 +84,28 @@ function Entry({ method, list, name }: EntryProps) {
       {roleTag !== undefined && <RoleTags endpoint={roleTag} mount={method.mount.path} role={name} />}
       {answer !== undefined && <Leave method={method} list={list} name={name} />}
     </>
+  );
+}
+
+/** For a token that may set the password, but not the other settings. */
+function Password(request: Pick<EndpointFormProps, 'endpoint' | 'values' | 'options'>) {
+  const [changes, setChanges] = useState(0);
+  return (
+    <Card title="Change password">
+      {changes > 0 && (
+        <Notice tone="success" live title="The password is changed. Existing tokens stay valid." />
+      )}
+      <EndpointForm
+        key={changes}
+        {...request}
+        operation="update"
+        fields={['password']}
+        required={['password']}
+        labels={{ password: 'New password' }}
+        submit="Change password"
+        onDone={() => setChanges(changes + 1)}
+      />
+    </Card>
   );
 }
 

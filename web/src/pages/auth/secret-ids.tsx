@@ -8,6 +8,7 @@ import {
 } from '@holdfast/api/endpoints/approle';
 import { useState } from 'react';
 import { type Answer, call } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -38,7 +39,7 @@ export function SecretIds({ mount, role }: Role) {
   const list = useNames(approleSecretId, { role_name: role }, options);
   const [step, setStep] = useState<'list' | 'form' | Answer>('list');
   const request = `auth/${mount}role/${role}/secret-id`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useWhyNotMay([request, `${request}-accessor/destroy`]);
   const roleId = String(id.answer?.data['role_id'] ?? '');
   return (
     <Card
@@ -51,7 +52,11 @@ export function SecretIds({ mount, role }: Role) {
         )
       }
     >
-      <ErrorNotice error={id.error} title="The role ID cannot be read" />
+      {isDenied(id.error) ? (
+        <p className="muted">Your policies do not include the role ID.</p>
+      ) : (
+        <ErrorNotice error={id.error} title="The role ID cannot be read" />
+      )}
       {roleId !== '' && (
         <Rows
           rows={[
@@ -80,7 +85,7 @@ export function SecretIds({ mount, role }: Role) {
         />
       )}
       {typeof step === 'object' && <Made answer={step} onDone={() => setStep('list')} />}
-      <ErrorNotice error={list.error} title="The secret IDs cannot be listed" />
+      {!isDenied(list.error) && <ErrorNotice error={list.error} title="The secret IDs cannot be listed" />}
       {list.loading && <Loading what="Loading the secret IDs" />}
       {!list.loading && list.error === undefined && list.names.length === 0 && (
         <p className="muted">There are no valid secret IDs.</p>
@@ -90,7 +95,14 @@ export function SecretIds({ mount, role }: Role) {
           {(shown) => (
             <Table label="Secret IDs" columns={['Accessor', 'Expires', 'Uses left', 'Action']}>
               {shown.map((accessor) => (
-                <SecretId key={accessor} mount={mount} role={role} accessor={accessor} onEnded={list.again} />
+                <SecretId
+                  key={accessor}
+                  mount={mount}
+                  role={role}
+                  accessor={accessor}
+                  why={whyNot(`${request}-accessor/destroy`, 'update')}
+                  onEnded={list.again}
+                />
               ))}
             </Table>
           )}
@@ -158,8 +170,9 @@ function SecretId({
   mount,
   role,
   accessor,
+  why,
   onEnded,
-}: Role & { readonly accessor: string; readonly onEnded: () => void }) {
+}: Role & { readonly accessor: string; readonly why: string | undefined; readonly onEnded: () => void }) {
   const options = { mount: `auth/${mount}` };
   const values = { role_name: role, secret_id_accessor: accessor };
   const { answer } = useRead(approleSecretIdAccessorLookup, values, {
@@ -177,6 +190,7 @@ function SecretId({
       <td>
         <ActionButton
           label="Destroy"
+          why={why}
           kind="danger"
           danger
           title="Destroy this secret ID?"

@@ -1,7 +1,9 @@
 /** An auth method as its pages need it: what it is, and what its type declares. */
-import type { Declared } from '../../declared.ts';
+import { type Declared, type DeclaredList, folderOf, nounOf } from '../../declared.ts';
 import { authName, type MountType, mountType } from '../../mount-types.ts';
+import { authMountPlace, entryPlace } from '../../places.ts';
 import { useDeclared } from '../../use-declared.ts';
+import { type Collection, collectionsOf } from '../secrets/collections.ts';
 import type { Mount } from '../secrets/mounts.ts';
 import { useMount } from '../secrets/use-mount.ts';
 
@@ -22,4 +24,18 @@ export function useMethod(path: string): { readonly method: Method | undefined; 
         : { mount: { ...mount, path }, type: mountType(authName(mount.type)), declared },
     error: error ?? missing,
   };
+}
+
+/** Most lists have no use besides their settings. */
+export function collectionOf({ mount }: Method, list: DeclaredList): Collection {
+  const path = `auth/${mount.path}${folderOf(list.item.path)}/`;
+  return (
+    collectionsOf({ ...mount, path: `auth/${mount.path}` }).find((known) => known.path === path) ?? {
+      one: nounOf(list.path).one,
+      path,
+      uses: [],
+      listPlace: authMountPlace(mount.path, list.path),
+      place: (name) => entryPlace(mount.path, list.path, name),
+    }
+  );
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { patternText } from '../../api/granted-names.ts';
-import { destinationOf } from '../secrets/granted-paths.ts';
+import { destinationOf, lackText, version1Rules } from '../secrets/granted-paths.ts';
 import { parseMount } from '../secrets/mounts.ts';
 import { expandedPaths } from './expanded-paths.ts';
-import { grantedItems } from './granted-items.ts';
+import { engineItems, grantedItems } from './granted-items.ts';
 
 type ByPath = Readonly<Record<string, string>>;
 
@@ -59,9 +59,10 @@ test('wildcards may stand for the mount, for data/ and for a part of a name', ()
 });
 
 test('a rule that is overridden, or written for the other version of KV, shows nothing', () => {
-  assert.deepEqual(shown('kv-v2', { 'm/+/a/*': 'read', 'm/data/*': 'deny', 'm/data/b': 'read' }), [
-    'm/b: Read',
-  ]);
+  assert.deepEqual(
+    shown('kv-v2', { 'm/+/a/*': 'read', 'm/data/*': 'deny', 'm/metadata/*': 'deny', 'm/data/b': 'read' }),
+    ['m/b: Read'],
+  );
   assert.deepEqual(shown('kv-v2', { 'm/team/*': 'read list' }), []);
 });
 
@@ -77,6 +78,48 @@ test('a role shows with what its capabilities allow', () => {
       'm/library/b/*': 'update',
     }),
     ['m/a: Check out', 'm/b: Check out'],
+  );
+});
+
+test('a role or key shows when the path names an issuer, an algorithm or the kind of data key', () => {
+  assert.deepEqual(
+    shown('pki', {
+      'm/issuer/default/issue/a': 'update',
+      'm/issuer/+/sign/b': 'update',
+      'm/issuer/c': 'update',
+    }),
+    ['m/a: Issue certificates', 'm/b: Sign CSRs'],
+  );
+  assert.deepEqual(
+    shown('transit', {
+      'm/sign/a/sha2-256': 'update',
+      'm/hmac/b/*': 'update',
+      'm/datakey/wrapped/c': 'update',
+    }),
+    ['m/a: Sign', 'm/b: HMAC', 'm/c: Data key'],
+  );
+});
+
+test('metadata alone shows its folder, and any other rule its engine', () => {
+  assert.deepEqual(shown('kv-v2', { 'm/metadata/team/*': 'read' }), ['m/team/: Read metadata']);
+  const places = (rules: ByPath) =>
+    engineItems(aclOf(rules), parseMount('m/', { type: 'transit' })).map(({ to }) => to);
+  assert.deepEqual(places({ 'm/keys/a': 'read' }), ['/secrets/transit/m']);
+  assert.deepEqual(places({ 'other/keys/a': 'read' }), []);
+});
+
+test('an auth method shows its own roles and users, not those of the engine of its type', () => {
+  const acl = aclOf({
+    'auth/m/role/ci/secret-id': 'update',
+    'auth/m/users/bob/password': 'update',
+    'auth/m/creds/a': 'read',
+    'auth/token/create/ci': 'update',
+  });
+  assert.deepEqual(
+    ['approle', 'userpass', 'aws', 'token'].map((type) =>
+      grantedItems(acl, parseMount('auth/m/', { type })).map(({ to }) => to),
+    ),
+    [['/auth/mount/m/role/edit/ci'], ['/auth/mount/m/users/edit/bob'], [], ['/tokens/create?role=ci']],
   );
 });
 
@@ -146,4 +189,25 @@ test('a name for a + leads to the rest of the pattern, unless there is a choice'
   const acl = nestedAcl({ 'apps/+/dev/*': 'read', 'apps/bank/prod/*': 'read' });
   assert.equal(destinationOf(acl, NESTED, 'apps/shop/'), 'apps/shop/dev/');
   assert.equal(destinationOf(acl, NESTED, 'apps/bank/'), 'apps/bank/');
+});
+
+const KV_2 = { path: 'm/', version: 2 } as const;
+
+test('a refusal names the capability, the path and where the token has it', () => {
+  const acl = aclOf({ 'm/data/a/*': 'create read', 'm/data/a/x/*': 'deny', 'm/data/b': 'read' });
+  assert.deepEqual(
+    ['a/db', 'c/db', 'a/x/db'].map((path) => lackText(acl, KV_2, path, 'create')),
+    [
+      undefined,
+      'Your token lacks the capability "create" on m/data/c/db. You can create secrets at m/a/.',
+      'Your token lacks the capability "create" on m/data/a/x/db.',
+    ],
+  );
+});
+
+test('rules for version 1 are recognized on an engine of version 2', () => {
+  const paths = ['m/team/*', 'm/app-*', 'm/data/a/*', 'm/+/b', 'm/meta*', 'm/config'];
+  const acl = aclOf(Object.fromEntries(paths.map((path) => [path, 'read'])));
+  assert.deepEqual(version1Rules(acl, KV_2), ['app-*', 'team/*']);
+  assert.deepEqual(version1Rules(acl, { ...KV_2, version: 1 }), []);
 });

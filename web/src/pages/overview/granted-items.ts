@@ -1,10 +1,11 @@
-/** The folders, secrets, roles and keys that a token's rules name in one engine. Pure. */
+/** The folders, secrets, roles and keys that a token's rules name in one mount. Pure. */
 import type { Json } from '../../api/call.ts';
 import { grantedNames, isPattern, usesOf } from '../../api/granted-names.ts';
+import { reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
-import { collectionsOf } from '../secrets/collections.ts';
+import { collectionsOf, entranceOf } from '../secrets/collections.ts';
 import { type GrantedPath, grantedPaths, isFolder, literalPart, placeOf } from '../secrets/granted-paths.ts';
-import type { Mount } from '../secrets/mounts.ts';
+import { isBuiltIn, type Mount, typeWords } from '../secrets/mounts.ts';
 
 export type GrantedItem = {
   readonly mount: Mount;
@@ -23,17 +24,27 @@ export function grantedItems(
   listed?: ReadonlyMap<string, readonly string[]>,
 ): readonly GrantedItem[] {
   if (mount.type === 'kv') return grantedPaths(acl, mount).map((granted) => kvItem(mount, granted));
-  return collectionsOf(mount).flatMap(({ one, path, uses, isNested, listPlace, place }) =>
-    (listed?.get(path) ?? grantedNames(acl, uses, isNested))
-      .map((name) => ({
-        mount,
-        name,
-        kind: `${mountType(mount.type).label} ${one}${isPattern(name) ? 's' : ''}`,
-        access: [...new Set(usesOf(acl, uses, name).map(({ label }) => label))],
-        to: isPattern(name) ? listPlace : place(name, acl),
-      }))
-      .filter(({ access }) => access.length > 0),
+  return collectionsOf(mount, acl).flatMap(
+    ({ one, kind = `${mountType(mount.type).label} ${one}`, path, uses, isNested, listPlace, place }) =>
+      (listed?.get(path) ?? grantedNames(acl, uses, isNested))
+        .map((name) => ({
+          mount,
+          name,
+          kind: isPattern(name) ? `${kind}s` : kind,
+          access: [...new Set(usesOf(acl, uses, name).map(({ label }) => label))],
+          to: isPattern(name) ? listPlace : place(name, acl),
+        }))
+        .filter(({ access }) => access.length > 0),
   );
+}
+
+/** The engine itself, for a token whose rules reach it but name nothing in it. */
+export function engineItems(acl: Json, mount: Mount): readonly GrantedItem[] {
+  const to =
+    !isBuiltIn(mount.type) && reaches(acl, { path: mount.path }) ? entranceOf(acl, mount) : undefined;
+  return to === undefined
+    ? []
+    : [{ mount, name: '', kind: typeWords(mount), access: ['Limited access'], to }];
 }
 
 export function kvItem(mount: Mount, { path, access }: GrantedPath): GrantedItem {

@@ -18,9 +18,16 @@ type Shortcut = {
   readonly icon: ReactNode;
 };
 
-export default function Granted({ empty }: { readonly empty?: ReactNode }) {
+export default function Granted() {
+  return <GrantedCards {...useGranted(useAcl())} />;
+}
+
+export function GrantedCards({
+  items,
+  error,
+  empty,
+}: ReturnType<typeof useGranted> & { readonly empty?: ReactNode }) {
   const acl = useAcl();
-  const { items, error } = useGranted(acl);
   if (error !== undefined) return <ErrorNotice error={error} title="The engines cannot be listed" />;
   if (items === undefined) return <Loading what="Loading your secrets" />;
   if (items.length === 0) return empty;
@@ -30,15 +37,20 @@ export default function Granted({ empty }: { readonly empty?: ReactNode }) {
     text: acl['estimated'] === true ? kind : `${kind} · ${access.join(', ')}`,
     icon: mount.type === 'kv' && kind !== 'Secret' ? <Folder /> : <MountIcon type={mount.type} />,
   });
-  return (
-    <>
-      <Shortcuts what="secrets" items={items.filter(({ mount }) => mount.type === 'kv').map(shortcutOf)} />
-      <Shortcuts
-        what="roles and keys"
-        items={items.filter(({ mount }) => mount.type !== 'kv').map(shortcutOf)}
-      />
-    </>
-  );
+  return SECTIONS.map((what) => (
+    <Shortcuts
+      key={what}
+      what={what}
+      items={items.filter((item) => sectionOf(item) === what).map(shortcutOf)}
+    />
+  ));
+}
+
+const SECTIONS = ['secrets', 'roles and keys', 'logins and tokens'] as const;
+
+function sectionOf({ mount }: GrantedItem): (typeof SECTIONS)[number] {
+  if (mount.path.startsWith('auth/')) return 'logins and tokens';
+  return mount.type === 'kv' ? 'secrets' : 'roles and keys';
 }
 
 export function Shortcuts({ what, items }: { readonly what: string; readonly items: readonly Shortcut[] }) {

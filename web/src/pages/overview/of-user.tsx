@@ -1,21 +1,33 @@
 /** The first page of everybody who does not operate the cluster, and of every namespace. */
 import { Boxes } from 'lucide-react';
-import { reaches } from '../../api/reach.ts';
+import type { ReactNode } from 'react';
+import { mounting, reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useNamespaces } from '../../api/use-namespaces.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty, Loading, PageHeader, Rows } from '../../components/page.tsx';
 import { inNamespace, isWithin, namespaceLabel } from '../../session/namespace.ts';
 import { useNamespace, useSession } from '../../session/use-store.ts';
-import Granted, { Shortcuts } from './granted.tsx';
+import { GrantedCards, Shortcuts } from './granted.tsx';
+import { useGranted } from './use-granted.ts';
 
-export default function UserOverview() {
+export type UserOverviewProps = {
+  /** The page for a token that has nothing of its own. */
+  readonly instead?: ReactNode;
+  /** Below the token's own cards. */
+  readonly children?: ReactNode;
+};
+
+export default function UserOverview({ instead, children }: UserOverviewProps) {
   const { session } = useSession();
   const acl = useAcl();
   const namespace = useNamespace();
   const { names, loading } = useNamespaces();
+  const granted = useGranted(acl);
+  if (instead && granted.items === undefined) return <Loading what="Loading your secrets" />;
+  if (instead && granted.items?.length === 0) return instead;
   const below = names.filter((name) => name !== namespace && isWithin(name, namespace));
-  const empty = reaches(acl, { path: 'sys/mounts/', change: true }) ? (
+  const empty = reaches(acl, mounting('mounts')) ? (
     <Empty
       title="There are no secrets here yet"
       action={<ButtonLink to="/secrets/enable">Enable an engine</ButtonLink>}
@@ -33,7 +45,10 @@ export default function UserOverview() {
           ? 'The engines that your token reaches. With the default policy, this page also shows your single secrets and roles.'
           : `What your policies let you use${namespace === '' ? '' : ` in ${namespace}`}.`}
       </PageHeader>
-      <Granted empty={loading ? <Loading what="Loading your namespaces" /> : below.length === 0 && empty} />
+      <GrantedCards
+        {...granted}
+        empty={loading ? <Loading what="Loading your namespaces" /> : below.length === 0 && empty}
+      />
       <Shortcuts
         what="namespaces"
         items={below.map((name) => ({
@@ -43,6 +58,7 @@ export default function UserOverview() {
           icon: <Boxes />,
         }))}
       />
+      {children}
       {session !== undefined && !session.isOpaque && (
         <Card title="You">
           <Rows

@@ -1,7 +1,7 @@
 import { sysVersionHistory } from '@holdfast/api/endpoints/sys-status';
 import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
-import { reaches } from '../../api/reach.ts';
+import { type Area, reaches } from '../../api/reach.ts';
 import { useRead } from '../../api/use-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { useOutageTitle, useUnknownSince } from '../../cluster/use-outage.ts';
@@ -15,6 +15,7 @@ import { CLUSTER_ENTRIES, REPLICATION } from '../../navigation.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOffered } from '../../shell/use-offered.ts';
 import { Gaps } from '../replication/gaps.tsx';
+import type { UserOverviewProps } from './of-user.tsx';
 import { furthestBehindText, protectionText } from './protection.ts';
 
 /** Only some clusters and tokens have these cards. */
@@ -34,21 +35,34 @@ const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
 const TaskSection = fetched(() => import('./task-section.tsx'));
-const UserOverview = fetched(() => import('./of-user.tsx'));
+const UserOverview = fetched<UserOverviewProps>(() => import('./of-user.tsx'));
 const Granted = fetched(() => import('./granted.tsx'));
 
 /** A cluster of a performance replication set is not standalone. */
 const NO_DR: Words = { text: 'No DR replication', tone: 'neutral' };
+
+/** What changes the cluster as a whole. */
+const OPERATING = ['replication/', 'storage/raft/', 'rekey', 'rotate', 'seal', 'step-down', 'audit/'].map(
+  (path): Area => ({ path: `sys/${path}`, change: true }),
+);
 
 /** Where one lands after login. */
 export default function Overview() {
   const acl = useStore(aclStore);
   const isOffered = useOffered();
   if (acl === undefined) return <Loading what="Loading your policies" />;
-  const isOperator = CLUSTER_ENTRIES.some(isOffered);
+  const seesCluster = CLUSTER_ENTRIES.some(isOffered);
+  // A warning about protection is for those who can act on it, or who are here only to watch the cluster.
+  const isOperator = seesCluster && isOffered({ needs: OPERATING });
   return (
     <>
-      {isOperator ? <ClusterOverview /> : <UserOverview />}
+      {isOperator ? (
+        <ClusterOverview />
+      ) : (
+        <UserOverview instead={seesCluster && <ClusterOverview />}>
+          {seesCluster && <ClusterCard />}
+        </UserOverview>
+      )}
       {isOperator && acl['root'] !== true && <Granted />}
       <TaskSection />
     </>
@@ -61,8 +75,6 @@ function ClusterOverview() {
   const acl = useStore(aclStore);
   const may = (path: string): boolean => acl !== undefined && reaches(acl, { path, can: 'read' });
   const replicates = useOffered()(REPLICATION);
-  const history = useRead(sysVersionHistory, {}, { operation: 'list' });
-  const version = dr?.build || newestVersion(history.answer?.data);
   const since = useUnknownSince();
   const outage = useOutageTitle();
   if (seal === undefined) return null;
@@ -95,24 +107,34 @@ function ClusterOverview() {
           </Card>
         )}
         {may('sys/replication/dr/backup/status') && <BackupSummary />}
-        <Card title="Cluster">
-          <Rows
-            rows={[
-              { term: 'Name', value: seal.clusterName },
-              ...(version === '' ? [] : [{ term: 'Holdfast version', value: version }]),
-              { term: 'Vault API level', value: seal.version },
-              { term: 'Storage', value: seal.storage },
-              ...(seal.auto === undefined
-                ? [{ term: 'Key shares', value: `${seal.threshold} of ${seal.shares} needed to unseal it` }]
-                : [
-                    { term: 'Seal', value: <Link href="/seal">{seal.auto.type}</Link> },
-                    { term: 'Recovery keys', value: `${seal.threshold} of ${seal.shares} make a quorum` },
-                  ]),
-            ]}
-          />
-        </Card>
+        <ClusterCard />
       </div>
       {replicates && (isInSet ? <ReplicationTopologyCard /> : dr?.mode === 'primary' && <TopologyCard />)}
     </>
+  );
+}
+
+function ClusterCard() {
+  const { seal, dr } = useCluster();
+  const history = useRead(sysVersionHistory, {}, { operation: 'list' });
+  const version = dr?.build || newestVersion(history.answer?.data);
+  if (seal === undefined) return null;
+  return (
+    <Card title="Cluster">
+      <Rows
+        rows={[
+          { term: 'Name', value: seal.clusterName },
+          ...(version === '' ? [] : [{ term: 'Holdfast version', value: version }]),
+          { term: 'Vault API level', value: seal.version },
+          { term: 'Storage', value: seal.storage },
+          ...(seal.auto === undefined
+            ? [{ term: 'Key shares', value: `${seal.threshold} of ${seal.shares} needed to unseal it` }]
+            : [
+                { term: 'Seal', value: <Link href="/seal">{seal.auto.type}</Link> },
+                { term: 'Recovery keys', value: `${seal.threshold} of ${seal.shares} make a quorum` },
+              ]),
+        ]}
+      />
+    </Card>
   );
 }

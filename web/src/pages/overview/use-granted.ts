@@ -1,6 +1,6 @@
 /** All that the session's token can use in the namespace that shows. */
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
-import { useEffect, useMemo, useState } from 'react';
+import { useEffect, useState } from 'react';
 import { callPath, type Json } from '../../api/call.ts';
 import { encodePath } from '../../api/endpoint-request.ts';
 import { grantedNames, isPattern } from '../../api/granted-names.ts';
@@ -11,7 +11,7 @@ import { list } from '../../cluster/members.ts';
 import { collectionsOf } from '../secrets/collections.ts';
 import { type Mount, parseMounts } from '../secrets/mounts.ts';
 import { expandedPaths, type Lister } from './expanded-paths.ts';
-import { type GrantedItem, grantedItems, kvItem } from './granted-items.ts';
+import { engineItems, type GrantedItem, grantedItems, kvItem } from './granted-items.ts';
 
 /** Beyond these, a pattern stays one row that leads to the engine's list. */
 const LISTS_MAX = 30;
@@ -19,24 +19,33 @@ const NAMES_MAX = 100;
 
 export function useGranted(acl: Json) {
   const { answer, error, loading } = useRead(sysInternalUiMounts);
-  const mounts = useMemo(() => parseMounts(answer?.data['secret']), [answer]);
   const [items, setItems] = useState<readonly GrantedItem[]>();
   useEffect(() => {
     if (loading) return;
     const abort = new AbortController();
     const lister = boundedLister(abort.signal);
-    void Promise.all(mounts.map((mount) => itemsOf(acl, mount, lister))).then(
-      (found) => abort.signal.aborted || setItems(found.flat()),
+    const engines = parseMounts(answer?.data['secret']);
+    // Patterns stay, so that somebody who manages a method does not get a card for each of its users.
+    const logins = parseMounts(answer?.data['auth']).flatMap((method) =>
+      grantedItems(acl, { ...method, path: `auth/${method.path}` }),
     );
+    void Promise.all(engines.map((mount) => itemsOf(acl, mount, lister))).then((found) => {
+      if (abort.signal.aborted) return;
+      const named = found.flat();
+      setItems([
+        ...(named.length > 0 ? named : engines.flatMap((mount) => engineItems(acl, mount))),
+        ...logins,
+      ]);
+    });
     return () => abort.abort();
-  }, [acl, mounts, loading]);
+  }, [acl, answer, loading]);
   return { items, error };
 }
 
 async function itemsOf(acl: Json, mount: Mount, lister: Lister): Promise<readonly GrantedItem[]> {
   if (mount.type === 'kv')
     return (await expandedPaths(acl, mount, lister)).map((granted) => kvItem(mount, granted));
-  const lists = collectionsOf(mount)
+  const lists = collectionsOf(mount, acl)
     .filter(
       ({ path, uses, isNested }) =>
         reaches(acl, { path, can: 'list' }) && grantedNames(acl, uses, isNested).some(isPattern),

@@ -1,3 +1,4 @@
+import { useAcl } from '../../api/use-acl.ts';
 import { PageHeader, Tabs } from '../../components/page.tsx';
 import { pkiPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
@@ -12,6 +13,7 @@ const TABS = Object.entries({ Issuers, Roles, Certificates, Keys, ACME: Acme, Ti
 
 export default function Engine() {
   const { mount, tab } = usePlace();
+  const acl = useAcl();
   const [part, Content] = TABS.find(([label]) => label.toLowerCase() === tab) ?? [];
   if (Content === undefined) return <NotFound />;
   return (
@@ -29,7 +31,7 @@ export default function Engine() {
         tabs={TABS.map(([label]) => ({
           to: pkiPlace(mount, label.toLowerCase()),
           label,
-          needs: tabAreas(mount, label.toLowerCase()),
+          needs: tabAreas(mount, label.toLowerCase(), acl),
         }))}
       />
       <Content key={mount} />

@@ -77,14 +77,15 @@ function IssuerRow({ id, info }: { readonly id: string; readonly info: Json }) {
 export function Roles() {
   const { mount } = usePlace();
   const list = useNames(pki('roles'), {}, { mount, pageSize: ROWS_PER_PAGE });
+  const acl = useAcl();
   // Without the Certificates tab, this is the way to a revocation.
-  const hasCertificates = reaches(useAcl(), { path: `${mount}certs/detailed/`, can: 'list' });
+  const hasCertificates = reaches(acl, { path: `${mount}certs/detailed/`, can: 'list' });
   return (
     <Card title="Roles" actions={<OrderLinks to={hasCertificates ? ['role'] : ['role', 'revoke']} />}>
       <CollectionList
         label="Roles"
         list={list}
-        of={pkiRolesOf(mount)}
+        of={pkiRolesOf(mount, acl)}
         empty={<Empty title="There are no roles yet">Each certificate is issued through a role.</Empty>}
       />
     </Card>

@@ -1,11 +1,13 @@
 /** One form of `orders.ts`, and its result. */
 import { useState } from 'react';
 import type { Answer } from '../../api/call.ts';
+import { usesOf } from '../../api/granted-names.ts';
 import { isThere } from '../../api/is-there.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
+import { SelectField } from '../../components/field.tsx';
 import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
@@ -13,6 +15,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { pkiPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { NotFound } from '../not-found.tsx';
+import { pkiUses } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
 import { Issued } from './issued.tsx';
 import { allowedName, layoutOf, ORDERS, type Order } from './orders.ts';
@@ -30,10 +33,15 @@ export default function OrderPage() {
 }
 
 function Ordering({ order }: { readonly order: Order }) {
-  const { mount, name } = usePlace();
+  const { mount, tab: action, name } = usePlace();
+  const acl = useAcl();
   const go = useGo();
   const [answer, setAnswer] = useState<Answer>();
-  const endpoint = pki(order.path);
+  const ways = action === 'issue' || action === 'sign' ? usesOf(acl, pkiUses(mount, acl, action), name) : [];
+  // The path names an issuer only for a token that may not use the role's own.
+  const issuers = ways[0]?.issuer === undefined ? [] : ways.flatMap((way) => way.issuer ?? []);
+  const [issuer, setIssuer] = useState(issuers[0]);
+  const endpoint = pki(issuer === undefined ? order.path : `issuer/{issuer_ref}/${order.path}`);
   const { fields, groups } = layoutOf(endpoint, order);
   const { required = [] } = order;
   const form = useEndpointForm({
@@ -42,12 +50,11 @@ function Ordering({ order }: { readonly order: Order }) {
     fields,
     required,
     initial: order.initial ?? {},
-    values: { ...order.values, ...(order.of && { [order.of]: name }) },
+    values: { ...order.values, ...(issuer && { issuer_ref: issuer }), ...(order.of && { [order.of]: name }) },
     options: { mount },
   });
   const maxTtl = useMaxTtl(form, mount, order.isLongLived === true);
-  const acl = useAcl();
-  const tab = tabAreas(mount, order.tab).some((area) => reaches(acl, area)) ? order.tab : 'roles';
+  const tab = tabAreas(mount, order.tab, acl).some((area) => reaches(acl, area)) ? order.tab : 'roles';
   const back = pkiPlace(mount, tab);
   const refuseTakenName = async () => {
     const role = form.typed['name'];
@@ -72,7 +79,16 @@ function Ordering({ order }: { readonly order: Order }) {
             before={refuseTakenName}
             cancel={<ButtonLink to={back}>Cancel</ButtonLink>}
             onDone={order.returns ? () => go(back) : setAnswer}
-          />
+          >
+            {issuer !== undefined && (
+              <SelectField
+                label="Issuer"
+                value={issuer}
+                onChange={setIssuer}
+                options={issuers.map((value) => ({ value, label: value }))}
+              />
+            )}
+          </CheckedForm>
         </Card>
       ) : (
         <Card title="Result" actions={<ButtonLink to={back}>Done</ButtonLink>}>

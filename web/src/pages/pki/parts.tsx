@@ -1,7 +1,8 @@
 /** Parts that the pages of PKI share. */
 import type { Json } from '../../api/call.ts';
-import { type Area, listing } from '../../api/reach.ts';
+import { type Area, creating, listing } from '../../api/reach.ts';
 import { ServerError } from '../../api/server-error.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { CopyButton, downloadText } from '../../components/copy.tsx';
@@ -9,15 +10,19 @@ import { type Crumb, ErrorNotice, Loading, Rows, Tag } from '../../components/pa
 import { utcText } from '../../components/time.ts';
 import { pkiPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
-import { areasOf, pkiRolesOf } from '../secrets/collections.ts';
+import { areasOf, pkiRolesOf, pkiUses } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
 import { ORDERS } from './orders.ts';
 
 /** What each tab of the engine needs. */
-export function tabAreas(mount: string, tab: string): readonly Area[] {
+export function tabAreas(mount: string, tab: string, acl: Json): readonly Area[] {
   const areas: Readonly<Record<string, readonly Area[]>> = {
-    issuers: [{ path: `${mount}issuer` }, { path: `${mount}root/` }, { path: `${mount}intermediate/` }],
-    roles: areasOf(pkiRolesOf(mount)),
+    issuers: [
+      { path: `${mount}issuer`, except: /^\/[^/]+\/(?:issue|sign)\// },
+      { path: `${mount}root/` },
+      { path: `${mount}intermediate/` },
+    ],
+    roles: areasOf(pkiRolesOf(mount, acl)),
     certificates: listing(`${mount}certs/detailed/`),
     keys: listing(`${mount}keys/`),
     acme: [{ path: `${mount}config/acme`, can: 'read' }],
@@ -36,17 +41,19 @@ export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
 /** Links to forms, for the issuer or role of this page where it has one. The first is the usual one. */
 export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)[] }) {
   const { mount, name } = usePlace();
+  const acl = useAcl();
+  const needsOf = (order: keyof typeof ORDERS): readonly Area[] => {
+    if (order === 'issue' || order === 'sign')
+      return pkiUses(mount, acl, order).map(({ path }) => ({ path: path + name, can: 'update' }));
+    const path = ORDERS[order].path.replace(/\{(?:role|issuer_ref)\}/, () => name).replace(/\{\w+\}$/, '');
+    return [order === 'role' ? creating(mount + path) : { path: mount + path, change: true }];
+  };
   return (
     <div className="form-actions">
       {to.map((order, at) => (
         <ButtonLink
           key={order}
-          needs={{
-            path:
-              mount +
-              ORDERS[order].path.replace(/\{(?:role|issuer_ref)\}/, () => name).replace(/\{\w+\}$/, ''),
-            change: true,
-          }}
+          needs={needsOf(order)}
           to={pkiPlace(mount, 'new', order, ...(name === '' ? [] : [name]))}
           kind={at === 0 && order !== 'revoke' ? 'primary' : 'secondary'}
         >

@@ -1,11 +1,16 @@
-/** The roles and keys of each type of engine: what a token can do with them, and on which pages. Pure. */
+/** The roles, keys and users of each type of mount: what a token can do with them, and on which pages. Pure. */
+
+import { HASHES } from '@holdfast/api/endpoints/sys-tools';
 import type { Json } from '../../api/call.ts';
-import { grantedNames, type Use, usesOf, viewing } from '../../api/granted-names.ts';
-import { type Area, listing, reaches } from '../../api/reach.ts';
+import { grantedNames, isPattern, type Use, usesOf, viewing } from '../../api/granted-names.ts';
+import { ANY_REST, ANY_SEGMENT, type Area, grantsBelow, listing, reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
 import {
+  authMountPlace,
   awsPlace,
+  createTokenPlace,
   databasePlace,
+  entryPlace,
   keyPlace,
   keyUsePlace,
   ldapPlace,
@@ -21,6 +26,8 @@ import type { Mount } from './mounts.ts';
 
 export type Collection = {
   readonly one: string;
+  /** What the overview calls one, unless that is the type of its mount and `one`. */
+  readonly kind?: string;
   /** The API path that lists it, with its slash. */
   readonly path: string;
   /** Apart from reading the settings. */
@@ -35,12 +42,21 @@ const TRANSIT_USES = {
   decrypt: 'Decrypt',
   rewrap: 'Rewrap',
   'datakey/plaintext': 'Data key',
+  'datakey/wrapped': 'Data key',
   sign: 'Sign',
   hmac: 'HMAC',
   verify: 'Verify',
 };
 
-export function collectionsOf({ path: mount, type }: Pick<Mount, 'path' | 'type'>): readonly Collection[] {
+/** What may follow the name of the key in the paths of sign, hmac and verify. The server's default comes first. */
+export const PATH_ALGORITHMS: readonly string[] = [...new Set(['sha2-256', ...HASHES, 'sha1', 'none'])];
+
+/** The path of an auth method begins with `auth/`. */
+export function collectionsOf(
+  { path: mount, type }: Pick<Mount, 'path' | 'type'>,
+  acl: Json = {},
+): readonly Collection[] {
+  if (mount.startsWith('auth/')) return methodCollectionsOf(mount.slice('auth/'.length), type);
   const generating = reading('Generate credentials', `${mount}creds/`);
   const getting = reading('Get credentials', `${mount}static-creds/`);
   const rotating = writing('Rotate', `${mount}rotate-role/`);
@@ -90,7 +106,7 @@ export function collectionsOf({ path: mount, type }: Pick<Mount, 'path' | 'type'
         }),
       ];
     case 'pki':
-      return [pkiRolesOf(mount)];
+      return [pkiRolesOf(mount, acl)];
     case 'ssh':
       return [sshRolesOf(mount)];
     case 'transit':
@@ -102,15 +118,83 @@ export function collectionsOf({ path: mount, type }: Pick<Mount, 'path' | 'type'
   }
 }
 
-export function pkiRolesOf(mount: string): Collection {
+/** @param mount below auth/, with its slash. */
+function methodCollectionsOf(mount: string, type: string): readonly Collection[] {
+  const entries = (one: string, tab: string, ...parts: readonly Omit<Use, 'path'>[]): Collection => {
+    const path = `auth/${mount}${tab}/`;
+    return {
+      one,
+      path,
+      uses: parts.map((part) => ({ ...part, path })),
+      listPlace: authMountPlace(mount, tab),
+      place: (name) => entryPlace(mount, tab, name),
+    };
+  };
+  switch (type) {
+    case 'approle':
+      return [
+        entries(
+          'role',
+          'role',
+          { label: 'Get the role ID', suffix: '/role-id', can: ['read'] },
+          { label: 'Generate secret IDs', suffix: '/secret-id', can: ['update'] },
+          { label: 'List secret IDs', suffix: '/secret-id', can: ['list'] },
+        ),
+      ];
+    case 'userpass':
+      return [
+        {
+          ...entries('user', 'users', { label: 'Change the password', suffix: '/password', can: ['update'] }),
+          kind: 'User',
+        },
+      ];
+    case 'token':
+      return [TOKEN_ROLES];
+    default:
+      return [];
+  }
+}
+
+export const TOKEN_ROLES: Collection = {
+  one: 'role',
+  path: 'auth/token/roles/',
+  uses: [writing('Create tokens', 'auth/token/create/')],
+  listPlace: createTokenPlace(),
+  place: (name) => createTokenPlace(name),
+};
+
+/** The ways to issue or sign with a role: with the role's own issuer first, then with each issuer that a rule names. */
+export function pkiUses(
+  mount: string,
+  acl: Json,
+  action: 'issue' | 'sign',
+): readonly (Use & { readonly issuer?: string })[] {
+  const label = action === 'issue' ? 'Issue certificates' : 'Sign CSRs';
+  const folder = `${mount}issuer/`;
+  const issuers = [...grantsBelow(acl, folder)]
+    .map(({ path }) => path.slice(folder.length).replace(/\/.*/s, ''))
+    .map((issuer) => (issuer === ANY_SEGMENT || issuer === ANY_REST ? 'default' : issuer))
+    .filter((issuer) => issuer !== '' && !isPattern(issuer));
+  return [
+    writing(label, `${mount}${action}/`),
+    ...[...new Set(issuers)].map((issuer) => ({
+      ...writing(label, `${folder}${issuer}/${action}/`),
+      issuer,
+    })),
+  ];
+}
+
+export function pkiRolesOf(mount: string, acl: Json): Collection {
   const path = `${mount}roles/`;
-  const issuing = writing('Issue certificates', `${mount}issue/`);
-  const uses = [issuing, writing('Sign CSRs', `${mount}sign/`)];
-  const place = (name: string, acl: Json): string => {
-    const granted = usesOf(acl, uses, name);
-    if (granted.length !== 1 || reaches(acl, { path: path + name, can: 'read' }))
+  const actions = ['issue', 'sign'] as const;
+  const uses = actions.flatMap((action) => pkiUses(mount, acl, action));
+  const place = (name: string): string => {
+    const [only, other] = actions.filter(
+      (action) => usesOf(acl, pkiUses(mount, acl, action), name).length > 0,
+    );
+    if (only === undefined || other !== undefined || reaches(acl, { path: path + name, can: 'read' }))
       return pkiPlace(mount, 'role', name);
-    return pkiPlace(mount, 'new', granted[0] === issuing ? 'issue' : 'sign', name);
+    return pkiPlace(mount, 'new', only, name);
   };
   return { one: 'role', path, uses, listPlace: pkiPlace(mount, 'roles'), place };
 }
@@ -132,7 +216,11 @@ export function sshRolesOf(mount: string): Collection {
 
 export function transitKeysOf(mount: string): Collection {
   const path = `${mount}keys/`;
-  const uses = Object.entries(TRANSIT_USES).map(([folder, label]) => writing(label, `${mount}${folder}/`));
+  const uses = Object.entries(TRANSIT_USES).flatMap(([folder, label]): readonly Use[] => {
+    const use = writing(label, `${mount}${folder}/`);
+    const algorithms = ['sign', 'hmac', 'verify'].includes(folder) ? PATH_ALGORITHMS : [];
+    return [use, ...algorithms.map((algorithm) => ({ ...use, suffix: `/${algorithm}` }))];
+  });
   const place = (name: string, acl: Json): string => {
     const action = usesOf(acl, uses, name)[0]?.path.slice(mount.length).split('/')[0];
     return action === undefined || reaches(acl, { path: path + name, can: 'read' })
@@ -162,7 +250,7 @@ export function areasOf({ path, uses }: Pick<Collection, 'path' | 'uses'>): read
 export function entranceOf(acl: Json, mount: Mount): string | undefined {
   const usual = mountType(mount.type).contents?.(mount.path);
   if (reaches(acl, { path: `${mount.path}config`, change: true })) return usual;
-  const own = collectionsOf(mount).find(
+  const own = collectionsOf(mount, acl).find(
     ({ path, uses, isNested }) => grantedNames(acl, [...uses, viewing(path)], isNested).length > 0,
   );
   return own?.listPlace ?? usual;

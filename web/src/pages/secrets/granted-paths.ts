@@ -1,6 +1,7 @@
 /** The folders and secrets of a KV engine that a token's rules name. Pure. */
 import type { Json } from '../../api/call.ts';
-import { isPattern } from '../../api/granted-names.ts';
+import { lackingText } from '../../api/denied.ts';
+import { isPattern, patternText } from '../../api/granted-names.ts';
 import { ANY_REST, ANY_SEGMENT, CHANGING, capabilitiesOn, grantsBelow, reaches } from '../../api/reach.ts';
 import type { Match } from '../../api/use-search.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
@@ -12,8 +13,23 @@ type Kv = Pick<Mount, 'path' | 'version'>;
 export type GrantedPath = {
   /** Below the mount. A folder ends with a slash, or is empty. It may be a pattern. */
   readonly path: string;
-  readonly access: 'Read and write' | 'Read' | 'Write' | 'List';
+  readonly access: 'Read and write' | 'Read' | 'Write' | 'List' | 'Read metadata';
 };
+
+/** How many of the token's own paths a refusal names. */
+const PLACES_MAX = 5;
+
+/** The first segments of the API of version 2. */
+const VERSION_2_PARTS = [
+  'config',
+  'data',
+  'delete',
+  'destroy',
+  'detailed-metadata',
+  'metadata',
+  'subkeys',
+  'undelete',
+];
 
 export function kvPrefixes({ path, version }: Kv): { readonly data: string; readonly metadata: string } {
   return version === 2
@@ -21,7 +37,7 @@ export function kvPrefixes({ path, version }: Kv): { readonly data: string; read
     : { data: path, metadata: path };
 }
 
-/** At or below `folder`, sorted. A folder that can only be listed is left out when it merely leads to the others. */
+/** At or below `folder`, sorted. A folder of which only names or metadata show is left out when it merely leads to the others. */
 export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly GrantedPath[] {
   const { data, metadata } = kvPrefixes(mount);
   const found = new Map<string, GrantedPath['access']>();
@@ -34,12 +50,9 @@ export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly Grante
   for (const { path, capabilities } of grantsBelow(acl, metadata + folder)) {
     const name = withoutWildLeaf(path.slice(metadata.length));
     const listed = isFolder(name) || name.endsWith(ANY_REST) ? name : `${name}/`;
-    if (
-      capabilities.includes('list') &&
-      !found.has(name) &&
-      !usable.some((other) => other.startsWith(listed))
-    )
-      found.set(listed, 'List');
+    if (found.has(name) || usable.some((other) => other.startsWith(listed))) continue;
+    if (capabilities.includes('list')) found.set(listed, 'List');
+    else if (capabilities.includes('read') && !path.endsWith('/')) found.set(name, 'Read metadata');
   }
   return [...found].map(([path, access]) => ({ path, access })).sort((a, b) => (a.path < b.path ? -1 : 1));
 }
@@ -51,7 +64,9 @@ export function grantedAt(acl: Json, mount: Kv, path: string): GrantedPath | und
   if (access !== undefined) return { path, access };
   const isListed =
     (isFolder(path) || isPattern(path)) && reaches(acl, { path: metadata + path, can: 'list' });
-  return isListed ? { path, access: 'List' } : undefined;
+  if (isListed) return { path, access: 'List' };
+  const isDescribed = reaches(acl, { path: metadata + path + (isFolder(path) ? ANY_REST : ''), can: 'read' });
+  return isDescribed ? { path, access: 'Read metadata' } : undefined;
 }
 
 /** Skips a folder that cannot be listed when the token's rules lead on to one place only. */
@@ -82,6 +97,44 @@ export function creatableFolder(acl: Json, mount: Kv, folder: string): string | 
     .filter(({ capabilities }) => capabilities.includes('create'))
     .map(({ path }) => parentOf(literalPart(path.slice(data.length))))
     .sort()[0];
+}
+
+/** What the token lacks on a secret, and where in the engine it has that. Undefined when its rules grant it. */
+export function lackText(
+  acl: Json,
+  mount: Kv,
+  path: string,
+  capability: 'create' | 'read' | 'update',
+): string | undefined {
+  const { data } = kvPrefixes(mount);
+  if (capabilitiesOn(acl, data + path).includes(capability)) return undefined;
+  const own = [...grantsBelow(acl, data)]
+    .filter(({ capabilities }) => capabilities.includes(capability))
+    .map((grant) => mount.path + patternText(withoutWildLeaf(grant.path.slice(data.length))))
+    // A rule above the path is overridden here, so it is no way out.
+    .filter((place) => !isFolder(place) || !(mount.path + path).startsWith(place));
+  const places = [...new Set(own)].sort();
+  const more = places.length > PLACES_MAX ? ', and more' : '';
+  const hint =
+    places.length > 0
+      ? ` You can ${capability} secrets at ${places.slice(0, PLACES_MAX).join(', ')}${more}.`
+      : '';
+  return lackingText(patternText(data + path), capability) + hint;
+}
+
+/** Rules on a version 2 engine that are written for version 1, and so grant nothing. Below the mount, as in the policy. */
+export function version1Rules(acl: Json, mount: Kv): readonly string[] {
+  if (mount.version === 1) return [];
+  return [...grantsBelow(acl, mount.path)]
+    .map(({ path }) => path.slice(mount.path.length))
+    .filter((path) => {
+      const [first = ''] = path.split('/');
+      const fits = (part: string) =>
+        isPattern(first) ? part.startsWith(first.slice(0, -1)) : part === first;
+      return first !== '' && !VERSION_2_PARTS.some(fits);
+    })
+    .map(patternText)
+    .sort();
 }
 
 /** Of a pattern, the folder before its first wildcard. */

@@ -6,12 +6,17 @@ import {
   tokenRoles,
 } from '@holdfast/api/endpoints/auth-token';
 import { useState } from 'react';
+import { useSearchParams } from 'wouter';
 import type { Answer } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
+import { grantedNames, isPattern, patternText, usesOf } from '../../api/granted-names.ts';
+import { reaches } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useNames } from '../../api/use-names.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
-import { CheckboxField, SelectField } from '../../components/field.tsx';
+import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Card, Notice, Rows, Warnings } from '../../components/page.tsx';
 import { durationText } from '../../components/time.ts';
 import { CheckedForm } from '../../forms/checked-form.tsx';
@@ -20,6 +25,7 @@ import { askBefore } from '../../leaving/guards.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { accessorPlace } from '../../places.ts';
 import { useSession } from '../../session/use-store.ts';
+import { TOKEN_ROLES } from '../secrets/collections.ts';
 import { FIRST_VALUES, rootRisk } from './new-token.ts';
 import { TokenTabs } from './tabs.tsx';
 
@@ -51,7 +57,21 @@ export default function CreateToken() {
 
 function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
   const roles = useNames(tokenRoles, {});
-  const kind = useTyped('kind', { role: '', type: '', orphan: false });
+  const acl = useAcl();
+  const [search] = useSearchParams();
+  const granted = grantedNames(acl, TOKEN_ROLES.uses);
+  const names = [...new Set([...roles.names, ...granted.filter((name) => !isPattern(name))])]
+    .filter((name) => acl['estimated'] === true || usesOf(acl, TOKEN_ROLES.uses, name).length > 0)
+    .sort();
+  const patterns = isDenied(roles.error) ? granted.filter(isPattern).map(patternText) : [];
+  const may = (path: string): boolean => reaches(acl, { path: `auth/token/${path}`, can: 'update' });
+  const needsRole = granted.length > 0 && !may('create') && !may('create-orphan');
+  const firstRole = search.get('role') ?? (needsRole ? (granted.find((name) => !isPattern(name)) ?? '') : '');
+  const kind = useTyped('kind', {
+    role: firstRole,
+    type: '',
+    orphan: !may('create') && may('create-orphan'),
+  });
   const { role, type, orphan } = kind.value;
   const endpoint = role !== '' ? tokenCreateWithRole : orphan ? tokenCreateOrphan : tokenCreate;
   const request = `auth/token/${endpoint.path.replace('{role_name}', role)}`;
@@ -63,7 +83,10 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
     endpoint,
     operation: 'update',
     fields: FIELDS,
-    initial: FIRST_VALUES,
+    initial:
+      firstRole === ''
+        ? FIRST_VALUES
+        : Object.fromEntries(Object.entries(FIRST_VALUES).map(([name]) => [name, ''])),
     // Batch tokens cannot be renewable, and the form's tick is there by default.
     values: {
       ...(role !== '' && { role_name: role }),
@@ -101,7 +124,9 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
         submit={risk === 'asked' ? 'Create root token' : 'Create token'}
         danger={risk === 'asked'}
         why={
-          whyNot(request, 'update') ??
+          (needsRole && role === ''
+            ? 'Your token can create tokens only with a role.'
+            : whyNot(request, 'update')) ??
           (risk === 'unasked'
             ? 'Enter a policy. Without one it would be a root token, like yours.'
             : risk === 'asked' && !agreed
@@ -121,14 +146,25 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
         onDone={onDone}
         cancel={<ButtonLink to="/tokens">Cancel</ButtonLink>}
       >
-        {roles.names.length > 0 && (
+        {patterns.length > 0 && (
+          <TextField
+            label="Role"
+            optional={!needsRole}
+            value={role}
+            onChange={chooseRole}
+            help={`Your policies include ${[...names, ...patterns].join(', ')}.`}
+          />
+        )}
+        {patterns.length === 0 && (names.length > 0 || role !== '') && (
           <SelectField
             label="Role"
             value={role}
             onChange={chooseRole}
             options={[
               { value: '', label: 'None' },
-              ...roles.names.map((name) => ({ value: name, label: name })),
+              ...[...new Set([...names, role])]
+                .filter((name) => name !== '')
+                .map((name) => ({ value: name, label: name })),
             ]}
             help="Constrains the policies, TTLs and type of the token."
           />
@@ -179,7 +215,14 @@ function Made({ answer, onAnother }: { readonly answer: Answer; readonly onAnoth
         ]}
       />
       <div className="form-actions">
-        {accessor !== '' && <ButtonLink to={accessorPlace(accessor)}>Details</ButtonLink>}
+        {accessor !== '' && (
+          <ButtonLink
+            to={accessorPlace(accessor)}
+            needs={{ path: 'auth/token/lookup-accessor', can: 'update' }}
+          >
+            Details
+          </ButtonLink>
+        )}
         <Button onClick={() => askBefore(onAnother)}>Create another</Button>
       </div>
     </Card>

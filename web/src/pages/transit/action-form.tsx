@@ -1,6 +1,7 @@
 /** A form for something that a transit engine does with data, and what came of it. */
 import { useState } from 'react';
 import { type Answer, call } from '../../api/call.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
@@ -10,7 +11,7 @@ import { FieldInput } from '../../forms/field-input.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { checkTyped, formFields, initialTyped, type Typed, typedValues } from '../../forms/model.ts';
 import { ActionResult } from './action-result.tsx';
-import { type Action, requestOf } from './actions.ts';
+import { type Action, requestOf, variantsOf } from './actions.ts';
 import { toBase64 } from './data.ts';
 
 export function ActionForm({
@@ -26,14 +27,17 @@ export function ActionForm({
   readonly isDerived?: boolean | 'unknown';
   readonly action: Action;
 }) {
-  const fields = formFields(action.endpoint, [...action.fields, ...action.more]);
+  const variants = variantsOf(useAcl(), action, mount, name);
+  const [variant, setVariant] = useState(variants[0] ?? (action.name === 'datakey' ? 'plaintext' : ''));
+  const withAlgorithm = variant === '' ? undefined : action.withAlgorithm;
+  const more = action.more.filter((field) => !withAlgorithm || !/^(?:hash_)?algorithm$/.test(field));
+  const fields = formFields(action.endpoint, [...action.fields, ...more]);
   const [initial] = useState(() => initialTyped(fields));
   const [typed, setTyped] = useState<Typed>(initial);
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const [isBase64, setBase64] = useState(false);
-  const [isHidden, setHidden] = useState(false);
   const [answer, setAnswer] = useState<Answer>();
-  const request = requestOf(action, mount, name);
+  const request = requestOf(action, mount, name, variant);
   const whyNot = useWhyNotMay([request]);
   const dataFields = [...action.data, ...(isDerived ? ['context'] : [])];
   const needed = [...action.needed, ...(isDerived === true ? ['context'] : [])];
@@ -76,14 +80,14 @@ export function ActionForm({
             const text = texts[field] ?? '';
             return [field, isBase64 ? text.trim() : toBase64(text)] as const;
           });
-          const kind = action.name === 'datakey' && { plaintext: isHidden ? 'wrapped' : 'plaintext' };
           const values = {
             ...typedValues(fields, typed, initial),
             ...Object.fromEntries(coded),
             ...(name !== undefined && { name }),
-            ...kind,
+            ...(action.name === 'datakey' && { plaintext: variant }),
+            ...(withAlgorithm && { urlalgorithm: variant }),
           };
-          setAnswer(await call(action.endpoint, 'update', values, { mount }));
+          setAnswer(await call(withAlgorithm ?? action.endpoint, 'update', values, { mount }));
           // What was encrypted is not needed on the screen any more.
           if (action.name === 'encrypt') setTexts(({ plaintext: _, ...others }) => others);
         }}
@@ -139,17 +143,28 @@ export function ActionForm({
             <CheckboxField
               label="Show the ciphertext only"
               help="Use this when you provision the key but do not need its plaintext."
-              checked={isHidden}
-              onChange={setHidden}
+              checked={variant === 'wrapped'}
+              onChange={(isHidden) => setVariant(isHidden ? 'wrapped' : 'plaintext')}
             />
           </>
         ) : (
           action.fields.map(input)
         )}
-        {action.more.length > 0 && (
+        {withAlgorithm && (
+          <SelectField
+            label="Hash algorithm"
+            value={variant}
+            onChange={(value) => {
+              setAnswer(undefined);
+              setVariant(value);
+            }}
+            options={variants.map((value) => ({ value, label: value }))}
+          />
+        )}
+        {more.length > 0 && (
           <details className="more">
             <summary>More options</summary>
-            <div className="stack">{action.more.map(input)}</div>
+            <div className="stack">{more.map(input)}</div>
           </details>
         )}
       </Form>

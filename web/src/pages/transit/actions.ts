@@ -5,12 +5,17 @@ import {
   transitDecrypt,
   transitEncrypt,
   transitHmac,
+  transitHmacAlgorithm,
   transitRewrap,
   transitSign,
+  transitSignAlgorithm,
   transitVerify,
+  transitVerifyAlgorithm,
 } from '@holdfast/api/endpoints/transit';
 import { transitHash, transitRandom } from '@holdfast/api/endpoints/transit-tools';
 import type { Json } from '../../api/call.ts';
+import { reaches } from '../../api/reach.ts';
+import { PATH_ALGORITHMS } from '../secrets/collections.ts';
 
 export type Action = {
   /** In the address of the page, and the path of the request. */
@@ -20,6 +25,8 @@ export type Action = {
   readonly order?: string;
   readonly text: string;
   readonly endpoint: Endpoint;
+  /** The same with the hash algorithm in the path, which a policy may require. */
+  readonly withAlgorithm?: Endpoint;
   /** Fields that hold data, which people type as texts and the API wants as base64. */
   readonly data: readonly string[];
   readonly fields: readonly string[];
@@ -83,6 +90,7 @@ export const ACTIONS: readonly Action[] = [
     label: 'Sign',
     text: 'Everybody who has the public key can verify the signature.',
     endpoint: transitSign,
+    withAlgorithm: transitSignAlgorithm,
     data: ['input'],
     fields: [],
     more: ['key_version', ...SIGNING],
@@ -95,6 +103,7 @@ export const ACTIONS: readonly Action[] = [
     order: 'Generate an HMAC',
     text: 'Authenticates data. Only this key can verify it.',
     endpoint: transitHmac,
+    withAlgorithm: transitHmacAlgorithm,
     data: ['input'],
     fields: [],
     more: ['key_version', 'algorithm'],
@@ -105,6 +114,7 @@ export const ACTIONS: readonly Action[] = [
     label: 'Verify',
     text: 'Verifies a signature or an HMAC against the data with this key.',
     endpoint: transitVerify,
+    withAlgorithm: transitVerifyAlgorithm,
     data: ['input'],
     fields: ['signature', 'hmac'],
     more: SIGNING,
@@ -142,7 +152,19 @@ export function actionsOf(key: Json): readonly Action[] {
   return ACTIONS.filter(({ ability }) => ability === undefined || key[ability] === true);
 }
 
-/** The API path of an action, with the key `name` unless it needs none. */
-export function requestOf(action: Action, mount: string, name?: string): string {
-  return `${mount}${action.name}${action.name === 'datakey' ? '/plaintext' : ''}${name === undefined ? '' : `/${name}`}`;
+/** The API path of an action, with the key `name` unless it needs none. `variant` is one of `variantsOf`. */
+export function requestOf(action: Action, mount: string, name?: string, variant = ''): string {
+  const parts = action.name === 'datakey' ? [variant, name] : [name, variant];
+  return mount + [action.name, ...parts.filter(Boolean)].join('/');
+}
+
+/** The kinds of data key, or the hash algorithms, that the token may put in the path. An empty one is the plain path. */
+export function variantsOf(acl: Json, action: Action, mount: string, name?: string): readonly string[] {
+  const all =
+    action.name === 'datakey'
+      ? ['plaintext', 'wrapped']
+      : ['', ...(action.withAlgorithm ? PATH_ALGORITHMS : [])];
+  return all.filter((variant) =>
+    reaches(acl, { path: requestOf(action, mount, name, variant), can: 'update' }),
+  );
 }

@@ -9,7 +9,6 @@ import {
 } from '@holdfast/api/endpoints/transit-keys';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -27,7 +26,7 @@ import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { keyUsePlace, transitPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
-import { actionsOf, requestOf } from './actions.ts';
+import { actionsOf, variantsOf } from './actions.ts';
 import { ExportKey } from './export-key.tsx';
 import { versionsOf } from './versions.ts';
 
@@ -38,10 +37,7 @@ export default function KeyPage() {
   const { answer, error, loading, again } = useRead(transitKey, { name }, { mount });
   const acl = useAcl();
   const first =
-    answer &&
-    actionsOf(answer.data).find((action) =>
-      reaches(acl, { path: requestOf(action, mount, name), can: 'update' }),
-    );
+    answer && actionsOf(answer.data).find((action) => variantsOf(acl, action, mount, name).length > 0);
   return (
     <>
       <PageHeader

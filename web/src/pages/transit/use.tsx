@@ -1,23 +1,27 @@
 /** Encrypting, signing and the like with a key, by hand: to try it, or for a single value. */
 import { transitKey } from '@holdfast/api/endpoints/transit-keys';
 import { isDenied } from '../../api/denied.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ErrorNotice, Loading, Notice, PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
 import { keyPlace, keyUsePlace, transitPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { ActionForm } from './action-form.tsx';
-import { ACTIONS, actionsOf, requestOf } from './actions.ts';
+import { ACTIONS, actionsOf, requestOf, variantsOf } from './actions.ts';
 
 export default function UseKey() {
   const { mount, name, tab } = usePlace();
   const { answer, error, loading } = useRead(transitKey, { name }, { mount });
+  const acl = useAcl();
   // Many may use a key that they may not read.
   const actions = isDenied(error) ? ACTIONS : answer === undefined ? [] : actionsOf(answer.data);
   const action = actions.find((one) => one.name === tab);
   const tabs = actions.map((one) => ({
     to: keyUsePlace(mount, name, one.name),
     label: one.label,
-    needs: [{ path: requestOf(one, mount, name), can: 'update' as const }],
+    needs: variantsOf(acl, one, mount, name).map((variant) => ({
+      path: requestOf(one, mount, name, variant),
+    })),
   }));
   const part = useOpenTab(tabs);
   return (
